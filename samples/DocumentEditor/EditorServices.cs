@@ -12,7 +12,7 @@ public static class EditorServices
     {
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
-        builder.AddRedisLocks(connectionName: null, options => options.KeyPrefix = builder.KeySpace().Prefixed("locks"));
+        builder.AddRedisLocks(connectionName: null, options => options.KeyPrefix = builder.KeySpace().AddPrefix("locks"));
         var usesRedis = await builder.AddRedisIfConfiguredAsync();
         if (!usesRedis)
             services.AddInMemoryLocking();

@@ -25,7 +25,7 @@ public sealed class FailureMiddleware(RequestDelegate next, ILogger<FailureMiddl
 
     private static ProblemHttpResult? GetProblem(Exception failure) => failure switch
     {
-        LockLostException => Problems.EditHasEnded(), // The lease expired, or the database rejected its fencing token.
+        LockLostException => Problems.EditLost(), // The lease expired, or the database rejected its fencing token.
         LockUnavailableException or TimeoutException or NpgsqlException { IsTransient: true } => Problems.Unavailable(),
         _ => null,
     };

@@ -9,7 +9,7 @@ public static class Problems
         "Another user is editing", $"{editor ?? "Another user"} is editing this document.");
 
     /// <summary>Creates the response for both an expired lease and a rejected fencing token, which have the same effect for the editor.</summary>
-    public static ProblemHttpResult EditHasEnded() => Problem(StatusCodes.Status410Gone,
+    public static ProblemHttpResult EditLost() => Problem(StatusCodes.Status410Gone,
         "You are no longer editing",
         "You are no longer editing this document: the edit timed out or was taken over. Further changes aren't saved. What you typed is still on this page.");
 

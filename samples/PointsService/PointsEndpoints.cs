@@ -24,13 +24,13 @@ public static class PointsEndpoints
 
         endpoints.MapGet("/points/{userId:guid}", async (Guid userId, IPointsLedger ledger) =>
         {
-            var points = await ledger.BalanceAsync(userId);
+            var points = await ledger.GetBalanceAsync(userId);
             return new PointsBalance(userId, points);
         });
 
         endpoints.MapGet("/points", async (IPointsLedger ledger) =>
         {
-            var total = await ledger.TotalAsync();
+            var total = await ledger.GetTotalAsync();
             return new PointsTotal(total);
         });
     }

@@ -7,14 +7,14 @@ namespace Samples.Storage;
 /// </summary>
 public sealed class SampleRedis(IConnectionMultiplexer connection, KeySpace keys)
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
-    public RedisKey Key(string name) => keys.Prefixed(name);
+    public RedisKey GetKey(string name) => keys.AddPrefix(name);
 
     public async Task<T> CallAsync<T>(Func<IDatabase, Task<T>> call)
     {
         ArgumentNullException.ThrowIfNull(call);
-        var result = await call(connection.GetDatabase()).WaitAsync(Deadline);
+        var result = await call(connection.GetDatabase()).WaitAsync(CallTimeout);
 
         // StackExchange.Redis 1.2 runs continuations on the thread that reads replies. Yield so that the caller doesn't block that thread.
         await Task.Yield();

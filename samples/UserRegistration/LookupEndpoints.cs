@@ -23,7 +23,7 @@ public static class LookupEndpoints
 
         endpoints.MapGet("/points/{userId:guid}", async (Guid userId, IPoints points) =>
         {
-            var balance = await points.BalanceAsync(userId);
+            var balance = await points.GetBalanceAsync(userId);
             return new PointsResponse(userId, balance);
         });
     }

@@ -7,7 +7,7 @@ namespace UserRegistration;
 /// <summary>Identifies transient failures of the user store or the points service, after which a request can be retried.</summary>
 public static class Outage
 {
-    public static bool Is(Exception failure) => failure
+    public static bool IsTransientFailure(Exception failure) => failure
         is RedisException or TimeoutException or NpgsqlException { IsTransient: true } // the users' store
         or HttpRequestException or TaskCanceledException { InnerException: TimeoutException }; // the points service
 }
@@ -18,7 +18,7 @@ public sealed class OutageHandler(ILogger<OutageHandler> logger) : IExceptionHan
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(httpContext);
-        if (!Outage.Is(exception))
+        if (!Outage.IsTransientFailure(exception))
             return false;
 
         logger.LogWarning(exception, "{Method} {Path} failed with status 503", httpContext.Request.Method, httpContext.Request.Path);

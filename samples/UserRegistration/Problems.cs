@@ -25,7 +25,7 @@ public static class Problems
         "Registration is unavailable", "A required service is unavailable. Try again in a moment.");
 
     /// <summary>Replaces the library's problem details for a rejected request with this API's equivalents.</summary>
-    public static ValueTask Explain(LockRejectedContext rejected)
+    public static ValueTask CustomizeRejection(LockRejectedContext rejected)
     {
         ArgumentNullException.ThrowIfNull(rejected);
         var problem = rejected.Reason switch

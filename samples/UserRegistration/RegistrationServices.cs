@@ -14,8 +14,8 @@ public static class RegistrationServices
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
         services.AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<RegisterUser>());
-        builder.AddRedisLocks(connectionName: null, options => options.KeyPrefix = builder.KeySpace().Prefixed("locks"));
-        services.Configure<LockingOptions>(locking => locking.OnRejected = (rejected, _) => Problems.Explain(rejected));
+        builder.AddRedisLocks(connectionName: null, options => options.KeyPrefix = builder.KeySpace().AddPrefix("locks"));
+        services.Configure<LockingOptions>(locking => locking.OnRejected = (rejected, _) => Problems.CustomizeRejection(rejected));
         services.AddHealthChecks().AddLocking();
         services.AddProblemDetails();
         services.AddExceptionHandler<OutageHandler>();

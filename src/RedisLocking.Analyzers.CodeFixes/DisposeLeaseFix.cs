@@ -24,7 +24,7 @@ internal sealed class DisposeLeaseFix : CodeFixProvider
         var root = await context.Document.GetSyntaxRootAsync(context.CancellationToken).ConfigureAwait(false);
         var model = await context.Document.GetSemanticModelAsync(context.CancellationToken).ConfigureAwait(false);
         var statement = root?.FindNode(context.Span, getInnermostNodeForTie: true).FirstAncestorOrSelf<StatementSyntax>();
-        if (statement is null || model is null || Fix(statement, model) is not { } fixedStatement)
+        if (statement is null || model is null || TryCreateDeclaration(statement, model) is not { } fixedStatement)
             return;
 
         context.RegisterCodeFix(
@@ -33,29 +33,29 @@ internal sealed class DisposeLeaseFix : CodeFixProvider
     }
 
     // A using declaration must be directly in a block, and the lease must already be awaited.
-    private static LocalDeclarationStatementSyntax? Fix(StatementSyntax statement, SemanticModel model)
+    private static LocalDeclarationStatementSyntax? TryCreateDeclaration(StatementSyntax statement, SemanticModel model)
     {
         if (statement.Parent is not (BlockSyntax or GlobalStatementSyntax))
             return null;
         return statement switch
         {
             LocalDeclarationStatementSyntax { Declaration.Variables: [{ Initializer.Value: AwaitExpressionSyntax }] } declaration => AddAwaitUsing(declaration),
-            ExpressionStatementSyntax { Expression: AwaitExpressionSyntax acquire } => Declare(statement, acquire, model),
+            ExpressionStatementSyntax { Expression: AwaitExpressionSyntax acquire } => DeclareLease(statement, acquire, model),
             ExpressionStatementSyntax
             {
                 Expression: AssignmentExpressionSyntax { Left: IdentifierNameSyntax { Identifier.Text: "_" }, Right: AwaitExpressionSyntax acquire },
-            } => Declare(statement, acquire, model),
+            } => DeclareLease(statement, acquire, model),
             _ => null,
         };
     }
 
     private static LocalDeclarationStatementSyntax AddAwaitUsing(LocalDeclarationStatementSyntax declaration) =>
         declaration.WithoutLeadingTrivia()
-            .WithAwaitKeyword(Keyword(SyntaxKind.AwaitKeyword).WithLeadingTrivia(declaration.GetLeadingTrivia()))
-            .WithUsingKeyword(Keyword(SyntaxKind.UsingKeyword))
+            .WithAwaitKeyword(CreateKeyword(SyntaxKind.AwaitKeyword).WithLeadingTrivia(declaration.GetLeadingTrivia()))
+            .WithUsingKeyword(CreateKeyword(SyntaxKind.UsingKeyword))
             .WithAdditionalAnnotations(Formatter.Annotation);
 
-    private static LocalDeclarationStatementSyntax Declare(StatementSyntax statement, AwaitExpressionSyntax acquire, SemanticModel model)
+    private static LocalDeclarationStatementSyntax DeclareLease(StatementSyntax statement, AwaitExpressionSyntax acquire, SemanticModel model)
     {
         var variable = SyntaxFactory.VariableDeclarator(GetUniqueName(model, statement.SpanStart))
             .WithInitializer(SyntaxFactory.EqualsValueClause(acquire.WithoutLeadingTrivia()));
@@ -73,5 +73,5 @@ internal sealed class DisposeLeaseFix : CodeFixProvider
         return name;
     }
 
-    private static SyntaxToken Keyword(SyntaxKind kind) => SyntaxFactory.Token(kind).WithTrailingTrivia(SyntaxFactory.Space);
+    private static SyntaxToken CreateKeyword(SyntaxKind kind) => SyntaxFactory.Token(kind).WithTrailingTrivia(SyntaxFactory.Space);
 }

@@ -53,10 +53,10 @@ internal sealed class ReplaceOldCallFix : CodeFixProvider
 
         // Without a timeout, DistributedLock's AcquireAsync waits indefinitely.
         var wait = old.Wait?.WithoutTrivia();
-        if (wait is null && old.Throws)
+        if (wait is null && old.ThrowsOnConflict)
             wait = SyntaxFactory.ParseExpression("System.Threading.Timeout.InfiniteTimeSpan").WithAdditionalAnnotations(Simplifier.Annotation);
 
-        var method = SyntaxFactory.IdentifierName(old.Throws ? "AcquireAsync" : "TryAcquireAsync");
+        var method = SyntaxFactory.IdentifierName(old.ThrowsOnConflict ? "AcquireAsync" : "TryAcquireAsync");
         var waitArguments = new[] { wait, old.CancellationToken?.WithoutTrivia() }
             .OfType<ExpressionSyntax>()
             .Select(SyntaxFactory.Argument)

@@ -34,11 +34,11 @@ internal sealed class UnlockGetFix : CodeFixProvider
             return;
 
         context.RegisterCodeFix(
-            CodeAction.Create(Title, _ => Task.FromResult(context.Document.WithSyntaxRoot(root.ReplaceNode(action, Unlock(action)))), Title),
+            CodeAction.Create(Title, _ => Task.FromResult(context.Document.WithSyntaxRoot(root.ReplaceNode(action, AddDisableLocking(action)))), Title),
             context.Diagnostics);
     }
 
-    private static MethodDeclarationSyntax Unlock(MethodDeclarationSyntax action)
+    private static MethodDeclarationSyntax AddDisableLocking(MethodDeclarationSyntax action)
     {
         var name = SyntaxFactory.ParseName("RedisLocking.DisableLocking").WithAdditionalAnnotations(Simplifier.Annotation);
         var attribute = SyntaxFactory.AttributeList(SyntaxFactory.SingletonSeparatedList(SyntaxFactory.Attribute(name)))

@@ -48,7 +48,7 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
         _defaults = LeaseTerms.Create(options.Ttl, options.MaxHold);
         _table = new LockTable(new LeaseSource(timeProvider ?? TimeProvider.System))
         {
-            Rules = new FlowRules(options.Deadlocks, logger, options.DevelopmentHelp == true ? new FlowWatch(logger.OppositeOrders) : null),
+            Rules = new FlowRules(options.Deadlocks, logger, options.DevelopmentHelp == true ? new LockOrderMonitor(logger.OppositeOrders) : null),
         };
         Administration = new InMemoryAdministration(_table);
         _jobs = new InMemoryJobRecords(_table, _table.Time);
@@ -91,17 +91,17 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
     /// <inheritdoc/>
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
-        var parts = JointParts.Flatten<InMemoryLock, LockTable>(locks, _table, static (part, table) => part.BelongsTo(table) && part.Terms.Session is null);
+        var parts = MultiLockParts.Flatten<InMemoryLock, LockTable>(locks, _table, static (part, table) => part.BelongsTo(table) && part.Terms.Session is null);
         ObjectDisposedException.ThrowIf(_table.IsClosed, this);
-        return parts is [var only] ? only : new InMemoryJointLock(parts, _table);
+        return parts is [var only] ? only : new InMemoryMultiLock(parts, _table);
     }
 
     /// <inheritdoc/>
     public IDetachedLease Attach(LeaseHandle handle)
     {
-        var parts = HandleText.Read(handle).Select(Attach).ToList();
+        var parts = LeaseHandleFormat.Read(handle).Select(Attach).ToList();
         ObjectDisposedException.ThrowIf(_table.IsClosed, this);
-        return parts is [var only] ? only : new JointDetachedLease(parts);
+        return parts is [var only] ? only : new MultiLockDetachedLease(parts);
     }
 
     /// <inheritdoc/>
@@ -145,7 +145,7 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
     internal InMemoryLockProvider ConfigureFor(IServiceProvider services)
     {
         if (services.GetService(typeof(FencedDatabase)) is not null)
-            _table.ContinueTokens();
+            _table.ShareTokenCounter();
         return this;
     }
 }

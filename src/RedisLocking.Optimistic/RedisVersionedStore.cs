@@ -32,10 +32,10 @@ public sealed class RedisVersionedStore : IVersionedStore, IHasConnections, IAsy
     private readonly RedisConnection _connection;
     private readonly StoreKeys _keys;
     private readonly StoreMetrics _metrics;
-    private readonly StoreCalls _calls;
+    private readonly StoreCallDispatcher _calls;
     private readonly EntryListing _listing;
     private readonly RedisStoreHistory _history;
-    private readonly EndedLeases _endedLeases;
+    private readonly LeaseEntryRemover _leaseEntryRemover;
     private readonly ScriptRunner _runner;
     private volatile bool _disposed;
 
@@ -112,10 +112,10 @@ public sealed class RedisVersionedStore : IVersionedStore, IHasConnections, IAsy
         _keys = new StoreKeys(options.KeyPrefix, options.Partition, _connection.Cluster);
         _metrics = new StoreMetrics(meterFactory);
         _runner = new ScriptRunner(_connection, new KeySpace(options.KeyPrefix), clock);
-        _calls = new StoreCalls(_runner, _keys, _metrics, options.OperationDeadline);
+        _calls = new StoreCallDispatcher(_runner, _keys, _metrics, options.OperationDeadline);
         _listing = new EntryListing(_calls, new KeyScan(_runner, options.OperationDeadline), _keys, _connection.Cluster);
         _history = new RedisStoreHistory(_calls, _keys, _connection, clock, _metrics);
-        _endedLeases = new EndedLeases(_history.RemoveExpiredAsync);
+        _leaseEntryRemover = new LeaseEntryRemover(_history.RemoveExpiredAsync);
     }
 
     /// <inheritdoc/>
@@ -142,7 +142,7 @@ public sealed class RedisVersionedStore : IVersionedStore, IHasConnections, IAsy
         }
 
         var reply = await _calls.RunAsync(new TransactionCall(request, encoded), cancellationToken).ConfigureAwait(false);
-        _endedLeases.Track(encoded.Lifetimes);
+        _leaseEntryRemover.Track(encoded.LifetimeLeases);
         return TransactionReplyReader.Read(reply, request, encoded.Keys);
     }
 
@@ -159,7 +159,7 @@ public sealed class RedisVersionedStore : IVersionedStore, IHasConnections, IAsy
     {
         EntryNames.ThrowIfInvalidSequenceName(name);
         ObjectDisposedException.ThrowIf(_disposed, this);
-        return new RedisSequence(_keys.Sequence(name), options, _calls);
+        return new RedisSequence(_keys.GetSequenceKey(name), options, _calls);
     }
 
     /// <summary>Disposes the store, and closes its connection unless the connection is application-managed.</summary>

@@ -41,8 +41,8 @@ internal static class LockService
 
     /// <summary>Builds and configures the application.</summary>
     /// <param name="args">The command-line arguments.</param>
-    /// <param name="replace">A callback with which tests replace services.</param>
-    public static WebApplication Create(string[] args, Action<IServiceCollection>? replace = null)
+    /// <param name="overrideServices">A callback with which tests replace services.</param>
+    public static WebApplication Create(string[] args, Action<IServiceCollection>? overrideServices = null)
     {
         // The content files are in the assembly's directory, regardless of the working directory.
         var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
@@ -57,7 +57,7 @@ internal static class LockService
         builder.AddStore();
         AddServices(builder.Services);
         var metricsPort = AddTelemetry(builder);
-        replace?.Invoke(builder.Services);
+        overrideServices?.Invoke(builder.Services);
 
         var app = builder.Build();
         ServiceSettings.Validate(app.Services);
@@ -71,7 +71,7 @@ internal static class LockService
     private static void AddServices(IServiceCollection services)
     {
         services.AddSingleton(TimeProvider.System);
-        services.AddSingleton<IExternalScopeProvider, SecretFreeScopes>();
+        services.AddSingleton<IExternalScopeProvider, RedactingScopeProvider>();
         services.AddOptions<AccessOptions>()
             .Configure<IConfiguration>((access, configuration) => access.Read(configuration.GetSection(ServiceOptions.Section)))
             .ValidateOnStart();
@@ -99,7 +99,7 @@ internal static class LockService
         services.AddSingleton<WaitingRequests>();
         services.AddSingleton<Cleanups>();
         services.AddHostedService(provider => provider.GetRequiredService<Cleanups>());
-        services.AddSingleton<UnusedLeases>();
+        services.AddSingleton<UnusedLeaseReleaser>();
         services.AddSingleton<AcquireHandler>();
         services.AddSingleton<IdempotentRelease>();
         services.AddSingleton<ForcedReleases>();
@@ -113,11 +113,11 @@ internal static class LockService
         services.AddLockObserver<ContentionTable>();
         services.AddLockObserver<LockIndex>();
         services.AddSingleton<LockEvents>();
-        services.AddSingleton<LostLeases>();
+        services.AddSingleton<LossDetector>();
         services.AddHostedService<LossCounter>();
         services.AddSingleton<LockSurvey>();
         services.AddSingleton<LockOverview>();
-        services.AddSingleton<WaitSurvey>();
+        services.AddSingleton<WaitCache>();
         services.AddHostedService<LockPoller>();
         services.AddLimits();
 
@@ -125,8 +125,8 @@ internal static class LockService
         services.AddHostedService(provider => provider.GetRequiredService<Draining>());
         services.AddSingleton<StoreHealth>();
         services.AddHealthChecks()
-            .AddCheck<StoreHealth>("store", tags: [StatusEndpoints.Ready])
-            .AddCheck<ReadyCheck>("draining", tags: [StatusEndpoints.Ready]);
+            .AddCheck<StoreHealth>("store", tags: [StatusEndpoints.ReadyTag])
+            .AddCheck<DrainingHealthCheck>("draining", tags: [StatusEndpoints.ReadyTag]);
 
         AddHttpServices(services);
     }
@@ -163,7 +163,7 @@ internal static class LockService
     {
         builder.Services.AddSingleton<ServiceMetrics>();
         builder.Services.AddSingleton<LockMetrics>(); // Through the meter factory, it shares the engine's instruments.
-        builder.Services.AddSingleton(provider => new MetricListener(MeteredSources.Meters, provider.GetRequiredService<IMeterFactory>()));
+        builder.Services.AddSingleton(provider => new MetricListener(TelemetrySources.Meters, provider.GetRequiredService<IMeterFactory>()));
         builder.Services.AddOtlpExport(builder.Configuration);
         var port = MetricsPort.FindPort(builder.Configuration);
         if (port is { } metricsPort)

@@ -8,10 +8,10 @@ namespace RedisLocking.Server;
 internal static class Program
 {
     /// <summary>The exit code for an invalid configuration (EX_CONFIG in sysexits.h).</summary>
-    private const int Misconfigured = 78;
+    private const int ConfigurationErrorExitCode = 78;
 
     /// <summary>The exit code for a failed background service (EX_SOFTWARE in sysexits.h).</summary>
-    private const int InternalError = 70;
+    private const int InternalErrorExitCode = 70;
 
     private static async Task<int> Main(string[] args)
     {
@@ -31,13 +31,13 @@ internal static class Program
             await app.RunAsync();
 
             // RunAsync also returns normally if a background service fails. Without this exit code, the process might not be restarted.
-            return background.Exists(service => service.ExecuteTask is { IsFaulted: true }) ? InternalError : 0;
+            return background.Exists(service => service.ExecuteTask is { IsFaulted: true }) ? InternalErrorExitCode : 0;
         }
         catch (OptionsValidationException exception)
         {
             foreach (var error in exception.Failures)
                 await Console.Error.WriteLineAsync(error);
-            return Misconfigured;
+            return ConfigurationErrorExitCode;
         }
     }
 }

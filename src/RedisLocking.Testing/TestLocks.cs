@@ -57,7 +57,7 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
     }
 
     /// <summary>Gets all events so far, in order. The holder that <see cref="Hold(LockName)"/> simulates doesn't produce events.</summary>
-    public IReadOnlyList<LockEvent> History => _store.History.Snapshot();
+    public IReadOnlyList<LockEvent> History => _store.History.GetSnapshot();
 
     /// <summary>
     /// Gets the locks that the code under test currently holds, in acquisition order. A name appears once for each holder, and a detached
@@ -132,17 +132,17 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
     /// <inheritdoc/>
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
-        var parts = JointParts.Flatten<TestLock, TestStore>(locks, _store, static (part, store) => part.BelongsTo(store) && part.Session is null);
+        var parts = MultiLockParts.Flatten<TestLock, TestStore>(locks, _store, static (part, store) => part.BelongsTo(store) && part.OnSessionLease is null);
         ObjectDisposedException.ThrowIf(_store.IsDisposed, this);
-        return parts is [var only] ? only : new TestJointLock(parts, _store.Inner.AllOf([.. parts.Select(part => part.Inner)]), _store);
+        return parts is [var only] ? only : new TestMultiLock(parts, _store.Inner.AllOf([.. parts.Select(part => part.Inner)]), _store);
     }
 
     /// <inheritdoc/>
     public IDetachedLease Attach(LeaseHandle handle)
     {
-        var parts = HandleText.Read(handle);
+        var parts = LeaseHandleFormat.Read(handle);
         ObjectDisposedException.ThrowIf(_store.IsDisposed, this);
-        return parts is [var only] ? Attach(only) : new JointDetachedLease([.. parts.Select(Attach)]);
+        return parts is [var only] ? Attach(only) : new MultiLockDetachedLease([.. parts.Select(Attach)]);
     }
 
     /// <inheritdoc/>

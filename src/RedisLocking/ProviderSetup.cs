@@ -17,7 +17,7 @@ namespace RedisLocking;
 internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? timeProvider, ILoggerFactory? loggerFactory, IMeterFactory? meterFactory)
 {
     /// <summary>Describes what a server with an unsafe eviction policy can evict, for the warning message.</summary>
-    public const string Evicted = "a lock that is held, and grant it to a second holder";
+    public const string EvictionRisk = "a lock that is held, and grant it to a second holder";
 
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
 
@@ -32,7 +32,7 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
     public KeySpace Keys { get; } = new(options.KeyPrefix);
 
     /// <summary>
-    /// Gets the source of lease IDs. The simulation tests set this property, <see cref="Random"/> and <see cref="Stripes"/>, so that a seed
+    /// Gets the source of lease IDs. The simulation tests set this property, <see cref="Random"/> and <see cref="StripeCount"/>, so that a seed
     /// reproduces its run.
     /// </summary>
     public LeaseIds Ids { get; init; } = new(timeProvider ?? TimeProvider.System);
@@ -40,8 +40,8 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
     /// <summary>Gets the source of the random retry delays for a quorum's waiters.</summary>
     public Random Random { get; init; } = Random.Shared;
 
-    /// <inheritdoc cref="ContentionServices.Stripes"/>
-    public int Stripes { get; init; } = 64;
+    /// <inheritdoc cref="ContentionServices.StripeCount"/>
+    public int StripeCount { get; init; } = 64;
 
     /// <summary>Gets the lease settings for callers that don't specify any.</summary>
     public LeaseTerms Defaults { get; } = LeaseTerms.Create(options.Ttl, options.MaxHold, owner: null, options.ReleaseInBackground);
@@ -63,5 +63,5 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
         await flushed.WaitAsync(FlushTimeout, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private FlowWatch CreateWatch() => new((held, requested, site, otherSite) => Logger.OppositeOrders(held, requested, site, otherSite));
+    private LockOrderMonitor CreateWatch() => new((held, requested, site, otherSite) => Logger.OppositeOrders(held, requested, site, otherSite));
 }

@@ -41,21 +41,21 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     private readonly RedisLockOptions _options;
     private readonly LeaseTerms _defaults;
     private readonly RedisConnection _connection;
-    private readonly RedisConnection _messages;
+    private readonly RedisConnection _messageConnection;
     private readonly ProviderSetup _setup;
     private readonly LeaseHost _host;
     private readonly Sweeper _sweeper;
     private readonly KeySpace _keys;
-    private readonly WakeChannel _wake;
+    private readonly WakeChannel _wakeChannel;
     private readonly ContentionServices _services;
     private readonly LockTable _table;
     private readonly ReplicaAcks? _acks;
     private readonly HoldOff? _holdOff;
     private readonly MutexKind _mutex;
-    private readonly LockStore _permits;
+    private readonly LockStore _permitStore;
     private readonly ReadWriteLocks _readWrite;
     private readonly PermitCountMismatchLog _permitMismatchLog;
-    private readonly JointCalls _joint;
+    private readonly MultiLockAcquirer _multiLockCalls;
     private readonly ForcedReleaseHandler _forcedReleaseHandler;
     private readonly ForcedReleaseChannel _forcedChannel;
     private readonly ElectionKind _election;
@@ -110,8 +110,8 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         _connection = client is null
             ? RedisConnection.Create(options.ConnectionString!, clock, logger, options.Credentials)
             : RedisConnection.FromClient(client, clock, logger);
-        _messages = MessageConnection.GetOrCreate(_connection, client, options.Credentials, clock, logger);
-        _connection.EnableEvictionWarning(ProviderSetup.Evicted);
+        _messageConnection = MessageConnection.GetOrCreate(_connection, client, options.Credentials, clock, logger);
+        _connection.EnableEvictionWarning(ProviderSetup.EvictionRisk);
         _host = setup.CreateHost(_connection);
         _sweeper = new Sweeper(_host);
         _connection.WhenRestored(_sweeper.RetryNow);
@@ -134,37 +134,37 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         }
 
         var mutexes = new LockStore(MutexScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
-        _permits = new LockStore(PermitScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
-        _wake = new WakeChannel(
-            _messages, clock, _host.Wheel, _keys.WakeChannels + ids.Random, handoff => ReleaseUnexpectedHandoff(handoff, GetStore(handoff.LeaseId)));
-        if (_messages != _connection)
-            _connection.WhenChanged(_wake.Probe.Reset);
-        _services = new ContentionServices(_host, ids, _wake, _sweeper, options)
+        _permitStore = new LockStore(PermitScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
+        _wakeChannel = new WakeChannel(
+            _messageConnection, clock, _host.Wheel, _keys.WakeChannels + ids.Random, handoff => ReleaseUnexpectedHandoff(handoff, GetStore(handoff.LeaseId)));
+        if (_messageConnection != _connection)
+            _connection.WhenChanged(_wakeChannel.Probe.Reset);
+        _services = new ContentionServices(_host, ids, _wakeChannel, _sweeper, options)
         {
             Acks = _acks,
-            Stripes = setup.Stripes,
+            StripeCount = setup.StripeCount,
             Deadlocks = new DeadlockDetector([new ReportStore(runner, options.OperationDeadline)], _host, ids.Random),
             Detacher = new LeaseDetacher(_host, _sweeper, _acks, options.RestartHoldOff, Attach),
         };
         _table = new LockTable(_services);
         _mutex = new MutexKind(mutexes, _services);
-        _readWrite = new ReadWriteLocks(_permits, PermitScripts.DowngradeFor(options.RestartHoldOff), _services, _table);
+        _readWrite = new ReadWriteLocks(_permitStore, PermitScripts.DowngradeFor(options.RestartHoldOff), _services, _table);
         _permitMismatchLog = new PermitCountMismatchLog(logger);
-        _joint = new JointCalls(JointScripts.For(options.RestartHoldOff), runner, _table, _host, options.OperationDeadline);
+        _multiLockCalls = new MultiLockAcquirer(MultiLockScripts.For(options.RestartHoldOff), runner, _table, _host, options.OperationDeadline);
         var elections = new LockStore(ElectionScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
         _election = new ElectionKind(elections, _services);
         _forcedReleaseHandler = new ForcedReleaseHandler(_host, entry => GetStore(entry.Id));
-        _forcedChannel = new ForcedReleaseChannel(_messages, clock, _keys.ForcedChannel, OnForced);
+        _forcedChannel = new ForcedReleaseChannel(_messageConnection, clock, _keys.ForcedChannel, OnForced);
         _sessions = new RedisSessions(mutexes, options.RestartHoldOff, runner, _services)
         {
             CreateElectionFactory = session => CreateElectionFactory(session, new SessionElectionKind(session, elections, _services)),
         };
-        Administration = new RedisLockAdministration(runner, [mutexes, _permits], _host.Background, options.OperationDeadline);
+        Administration = new RedisLockAdministration(runner, [mutexes, _permitStore], _host.Background, options.OperationDeadline);
         _jobs = new RedisJobRecords(runner, _acks, options.OperationDeadline);
         Answers = new RedisResponseStore(runner, _mutex, options.RestartHoldOff);
         Scripts = new ScriptResender(runner, options.OperationDeadline);
 
-        LockStore GetStore(string leaseId) => PermitKind.IsPermitId(leaseId) ? _permits : mutexes;
+        LockStore GetStore(string leaseId) => PermitKind.IsPermitId(leaseId) ? _permitStore : mutexes;
     }
 
     /// <summary>
@@ -228,12 +228,12 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     {
         ArgumentNullException.ThrowIfNull(name);
         PermitCount.ThrowIfOutOfRange(permits, name);
-        return CreateLock(new SemaphoreKind(permits, _permitMismatchLog, _permits, _services), name, options);
+        return CreateLock(new SemaphoreKind(permits, _permitMismatchLog, _permitStore, _services), name, options);
     }
 
     /// <inheritdoc/>
     public IElection Election(LockName name, LeaseOptions? options = null) =>
-        new RedisElection(CreateLock(_election, name, ElectionOptions.Validate(name, options)), _election, _messages, _observers);
+        new RedisElection(CreateLock(_election, name, ElectionOptions.Validate(name, options)), _election, _messageConnection, _observers);
 
     /// <inheritdoc/>
     public IDistributedJob Job(LockName name, JobOptions? options = null) =>
@@ -242,19 +242,19 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     /// <inheritdoc/>
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
-        var parts = JointParts.Flatten<RedisLock, LockTable>(locks, _table, static (part, table) => part.BelongsTo(table));
+        var parts = MultiLockParts.Flatten<RedisLock, LockTable>(locks, _table, static (part, table) => part.BelongsTo(table));
         ObjectDisposedException.ThrowIf(_closed != 0, this);
-        return parts is [var only] ? only : new RedisJointLock(parts, _joint);
+        return parts is [var only] ? only : new RedisMultiLock(parts, _multiLockCalls);
     }
 
     /// <inheritdoc/>
     public IDetachedLease Attach(LeaseHandle handle)
     {
-        var grants = HandleText.Read(handle);
+        var grants = LeaseHandleFormat.Read(handle);
         ObjectDisposedException.ThrowIf(_closed != 0, this);
         foreach (var grant in grants)
-            ThrowIfTooLong(grant.Ttl, grant.Name, nameof(handle));
-        return grants is [var only] ? Attach(only) : new JointDetachedLease([.. grants.Select(Attach)]);
+            ThrowIfTtlTooLong(grant.Ttl, grant.Name, nameof(handle));
+        return grants is [var only] ? Attach(only) : new MultiLockDetachedLease([.. grants.Select(Attach)]);
     }
 
     /// <inheritdoc/>
@@ -283,8 +283,8 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
             return;
 
         _host.Close(_options.OperationDeadline);
-        if (_messages != _connection)
-            _messages.Dispose();
+        if (_messageConnection != _connection)
+            _messageConnection.Dispose();
         else if (!_connection.OwnsClient)
             _ = UnsubscribeAsync();
         _connection.Dispose();
@@ -300,8 +300,8 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
 
         await _host.CloseAsync(WaitForCleanupAsync, _options.OperationDeadline).ConfigureAwait(false);
         await _sweeper.DisposeAsync().ConfigureAwait(false);
-        if (_messages != _connection)
-            await _messages.DisposeAsync().ConfigureAwait(false);
+        if (_messageConnection != _connection)
+            await _messageConnection.DisposeAsync().ConfigureAwait(false);
         else if (!_connection.OwnsClient)
             await UnsubscribeAsync().ConfigureAwait(false);
         await _connection.DisposeAsync().ConfigureAwait(false);
@@ -330,14 +330,14 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         ArgumentNullException.ThrowIfNull(name);
         ObjectDisposedException.ThrowIf(_closed != 0, this);
         var terms = _defaults.Override(options);
-        ThrowIfTooLong(terms.Ttl, name, nameof(options));
+        ThrowIfTtlTooLong(terms.Ttl, name, nameof(options));
         return new RedisLock(kind, _keys.ForLock(name), terms, _table) { SharesHeld = options is { ShareHeld: true } };
     }
 
     private Func<LockName, IElection> CreateElectionFactory(RedisSession session, SessionElectionKind kind) =>
-        name => new RedisElection(session.CreateLock(kind, name), kind, _messages, _observers);
+        name => new RedisElection(session.CreateLock(kind, name), kind, _messageConnection, _observers);
 
-    private void ThrowIfTooLong(TimeSpan ttl, LockName name, string parameter) =>
+    private void ThrowIfTtlTooLong(TimeSpan ttl, LockName name, string parameter) =>
         TtlLimit.ThrowIfExceeded(_options.RestartHoldOff, ttl, "lock", name, parameter);
 
     private IDetachedLease Attach(DetachedGrant grant) => GetKind(grant) switch
@@ -352,7 +352,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         KindSuffix.Election => _election,
         KindSuffix.Reader => _readWrite.Reader,
         KindSuffix.Writer => _readWrite.Writer,
-        _ => new SemaphoreKind(grant.Permits, _permitMismatchLog, _permits, _services),
+        _ => new SemaphoreKind(grant.Permits, _permitMismatchLog, _permitStore, _services),
     };
 
     // The waiter left the queue while the handoff was in flight. Leaving again releases the lock.
@@ -361,8 +361,8 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
 
     private void OnForced(ForcedReleaseMessage forced)
     {
-        _forcedReleaseHandler.OnForced(forced);
-        _observers.OnForced(forced.LockKey);
+        _forcedReleaseHandler.OnForcedRelease(forced);
+        _observers.OnForcedRelease(forced.LockKey);
     }
 
     private async Task WaitForCleanupAsync()
@@ -373,7 +373,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
 
     private Task UnsubscribeAsync()
     {
-        var wakeChannelClosed = _wake.CloseAsync(_options.OperationDeadline);
+        var wakeChannelClosed = _wakeChannel.CloseAsync(_options.OperationDeadline);
         var forcedChannelClosed = _forcedChannel.CloseAsync(_options.OperationDeadline);
         return Task.WhenAll(wakeChannelClosed, forcedChannelClosed);
     }

@@ -35,9 +35,9 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
     private readonly LeaseHost _host;
     private readonly Sweeper _sweeper;
     private readonly KeySpace _keys;
-    private readonly FreedChannel _freed;
-    private readonly ServerRejoin _admission;
-    private readonly UnusedServerAdmission _firstUse;
+    private readonly FreedChannel _freedChannel;
+    private readonly ServerRejoin _rejoin;
+    private readonly UnusedServerAdmission _unusedServers;
     private readonly QuorumServer[] _servers;
     private readonly ContentionServices _services;
     private readonly LockTable _table;
@@ -69,30 +69,30 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         _keys = setup.Keys;
         _host = setup.CreateHost(connection: null);
         _sweeper = new Sweeper(_host);
-        _freed = new FreedChannel(_keys.FreedChannel, clock, setup.Random);
+        _freedChannel = new FreedChannel(_keys.FreedChannel, clock, setup.Random);
         _servers =
         [
             .. _options.Quorum.Select(server => new QuorumServer(GetServerName(server), connect(setup, server), _keys, _host, _options.OperationDeadline)),
         ];
         foreach (var server in _servers)
         {
-            _freed.ListenOn(server.Connection);
+            _freedChannel.ListenOn(server.Connection);
             server.Connection.WhenRestored(_sweeper.RetryNow);
-            server.Connection.EnableEvictionWarning(ProviderSetup.Evicted);
+            server.Connection.EnableEvictionWarning(ProviderSetup.EvictionRisk);
         }
 
-        _admission = new ServerRejoin(_servers, clock, _options.EffectiveHoldOff);
-        _firstUse = new UnusedServerAdmission(_servers, clock, _options.EffectiveHoldOff, logger);
+        _rejoin = new ServerRejoin(_servers, clock, _options.EffectiveHoldOff);
+        _unusedServers = new UnusedServerAdmission(_servers, clock, _options.EffectiveHoldOff, logger);
         var reports = _servers
             .OrderBy(server => server.Name, StringComparer.Ordinal)
             .Select(server => new ReportStore(server.Runner, _options.OperationDeadline));
-        _services = new ContentionServices(_host, ids, _freed, _sweeper, _options)
+        _services = new ContentionServices(_host, ids, _freedChannel, _sweeper, _options)
         {
-            Stripes = setup.Stripes,
+            StripeCount = setup.StripeCount,
             Deadlocks = new DeadlockDetector([.. reports], _host, ids.Random),
         };
         _table = new LockTable(_services);
-        _mutex = new QuorumKind(new QuorumStore(_servers, clock, _freed, _admission, _firstUse, _options.OperationDeadline), _services);
+        _mutex = new QuorumKind(new QuorumStore(_servers, clock, _freedChannel, _rejoin, _unusedServers, _options.OperationDeadline), _services);
     }
 
     IEnumerable<ScriptRunner> IHasConnections.Runners => _servers.Select(server => server.Runner);
@@ -107,7 +107,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         ObjectDisposedException.ThrowIf(_closed != 0, this);
         try
         {
-            await _admission.BeginFirstUseAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+            await _rejoin.BeginFirstUseAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (StoreFailure failure)
         {
@@ -149,9 +149,9 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
     /// <inheritdoc/>
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
-        var parts = JointParts.Flatten<RedisLock, LockTable>(locks, _table, static (part, table) => part.BelongsTo(table));
+        var parts = MultiLockParts.Flatten<RedisLock, LockTable>(locks, _table, static (part, table) => part.BelongsTo(table));
         ObjectDisposedException.ThrowIf(_closed != 0, this);
-        return parts is [var only] ? only : new QuorumJointLock(parts, _host.Clock.Provider);
+        return parts is [var only] ? only : new QuorumMultiLock(parts, _host.Clock.Provider);
     }
 
     /// <summary>Not supported on a quorum.</summary>
@@ -198,7 +198,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
             GetWarningAsync = GetWarningAsync,
             IsInRedis = true,
             MaxTtl = _options.EffectiveHoldOff,
-            ExpectUnusedServers = _firstUse.Expect,
+            ExpectUnusedServers = _unusedServers.Expect,
         };
         return features.GetService(serviceType);
     }
@@ -231,7 +231,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         if (wasClosed)
             return false;
         _table.Close();
-        _admission.Dispose();
+        _rejoin.Dispose();
         return true;
     }
 

@@ -31,7 +31,7 @@ if (args is [StartupApp.Verb, var variant, var redis])
 IScenario[] scenarios =
 [
     new PairScenario(), ContentionScenario.Mutex, ContentionScenario.Semaphore, ContentionScenario.ReadWrite,
-    new HandoffScenario(), new IdleScenario(), new RefuseScenario(), new HeldScenario(),
+    new HandoffScenario(), new IdleScenario(), new FailedAcquireScenario(), new HeldScenario(),
     new MultiScenario(), new DeadlockScenario(), new QuorumScenario(), new ListScenario(),
     new RequestScenario(), new ServiceScenario(), new OptimisticScenario(), new HistoryScenario(),
     new WatchesScenario(), new FencingScenario(), new MicroScenario(), new StartupScenario(),
@@ -54,7 +54,7 @@ catch (UsageException usageError)
 
 if (options.Help)
 {
-    Console.WriteLine(CommandLineParser.HelpText(scenarios));
+    Console.WriteLine(CommandLineParser.GetHelpText(scenarios));
     return Success;
 }
 

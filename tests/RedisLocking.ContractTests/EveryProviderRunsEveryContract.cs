@@ -41,7 +41,7 @@ public sealed class EveryProviderRunsEveryContract
     private static IEnumerable<string> FindMissingTestClasses(IEnumerable<Type> contracts, IEnumerable<Type> fixtures, IEnumerable<Type> types) =>
         from contract in contracts
         from fixture in fixtures
-        where ((ProviderFixture)Activator.CreateInstance(fixture)!).Offers(contract)
+        where ((ProviderFixture)Activator.CreateInstance(fixture)!).Supports(contract)
         let suite = contract.MakeGenericType(fixture)
         where !types.Any(type => type.IsSealed && type.BaseType == suite)
         select $"{contract.Name.Split('`')[0]} for {fixture.Name}";

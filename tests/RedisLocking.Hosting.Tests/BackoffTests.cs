@@ -10,9 +10,9 @@ public sealed class BackoffTests
     {
         var backoff = new Backoff();
         foreach (var seconds in new[] { 1, 2, 4, 8, 16, 30, 30 })
-            backoff.Next().TotalSeconds.ShouldBeInRange(seconds / 2.0, seconds);
+            backoff.GetNextDelay().TotalSeconds.ShouldBeInRange(seconds / 2.0, seconds);
 
-        Enumerable.Range(0, 50).Select(_ => backoff.Next()).Distinct().Count().ShouldBeGreaterThan(40);
+        Enumerable.Range(0, 50).Select(_ => backoff.GetNextDelay()).Distinct().Count().ShouldBeGreaterThan(40);
     }
 
     [Fact]
@@ -20,11 +20,11 @@ public sealed class BackoffTests
     {
         var backoff = new Backoff();
         for (var failure = 0; failure < 10; failure++)
-            backoff.Next();
+            backoff.GetNextDelay();
 
         backoff.ReportLeadership(TimeSpan.FromSeconds(29));
-        backoff.Next().TotalSeconds.ShouldBeGreaterThan(1);
+        backoff.GetNextDelay().TotalSeconds.ShouldBeGreaterThan(1);
         backoff.ReportLeadership(TimeSpan.FromSeconds(30));
-        backoff.Next().TotalSeconds.ShouldBeInRange(0.5, 1);
+        backoff.GetNextDelay().TotalSeconds.ShouldBeInRange(0.5, 1);
     }
 }

@@ -22,7 +22,7 @@ public sealed class MatrixRun : IAsyncLifetime
     {
         foreach (var seed in Enumerable.Range(_firstSeed, _seeds))
         {
-            var plans = new Sampler(seed).Plans();
+            var plans = new Sampler(seed).CreatePlans();
             _applications += plans.Count;
             _endpoints += plans.Sum(plan => plan.Endpoints.Count);
 

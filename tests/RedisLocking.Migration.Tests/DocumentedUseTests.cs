@@ -26,7 +26,7 @@ public sealed class DocumentedUseTests(RedisServerFixture redis) : IAsyncDisposa
         (await application.GetOrCreateAsync("a", key => key + "1")).ShouldBe("a1");
         (await application.GetOrCreateAsync("a", key => key + "2")).ShouldBe("a1");
 
-        application.Done.ShouldBe(
+        application.CompletedSteps.ShouldBe(
             ["async", "try async", "with a timeout", "sync", "try sync", "one call", "watched", "paid", "emptied", "throttled", "transferred"]);
         foreach (var name in new[] { "account", "cache", "cart", "cart/upgradeable", "database", "from", "to" })
             (await _locks.Administration.FindAsync(name)).ShouldBeNull();
@@ -42,6 +42,6 @@ public sealed class DocumentedUseTests(RedisServerFixture redis) : IAsyncDisposa
         application.Lock("order");
         redlockFactory.Dispose();
 
-        application.Done.ShouldBe(["without a wait", "after a wait", "cancelable", "sync", "sync, after a wait"]);
+        application.CompletedSteps.ShouldBe(["without a wait", "after a wait", "cancelable", "sync", "sync, after a wait"]);
     }
 }

@@ -117,13 +117,13 @@ public sealed class ApiDescriptionTests
                 && type.ToString().Contains("integer", StringComparison.Ordinal))
             .Select(field => field.Name)
             .ShouldBeEmpty();
-        string Field(string schema, string name) => schemas.GetProperty(schema).GetProperty("properties").GetProperty(name).ToString();
-        Field("LeaseAnswer", "lease").ShouldContain("\"type\": \"string\"");
-        Field("LeaseAnswer", "token").ShouldContain("\"type\": \"integer\"");
-        Field("AcquireRequest", "mode").ShouldContain("\"exclusive\"");
-        Field("AcquireRequest", "permits").ShouldContain("\"maximum\": 1000000");
-        Field("ProblemDetails", "type").ShouldContain("urn:redislocking:problem:conflict");
-        Field("ProblemDetails", "maxWait").ShouldContain("\"type\": \"number\"");
+        string GetFieldSchema(string schema, string name) => schemas.GetProperty(schema).GetProperty("properties").GetProperty(name).ToString();
+        GetFieldSchema("LeaseAnswer", "lease").ShouldContain("\"type\": \"string\"");
+        GetFieldSchema("LeaseAnswer", "token").ShouldContain("\"type\": \"integer\"");
+        GetFieldSchema("AcquireRequest", "mode").ShouldContain("\"exclusive\"");
+        GetFieldSchema("AcquireRequest", "permits").ShouldContain("\"maximum\": 1000000");
+        GetFieldSchema("ProblemDetails", "type").ShouldContain("urn:redislocking:problem:conflict");
+        GetFieldSchema("ProblemDetails", "maxWait").ShouldContain("\"type\": \"number\"");
     }
 
     private static IEnumerable<string?> GetParameters(JsonElement document, string path, string method) =>

@@ -15,7 +15,7 @@ internal sealed class Dice(int seed) : Random
     public TimeSpan UpTo(TimeSpan max) => max * NextDouble();
 
     /// <summary>Returns a duration for which each order of magnitude is equally likely.</summary>
-    public TimeSpan Scale(TimeSpan min, TimeSpan max) => min * Math.Pow(max / min, NextDouble());
+    public TimeSpan NextLogUniform(TimeSpan min, TimeSpan max) => min * Math.Pow(max / min, NextDouble());
 
     public override double NextDouble()
     {

@@ -64,7 +64,7 @@ public sealed class SimulationTests
 
     private static async Task<string> GetOutputAsync(params string[] arguments)
     {
-        using var seeds = Process.Start(new ProcessStartInfo("dotnet", [typeof(Seeds).Assembly.Location, .. arguments]) { RedirectStandardOutput = true })!;
+        using var seeds = Process.Start(new ProcessStartInfo("dotnet", [typeof(SeedRunner).Assembly.Location, .. arguments]) { RedirectStandardOutput = true })!;
         return await seeds.StandardOutput.ReadToEndAsync();
     }
 }

@@ -7,14 +7,14 @@ public enum Kind
     Reader,
     Writer,
     Semaphore,
-    Several,
+    MultiLock,
 }
 
 internal static class Kinds
 {
     public static TheoryData<Kind> All => [.. Enum.GetValues<Kind>()];
 
-    public static IDistributedLock Order(this ILockProvider locks, Kind kind) => kind switch
+    public static IDistributedLock CreateOrderLock(this ILockProvider locks, Kind kind) => kind switch
     {
         Kind.Mutex => locks.Mutex("order:42"),
         Kind.Reader => locks.ReadLock("order:42"),

@@ -23,7 +23,7 @@ internal static class Providers
 
     public static string NewPrefix() => $"t{Guid.NewGuid():N}";
 
-    public static async Task<string[]> KeysAsync(this RedisServer server, string prefix = "locks")
+    public static async Task<string[]> GetKeysAsync(this RedisServer server, string prefix = "locks")
     {
         var keys = await server.CliAsync("KEYS", $"{prefix}:*");
         return [.. keys.Texts.Select(key => key!).Order(StringComparer.Ordinal)];
@@ -49,12 +49,12 @@ internal static class Providers
     public static Task<bool> IsGrantingAsync(this RedisLockProvider locks) => locks.CanLockAsync("probe");
 
     /// <summary>Waits until the lease is lost, and returns the elapsed time.</summary>
-    public static async Task<TimeSpan> UntilLostAsync(this ILockLease lease, TimeSpan atMost)
+    public static async Task<TimeSpan> UntilLostAsync(this ILockLease lease, TimeSpan timeout)
     {
         var startedAt = TimeProvider.System.GetTimestamp();
         var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = lease.Lost.Register(() => lost.TrySetResult());
-        await lost.Task.WaitAsync(atMost);
+        await lost.Task.WaitAsync(timeout);
         return TimeProvider.System.GetElapsedTime(startedAt);
     }
 

@@ -25,7 +25,7 @@ public sealed class MemoryDocumentStore : IDocumentStore
     {
         lock (_gate)
         {
-            Guard(lease);
+            CheckFence_NeedsGate(lease);
             return Task.FromResult(_documents.GetValueOrDefault(id));
         }
     }
@@ -34,7 +34,7 @@ public sealed class MemoryDocumentStore : IDocumentStore
     {
         lock (_gate)
         {
-            Guard(lease);
+            CheckFence_NeedsGate(lease);
             if (_documents.TryGetValue(id, out var document))
                 _documents[id] = document with { Text = text, SavedBy = savedBy };
         }
@@ -54,7 +54,7 @@ public sealed class MemoryDocumentStore : IDocumentStore
         return Task.CompletedTask;
     }
 
-    private void Guard(ILockLease lease)
+    private void CheckFence_NeedsGate(ILockLease lease)
     {
         ArgumentNullException.ThrowIfNull(lease);
         lease.ThrowIfLost();

@@ -6,11 +6,11 @@ namespace DocumentEditor.Documents;
 /// <summary>Stores documents in PostgreSQL. Each operation under a lease checks the fencing token first, in the same transaction.</summary>
 public sealed class PostgresDocumentStore(NpgsqlDataSource database, SqlFence fence) : IDocumentStore
 {
-    private const string Columns = "SELECT id, title, text, saved_by FROM documents";
+    private const string SelectDocuments = "SELECT id, title, text, saved_by FROM documents";
 
     public async Task<IReadOnlyList<Document>> ListAsync()
     {
-        await using var command = database.CreateCommand($"{Columns} ORDER BY id");
+        await using var command = database.CreateCommand($"{SelectDocuments} ORDER BY id");
         return await ReadAsync(command);
     }
 
@@ -54,7 +54,7 @@ public sealed class PostgresDocumentStore(NpgsqlDataSource database, SqlFence fe
 
     private static async Task<Document?> FindAsync(NpgsqlConnection connection, int id)
     {
-        await using var command = new NpgsqlCommand($"{Columns} WHERE id = $1", connection) { Parameters = { new() { Value = id } } };
+        await using var command = new NpgsqlCommand($"{SelectDocuments} WHERE id = $1", connection) { Parameters = { new() { Value = id } } };
         var documents = await ReadAsync(command);
         return documents.SingleOrDefault();
     }

@@ -47,7 +47,7 @@ public static class EditingEndpoints
             return Problems.NotYourEdit();
 
         var renewed = await edit.RenewAsync(ct);
-        return renewed ? Results.NoContent() : Problems.EditHasEnded();
+        return renewed ? Results.NoContent() : Problems.EditLost();
     }
 
     private static async Task<IResult> SaveAsync(int id, SaveRequest request, ClaimsPrincipal user, ILockProvider locks, IDocumentStore documents)

@@ -30,12 +30,12 @@ public static class SignInEndpoints
             if (!UserName.IsValid(name))
                 return Results.Problem(Problems.InvalidUserName().ProblemDetails);
 
-            response.Cookies.Append(StandInAuthentication.CookieName, name!, Cookie());
+            response.Cookies.Append(StandInAuthentication.CookieName, name!, CreateCookieOptions());
             return Results.NoContent();
         });
 
-        user.MapDelete("", (HttpResponse response) => response.Cookies.Delete(StandInAuthentication.CookieName, Cookie()));
+        user.MapDelete("", (HttpResponse response) => response.Cookies.Delete(StandInAuthentication.CookieName, CreateCookieOptions()));
     }
 
-    private static CookieOptions Cookie() => new() { HttpOnly = true, SameSite = SameSiteMode.Strict };
+    private static CookieOptions CreateCookieOptions() => new() { HttpOnly = true, SameSite = SameSiteMode.Strict };
 }

@@ -20,7 +20,7 @@ internal sealed class EmbeddedGarnet : IAsyncDisposable
 
     public static EmbeddedGarnet Start()
     {
-        var port = FreePort();
+        var port = FindFreePort();
         var server = new GarnetServer(
         [
             "--bind", "127.0.0.1", "--port", port.ToString(CultureInfo.InvariantCulture),
@@ -38,7 +38,7 @@ internal sealed class EmbeddedGarnet : IAsyncDisposable
         return ValueTask.CompletedTask;
     }
 
-    private static int FreePort()
+    private static int FindFreePort()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();

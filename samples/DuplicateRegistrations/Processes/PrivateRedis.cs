@@ -33,7 +33,7 @@ internal sealed class PrivateRedis : IAsyncDisposable
         {
             try
             {
-                return await StartOnceAsync(program, FreePort(), cancellationToken);
+                return await StartOnceAsync(program, FindFreePort(), cancellationToken);
             }
             catch (ChildFailedException) when (attempt < MaxAttempts)
             {
@@ -68,7 +68,7 @@ internal sealed class PrivateRedis : IAsyncDisposable
         }
     }
 
-    private static int FreePort()
+    private static int FindFreePort()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();

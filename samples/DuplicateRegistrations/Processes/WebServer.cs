@@ -35,7 +35,7 @@ internal sealed partial class WebServer : IAsyncDisposable
         ];
 
         var listening = new TaskCompletionSource<Uri>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var process = ChildProcess.Start(DotnetProgram(), arguments, folder, line =>
+        var process = ChildProcess.Start(GetDotnetPath(), arguments, folder, line =>
         {
             if (ListeningOn().Match(line) is { Success: true } match)
                 listening.TrySetResult(new Uri(match.Groups["address"].Value));
@@ -56,7 +56,7 @@ internal sealed partial class WebServer : IAsyncDisposable
     public ValueTask DisposeAsync() => _process.DisposeAsync();
 
     // Use the host that runs this program, because the one on the PATH might be missing or have a different version.
-    private static string DotnetProgram() => Path.GetFullPath(
+    private static string GetDotnetPath() => Path.GetFullPath(
         Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", OperatingSystem.IsWindows() ? "dotnet.exe" : "dotnet"));
 
     [GeneratedRegex(@"Now listening on: (?<address>http://\S+)", RegexOptions.ExplicitCapture)]

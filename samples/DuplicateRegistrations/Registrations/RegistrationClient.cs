@@ -47,7 +47,7 @@ internal sealed class RegistrationClient : IDisposable
 
     /// <summary>Retries the registration while it's in progress or the server is unavailable.</summary>
     /// <returns>The user's ID, or null if the final response isn't 201.</returns>
-    public async Task<Guid?> RegisterAgainAsync(Uri api, string userName, Guid key, CancellationToken cancellationToken)
+    public async Task<Guid?> RetryRegistrationAsync(Uri api, string userName, Guid key, CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -73,20 +73,20 @@ internal sealed class RegistrationClient : IDisposable
     public Task CheckHealthAsync(Uri api, CancellationToken cancellationToken) => _http.GetStringAsync(new Uri(api, "health"), cancellationToken);
 
     /// <summary>Returns the rows that are stored for a user name.</summary>
-    public async Task<IReadOnlyList<UserRow>> RowsAsync(Uri api, string userName, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<UserRow>> GetRowsAsync(Uri api, string userName, CancellationToken cancellationToken)
     {
         var rows = await _http.GetFromJsonAsync<UserRow[]>(new Uri(api, $"users?userName={Uri.EscapeDataString(userName)}"), cancellationToken);
         return rows ?? [];
     }
 
-    public async Task<int> PointsAsync(Uri api, Guid userId, CancellationToken cancellationToken)
+    public async Task<int> GetPointsAsync(Uri api, Guid userId, CancellationToken cancellationToken)
     {
         var balance = await _http.GetFromJsonAsync<Balance>(new Uri(api, $"points/{userId}"), cancellationToken);
         return balance!.Points;
     }
 
     /// <summary>Returns the total number of points that the points service has granted.</summary>
-    public async Task<long> TotalPointsAsync(Uri pointsService, CancellationToken cancellationToken)
+    public async Task<long> GetTotalPointsAsync(Uri pointsService, CancellationToken cancellationToken)
     {
         var total = await _http.GetFromJsonAsync<Total>(new Uri(pointsService, "points"), cancellationToken);
         return total!.Points;

@@ -5,7 +5,7 @@ using DuplicateRegistrations.Processes;
 namespace DuplicateRegistrations.Registrations;
 
 /// <summary>Starts the servers, sends bursts of requests to them, and then checks the stored data.</summary>
-internal sealed class RegistrationRun(JobOptions options, SharedRedis redis, bool useLock, Action<int> usersDone)
+internal sealed class RegistrationRun(JobOptions options, SharedRedis redis, bool useLock, Action<int> reportProgress)
 {
     private const int WelcomePoints = 100;
     private const int WarmUpAttempts = 10;
@@ -22,16 +22,16 @@ internal sealed class RegistrationRun(JobOptions options, SharedRedis redis, boo
         var responses = new ResponseCounts();
         for (var done = 0; done < _users.Length; done++)
         {
-            usersDone(done);
+            reportProgress(done);
             await SendBurstAsync(site, client, _users[done], responses, cancellationToken);
         }
 
-        usersDone(_users.Length);
+        reportProgress(_users.Length);
         var result = await InspectAsync(site, client, responses, redis.CountLocks(_keySpace), cancellationToken);
         if (!useLock)
             return result;
 
-        var lostResponses = await LostAnswers.RunAsync(site, client, options.Users, cancellationToken);
+        var lostResponses = await LostResponseResult.RunAsync(site, client, options.Users, cancellationToken);
         return result with { LostAnswers = lostResponses };
     }
 
@@ -46,8 +46,8 @@ internal sealed class RegistrationRun(JobOptions options, SharedRedis redis, boo
                 try
                 {
                     await client.CheckHealthAsync(api, cancellationToken);
-                    await client.RowsAsync(api, "warm-up", cancellationToken);
-                    await client.PointsAsync(api, Guid.Empty, cancellationToken);
+                    await client.GetRowsAsync(api, "warm-up", cancellationToken);
+                    await client.GetPointsAsync(api, Guid.Empty, cancellationToken);
                     break;
                 }
                 catch (HttpRequestException busy) when (busy.StatusCode == HttpStatusCode.ServiceUnavailable && attempt < WarmUpAttempts)
@@ -76,7 +76,7 @@ internal sealed class RegistrationRun(JobOptions options, SharedRedis redis, boo
         var onceEach = true;
         foreach (var user in _users)
         {
-            var rows = await client.RowsAsync(site.Apis[0], user, cancellationToken);
+            var rows = await client.GetRowsAsync(site.Apis[0], user, cancellationToken);
             stored += rows.Count;
             if (rows is not [var row])
             {
@@ -84,11 +84,11 @@ internal sealed class RegistrationRun(JobOptions options, SharedRedis redis, boo
                 continue;
             }
 
-            var userPoints = await client.PointsAsync(site.Apis[0], row.Id, cancellationToken);
+            var userPoints = await client.GetPointsAsync(site.Apis[0], row.Id, cancellationToken);
             onceEach &= userPoints == WelcomePoints;
         }
 
-        var points = await client.TotalPointsAsync(site.PointsService, cancellationToken);
+        var points = await client.GetTotalPointsAsync(site.PointsService, cancellationToken);
         return new RunResult(_users.Length, responses, stored, points, locksLeft, onceEach && points == (long)WelcomePoints * _users.Length);
     }
 }

@@ -22,7 +22,7 @@ internal sealed class ResponseCounts
     /// <summary>Gets the number of other responses and failed requests.</summary>
     public int Unexpected => _unexpected;
 
-    public int All => Created + Conflicts + AlreadyRegistered + Unexpected;
+    public int Total => Created + Conflicts + AlreadyRegistered + Unexpected;
 
     /// <summary>Gets the number of unexpected responses by description.</summary>
     public ConcurrentDictionary<string, int> UnexpectedByDescription { get; } = new(StringComparer.Ordinal);

@@ -10,7 +10,7 @@ namespace DuplicateRegistrations.Registrations;
 internal sealed record RunResult(int Users, ResponseCounts Responses, int UsersStored, long PointsGranted, int LocksLeft, bool OnceEach)
 {
     /// <summary>Gets the result for the clients that disconnected and retried, or null for the run without the lock.</summary>
-    public LostAnswers? LostAnswers { get; init; }
+    public LostResponseResult? LostAnswers { get; init; }
 
     /// <summary>
     /// Gets a value indicating whether each user was registered once, all duplicates were rejected, no lock remains, and every retry

@@ -8,7 +8,7 @@ internal sealed class SharedRedis : IAsyncDisposable
     private const int KeysPerCommand = 1_000;
 
     private readonly ConnectionMultiplexer _connection;
-    private readonly string _run = $"duplicate-registrations:{Guid.NewGuid():N}";
+    private readonly string _keyPrefix = $"duplicate-registrations:{Guid.NewGuid():N}";
 
     private SharedRedis(ConnectionMultiplexer connection, string endpoint)
     {
@@ -32,26 +32,26 @@ internal sealed class SharedRedis : IAsyncDisposable
         }
     }
 
-    public string NewKeySpace(string name) => $"{_run}:{name}";
+    public string NewKeySpace(string name) => $"{_keyPrefix}:{name}";
 
     /// <summary>Counts the held locks, which are all lock keys except the permanent fencing token counter.</summary>
     public int CountLocks(string keySpace)
     {
         var prefix = $"{keySpace}:locks:";
-        return Keys(prefix).Count(key => !key.ToString().StartsWith($"{prefix}token", StringComparison.Ordinal));
+        return ScanKeys(prefix).Count(key => !key.ToString().StartsWith($"{prefix}token", StringComparison.Ordinal));
     }
 
     public async ValueTask DisposeAsync()
     {
         using (_connection)
         {
-            foreach (var keys in Keys(_run).Chunk(KeysPerCommand))
+            foreach (var keys in ScanKeys(_keyPrefix).Chunk(KeysPerCommand))
                 await _connection.GetDatabase().KeyDeleteAsync(keys);
         }
     }
 
     // IServer.Keys uses SCAN, which doesn't block a shared server. The prefix contains no pattern characters, so it needs no escaping.
-    private IEnumerable<RedisKey> Keys(string keyPrefix) =>
+    private IEnumerable<RedisKey> ScanKeys(string keyPrefix) =>
         _connection.GetServer(_connection.GetEndPoints()[0]).Keys(pattern: $"{keyPrefix}*", pageSize: KeysPerCommand);
 }
 

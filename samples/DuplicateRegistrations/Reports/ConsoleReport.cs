@@ -15,17 +15,17 @@ internal static class ConsoleReport
             .AddColumn("")
             .AddColumn(new TableColumn("without the lock").RightAligned())
             .AddColumn(new TableColumn("with the lock").RightAligned());
-        Row("users", without.Users, with.Users);
-        Row("requests", without.Responses.All, with.Responses.All);
+        AddRow("users", without.Users, with.Users);
+        AddRow("requests", without.Responses.Total, with.Responses.Total);
         table.AddEmptyRow();
-        Row("201 Created", without.Responses.Created, with.Responses.Created);
-        Row("409 RegistrationInProgress", without.Responses.Conflicts, with.Responses.Conflicts);
-        Row("409 UserAlreadyRegistered", without.Responses.AlreadyRegistered, with.Responses.AlreadyRegistered);
-        Row("anything else", without.Responses.Unexpected, with.Responses.Unexpected);
+        AddRow("201 Created", without.Responses.Created, with.Responses.Created);
+        AddRow("409 RegistrationInProgress", without.Responses.Conflicts, with.Responses.Conflicts);
+        AddRow("409 UserAlreadyRegistered", without.Responses.AlreadyRegistered, with.Responses.AlreadyRegistered);
+        AddRow("anything else", without.Responses.Unexpected, with.Responses.Unexpected);
         table.AddEmptyRow();
-        Row("rows stored", without.UsersStored, with.UsersStored);
-        Row("points granted", without.PointsGranted, with.PointsGranted);
-        Row("locks left behind", withoutLock: null, with.LocksLeft);
+        AddRow("rows stored", without.UsersStored, with.UsersStored);
+        AddRow("points granted", without.PointsGranted, with.PointsGranted);
+        AddRow("locks left behind", withoutLock: null, with.LocksLeft);
         console.WriteLine();
         console.Write(table);
 
@@ -45,8 +45,8 @@ internal static class ConsoleReport
         else
             console.MarkupLineInterpolated($"[red]With the lock: a check failed. See the table.[/]");
 
-        void Row(string label, long? withoutLock, long? withLock) => table.AddRow(label, Text(withoutLock), Text(withLock));
+        void AddRow(string label, long? withoutLock, long? withLock) => table.AddRow(label, FormatNumber(withoutLock), FormatNumber(withLock));
     }
 
-    private static string Text(long? number) => number?.ToString("N0", CultureInfo.InvariantCulture) ?? "–";
+    private static string FormatNumber(long? number) => number?.ToString("N0", CultureInfo.InvariantCulture) ?? "–";
 }

@@ -19,7 +19,7 @@ internal static class JsonReport
                 result.Provider,
                 result.Servers,
                 withLock.Users,
-                Requests = responses.All,
+                Requests = responses.Total,
                 responses.Created,
                 responses.Conflicts,
                 responses.AlreadyRegistered,

@@ -7,7 +7,7 @@ public sealed class Bank(IVersionedStore store)
 {
     private static readonly StmOptions RetryOptions = new() { MaxAttempts = 1000 };
 
-    public Task OpenAsync(string account, int balance) => store.PutAsync(Key(account), new Account { Balance = balance }, Expected.Absent).AsTask();
+    public Task OpenAsync(string account, int balance) => store.PutAsync(GetKey(account), new Account { Balance = balance }, Expected.Absent).AsTask();
 
     /// <summary>Moves money in one transaction. Both accounts must be in the same hash slot, or on a standalone server.</summary>
     /// <returns>true if the balance was sufficient; otherwise, false.</returns>
@@ -20,8 +20,8 @@ public sealed class Bank(IVersionedStore store)
                 return false;
             payer.Balance -= amount;
             payee.Balance += amount;
-            tx.Put(Key(from), payer);
-            tx.Put(Key(to), payee);
+            tx.Put(GetKey(from), payer);
+            tx.Put(GetKey(to), payee);
             return true;
         },
         RetryOptions);
@@ -51,7 +51,7 @@ public sealed class Bank(IVersionedStore store)
     /// <summary>Completes the account's pending transfer, if any. Multiple processes can call this method concurrently.</summary>
     public async Task FinishAsync(string from)
     {
-        var entry = await store.GetAsync<Account>(Key(from));
+        var entry = await store.GetAsync<Account>(GetKey(from));
         if (entry?.Value.Outgoing is not { } transfer)
             return;
 
@@ -63,7 +63,7 @@ public sealed class Bank(IVersionedStore store)
                     return;
                 payee.Balance += transfer.Amount;
                 payee.Received[from] = transfer.Number;
-                tx.Put(Key(transfer.To), payee);
+                tx.Put(GetKey(transfer.To), payee);
             },
             RetryOptions);
         await store.RunAsync(
@@ -73,7 +73,7 @@ public sealed class Bank(IVersionedStore store)
                 if (payer.Outgoing?.Number != transfer.Number)
                     return;
                 payer.Outgoing = null;
-                tx.Put(Key(from), payer);
+                tx.Put(GetKey(from), payer);
             },
             RetryOptions);
     }
@@ -81,7 +81,7 @@ public sealed class Bank(IVersionedStore store)
     /// <summary>Reads a consistent snapshot of the accounts. In Redis Cluster, a snapshot can't span multiple hash slots.</summary>
     public async Task<Ledger> ReadAsync(IReadOnlyList<string> accounts)
     {
-        var entries = await store.GetAllAsync<Account>(accounts.Select(Key));
+        var entries = await store.GetAllAsync<Account>(accounts.Select(GetKey));
         return new Ledger(accounts.Zip(entries).ToDictionary(pair => pair.First, pair => pair.Second!.Value));
     }
 
@@ -96,15 +96,15 @@ public sealed class Bank(IVersionedStore store)
             payer.Balance -= amount;
             payer.Sent++;
             payer.Outgoing = new Transfer(payer.Sent, to, amount);
-            tx.Put(Key(from), payer);
+            tx.Put(GetKey(from), payer);
             return DebitResult.Debited;
         },
         RetryOptions);
 
     private static async Task<Account> ReadAsync(StmTransaction tx, string account) =>
-        await tx.GetAsync<Account>(Key(account)) ?? throw new ArgumentException($"There is no account '{account}'.", nameof(account));
+        await tx.GetAsync<Account>(GetKey(account)) ?? throw new ArgumentException($"There is no account '{account}'.", nameof(account));
 
-    private static string Key(string account) => $"account:{account}";
+    private static string GetKey(string account) => $"account:{account}";
 
     private enum DebitResult
     {

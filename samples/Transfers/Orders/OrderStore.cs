@@ -18,7 +18,7 @@ public sealed class OrderStore(IVersionedStore store)
             var lines = snapshot.Member<int>(Head)?.Value ?? 0;
             try
             {
-                await group.ChangeAsync(snapshot.Version, [EntryChange.Put(group.Key(Line(lines)), text), EntryChange.Put(group.Key(Head), lines + 1)]);
+                await group.ChangeAsync(snapshot.Version, [EntryChange.Put(group.Key(GetLineName(lines)), text), EntryChange.Put(group.Key(Head), lines + 1)]);
                 return;
             }
             catch (VersionConflictException)
@@ -35,12 +35,12 @@ public sealed class OrderStore(IVersionedStore store)
         while (true)
         {
             var head = await group.ReadAsync([Head]);
-            var names = Enumerable.Range(0, head.Member<int>(Head)?.Value ?? 0).Select(Line).ToList();
+            var names = Enumerable.Range(0, head.Member<int>(Head)?.Value ?? 0).Select(GetLineName).ToList();
             var lines = await group.ReadAsync(names);
             if (lines.Version == head.Version)
                 return [.. names.Select(name => lines.Member<string>(name)!.Value)];
         }
     }
 
-    private static string Line(int number) => "line:" + number.ToString(CultureInfo.InvariantCulture);
+    private static string GetLineName(int number) => "line:" + number.ToString(CultureInfo.InvariantCulture);
 }

@@ -5,7 +5,7 @@ internal sealed class WorkerPool(string redis, string prefix, TimeProvider time)
 {
     private readonly List<WorkerProcess> _workers = [];
 
-    public int Killed { get; private set; }
+    public int KilledCount { get; private set; }
 
     public async Task RunAsync(int processes, TimeSpan duration, TimeSpan killEvery)
     {
@@ -20,7 +20,7 @@ internal sealed class WorkerPool(string redis, string prefix, TimeProvider time)
             _workers[victimIndex].Kill();
             _workers[victimIndex].Dispose();
             _workers[victimIndex] = WorkerProcess.Start(redis, prefix, duration - time.GetElapsedTime(startedAt));
-            Killed++;
+            KilledCount++;
         }
 
         await Task.WhenAll(_workers.Select(worker => worker.WaitForExitAsync()));

@@ -16,7 +16,7 @@ public sealed class DelayingUserStore(IUserStore store, TimeProvider time, IOpti
         return await store.AddAsync(name, user, grant, registered, lease);
     }
 
-    public Task<IReadOnlyList<PointsGrant>> UnsentAsync() => store.UnsentAsync();
+    public Task<IReadOnlyList<PointsGrant>> GetUnsentGrantsAsync() => store.GetUnsentGrantsAsync();
 
     public Task MarkSentAsync(PointsGrant grant) => store.MarkSentAsync(grant);
 }

@@ -5,5 +5,5 @@ public interface IPoints
 {
     Task GrantAsync(PointsGrant grant);
 
-    Task<int> BalanceAsync(Guid userId);
+    Task<int> GetBalanceAsync(Guid userId);
 }

@@ -11,5 +11,5 @@ public sealed class LocalPoints(IPointsLedger ledger) : IPoints
         return ledger.GrantAsync(grant.UserId, grant.Points);
     }
 
-    public Task<int> BalanceAsync(Guid userId) => ledger.BalanceAsync(userId);
+    public Task<int> GetBalanceAsync(Guid userId) => ledger.GetBalanceAsync(userId);
 }

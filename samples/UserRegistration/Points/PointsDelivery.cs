@@ -16,7 +16,7 @@ public sealed class PointsDelivery(IUserStore users, IPoints points, ILogger<Poi
             await points.GrantAsync(grant);
             await users.MarkSentAsync(grant); // If this fails, the grant is sent again, which is safe because it's idempotent.
         }
-        catch (Exception failure) when (Outage.Is(failure))
+        catch (Exception failure) when (Outage.IsTransientFailure(failure))
         {
             logger.LogWarning("The points of user {UserId} are sent later: {Failure}", grant.UserId, failure.Message);
         }
@@ -26,14 +26,14 @@ public sealed class PointsDelivery(IUserStore users, IPoints points, ILogger<Poi
     {
         try
         {
-            var unsent = await users.UnsentAsync();
+            var unsent = await users.GetUnsentGrantsAsync();
             foreach (var grant in unsent)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 await TryDeliverAsync(grant);
             }
         }
-        catch (Exception failure) when (Outage.Is(failure))
+        catch (Exception failure) when (Outage.IsTransientFailure(failure))
         {
             logger.LogWarning("Failed to read the unsent grants: {Failure}", failure.Message);
         }

@@ -10,7 +10,7 @@ public sealed class PointsServiceClient(HttpClient http) : IPoints
         response.EnsureSuccessStatusCode();
     }
 
-    public async Task<int> BalanceAsync(Guid userId)
+    public async Task<int> GetBalanceAsync(Guid userId)
     {
         var response = await http.GetFromJsonAsync<PointsResponse>($"points/{userId}");
         return response?.Points ?? 0;

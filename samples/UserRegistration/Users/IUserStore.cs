@@ -14,7 +14,7 @@ public interface IUserStore
     Task<bool> AddAsync(UserName name, User user, PointsGrant grant, RegistrationResponse registered, ILockLease lease);
 
     /// <summary>Returns the grants that haven't been marked as sent.</summary>
-    Task<IReadOnlyList<PointsGrant>> UnsentAsync();
+    Task<IReadOnlyList<PointsGrant>> GetUnsentGrantsAsync();
 
     Task MarkSentAsync(PointsGrant grant);
 }

@@ -32,7 +32,7 @@ public sealed class MemoryUserStore : IUserStore
         return Task.FromResult(true);
     }
 
-    public Task<IReadOnlyList<PointsGrant>> UnsentAsync()
+    public Task<IReadOnlyList<PointsGrant>> GetUnsentGrantsAsync()
     {
         lock (_gate)
             return Task.FromResult<IReadOnlyList<PointsGrant>>([.. _unsent.Values]);

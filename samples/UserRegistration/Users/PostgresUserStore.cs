@@ -45,7 +45,7 @@ public sealed class PostgresUserStore(
         return true;
     }
 
-    public async Task<IReadOnlyList<PointsGrant>> UnsentAsync()
+    public async Task<IReadOnlyList<PointsGrant>> GetUnsentGrantsAsync()
     {
         await using var command = database.CreateCommand("SELECT user_id, points FROM points_unsent");
         await using var reader = await command.ExecuteReaderAsync();

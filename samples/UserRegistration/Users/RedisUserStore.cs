@@ -15,12 +15,12 @@ namespace UserRegistration.Users;
 public sealed class RedisUserStore(SampleRedis redis, IOptions<RegistrationOptions> options) : IUserStore
 {
     private readonly bool _usesFence = options.Value is { UseLock: true, UseFence: true };
-    private readonly RedisKey _unsent = redis.Key("points-unsent");
+    private readonly RedisKey _unsent = redis.GetKey("points-unsent");
 
     public async Task<IReadOnlyList<User>> FindAsync(UserName name)
     {
         ArgumentNullException.ThrowIfNull(name);
-        var rows = await redis.CallAsync(database => database.ListRangeAsync(Key(name)));
+        var rows = await redis.CallAsync(database => database.ListRangeAsync(GetKey(name)));
         return [.. rows.Select(row => JsonSerializer.Deserialize<User>((string)row!)!)];
     }
 
@@ -38,7 +38,7 @@ public sealed class RedisUserStore(SampleRedis redis, IOptions<RegistrationOptio
         return true;
     }
 
-    public async Task<IReadOnlyList<PointsGrant>> UnsentAsync()
+    public async Task<IReadOnlyList<PointsGrant>> GetUnsentGrantsAsync()
     {
         var unsent = await redis.CallAsync(database => database.HashGetAllAsync(_unsent));
         return [.. unsent.Select(grant => new PointsGrant(Guid.Parse((string)grant.Name!), (int)grant.Value))];
@@ -54,10 +54,10 @@ public sealed class RedisUserStore(SampleRedis redis, IOptions<RegistrationOptio
     {
         if (_usesFence)
             await lease.GuardAsync(transaction);
-        _ = transaction.ListRightPushAsync(Key(name), JsonSerializer.Serialize(user));
+        _ = transaction.ListRightPushAsync(GetKey(name), JsonSerializer.Serialize(user));
         _ = transaction.HashSetAsync(_unsent, grant.UserId.ToString(), grant.Points);
         return await transaction.ExecuteAsync();
     }
 
-    private RedisKey Key(UserName name) => redis.Key($"users:{name.Normalized}");
+    private RedisKey GetKey(UserName name) => redis.GetKey($"users:{name.Normalized}");
 }

@@ -7,9 +7,9 @@ namespace RedisLocking;
 /// </remarks>
 public sealed class DeadlockOptions
 {
-    private readonly Setting<TimeSpan> _searchAfter = new();
-    private readonly Setting<bool> _detect = new();
-    private readonly Setting<bool> _quickVictim = new();
+    private readonly TrackedOption<TimeSpan> _searchAfter = new();
+    private readonly TrackedOption<bool> _detect = new();
+    private readonly TrackedOption<bool> _quickVictim = new();
 
     /// <summary>
     /// Gets or sets how long a caller that holds other locks waits before it searches for a deadlock. Setting this property changes the
@@ -18,8 +18,8 @@ public sealed class DeadlockOptions
     /// <value>10 ms to 1 h. Default: 1 s. Ignored if <see cref="Detect"/> is false.</value>
     public TimeSpan SearchAfter
     {
-        get => _searchAfter.Read(TimeSpan.FromSeconds(1));
-        set => _searchAfter.Write(value);
+        get => _searchAfter.GetValue(TimeSpan.FromSeconds(1));
+        set => _searchAfter.SetValue(value);
     }
 
     /// <summary>
@@ -29,8 +29,8 @@ public sealed class DeadlockOptions
     /// <value>Default: true.</value>
     public bool Detect
     {
-        get => _detect.Read(true);
-        set => _detect.Write(value);
+        get => _detect.GetValue(true);
+        set => _detect.SetValue(value);
     }
 
     /// <summary>
@@ -44,8 +44,8 @@ public sealed class DeadlockOptions
     /// </value>
     public bool QuickVictim
     {
-        get => _quickVictim.Read(_detect.IsSet || _searchAfter.IsSet);
-        set => _quickVictim.Write(value);
+        get => _quickVictim.GetValue(_detect.IsSet || _searchAfter.IsSet);
+        set => _quickVictim.SetValue(value);
     }
 
     /// <summary>

@@ -11,7 +11,7 @@ namespace RedisLocking;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LockLeaseAccessor : ILockLeaseAccessor
 {
-    private static readonly AsyncLocal<HeldLease?> CurrentScope = new();
+    private static readonly AsyncLocal<LeaseScope?> CurrentScope = new();
 
     /// <inheritdoc/>
     public ILockLease? Lease => FindInnermost()?.Lease;
@@ -66,13 +66,13 @@ public sealed class LockLeaseAccessor : ILockLeaseAccessor
     public IDisposable Follow(Func<(ILockLease? Lease, IReadOnlyList<ILockLease> Parts)> current)
     {
         ArgumentNullException.ThrowIfNull(current);
-        var scope = new HeldLease(current, FindInnermost());
+        var scope = new LeaseScope(current, FindInnermost());
         CurrentScope.Value = scope;
         return scope;
     }
 
     // An async flow can outlive its scope, so skip the scopes that have no lease and use the enclosing one.
-    private static HeldLease? FindInnermost()
+    private static LeaseScope? FindInnermost()
     {
         var held = CurrentScope.Value;
         while (held is { Lease: null })
@@ -80,7 +80,7 @@ public sealed class LockLeaseAccessor : ILockLeaseAccessor
         return held;
     }
 
-    internal static void Leave(HeldLease scope)
+    internal static void Leave(LeaseScope scope)
     {
         if (CurrentScope.Value == scope)
             CurrentScope.Value = scope.Parent;

@@ -8,7 +8,7 @@ namespace RedisLocking;
 /// </summary>
 public interface IMessageLocks
 {
-    private const string ReadsProperties = "Lock templates read message properties by reflection. The call throws if a property was trimmed.";
+    private const string TrimmingWarning = "Lock templates read message properties by reflection. The call throws if a property was trimmed.";
 
     /// <summary>
     /// Acquires the locks that the message specifies, runs the work, and releases the locks. The work can get the lease from
@@ -23,12 +23,12 @@ public interface IMessageLocks
     /// <exception cref="LockTemplateValueException">A value in the message can't be used in a lock name.</exception>
     /// <exception cref="LockHeldByFlowException">The calling async flow already holds the lock.</exception>
     /// <exception cref="InvalidOperationException">The attribute is invalid. The exception message includes the type and the reason.</exception>
-    [RequiresUnreferencedCode(ReadsProperties)]
+    [RequiresUnreferencedCode(TrimmingWarning)]
     Task RunAsync(object message, Func<CancellationToken, Task> work, CancellationToken cancellationToken = default);
 
     /// <inheritdoc cref="RunAsync(object, Func{CancellationToken, Task}, CancellationToken)"/>
     /// <returns>The result of the work.</returns>
-    [RequiresUnreferencedCode(ReadsProperties)]
+    [RequiresUnreferencedCode(TrimmingWarning)]
     Task<TResult> RunAsync<TResult>(object message, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken = default);
 
     /// <summary>
@@ -39,12 +39,12 @@ public interface IMessageLocks
     /// <param name="scope">The scoped service provider that the handler uses.</param>
     /// <param name="work">The rest of the pipeline. Its cancellation token is canceled when the lease is lost.</param>
     /// <param name="cancellationToken">A token that cancels the wait and the work.</param>
-    [RequiresUnreferencedCode(ReadsProperties)]
+    [RequiresUnreferencedCode(TrimmingWarning)]
     Task RunAsync(object message, IServiceProvider scope, Func<CancellationToken, Task> work, CancellationToken cancellationToken = default);
 
     /// <inheritdoc cref="RunAsync(object, IServiceProvider, Func{CancellationToken, Task}, CancellationToken)"/>
     /// <returns>The result of the work.</returns>
-    [RequiresUnreferencedCode(ReadsProperties)]
+    [RequiresUnreferencedCode(TrimmingWarning)]
     Task<TResult> RunAsync<TResult>(
         object message, IServiceProvider scope, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken = default);
 }

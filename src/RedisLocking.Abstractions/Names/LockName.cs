@@ -31,7 +31,7 @@ public sealed class LockName : IEquatable<LockName>
         var bytes = CountBytes(value);
         if (bytes > MaxBytes)
         {
-            var excerpt = Printable.Text(value, Printable.MaxExcerptLength);
+            var excerpt = Printable.Escape(value, Printable.MaxExcerptLength);
             throw new ArgumentException($"A lock name must be 1 to 1,024 bytes of UTF-8; this one has {bytes}: '{excerpt}'.", nameof(value));
         }
 
@@ -77,7 +77,7 @@ public sealed class LockName : IEquatable<LockName>
     /// <summary>
     /// Returns the name for logs and messages, with control characters written as <c>\u000A</c>. The exact text is <see cref="Value"/>.
     /// </summary>
-    public override string ToString() => Printable.Text(Value);
+    public override string ToString() => Printable.Escape(Value);
 
     private static int CountBytes(string value)
     {

@@ -48,7 +48,7 @@ public readonly ref struct LockNameInterpolatedStringHandler
         var text = value is IFormattable formattable ? formattable.ToString(format, CultureInfo.InvariantCulture) : value?.ToString();
         if (text is null)
         {
-            var excerpt = Printable.Text(_name.ToString(), Printable.MaxExcerptLength);
+            var excerpt = Printable.Escape(_name.ToString(), Printable.MaxExcerptLength);
             throw new ArgumentException($"A value in a lock name is null (after '{excerpt}').", nameof(value));
         }
 

@@ -17,22 +17,22 @@ internal static class NameValue
     private const int ExtraCapacity = 16;
 
     private static readonly SearchValues<char> Separators = SearchValues.Create(":/|,;=&#?");
-    private static readonly SearchValues<char> Escaped = SearchValues.Create(":/|,;=&#?%{}");
+    private static readonly SearchValues<char> ReservedCharacters = SearchValues.Create(":/|,;=&#?%{}");
 
     public static bool HasSeparator(ReadOnlySpan<char> literal) => literal.ContainsAny(Separators);
 
     /// <summary>Returns the value as it appears in a name. Returns the same string if nothing must be escaped.</summary>
-    public static string Escape(string value) => value.AsSpan().ContainsAny(Escaped) ? EscapeCore(value) : value;
+    public static string Escape(string value) => value.AsSpan().ContainsAny(ReservedCharacters) ? EscapeCore(value) : value;
 
     private static string EscapeCore(ReadOnlySpan<char> value)
     {
         var escaped = new StringBuilder(value.Length + ExtraCapacity);
-        var index = value.IndexOfAny(Escaped);
+        var index = value.IndexOfAny(ReservedCharacters);
         while (index >= 0)
         {
             escaped.Append(value[..index]).Append(CultureInfo.InvariantCulture, $"%{(int)value[index]:X2}");
             value = value[(index + 1)..];
-            index = value.IndexOfAny(Escaped);
+            index = value.IndexOfAny(ReservedCharacters);
         }
 
         return escaped.Append(value).ToString();

@@ -10,7 +10,7 @@ internal static class Printable
     public const int MaxExcerptLength = 64;
 
     /// <summary>Escapes unsafe characters, and replaces the text after <paramref name="maxLength"/> characters with an ellipsis.</summary>
-    public static string Text(string value, int maxLength = int.MaxValue)
+    public static string Escape(string value, int maxLength = int.MaxValue)
     {
         if (value.Length <= maxLength && !value.Any(NeedsEscape))
             return value;

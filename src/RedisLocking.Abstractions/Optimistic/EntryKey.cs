@@ -24,7 +24,7 @@ internal static class EntryKey
             if (bytes <= StoreLimits.MaxKeyBytes)
                 return key;
 
-            var message = $"A {description} must be 1 to 1,024 bytes of UTF-8; this one has {bytes}: '{Printable.Text(key, MaxQuotedLength)}'.";
+            var message = $"A {description} must be 1 to 1,024 bytes of UTF-8; this one has {bytes}: '{Printable.Escape(key, MaxQuotedLength)}'.";
             throw new ArgumentException(message, paramName);
         }
         catch (EncoderFallbackException exception)

@@ -15,7 +15,7 @@ public sealed class StoreUnavailableException : Exception
     /// <param name="innerException">The client's exception, or null if there is none.</param>
     public StoreUnavailableException(string key, string why, bool mayHaveHappened, Exception? innerException = null)
         : base(
-            $"The store request for '{Printable.Text(key)}' failed: {why}. "
+            $"The store request for '{Printable.Escape(key)}' failed: {why}. "
             + $"{(mayHaveHappened ? "It is unknown whether the request was executed." : "Nothing was changed.")}",
             innerException)
     {

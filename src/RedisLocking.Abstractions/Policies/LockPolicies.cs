@@ -6,7 +6,7 @@ namespace RedisLocking;
 /// </summary>
 public sealed class LockPolicies
 {
-    private readonly Dictionary<string, LockPolicy> _named = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, LockPolicy> _policiesByName = new(StringComparer.Ordinal);
 
     /// <summary>Gets or sets the policy that's used if an attribute doesn't specify one.</summary>
     /// <value>The default policy doesn't wait, rejects the request if the lock store is unavailable, and signals a lost lease.</value>
@@ -30,7 +30,7 @@ public sealed class LockPolicies
     public bool AcceptAnyValue { get; set; }
 
     /// <summary>Gets the names of the registered policies.</summary>
-    public IReadOnlyCollection<string> Names => _named.Keys;
+    public IReadOnlyCollection<string> Names => _policiesByName.Keys;
 
     /// <summary>Adds a named policy.</summary>
     /// <param name="name">The case-sensitive name of the policy.</param>
@@ -41,7 +41,7 @@ public sealed class LockPolicies
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         ArgumentNullException.ThrowIfNull(policy);
-        if (!_named.TryAdd(name, policy))
+        if (!_policiesByName.TryAdd(name, policy))
             throw new ArgumentException($"A lock policy '{name}' already exists.", nameof(name));
         return this;
     }
@@ -52,7 +52,7 @@ public sealed class LockPolicies
     {
         if (name is null)
             return Default;
-        return _named.TryGetValue(name, out var policy)
+        return _policiesByName.TryGetValue(name, out var policy)
             ? policy
             : throw new ArgumentException($"There is no lock policy '{name}'. {FormatRemedy(name)}", nameof(name));
     }
@@ -68,19 +68,19 @@ public sealed class LockPolicies
         if (attribute.Wait is { } wait)
         {
             const string Allowed = "0 or more, or -1 to wait until the lock is free";
-            policy = Override(nameof(LockedAttribute.WaitMilliseconds), Allowed, wait, () => policy with { Wait = wait });
+            policy = ApplyOverride(nameof(LockedAttribute.WaitMilliseconds), Allowed, wait, () => policy with { Wait = wait });
         }
 
         if (attribute.Ttl is { } ttl)
         {
             const string Allowed = "between 100 (100 ms) and 86,400,000 (24 h)";
-            policy = Override(nameof(LockedAttribute.TtlMilliseconds), Allowed, ttl, () => policy with { Ttl = ttl });
+            policy = ApplyOverride(nameof(LockedAttribute.TtlMilliseconds), Allowed, ttl, () => policy with { Ttl = ttl });
         }
 
         if (attribute.ExplicitMinHold is { } minHold)
         {
             const string Allowed = "between 0 and 86,400,000 (24 h)";
-            policy = Override(nameof(LockedAttribute.MinHoldMilliseconds), Allowed, minHold, () => policy with { MinHold = minHold });
+            policy = ApplyOverride(nameof(LockedAttribute.MinHoldMilliseconds), Allowed, minHold, () => policy with { MinHold = minHold });
         }
 
         if (attribute.ExplicitWhenValueIsMissing is { } whenMissing)
@@ -95,10 +95,10 @@ public sealed class LockPolicies
     private string FormatRemedy(string name)
     {
         var registration = $"builder.Services.Configure<LockPolicies>(policies => policies.Add(\"{name}\", new LockPolicy {{ … }}))";
-        if (_named.Count == 0)
+        if (_policiesByName.Count == 0)
             return $"Register it with {registration}.";
 
-        var registered = string.Join(", ", _named.Keys.Order(StringComparer.Ordinal).Select(static known => $"'{known}'"));
+        var registered = string.Join(", ", _policiesByName.Keys.Order(StringComparer.Ordinal).Select(static known => $"'{known}'"));
         return $"Use one of the registered policies ({registered}), or register it with {registration}.";
     }
 
@@ -125,7 +125,7 @@ public sealed class LockPolicies
     }
 
     // The policy validates the range, but the error message must refer to the attribute property that the user set.
-    private static LockPolicy Override(string property, string allowed, TimeSpan value, Func<LockPolicy> change)
+    private static LockPolicy ApplyOverride(string property, string allowed, TimeSpan value, Func<LockPolicy> change)
     {
         try
         {

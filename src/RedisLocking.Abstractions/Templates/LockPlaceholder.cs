@@ -11,13 +11,13 @@ public sealed class LockPlaceholder
 {
     private readonly Func<string, string>[] _modifiers;
 
-    internal LockPlaceholder(string text, string? source, string path, IReadOnlyList<string> modifiers, Func<string, string>[] functions)
+    internal LockPlaceholder(string text, string? source, string path, IReadOnlyList<string> modifiers, Func<string, string>[] modifierFunctions)
     {
         Text = text;
         Source = source;
         Path = path;
         Modifiers = modifiers;
-        _modifiers = functions;
+        _modifiers = modifierFunctions;
     }
 
     /// <summary>Gets the text before the first colon, such as <c>body</c>, or null if there's no colon.</summary>

@@ -29,9 +29,9 @@ public sealed partial class LockTemplate
     /// <exception cref="ArgumentException">The number of values differs from the number of placeholders.</exception>
     public LockName Format(params ReadOnlySpan<string?> values)
     {
-        var modified = Modify(values, ApplyModifiersAndValidate);
+        var modified = ApplyModifiers(values, ApplyModifiersAndValidate);
         var text = JoinTruncated(modified);
-        if (Fits(text))
+        if (FitsInLockName(text))
             return new LockName(text);
 
         var placeholder = FindPlaceholderWithMaxValueLength(values);
@@ -48,9 +48,9 @@ public sealed partial class LockTemplate
     /// <exception cref="ArgumentException">The number of values differs from the number of placeholders.</exception>
     public LockName FormatAnyValue(params ReadOnlySpan<string?> values)
     {
-        var modified = Modify(values, static (placeholder, value) => placeholder.Apply(IsValidUnicode(value) ? value : ReplaceInvalidUnicode(value)));
+        var modified = ApplyModifiers(values, static (placeholder, value) => placeholder.Apply(IsValidUnicode(value) ? value : ReplaceInvalidUnicode(value)));
         var text = JoinTruncated(modified);
-        if (Fits(text))
+        if (FitsInLockName(text))
             return new LockName(text);
 
         // An escaped value never contains two consecutive percent signs, so a shorter value can't produce this name.
@@ -58,7 +58,7 @@ public sealed partial class LockTemplate
         return new LockName($"{text.AsSpan(0, prefixLength)}%%{HashFullName(modified)}");
     }
 
-    private static bool Fits(string name) => Encoding.UTF8.GetByteCount(name) <= LockName.MaxBytes;
+    private static bool FitsInLockName(string name) => Encoding.UTF8.GetByteCount(name) <= LockName.MaxBytes;
 
     private static bool IsValidUnicode(string value) => Utf16.IndexOfLoneSurrogate(value) < 0 && !value.Contains(ReversedByteOrderMark);
 
@@ -82,7 +82,7 @@ public sealed partial class LockTemplate
         return modified;
     }
 
-    private string[] Modify(ReadOnlySpan<string?> values, Func<LockPlaceholder, string, string> modify)
+    private string[] ApplyModifiers(ReadOnlySpan<string?> values, Func<LockPlaceholder, string, string> modify)
     {
         if (values.Length != _placeholders.Length)
         {

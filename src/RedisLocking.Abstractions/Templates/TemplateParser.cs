@@ -22,7 +22,7 @@ internal sealed class TemplateParser
         var parser = new TemplateParser(text);
         var error = parser.ReadTemplate();
         template = error is null ? parser.Build() : null;
-        return error is null ? null : $"The lock template '{Printable.Text(text, MaxQuotedLength)}' {error}";
+        return error is null ? null : $"The lock template '{Printable.Escape(text, MaxQuotedLength)}' {error}";
     }
 
     private LockTemplate Build() => new(_text, _literals[0], [.. _placeholders], [.. _literals.Skip(1)]);

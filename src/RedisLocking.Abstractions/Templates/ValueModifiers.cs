@@ -11,15 +11,15 @@ internal static class ValueModifiers
 
     private static readonly FrozenDictionary<string, Func<string, string>> ByName = new Dictionary<string, Func<string, string>>(StringComparer.Ordinal)
     {
-        ["lower"] = Lower,
-        ["upper"] = Upper,
+        ["lower"] = ToLower,
+        ["upper"] = ToUpper,
         ["trim"] = static value => value.Trim(),
-        ["hash"] = Hash,
+        ["hash"] = ComputeHash,
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
     public static Func<string, string>? Find(string name) => ByName.GetValueOrDefault(name);
 
-    private static string Lower(string value)
+    private static string ToLower(string value)
     {
         // Normalize again after the change of case: an H with a macron below is two characters in NFC, but its lower-case
         // letter is one.
@@ -29,7 +29,7 @@ internal static class ValueModifiers
         return Normalization.Compose(lower.ToUpperInvariant().ToLowerInvariant());
     }
 
-    private static string Upper(string value) => Normalization.Compose(Lower(value).ToUpperInvariant());
+    private static string ToUpper(string value) => Normalization.Compose(ToLower(value).ToUpperInvariant());
 
-    private static string Hash(string value) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(value)));
+    private static string ComputeHash(string value) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(value)));
 }

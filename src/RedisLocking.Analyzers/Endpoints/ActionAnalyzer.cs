@@ -40,7 +40,7 @@ internal sealed class ActionAnalyzer : DiagnosticAnalyzer
 
         // A Key on the controller isn't checked, because it might be optional or intended for only some actions.
         var location = action.Locations[0];
-        Check(TemplateLiteral.FindAll(types.FindIdempotentAttribute(action), "Key", location, context.CancellationToken));
+        ReportInvalidPlaceholders(TemplateLiteral.FindAll(types.FindIdempotentAttribute(action), "Key", location, context.CancellationToken));
         if (FindLock(action, controller, types) is not { } locked)
             return;
 
@@ -52,10 +52,10 @@ internal sealed class ActionAnalyzer : DiagnosticAnalyzer
         }
 
         var templates = TemplateLiteral.FindAll(locked, location, context.CancellationToken);
-        Check(isOnAction ? templates : templates.Select(template => template with { Location = location }));
+        ReportInvalidPlaceholders(isOnAction ? templates : templates.Select(template => template with { Location = location }));
 
-        void Check(IEnumerable<TemplateLiteral> written) =>
-            PlaceholderError.Report(written, placeholder => CreatePlaceholders().Validate(placeholder), context.ReportDiagnostic);
+        void ReportInvalidPlaceholders(IEnumerable<TemplateLiteral> literals) =>
+            PlaceholderError.Report(literals, placeholder => CreatePlaceholders().Validate(placeholder), context.ReportDiagnostic);
 
         EndpointPlaceholders CreatePlaceholders() =>
             new(ActionRoute.Find(action, controller, endpoints), FindInputs(action, controller, context.CancellationToken), isAction: true);

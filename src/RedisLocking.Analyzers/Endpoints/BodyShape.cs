@@ -13,7 +13,7 @@ internal static class BodyShape
     {
         foreach (var segment in path)
         {
-            if (!IsPlain(type))
+            if (!IsPlainObject(type))
                 return true;
             var property = GetJsonMembers(type).FirstOrDefault(member => IsNamed(member, segment));
             if (property.Type is null)
@@ -29,7 +29,7 @@ internal static class BodyShape
     {
         foreach (var segment in path)
         {
-            if (!IsPlain(type))
+            if (!IsPlainObject(type))
                 return false;
             var property = GetJsonMembers(type).FirstOrDefault(member => IsNamed(member, segment));
             if (property.Type is null)
@@ -37,18 +37,18 @@ internal static class BodyShape
             type = UnwrapNullable(property.Type);
         }
 
-        return !IsPlain(type);
+        return !IsPlainObject(type);
     }
 
     /// <summary>Returns the JSON names of a plain type's properties, or null if they're unknown.</summary>
     public static IReadOnlyList<string>? GetNames(ITypeSymbol type) =>
-        IsPlain(type) ? [.. GetJsonMembers(type).Select(member => member.JsonName ?? CamelCase(member.Name)).Distinct(StringComparer.Ordinal)] : null;
+        IsPlainObject(type) ? [.. GetJsonMembers(type).Select(member => member.JsonName ?? ToCamelCase(member.Name)).Distinct(StringComparer.Ordinal)] : null;
 
     private static bool IsNamed((string Name, string? JsonName, ITypeSymbol Type) member, string segment) =>
         Normalize(member.Name) == Normalize(segment) || (member.JsonName is not null && Normalize(member.JsonName) == Normalize(segment));
 
     // A plain type is an application's class or struct whose JSON consists of exactly its properties and fields.
-    private static bool IsPlain(ITypeSymbol type)
+    private static bool IsPlainObject(ITypeSymbol type)
     {
         if (type is not INamedTypeSymbol { TypeKind: TypeKind.Class or TypeKind.Struct, IsAbstract: false, SpecialType: SpecialType.None })
             return false;
@@ -88,7 +88,7 @@ internal static class BodyShape
 
     private static string Normalize(string name) => string.Concat(name.Where(char.IsLetterOrDigit)).ToUpperInvariant();
 
-    private static string CamelCase(string name) => name.Length == 0 ? name : char.ToLowerInvariant(name[0]) + name[1..];
+    private static string ToCamelCase(string name) => name.Length == 0 ? name : char.ToLowerInvariant(name[0]) + name[1..];
 
     private static IEnumerable<ITypeSymbol> GetTypeHierarchy(ITypeSymbol? type)
     {

@@ -37,9 +37,9 @@ internal sealed class EndpointTypes
     /// <summary>Determines whether the type is <c>WebApplication</c>. Routes that are mapped directly on it have no prefix.</summary>
     public bool IsApplication(ITypeSymbol? type) => LockingTypes.AreSame(type, _application);
 
-    public bool IsController(INamedTypeSymbol type) => IsDerived(type, _controller);
+    public bool IsController(INamedTypeSymbol type) => DerivesFrom(type, _controller);
 
-    public bool IsPageModel(INamedTypeSymbol type) => IsDerived(type, _pageModel);
+    public bool IsPageModel(INamedTypeSymbol type) => DerivesFrom(type, _pageModel);
 
     public static bool IsPageHandler(IMethodSymbol method) =>
         method is { MethodKind: MethodKind.Ordinary, DeclaredAccessibility: Accessibility.Public, IsStatic: false, IsGenericMethod: false }
@@ -61,11 +61,11 @@ internal sealed class EndpointTypes
         return hasPrefix && !name.StartsWith("OnPageHandler", StringComparison.Ordinal);
     }
 
-    private static bool IsDerived(INamedTypeSymbol type, INamedTypeSymbol? from)
+    private static bool DerivesFrom(INamedTypeSymbol type, INamedTypeSymbol? baseType)
     {
         for (var parent = type.BaseType; parent is not null; parent = parent.BaseType)
         {
-            if (LockingTypes.AreSame(parent, from))
+            if (LockingTypes.AreSame(parent, baseType))
                 return true;
         }
 

@@ -79,15 +79,15 @@ internal sealed class HandlerInputs
         { TypeKind: TypeKind.Enum } => true,
         { SpecialType: not (SpecialType.None or SpecialType.System_Object) } => true,
         { Name: "Uri" or "StringValues" } => true,
-        _ => HasStatic(type, "TryParse") || type.AllInterfaces.Any(implemented => implemented.Name == "IParsable"),
+        _ => HasStaticMethod(type, "TryParse") || type.AllInterfaces.Any(implemented => implemented.Name == "IParsable"),
     };
 
     private static bool HasCustomBinding(ITypeSymbol type) =>
         type.TypeKind is TypeKind.TypeParameter or TypeKind.Error or TypeKind.Dynamic
-        || HasStatic(type, "BindAsync")
+        || HasStaticMethod(type, "BindAsync")
         || type.AllInterfaces.Any(implemented => implemented.Name == "IBindableFromHttpContext");
 
-    private static bool HasStatic(ITypeSymbol type, string name)
+    private static bool HasStaticMethod(ITypeSymbol type, string name)
     {
         for (var declaring = type; declaring is not null; declaring = declaring.BaseType)
         {

@@ -9,17 +9,17 @@ internal sealed class DatabaseTypes(Compilation compilation)
     private readonly INamedTypeSymbol? _context = compilation.GetTypeByMetadataName("Microsoft.EntityFrameworkCore.DbContext");
     private readonly INamedTypeSymbol? _dapper = compilation.GetTypeByMetadataName("Dapper.SqlMapper");
 
-    public bool Any => _command is not null || _context is not null || _dapper is not null;
+    public bool IsAnyReferenced => _command is not null || _context is not null || _dapper is not null;
 
     public bool IsWrite(IMethodSymbol method) => method.Name switch
     {
-        "ExecuteNonQuery" or "ExecuteNonQueryAsync" => Is(method.ContainingType, _command),
-        "SaveChanges" or "SaveChangesAsync" => Is(method.ContainingType, _context),
+        "ExecuteNonQuery" or "ExecuteNonQueryAsync" => IsAssignableTo(method.ContainingType, _command),
+        "SaveChanges" or "SaveChangesAsync" => IsAssignableTo(method.ContainingType, _context),
         "Execute" or "ExecuteAsync" => LockingTypes.AreSame(method.ContainingType, _dapper),
         _ => false,
     };
 
-    private static bool Is(INamedTypeSymbol type, INamedTypeSymbol? expected)
+    private static bool IsAssignableTo(INamedTypeSymbol type, INamedTypeSymbol? expected)
     {
         if (expected is null)
             return false;

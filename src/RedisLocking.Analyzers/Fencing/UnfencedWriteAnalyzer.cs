@@ -25,7 +25,7 @@ internal sealed class UnfencedWriteAnalyzer : DiagnosticAnalyzer
             if (LockingTypes.Find(start.Compilation) is not { } types)
                 return;
             var databases = new DatabaseTypes(start.Compilation);
-            if (databases.Any)
+            if (databases.IsAnyReferenced)
                 start.RegisterOperationBlockStartAction(block => AnalyzeBlock(block, types, databases));
         });
     }
@@ -43,13 +43,13 @@ internal sealed class UnfencedWriteAnalyzer : DiagnosticAnalyzer
     private sealed class LockedMethod
     {
         private readonly ConcurrentBag<IInvocationOperation> _writes = [];
-        private volatile bool _acquires;
+        private volatile bool _acquiresLock;
         private volatile bool _isFenced;
 
         public void Analyze(IInvocationOperation call, LockingTypes types, DatabaseTypes databases)
         {
             if (types.IsAcquire(call.TargetMethod) || types.IsRun(call.TargetMethod))
-                _acquires = true;
+                _acquiresLock = true;
             else if (databases.IsWrite(call.TargetMethod))
                 _writes.Add(call);
 
@@ -67,7 +67,7 @@ internal sealed class UnfencedWriteAnalyzer : DiagnosticAnalyzer
 
         public void Report(OperationBlockAnalysisContext context)
         {
-            if (!_acquires || _isFenced)
+            if (!_acquiresLock || _isFenced)
                 return;
             foreach (var write in _writes)
                 context.ReportDiagnostic(Diagnostic.Create(Rules.UnfencedWrite, write.Syntax.GetLocation(), write.TargetMethod.Name));

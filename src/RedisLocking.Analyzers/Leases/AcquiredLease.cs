@@ -7,7 +7,7 @@ namespace RedisLocking.Analyzers.Leases;
 internal readonly struct AcquiredLease
 {
     // These members return the task or its result in another form.
-    private static readonly HashSet<string> PassThrough =
+    private static readonly HashSet<string> PassThroughMembers =
         new(StringComparer.Ordinal) { "ConfigureAwait", "AsTask", "Preserve", "WaitAsync", "GetAwaiter", "GetResult", "Result" };
 
     private AcquiredLease(IOperation value)
@@ -50,8 +50,8 @@ internal readonly struct AcquiredLease
     {
         IAwaitOperation or IParenthesizedOperation => true,
         IConversionOperation { IsImplicit: true } => true,
-        IInvocationOperation call => call.Instance == value && PassThrough.Contains(call.TargetMethod.Name),
-        IPropertyReferenceOperation property => property.Instance == value && PassThrough.Contains(property.Property.Name),
+        IInvocationOperation call => call.Instance == value && PassThroughMembers.Contains(call.TargetMethod.Name),
+        IPropertyReferenceOperation property => property.Instance == value && PassThroughMembers.Contains(property.Property.Name),
         _ => false,
     };
 }

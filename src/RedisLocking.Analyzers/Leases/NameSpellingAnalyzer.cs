@@ -11,7 +11,7 @@ namespace RedisLocking.Analyzers.Leases;
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
 {
-    private const string AllDigits = "0.############################";
+    private const string DecimalFormat = "0.############################";
 
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = [Rules.MismatchedFormat];
 
@@ -24,7 +24,7 @@ internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
             if (LockingTypes.Find(start.Compilation) is not { } types)
                 return;
 
-            var templates = new Lazy<ILookup<string, (string Text, bool IsOnType)>>(() => TemplatesByShape(new SourceNames(start.Compilation), types));
+            var templates = new Lazy<ILookup<string, (string Text, bool IsOnType)>>(() => GroupTemplatesByShape(new SourceNames(start.Compilation), types));
             start.RegisterSyntaxNodeAction(node => Analyze(node, templates), SyntaxKind.InterpolatedStringExpression);
         });
     }
@@ -95,32 +95,32 @@ internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
         name.Ancestors()
             .TakeWhile(node => node is ArgumentSyntax or ArgumentListSyntax or InvocationExpressionSyntax)
             .OfType<InvocationExpressionSyntax>()
-            .Any(call => SourceNames.Unqualified(call.Expression)?.Identifier.ValueText is "Job" or "Election");
+            .Any(call => SourceNames.GetUnqualified(call.Expression)?.Identifier.ValueText is "Job" or "Election");
 
     // Returns the expression to write instead, or null if the format might be correct. A template escapes the colons in a time, but a plain
     // string doesn't.
-    private static string? FindReplacement(ExpressionSyntax written, string type, string? format, bool isEscaped)
+    private static string? FindReplacement(ExpressionSyntax expression, string type, string? format, bool isEscaped)
     {
-        var isOperand = written is SimpleNameSyntax or MemberAccessExpressionSyntax or InvocationExpressionSyntax or ParenthesizedExpressionSyntax;
-        var operand = isOperand ? written.ToString() : $"({written})";
+        var isOperand = expression is SimpleNameSyntax or MemberAccessExpressionSyntax or InvocationExpressionSyntax or ParenthesizedExpressionSyntax;
+        var operand = isOperand ? expression.ToString() : $"({expression})";
         var value = type.EndsWith("?", StringComparison.Ordinal) ? $"{operand}!.Value" : operand;
         return (type.TrimEnd('?'), format) switch
         {
-            (_, "yyyy-MM-dd") or ("System.DateOnly", "O" or "o") or ("decimal", AllDigits) => null,
+            (_, "yyyy-MM-dd") or ("System.DateOnly", "O" or "o") or ("decimal", DecimalFormat) => null,
             ("System.DateTime" or "System.TimeOnly", "O" or "o") or (_, "HH:mm:ss.fffffff" or "yyyy-MM-ddTHH:mm:ss.fffffffZ") when isEscaped => null,
-            ("System.DateOnly" or "System.TimeOnly", _) => $"{written}:O",
+            ("System.DateOnly" or "System.TimeOnly", _) => $"{expression}:O",
             ("System.DateTimeOffset", _) => $"{value}.UtcDateTime:O",
             ("System.DateTime", _) => $"DateTime.SpecifyKind({value}.Kind == DateTimeKind.Local ? {value}.ToUniversalTime() : {value}, DateTimeKind.Utc):O",
-            ("decimal", _) => $"{written}:{AllDigits}",
+            ("decimal", _) => $"{expression}:{DecimalFormat}",
             ("bool", _) => $"({value} ? \"true\" : \"false\")",
             _ => null,
         };
     }
 
-    private static ILookup<string, (string Text, bool IsOnType)> TemplatesByShape(SourceNames names, LockingTypes types)
+    private static ILookup<string, (string Text, bool IsOnType)> GroupTemplatesByShape(SourceNames names, LockingTypes types)
     {
         var templates =
-            from call in names.Find("Locked", "LockedAttribute", "RequireLock").Select(name => SourceNames.Qualified(name).Parent!)
+            from call in names.Find("Locked", "LockedAttribute", "RequireLock").Select(name => SourceNames.GetQualified(name).Parent!)
             where names.Bind(call) is [IMethodSymbol method] && (types.IsLocked(method.ContainingType) || types.IsRequireLock(method))
             from arguments in call.ChildNodes().Skip(1)
             from text in arguments.DescendantNodes(node => names.GetConstantString(node) is null).Select(names.GetConstantString)

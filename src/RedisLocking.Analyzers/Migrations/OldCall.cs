@@ -15,7 +15,7 @@ internal sealed class OldCall
         _acquire = acquire;
         _create = create;
         Kind = kind;
-        Throws = throws;
+        ThrowsOnConflict = throws;
     }
 
     /// <summary>Gets the equivalent <c>ILockProvider</c> method: <c>Mutex</c>, <c>ReadLock</c>, <c>WriteLock</c> or <c>Semaphore</c>.</summary>
@@ -24,7 +24,7 @@ internal sealed class OldCall
     /// <summary>
     /// Gets a value indicating whether the call throws if another caller holds the lock. Otherwise, it returns null or a lock that isn't acquired.
     /// </summary>
-    public bool Throws { get; }
+    public bool ThrowsOnConflict { get; }
 
     public bool IsRedLock => _acquire.TargetMethod.Name == "CreateLockAsync";
 
@@ -44,7 +44,7 @@ internal sealed class OldCall
     /// </summary>
     public bool HasNullableArgument =>
         _acquire.Arguments.Any(argument => argument.ArgumentKind == ArgumentKind.Explicit
-            && WithoutConversion(argument.Value).Type is null or { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T });
+            && UnwrapConversion(argument.Value).Type is null or { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T });
 
     /// <summary>Analyzes a call. Returns null if it doesn't belong to an old library, or has no single-expression equivalent.</summary>
     public static OldCall? From(IInvocationOperation acquire) => acquire.TargetMethod.ContainingNamespace.ToDisplayString() switch
@@ -72,7 +72,7 @@ internal sealed class OldCall
         };
     }
 
-    private static IOperation WithoutConversion(IOperation value) =>
+    private static IOperation UnwrapConversion(IOperation value) =>
         value is IConversionOperation { IsImplicit: true } conversion ? conversion.Operand : value;
 
     private ExpressionSyntax? FindArgument(string parameter)

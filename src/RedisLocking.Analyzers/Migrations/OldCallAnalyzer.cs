@@ -24,20 +24,20 @@ internal sealed class OldCallAnalyzer : DiagnosticAnalyzer
         context.RegisterCompilationStartAction(start =>
         {
             var provider = start.Compilation.GetTypeByMetadataName("RedisLocking.ILockProvider");
-            var distributedLock = start.Compilation.GetTypeByMetadataName("RedisLocking.DistributedSynchronizationProvider") is not null;
-            var redLock = start.Compilation.GetTypeByMetadataName("RedisLocking.DistributedLockFactory") is not null;
-            if (provider is not null && (distributedLock || redLock))
-                start.RegisterOperationAction(call => Analyze(call, provider, distributedLock, redLock), OperationKind.Invocation);
+            var hasDistributedLockAdapter = start.Compilation.GetTypeByMetadataName("RedisLocking.DistributedSynchronizationProvider") is not null;
+            var hasRedLockAdapter = start.Compilation.GetTypeByMetadataName("RedisLocking.DistributedLockFactory") is not null;
+            if (provider is not null && (hasDistributedLockAdapter || hasRedLockAdapter))
+                start.RegisterOperationAction(call => Analyze(call, provider, hasDistributedLockAdapter, hasRedLockAdapter), OperationKind.Invocation);
         });
     }
 
-    private static void Analyze(OperationAnalysisContext context, INamedTypeSymbol provider, bool distributedLock, bool redLock)
+    private static void Analyze(OperationAnalysisContext context, INamedTypeSymbol provider, bool hasDistributedLockAdapter, bool hasRedLockAdapter)
     {
         var acquire = (IInvocationOperation)context.Operation;
         if (OldCall.From(acquire) is not { HasNullableArgument: false } old)
             return;
 
-        var hasAdapter = old.IsRedLock ? redLock : distributedLock;
+        var hasAdapter = old.IsRedLock ? hasRedLockAdapter : hasDistributedLockAdapter;
         if (!hasAdapter || OldHandle.FindUses(acquire) is null)
             return;
         if (FindProviderName(acquire, provider) is not { } locks)
@@ -48,7 +48,7 @@ internal sealed class OldCallAnalyzer : DiagnosticAnalyzer
             acquire.Syntax.GetLocation(),
             ImmutableDictionary<string, string?>.Empty.Add(ProviderNameKey, locks),
             old.IsRedLock ? "RedLock.net" : "DistributedLock",
-            $"{locks}.{old.Kind}(…).{(old.Throws ? "AcquireAsync" : "TryAcquireAsync")}(…)"));
+            $"{locks}.{old.Kind}(…).{(old.ThrowsOnConflict ? "AcquireAsync" : "TryAcquireAsync")}(…)"));
     }
 
     /// <summary>Returns the name of the <c>ILockProvider</c> that is in scope at the call, or null unless there is exactly one.</summary>

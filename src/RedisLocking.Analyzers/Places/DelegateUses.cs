@@ -9,7 +9,7 @@ internal sealed class DelegateUses(AnalyzedProject project)
 {
     /// <summary>Determines whether the project might use reflection to create endpoints from methods, or to copy their attributes to endpoints.</summary>
     public static bool MapsByReflection(SourceNames names) =>
-        names.Has("CreateDelegate", "RequestDelegateFactory") || (names.Has("GetCustomAttributes") && names.Has("WithMetadata", "Metadata"));
+        names.ContainsAny("CreateDelegate", "RequestDelegateFactory") || (names.ContainsAny("GetCustomAttributes") && names.ContainsAny("WithMetadata", "Metadata"));
 
     public static bool IsMap(string? method) =>
         method is "Map" or "MapGet" or "MapPost" or "MapPut" or "MapDelete" or "MapPatch" or "MapMethods" or "MapFallback";
@@ -45,7 +45,7 @@ internal sealed class DelegateUses(AnalyzedProject project)
             .Any(type => LockingTypes.AreSame(type, method.ContainingType));
     }
 
-    private static string? GetMethodName(InvocationExpressionSyntax call) => SourceNames.Unqualified(call.Expression)?.Identifier.ValueText;
+    private static string? GetMethodName(InvocationExpressionSyntax call) => SourceNames.GetUnqualified(call.Expression)?.Identifier.ValueText;
 
     private static bool IsCallOrNameOf(ExpressionSyntax use) => use.Parent switch
     {
@@ -61,7 +61,7 @@ internal sealed class DelegateUses(AnalyzedProject project)
 
     private DelegateUse Find(string name, Func<ISymbol, bool> isFunction) =>
         project.Names.Find(name)
-            .Select(SourceNames.Qualified)
+            .Select(SourceNames.GetQualified)
             .Where(use => !IsCallOrNameOf(use) && project.Names.Bind(use).Any(isFunction))
             .Select(Classify)
             .DefaultIfEmpty(DelegateUse.None)

@@ -13,10 +13,10 @@ internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpo
     public Place? Find(IMethodSymbol method, AttributeKind attribute)
     {
         if (method.MethodKind is MethodKind.AnonymousFunction or MethodKind.LocalFunction)
-            return UnlessDelegate(method, Place.Function);
+            return ApplyDelegateUse(method, Place.Function);
 
-        var family = project.WithDerivedTypes(method.ContainingType).ToList();
-        if (family.Exists(Frameworks.IsIncomplete))
+        var typeAndDerivedTypes = project.WithDerivedTypes(method.ContainingType).ToList();
+        if (typeAndDerivedTypes.Exists(Frameworks.IsIncomplete))
             return null;
 
         var isPageHandler = endpoints?.IsPageModel(method.ContainingType) is true && EndpointTypes.IsPageHandler(method);
@@ -24,32 +24,32 @@ internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpo
             return null;
 
         // Blazor converts each event handler to a delegate, so check for components before checking for delegates.
-        if (!method.IsStatic && family.Exists(Frameworks.IsComponent))
+        if (!method.IsStatic && typeAndDerivedTypes.Exists(Frameworks.IsComponent))
             return Place.ComponentMethod;
-        if (CanBeAction(method) && family.Exists(type => Frameworks.IsController(type) || Frameworks.IsGrpcService(type)))
+        if (CanBeAction(method) && typeAndDerivedTypes.Exists(type => Frameworks.IsController(type) || Frameworks.IsGrpcService(type)))
             return Place.Endpoint;
 
-        var mightBeEndpoint = (CanBeAction(method) && family.Exists(Frameworks.IsNamedController)) || family.Exists(Frameworks.IsServiceContract);
+        var mightBeEndpoint = (CanBeAction(method) && typeAndDerivedTypes.Exists(Frameworks.IsNamedController)) || typeAndDerivedTypes.Exists(Frameworks.IsServiceContract);
         if (mightBeEndpoint)
             return null;
 
-        var place = FindFrameworkPlace(family);
+        var place = FindFrameworkPlace(typeAndDerivedTypes);
         if (place is null && !MightBeMappedElsewhere(method))
             place = Place.Method;
-        return UnlessDelegate(method, place);
+        return ApplyDelegateUse(method, place);
     }
 
-    private static Place? FindFrameworkPlace(List<INamedTypeSymbol> family)
+    private static Place? FindFrameworkPlace(List<INamedTypeSymbol> typeAndDerivedTypes)
     {
-        if (family.Exists(Frameworks.IsController))
+        if (typeAndDerivedTypes.Exists(Frameworks.IsController))
             return Place.NonAction;
-        if (family.Exists(Frameworks.IsPage))
+        if (typeAndDerivedTypes.Exists(Frameworks.IsPage))
             return Place.PageMethod;
-        if (family.Exists(Frameworks.IsHub))
+        if (typeAndDerivedTypes.Exists(Frameworks.IsHub))
             return Place.HubMethod;
-        if (family.Exists(Frameworks.IsFastEndpoint))
+        if (typeAndDerivedTypes.Exists(Frameworks.IsFastEndpoint))
             return Place.FastEndpointMethod;
-        return family.Exists(Frameworks.IsRequestHandler) ? Place.Handler : null;
+        return typeAndDerivedTypes.Exists(Frameworks.IsRequestHandler) ? Place.Handler : null;
     }
 
     private static bool CanBeAction(IMethodSymbol method) =>
@@ -66,7 +66,7 @@ internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpo
             .Any(type => type?.ToDisplayString().Contains("Microsoft.AspNetCore.") is true);
 
     // A function that is mapped is an endpoint, and the role of one that is passed to other code is unknown. Any other function keeps its place.
-    private Place? UnlessDelegate(IMethodSymbol method, Place? place) => _delegates.Find(method) switch
+    private Place? ApplyDelegateUse(IMethodSymbol method, Place? place) => _delegates.Find(method) switch
     {
         DelegateUse.Mapped => Place.Endpoint,
         DelegateUse.Passed => null,

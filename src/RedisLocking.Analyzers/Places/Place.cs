@@ -40,9 +40,9 @@ internal sealed record Place(AttributePlaces Kinds, string Name, string? LockedA
 
     public static readonly Place HubMethod = new(AttributePlaces.Services, "a method of a hub", AcquireLock, "remove it, because a hub cannot be idempotent");
 
-    public static readonly Place NonAction = InsideEndpoint("a method that is not an action", "put it on the action that calls the method");
+    public static readonly Place NonAction = CreateInsideEndpoint("a method that is not an action", "put it on the action that calls the method");
 
-    public static readonly Place PageMethod = InsideEndpoint("a method of a page", "put it on the class of the page");
+    public static readonly Place PageMethod = CreateInsideEndpoint("a method of a page", "put it on the class of the page");
 
     public static readonly Place InteractiveComponent = new(
         AttributePlaces.Services, "the clicks and forms of an interactive component", AcquireLockInHandler, "remove it, because it needs an HTTP request");
@@ -51,12 +51,12 @@ internal sealed record Place(AttributePlaces Kinds, string Name, string? LockedA
 
     public static readonly Place ComponentMethod = InteractiveComponent with { Name = "a method of a component" };
 
-    public static readonly Place FastEndpointMethod = InsideEndpoint("a method of FastEndpoints", "put it on the class of the endpoint");
+    public static readonly Place FastEndpointMethod = CreateInsideEndpoint("a method of FastEndpoints", "put it on the class of the endpoint");
 
     public static readonly Place FastEndpointRequest = FastEndpointMethod with { Kinds = ServiceOrMessage.Kinds, Name = "a request of FastEndpoints" };
 
     /// <summary>Gets the <c>[ReadsLockAttributes]</c> value that a message suggests.</summary>
-    public AttributePlaces Declaration => Kinds.HasFlag(AttributePlaces.Services) ? AttributePlaces.Services : Kinds;
+    public AttributePlaces SuggestedDeclaration => Kinds.HasFlag(AttributePlaces.Services) ? AttributePlaces.Services : Kinds;
 
     public string? GetAdvice(AttributeKind attribute) => attribute switch
     {
@@ -65,5 +65,5 @@ internal sealed record Place(AttributePlaces Kinds, string Name, string? LockedA
         _ => LockedAdvice,
     };
 
-    private static Place InsideEndpoint(string name, string advice) => new(AttributePlaces.Services, name, advice, advice);
+    private static Place CreateInsideEndpoint(string name, string advice) => new(AttributePlaces.Services, name, advice, advice);
 }

@@ -10,47 +10,47 @@ internal sealed class TypePlaces(AnalyzedProject project)
     /// <summary>Classifies the type. Returns null if the project's code doesn't determine its role.</summary>
     public Place? Find(INamedTypeSymbol type, AttributeKind attribute)
     {
-        var family = project.WithDerivedTypes(type).ToList();
+        var typeAndDerivedTypes = project.WithDerivedTypes(type).ToList();
 
         // The compiler copies the attributes of _Imports.razor to each component of its folder.
-        if (family.Exists(Frameworks.IsIncomplete) || type.Name == "_Imports")
+        if (typeAndDerivedTypes.Exists(Frameworks.IsIncomplete) || type.Name == "_Imports")
             return null;
 
-        var isRequest = family.Exists(Frameworks.IsRequest);
+        var isRequest = typeAndDerivedTypes.Exists(Frameworks.IsRequest);
         if (isRequest && attribute is not AttributeKind.Idempotent)
             return Place.Request;
-        if (family.Exists(Frameworks.IsInteractive))
+        if (typeAndDerivedTypes.Exists(Frameworks.IsInteractive))
             return Place.InteractiveComponent;
 
-        var isChildComponent = Frameworks.IsComponent(type) && !project.Exports(type) && !family.Exists(Frameworks.IsRoutable);
+        var isChildComponent = Frameworks.IsComponent(type) && !project.Exports(type) && !typeAndDerivedTypes.Exists(Frameworks.IsRoutable);
         if (isChildComponent)
             return Place.Component;
-        if (family.Exists(IsEndpoint))
+        if (typeAndDerivedTypes.Exists(IsEndpoint))
             return Place.Endpoint;
 
         // A request that also runs through IMessageLocks might not need the registration for endpoints.
-        var isFastRequest = family.Exists(project.IsRequestOfFastEndpoint);
-        if (isFastRequest && attribute is AttributeKind.Locked)
-            return project.Names.Has("IMessageLocks", "ReadsLockAttributes") ? null : Place.Endpoint;
+        var isFastEndpointRequest = typeAndDerivedTypes.Exists(project.IsRequestOfFastEndpoint);
+        if (isFastEndpointRequest && attribute is AttributeKind.Locked)
+            return project.Names.ContainsAny("IMessageLocks", "ReadsLockAttributes") ? null : Place.Endpoint;
         if (CopiesAttributesOfUnknownTypes())
             return null;
         if (isRequest)
             return Place.Request;
-        if (family.Exists(Frameworks.IsNotification))
+        if (typeAndDerivedTypes.Exists(Frameworks.IsNotification))
             return Place.Notification;
-        if (family.Exists(Frameworks.IsRequestHandler))
+        if (typeAndDerivedTypes.Exists(Frameworks.IsRequestHandler))
             return Place.Handler;
-        if (family.Exists(MightBeEndpoint))
+        if (typeAndDerivedTypes.Exists(MightBeEndpoint))
             return null;
-        if (family.Exists(Frameworks.IsWorker))
+        if (typeAndDerivedTypes.Exists(Frameworks.IsWorker))
             return Place.Service;
-        if (family.Exists(Frameworks.IsMessage))
+        if (typeAndDerivedTypes.Exists(Frameworks.IsMessage))
             return Place.Message;
 
         // Another project might derive a request or a controller from an exported abstract type.
         if (type.IsAbstract && project.Exports(type))
             return null;
-        return isFastRequest ? Place.FastEndpointRequest : ClassifyByMembers(type);
+        return isFastEndpointRequest ? Place.FastEndpointRequest : ClassifyByMembers(type);
     }
 
     private static Place ClassifyByMembers(INamedTypeSymbol type)
@@ -84,7 +84,7 @@ internal sealed class TypePlaces(AnalyzedProject project)
 
     // The EndpointType property of FastEndpoints is exempt, because it always refers to a FastEndpoints endpoint class.
     private bool CopiesAttributesOfUnknownTypes() =>
-        GetCopiedTypes().Any(copied => FindTypeOfOperand(copied) is null && SourceNames.Unqualified(copied)?.Identifier.ValueText != "EndpointType")
+        GetCopiedTypes().Any(copied => FindTypeOfOperand(copied) is null && SourceNames.GetUnqualified(copied)?.Identifier.ValueText != "EndpointType")
         || DelegateUses.MapsByReflection(project.Names);
 
     // WithLockAttributesOf copies the attributes of a type to an endpoint. Returns the expression that specifies the type in each call.
@@ -92,7 +92,7 @@ internal sealed class TypePlaces(AnalyzedProject project)
     {
         foreach (var name in project.Names.Find("WithLockAttributesOf"))
         {
-            var call = SourceNames.Qualified(name).Parent as InvocationExpressionSyntax;
+            var call = SourceNames.GetQualified(name).Parent as InvocationExpressionSyntax;
             yield return call?.ArgumentList.Arguments.LastOrDefault()?.Expression ?? name;
         }
     }

@@ -23,7 +23,7 @@ internal sealed class AnalyzedProject(Compilation compilation)
 
     /// <summary>Gets a value indicating whether the project contains xUnit, NUnit, MSTest or TUnit tests.</summary>
     public bool HasTests =>
-        Names.Find("Fact", "Theory", "Test", "TestCase", "TestCaseSource", "TestMethod").Any(name => SourceNames.Qualified(name).Parent is AttributeSyntax);
+        Names.Find("Fact", "Theory", "Test", "TestCase", "TestCaseSource", "TestMethod").Any(name => SourceNames.GetQualified(name).Parent is AttributeSyntax);
 
     public bool References(string assembly) => compilation.ReferencedAssemblyNames.Any(reference => reference.Name == assembly);
 

@@ -22,7 +22,7 @@ internal sealed class Library
         if (reference is CompilationReference project)
         {
             var source = new SourceNames(project.Compilation);
-            _usesType = type => UsesPackages(assembly) && source.Has(type);
+            _usesType = type => UsesPackages(assembly) && source.ContainsAny(type);
         }
         else
         {

@@ -22,7 +22,7 @@ internal sealed class SourceNames(Compilation compilation)
     /// <summary>Returns the uses of the identifiers, excluding declarations and comments.</summary>
     public IEnumerable<SimpleNameSyntax> Find(params string[] names) => names.SelectMany(name => _uses.GetOrAdd(name, Search));
 
-    public bool Has(params string[] names) => Find(names).Any();
+    public bool ContainsAny(params string[] names) => Find(names).Any();
 
     /// <summary>Returns the symbols to which the node might refer. The list is empty if the node can't be resolved.</summary>
     public IReadOnlyList<ISymbol> Bind(SyntaxNode node) => _symbols.GetOrAdd(node, BindCore);
@@ -31,7 +31,7 @@ internal sealed class SourceNames(Compilation compilation)
     public string? GetConstantString(SyntaxNode node) => GetModel(node).GetConstantValue(node).Value as string;
 
     /// <summary>Returns the name including its qualifier, such as <c>orders.Pay</c> for <c>Pay</c>.</summary>
-    public static ExpressionSyntax Qualified(SimpleNameSyntax name) => name.Parent switch
+    public static ExpressionSyntax GetQualified(SimpleNameSyntax name) => name.Parent switch
     {
         MemberAccessExpressionSyntax access when access.Name == name => access,
         QualifiedNameSyntax qualified when qualified.Right == name => qualified,
@@ -40,7 +40,7 @@ internal sealed class SourceNames(Compilation compilation)
     };
 
     /// <summary>Returns the name without its qualifier, or null if the expression isn't a name.</summary>
-    public static SimpleNameSyntax? Unqualified(ExpressionSyntax expression) => expression switch
+    public static SimpleNameSyntax? GetUnqualified(ExpressionSyntax expression) => expression switch
     {
         MemberAccessExpressionSyntax access => access.Name,
         QualifiedNameSyntax qualified => qualified.Right,
@@ -50,12 +50,12 @@ internal sealed class SourceNames(Compilation compilation)
 
     private static IEnumerable<SimpleNameSyntax> GetNames(SyntaxTree tree) => tree.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>();
 
-    private static HashSet<string> Index(SyntaxTree tree) => new(GetNames(tree).Select(name => name.Identifier.ValueText), StringComparer.Ordinal);
+    private static HashSet<string> BuildIndex(SyntaxTree tree) => new(GetNames(tree).Select(name => name.Identifier.ValueText), StringComparer.Ordinal);
 
     private SimpleNameSyntax[] Search(string name) =>
     [
         .. compilation.SyntaxTrees
-            .Where(tree => NamesByTree.GetValue(tree, Index).Contains(name))
+            .Where(tree => NamesByTree.GetValue(tree, BuildIndex).Contains(name))
             .SelectMany(GetNames)
             .Where(use => use.Identifier.ValueText == name),
     ];

@@ -42,7 +42,7 @@ internal sealed class AttributeCheck
         if (_customReaders.MightRead(attribute, place))
             return null;
 
-        var declare = $"declare [assembly: ReadsLockAttributes(AttributePlaces.{place.Declaration})]";
+        var declare = $"declare [assembly: ReadsLockAttributes(AttributePlaces.{place.SuggestedDeclaration})]";
         var remedy = attribute switch
         {
             not AttributeKind.Idempotent when place == Place.Message => $"{advice}, and {declare}",
@@ -57,7 +57,7 @@ internal sealed class AttributeCheck
     {
         var call = (InvocationExpressionSyntax)context.Node;
         var model = context.SemanticModel;
-        if (SourceNames.Unqualified(call.Expression) is not { } name || !_calls.MightBeAttributed(name.Identifier.ValueText))
+        if (SourceNames.GetUnqualified(call.Expression) is not { } name || !_calls.MightBeAttributed(name.Identifier.ValueText))
             return null;
         if (model.GetSymbolInfo(call, context.CancellationToken).Symbol is not IMethodSymbol callee)
             return null;

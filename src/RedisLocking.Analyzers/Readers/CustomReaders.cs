@@ -34,15 +34,15 @@ internal sealed class CustomReaders(AnalyzedProject project, LockingTypes types)
 
     private bool MightLock(Place place)
     {
-        var hasCustomBehavior = place == Place.Request && (InspectsType("ILockedRequest") || project.Names.Has("LockingBehavior", "LockingStreamBehavior"));
+        var hasCustomBehavior = place == Place.Request && (InspectsType("ILockedRequest") || project.Names.ContainsAny("LockingBehavior", "LockingStreamBehavior"));
         return hasCustomBehavior || (place.Kinds.HasFlag(AttributePlaces.Messages) && UsesMessageLocks());
     }
 
-    private bool UsesMessageLocks() => project.Names.Has("IMessageLocks") || project.Libraries.Any(library => library.UsesAny("IMessageLocks"));
+    private bool UsesMessageLocks() => project.Names.ContainsAny("IMessageLocks") || project.Libraries.Any(library => library.UsesAny("IMessageLocks"));
 
     // Matches uses that inspect the type, such as GetMetadata<T>(), typeof(T) or 'is T'.
     private bool InspectsType(string type) =>
         project.Names.Find(type).Any(name =>
-            SourceNames.Qualified(name).Parent
+            SourceNames.GetQualified(name).Parent
                 is not (AttributeSyntax or ObjectCreationExpressionSyntax or BaseTypeSyntax or ExplicitInterfaceSpecifierSyntax));
 }

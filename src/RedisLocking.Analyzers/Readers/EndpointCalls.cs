@@ -9,11 +9,11 @@ namespace RedisLocking.Analyzers.Readers;
 internal sealed class EndpointCalls(AnalyzedProject project, MethodPlaces methods)
 {
     // The names of the functions that have an attribute. The three parents of its name are the attribute, its list, and the declaration.
-    private readonly Lazy<HashSet<string?>> _attributed = new(() =>
-        [.. project.Names.Find(AttributeKinds.Names).Select(name => DeclaredName(SourceNames.Qualified(name).Parent?.Parent?.Parent))]);
+    private readonly Lazy<HashSet<string?>> _attributedFunctionNames = new(() =>
+        [.. project.Names.Find(AttributeKinds.Names).Select(name => GetDeclaredName(SourceNames.GetQualified(name).Parent?.Parent?.Parent))]);
 
     /// <summary>Determines whether any function with this name has one of the attributes.</summary>
-    public bool MightBeAttributed(string name) => _attributed.Value.Contains(name);
+    public bool MightBeAttributed(string name) => _attributedFunctionNames.Value.Contains(name);
 
     /// <summary>Determines whether the call is in an endpoint that shows no sign of having equivalent protection or of opting out.</summary>
     public bool IsUnprotected(SyntaxNode call, IMethodSymbol callee, IMethodSymbol? caller, AttributeKind attribute)
@@ -42,20 +42,20 @@ internal sealed class EndpointCalls(AnalyzedProject project, MethodPlaces method
     // A convention might apply to any endpoint, unless it's chained to a MapPost or similar call for a different handler.
     private static bool MightApply(SimpleNameSyntax convention, SyntaxNode call)
     {
-        var chain = SourceNames.Qualified(convention);
+        var chain = SourceNames.GetQualified(convention);
         var names = chain.DescendantTokens().Select(token => token.ValueText).ToList();
         var isChainedToMap = names.Exists(DelegateUses.IsMap);
         if (!isChainedToMap || chain.Contains(call))
             return true;
 
-        var enclosingFunctionNames = call.Ancestors().Select(DeclaredName);
+        var enclosingFunctionNames = call.Ancestors().Select(GetDeclaredName);
         return names.Intersect(enclosingFunctionNames, StringComparer.Ordinal).Any();
     }
 
     private static IEnumerable<IMethodSymbol> WithOverridden(IMethodSymbol method) =>
         method.OverriddenMethod is { } overridden ? WithOverridden(overridden).Prepend(method) : [method];
 
-    private static string? DeclaredName(SyntaxNode? node) => node switch
+    private static string? GetDeclaredName(SyntaxNode? node) => node switch
     {
         MethodDeclarationSyntax method => method.Identifier.ValueText,
         LocalFunctionStatementSyntax function => function.Identifier.ValueText,

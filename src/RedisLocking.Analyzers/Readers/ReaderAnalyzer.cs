@@ -47,7 +47,7 @@ internal sealed class ReaderAnalyzer : DiagnosticAnalyzer
     private static Diagnostic? FindInAttribute(SyntaxNodeAnalysisContext context, LockingTypes types, AttributeCheck check)
     {
         var attribute = (AttributeSyntax)context.Node;
-        var name = SourceNames.Unqualified(attribute.Name)?.Identifier.ValueText;
+        var name = SourceNames.GetUnqualified(attribute.Name)?.Identifier.ValueText;
         if (!AttributeKinds.Names.Contains(name, StringComparer.Ordinal))
             return null;
         if (AttributeKinds.Find(Bind(context, attribute)?.ContainingType) is not { } kind)
@@ -62,7 +62,7 @@ internal sealed class ReaderAnalyzer : DiagnosticAnalyzer
 
     private static Diagnostic? FindInConvention(SyntaxNodeAnalysisContext context, LockingTypes types, AttributeCheck check)
     {
-        var name = SourceNames.Unqualified(((InvocationExpressionSyntax)context.Node).Expression);
+        var name = SourceNames.GetUnqualified(((InvocationExpressionSyntax)context.Node).Expression);
         if (name is not { Identifier.ValueText: "RequireLock" or "RequireIdempotency" } || Bind(context, context.Node) is not IMethodSymbol method)
             return null;
 
@@ -77,7 +77,7 @@ internal sealed class ReaderAnalyzer : DiagnosticAnalyzer
     // A request that computes its lock name through an interface has no attribute, but needs the same registration.
     private static Diagnostic? FindInInterface(SyntaxNodeAnalysisContext context, LockingTypes types, AttributeCheck check)
     {
-        var name = SourceNames.Unqualified(((BaseTypeSyntax)context.Node).Type);
+        var name = SourceNames.GetUnqualified(((BaseTypeSyntax)context.Node).Type);
         if (name is not { Identifier.ValueText: "ILockedRequest" or "ILockedMessage" })
             return null;
         if (context.SemanticModel.GetDeclaredSymbol(context.Node.Parent!.Parent!, context.CancellationToken) is not INamedTypeSymbol type)

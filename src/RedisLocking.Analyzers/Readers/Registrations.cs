@@ -6,10 +6,10 @@ namespace RedisLocking.Analyzers.Readers;
 /// <summary>Determines whether an application lacks the registration call that an attribute requires.</summary>
 internal sealed class Registrations(AnalyzedProject project)
 {
-    private const string Endpoints = "LockingServiceCollectionExtensions";
-    private const string Idempotency = "IdempotencyServiceCollectionExtensions";
-    private const string Recommended = "RedisLocksHostBuilderExtensions";
-    private const string MediatR = "MediatRLockingExtensions";
+    private const string EndpointExtensionsType = "LockingServiceCollectionExtensions";
+    private const string IdempotencyExtensionsType = "IdempotencyServiceCollectionExtensions";
+    private const string HostBuilderExtensionsType = "RedisLocksHostBuilderExtensions";
+    private const string MediatRExtensionsType = "MediatRLockingExtensions";
 
     /// <summary>Returns advice with the call to add, or null if the call exists or might be in another project.</summary>
     /// <param name="attribute">The attribute.</param>
@@ -25,9 +25,9 @@ internal sealed class Registrations(AnalyzedProject project)
         if (advice is null)
             return null;
 
-        if (Calls(Recommended, "AddRedisLocks"))
+        if (HasCallTo(HostBuilderExtensionsType, "AddRedisLocks"))
             advice = project.References(package) ? null : $"add the package {package}";
-        else if (project.References("RedisLocking") && !project.Names.Has("AddRedisLocking", "AddInMemoryLocking"))
+        else if (project.References("RedisLocking") && !project.Names.ContainsAny("AddRedisLocking", "AddInMemoryLocking"))
             advice = project.References(package) ? "call builder.AddRedisLocks()" : $"call builder.AddRedisLocks(), and add the package {package}";
 
         // A referenced library or a test host might make the registration.
@@ -37,30 +37,30 @@ internal sealed class Registrations(AnalyzedProject project)
 
     private string? FindEndpointAdvice(AttributeKind attribute)
     {
-        var isRegistered = Calls(Endpoints, "AddEndpointLocking")
-            || Calls(Idempotency, "AddIdempotency")
-            || (attribute is not AttributeKind.Idempotent && Calls(Endpoints, "AddLocking"));
+        var isRegistered = HasCallTo(EndpointExtensionsType, "AddEndpointLocking")
+            || HasCallTo(IdempotencyExtensionsType, "AddIdempotency")
+            || (attribute is not AttributeKind.Idempotent && HasCallTo(EndpointExtensionsType, "AddLocking"));
         if (isRegistered)
             return null;
 
-        var hasWebHost = project.Names.Has("WebApplication", "WebHost", "WebHostBuilder", "ConfigureWebHost", "ConfigureWebHostDefaults");
+        var hasWebHost = project.Names.ContainsAny("WebApplication", "WebHost", "WebHostBuilder", "ConfigureWebHost", "ConfigureWebHostDefaults");
         return hasWebHost ? FormatAdvice("AddEndpointLocking", "RedisLocking.AspNetCore") : null;
     }
 
     private string? FindRequestAdvice()
     {
-        if (Calls(MediatR, "AddMediatRLocking", "AddLocking") || !project.Names.Has("AddMediatR"))
+        if (HasCallTo(MediatRExtensionsType, "AddMediatRLocking", "AddLocking") || !project.Names.ContainsAny("AddMediatR"))
             return null;
 
         var advice = FormatAdvice("AddMediatRLocking", "RedisLocking.MediatR");
-        return Calls(Endpoints, "AddLocking") ? $"{advice}, because AddLocking() outside of AddMediatR(…) is only for endpoints" : advice;
+        return HasCallTo(EndpointExtensionsType, "AddLocking") ? $"{advice}, because AddLocking() outside of AddMediatR(…) is only for endpoints" : advice;
     }
 
     private string FormatAdvice(string method, string package) =>
         project.References(package) ? $"call builder.Services.{method}()" : $"call builder.Services.{method}() of the package {package}";
 
     // The containing type is checked because other types have methods with these names. A call that doesn't compile yet is treated as a match.
-    private bool Calls(string type, params string[] methods) =>
+    private bool HasCallTo(string type, params string[] methods) =>
         project.Names.Find(methods)
             .Select(project.Names.Bind)
             .Any(symbols => symbols.Count == 0 || symbols.Any(method => method.ContainingType?.Name == type));

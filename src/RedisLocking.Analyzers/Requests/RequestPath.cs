@@ -30,11 +30,11 @@ internal static class RequestPath
 
             var properties = GetReadableProperties(owner).ToList();
             if (properties.Find(property => property.Name == segments[index]) is not { } property)
-                return NoSuchProperty(placeholder, owner, segments, index, properties);
+                return CreateMissingPropertyError(placeholder, owner, segments, index, properties);
             owner = UnwrapNullable(property.Type);
         }
 
-        return IsSingleValue(owner) ? null : NotSingleValue(owner);
+        return IsSingleValue(owner) ? null : CreateNotSingleValueError(owner);
     }
 
     /// <summary>Returns an error message, or null if the property that <c>Inner</c> specifies might contain a request.</summary>
@@ -58,7 +58,7 @@ internal static class RequestPath
         return $"refers to a {typeName}, which is never a request; specify the property that contains the request";
     }
 
-    private static PlaceholderError NoSuchProperty(
+    private static PlaceholderError CreateMissingPropertyError(
         LockPlaceholder placeholder, ITypeSymbol owner, string[] segments, int index, List<IPropertySymbol> properties)
     {
         var names = properties.Select(property => property.Name).Distinct(StringComparer.Ordinal).ToList();
@@ -73,7 +73,7 @@ internal static class RequestPath
         return new PlaceholderError($"refers to '{segments[index]}'; {owner.Name} {NameList.Format("property", names)}", replacement);
     }
 
-    private static PlaceholderError NotSingleValue(ITypeSymbol type) =>
+    private static PlaceholderError CreateNotSingleValueError(ITypeSymbol type) =>
         new($"is a {type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat)}, which is not a single value; "
             + $"specify one of its properties: it {ListProperties(type)}");
 

@@ -39,21 +39,21 @@ internal sealed class RequestMetrics
     {
         Count(tags, result);
         if (_waits.Enabled)
-            _waits.Record(_time.GetElapsedTime(startedAt).TotalSeconds, tags.RouteTag, tags.PolicyTag, RequestTags.ResultTag(result));
+            _waits.Record(_time.GetElapsedTime(startedAt).TotalSeconds, tags.RouteTag, tags.PolicyTag, RequestTags.CreateResultTag(result));
     }
 
     /// <summary>Counts a request without recording a wait time.</summary>
     public void Count(RequestTags tags, string result)
     {
         if (_requests.Enabled)
-            _requests.Add(1, tags.RouteTag, tags.PolicyTag, RequestTags.ResultTag(result));
+            _requests.Add(1, tags.RouteTag, tags.PolicyTag, RequestTags.CreateResultTag(result));
     }
 
     /// <summary>Counts a request to an idempotent endpoint. The result is one of the <see cref="IdempotencyResults"/> values.</summary>
     public void CountIdempotent(RequestTags tags, string result)
     {
         if (_idempotent.Enabled)
-            _idempotent.Add(1, tags.RouteTag, tags.PolicyTag, RequestTags.ResultTag(result));
+            _idempotent.Add(1, tags.RouteTag, tags.PolicyTag, RequestTags.CreateResultTag(result));
     }
 
     public void RecordRelease(RequestTags tags, long acquiredAt)

@@ -16,5 +16,5 @@ internal sealed class RequestTags(string route, string policy)
 
     public KeyValuePair<string, object?> PolicyTag { get; } = new(PolicyName, policy);
 
-    public static KeyValuePair<string, object?> ResultTag(string result) => new(ResultName, result);
+    public static KeyValuePair<string, object?> CreateResultTag(string result) => new(ResultName, result);
 }

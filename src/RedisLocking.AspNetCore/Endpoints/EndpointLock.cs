@@ -46,5 +46,5 @@ internal sealed class EndpointLock(
         return _locks.TryAcquireAsync(lockNames, cancellationToken);
     }
 
-    private LockSet CreateLockSet(LockPolicy effectivePolicy) => new(MissingProvider.Require(services), effectivePolicy);
+    private LockSet CreateLockSet(LockPolicy effectivePolicy) => new(MissingProvider.GetProviderOrThrow(services), effectivePolicy);
 }

@@ -26,7 +26,7 @@ internal static class UnregisteredConvention
             {
                 var isUnprotected = !isAllowed && !IsGuarded(context.RequestServices) && findEffective([.. endpoint.Metadata]) is not null;
                 if (isUnprotected)
-                    AttributeWithoutReader.ThrowIfUnhandled(context.RequestServices, AttributeWithoutReader.OnEndpoint(name, endpoint.DisplayName));
+                    AttributeWithoutReader.ThrowIfUnhandled(context.RequestServices, AttributeWithoutReader.ForEndpoint(name, endpoint.DisplayName));
                 isAllowed = true;
                 return run(context);
             };

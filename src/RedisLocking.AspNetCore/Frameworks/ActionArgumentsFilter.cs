@@ -36,9 +36,9 @@ internal sealed class ActionArgumentsFilter(int order) : IAsyncActionFilter, IAs
         }
 
         if (IdempotentEndpoints.FindEffectiveAttribute(endpoint.Metadata) is not null)
-            endpoint.AddFilter(HandlerStart.Filter);
-        if (FencedEndpoints.Includes(endpoint))
-            endpoint.AddFilter(HandlerFailure.Filter);
+            endpoint.AddFilter(HandlerStartFilter.Filter);
+        if (FencedEndpoints.IsFenced(endpoint))
+            endpoint.AddFilter(HandlerFailureFilter.Filter);
         return endpoint.With(run: null, new ArgumentCheckMetadata());
     }
 

@@ -89,7 +89,7 @@ internal class FastEndpointsPreProcessor : DispatchProxy
         if (!_isLast)
             return;
 
-        var canStart = await HandlerStart.BeginAsync(context).ConfigureAwait(false);
+        var canStart = await HandlerStartFilter.BeginAsync(context).ConfigureAwait(false);
         if (!canStart)
             state.StopIfRejected(Results.Empty);
     }

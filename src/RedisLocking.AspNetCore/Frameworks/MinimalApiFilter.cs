@@ -88,7 +88,7 @@ internal sealed class MinimalApiFilter
         if (rejection is not null)
             return rejection;
 
-        var canStart = await HandlerStart.BeginAsync(invocation.HttpContext).ConfigureAwait(false);
+        var canStart = await HandlerStartFilter.BeginAsync(invocation.HttpContext).ConfigureAwait(false);
         return canStart ? null : Results.Empty;
     }
 

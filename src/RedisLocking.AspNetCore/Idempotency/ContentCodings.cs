@@ -8,7 +8,7 @@ namespace RedisLocking.AspNetCore.Idempotency;
 internal static class ContentCodings
 {
     /// <summary>Returns the response in an encoding that the client accepts, or null if that isn't possible.</summary>
-    public static StoredResponse? ForClient(StoredResponse response, HttpRequest request)
+    public static StoredResponse? AdaptToClient(StoredResponse response, HttpRequest request)
     {
         if (response.FindHeader(HeaderNames.ContentEncoding) is not { } coding)
             return response;

@@ -29,7 +29,7 @@ public static class IdempotencyApplicationBuilderExtensions
         var services = app.ApplicationServices;
         if (services.GetService<IdempotentEndpoints>() is not { } idempotent)
             throw new InvalidOperationException("The services that UseIdempotency requires are not registered. Call builder.AddRedisLocks().");
-        ProviderCreation.IfReady(services, () => ThrowIfNoStore(services));
+        ProviderCreation.RunIfReady(services, () => ThrowIfNoStore(services));
 
         return app.Use(next =>
         {
@@ -39,7 +39,7 @@ public static class IdempotencyApplicationBuilderExtensions
 
             // Startup must not wait for an application-managed Redis client. If it isn't ready, the first idempotent request creates the middleware.
             RequestDelegate? middleware = null;
-            ProviderCreation.IfReady(services, () => middleware = CreateMiddleware());
+            ProviderCreation.RunIfReady(services, () => middleware = CreateMiddleware());
             return middleware ?? InvokeLazilyAsync;
 
             Task InvokeLazilyAsync(HttpContext context)

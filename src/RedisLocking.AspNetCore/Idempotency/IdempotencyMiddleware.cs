@@ -43,11 +43,11 @@ internal sealed class IdempotencyMiddleware(
         GuardedEndpoint.ThrowIfFenceIsBypassed(endpoint);
         var mayHaveKey = idempotent.Key is not null || context.Request.Headers.ContainsKey(KeyHeader.Name);
         if (mayHaveKey)
-            idempotent.HeaderNeverSent?.TrySet();
+            idempotent.MissingHeaderWarning?.TrySet();
         if (!IdempotentEndpoint.IsUnsafeMethod(context.Request.Method) || IdempotentEndpoint.IsErrorPage(context))
             return RunWithoutKeyAsync(context);
 
-        return mayHaveKey || idempotent.Policy.RequireKey ? InvokeIdempotentAsync(context, idempotent) : RunWithoutValueAsync(context, idempotent);
+        return mayHaveKey || idempotent.Policy.RequireKey ? InvokeIdempotentAsync(context, idempotent) : RunWithMissingKeyAsync(context, idempotent);
     }
 
     private Task RunWithoutKeyAsync(HttpContext context)
@@ -61,7 +61,7 @@ internal sealed class IdempotencyMiddleware(
         var holdsEndpointLock = context.Features.Get<ILockLeaseFeature>()?.Lease is not null;
         if (holdsEndpointLock)
         {
-            if (endpoint.LockedBeforeReplay.TrySet())
+            if (endpoint.LockedBeforeReplayWarning.TrySet())
                 logger.LockedBeforeReplay(endpoint.Tags.Route);
         }
 
@@ -70,10 +70,10 @@ internal sealed class IdempotencyMiddleware(
         {
             request = await ReadAsync(context, endpoint).ConfigureAwait(false);
         }
-        catch (Exception failure) when (RequestError.FromException(failure) is { } unusable)
+        catch (Exception failure) when (RequestError.FromException(failure) is { } requestError)
         {
             var reason = failure is LockTemplateValueException ? LockRejectionReason.InvalidKey : LockRejectionReason.InvalidRequest;
-            await RejectAsync(context, endpoint, unusable, reason).ConfigureAwait(false);
+            await RejectAsync(context, endpoint, requestError, reason).ConfigureAwait(false);
             return;
         }
 
@@ -83,7 +83,7 @@ internal sealed class IdempotencyMiddleware(
         }
         else if (endpoint.Key is not null)
         {
-            await RunWithoutValueAsync(context, endpoint).ConfigureAwait(false);
+            await RunWithMissingKeyAsync(context, endpoint).ConfigureAwait(false);
         }
         else
         {
@@ -93,19 +93,19 @@ internal sealed class IdempotencyMiddleware(
     }
 
     // Runs a request that lacks its optional key. Its success is logged, because with an incorrect placeholder, no request would ever have a key.
-    private async Task RunWithoutValueAsync(HttpContext context, IdempotentEndpoint endpoint)
+    private async Task RunWithMissingKeyAsync(HttpContext context, IdempotentEndpoint endpoint)
     {
         await RunWithoutKeyAsync(context).ConfigureAwait(false);
         if (context.Response.StatusCode >= StatusCodes.Status400BadRequest)
             return;
 
-        var isFirstWithoutHeader = endpoint.HeaderNeverSent?.TrySet() is true;
+        var isFirstWithoutHeader = endpoint.MissingHeaderWarning?.TrySet() is true;
         if (isFirstWithoutHeader)
             logger.SucceededWithoutHeader(endpoint.Tags.Route);
 
         if (endpoint.Key is not { } key || !key.CouldBeIn(context.Request))
             return;
-        if (key.NeverFound.TrySet())
+        if (key.MissingKeyWarning.TrySet())
             logger.SucceededWithoutKey(endpoint.Tags.Route, string.Join(", ", key.Reader.Values.Select(static value => value.Placeholder)));
     }
 
@@ -130,14 +130,14 @@ internal sealed class IdempotencyMiddleware(
         {
             metrics.CountIdempotent(tags, IdempotencyResults.Unavailable);
             logger.RejectedUnavailable(tags.Route, failure);
-            await rejections.UnavailableAsync(context, policy.RetryAfter).ConfigureAwait(false);
+            await rejections.WriteUnavailableAsync(context, policy.RetryAfter).ConfigureAwait(false);
             return;
         }
         catch (InvalidDataException unreadable)
         {
             metrics.CountIdempotent(tags, IdempotencyResults.Unavailable);
             logger.ResponseUnreadable(tags.Route, unreadable);
-            await rejections.UnavailableAsync(context, policy.RetryAfter).ConfigureAwait(false);
+            await rejections.WriteUnavailableAsync(context, policy.RetryAfter).ConfigureAwait(false);
             return;
         }
         catch (OperationCanceledException) when (context.HasClientDisconnected())
@@ -150,7 +150,7 @@ internal sealed class IdempotencyMiddleware(
         if (verdict is Verdict.Run { Record: var record })
         {
             var pending = new PendingResponse(responseStore, policy, request, record, lease!);
-            await run.RunAsync(context, WithHandlerStart(endpoint.Endpoint), endpoint, pending, IsInnermost).ConfigureAwait(false);
+            await run.RunAsync(context, GetPipelineWithHandlerStart(endpoint.Endpoint), endpoint, pending, IsInnermost).ConfigureAwait(false);
             return;
         }
 
@@ -162,8 +162,8 @@ internal sealed class IdempotencyMiddleware(
     }
 
     // An endpoint that wasn't selected by routing has no guard to report the start of its handler.
-    private RequestDelegate WithHandlerStart(Endpoint endpoint) =>
-        endpoint.Metadata.GetMetadata<GuardedEndpoint>() is null ? HandlerStart.Wrap(endpoint, next) : next;
+    private RequestDelegate GetPipelineWithHandlerStart(Endpoint endpoint) =>
+        endpoint.Metadata.GetMetadata<GuardedEndpoint>() is null ? HandlerStartFilter.Wrap(endpoint, next) : next;
 
     /// <summary>Acquires the key's lock and records the start of the request. If the lock isn't acquired, only reads the records.</summary>
     private async Task<(ILockLease? Lease, Verdict Verdict)> BeginAsync(
@@ -193,7 +193,7 @@ internal sealed class IdempotencyMiddleware(
     /// <summary>Responds to a request without running the endpoint.</summary>
     private Task RespondAsync(HttpContext context, IdempotentEndpoint endpoint, Verdict verdict)
     {
-        var replay = verdict is Verdict.Replay { Response: { Body: not null } stored } ? ContentCodings.ForClient(stored, context.Request) : null;
+        var replay = verdict is Verdict.Replay { Response: { Body: not null } stored } ? ContentCodings.AdaptToClient(stored, context.Request) : null;
         var result = verdict switch
         {
             Verdict.Reused => IdempotencyResults.Reused,
@@ -206,11 +206,11 @@ internal sealed class IdempotencyMiddleware(
         return verdict switch
         {
             _ when replay is not null => ReplayAsync(context, replay),
-            Verdict.Reused => rejections.KeyReusedAsync(context),
-            Verdict.Replay { Response.IsOutcomeUnknown: true } => rejections.OutcomeUnknownAsync(context),
-            Verdict.Replay { Response.Body: null } => rejections.ResponseGoneAsync(context),
-            Verdict.Replay => rejections.InvalidAsync(context, UnacceptableEncoding),
-            _ => rejections.ConflictAsync(context, endpoint.Policy.RetryAfter),
+            Verdict.Reused => rejections.WriteKeyReusedAsync(context),
+            Verdict.Replay { Response.IsOutcomeUnknown: true } => rejections.WriteOutcomeUnknownAsync(context),
+            Verdict.Replay { Response.Body: null } => rejections.WriteResponseGoneAsync(context),
+            Verdict.Replay => rejections.WriteInvalidAsync(context, UnacceptableEncoding),
+            _ => rejections.WriteConflictAsync(context, endpoint.Policy.RetryAfter),
         };
     }
 
@@ -234,17 +234,17 @@ internal sealed class IdempotencyMiddleware(
         return await IdempotentRequest.ReadAsync(context, endpoint, caller, key, antiforgery.Value).ConfigureAwait(false);
     }
 
-    private Task RejectAsync(HttpContext context, IdempotentEndpoint endpoint, RequestError unusable, LockRejectionReason reason)
+    private Task RejectAsync(HttpContext context, IdempotentEndpoint endpoint, RequestError requestError, LockRejectionReason reason)
     {
         metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Invalid);
-        logger.RejectedInvalid(endpoint.Tags.Route, unusable.StatusCode, unusable.Message);
-        var isFormTooLarge = unusable.StatusCode is StatusCodes.Status413PayloadTooLarge && endpoint.Key is { IsInForm: true };
+        logger.RejectedInvalid(endpoint.Tags.Route, requestError.StatusCode, requestError.Message);
+        var isFormTooLarge = requestError.StatusCode is StatusCodes.Status413PayloadTooLarge && endpoint.Key is { IsInForm: true };
         if (isFormTooLarge)
         {
-            if (endpoint.LargeForm.TrySet())
+            if (endpoint.LargeFormWarning.TrySet())
                 logger.FormTooLarge(endpoint.Tags.Route, endpoint.Policy.MaxRequestBytes);
         }
 
-        return rejections.InvalidAsync(context, unusable, reason);
+        return rejections.WriteInvalidAsync(context, requestError, reason);
     }
 }

@@ -17,16 +17,16 @@ internal sealed record IdempotentEndpoint(Endpoint Endpoint, IdempotencyPolicy P
     public KeyTemplate? Key { get; init; }
 
     /// <summary>Gets the one-time warning that no request has included a key, or null unless the key is optional only by default.</summary>
-    public OnceFlag? HeaderNeverSent { get; init; }
+    public OnceFlag? MissingHeaderWarning { get; init; }
 
     /// <summary>Gets the one-time warning that a form with a key exceeds the size limit.</summary>
-    public OnceFlag LargeForm { get; } = new();
+    public OnceFlag LargeFormWarning { get; } = new();
 
     /// <summary>Gets the one-time warning that the response is stored outside the handler's transaction.</summary>
-    public OnceFlag ResponseStoredAfterCommit { get; } = new();
+    public OnceFlag StoredAfterCommitWarning { get; } = new();
 
     /// <summary>Gets the one-time warning that a lock is acquired before the idempotency check, so that a replay also needs it.</summary>
-    public OnceFlag LockedBeforeReplay { get; } = new();
+    public OnceFlag LockedBeforeReplayWarning { get; } = new();
 
     /// <summary>Returns whether requests with this HTTP method can change state, and therefore must not run twice.</summary>
     public static bool IsUnsafeMethod(string method) =>

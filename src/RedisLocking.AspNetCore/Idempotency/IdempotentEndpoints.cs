@@ -113,7 +113,7 @@ internal sealed class IdempotentEndpoints
             return new IdempotentEndpoint(endpoint, policy, new RequestTags(EndpointLocks.GetRawRoute(endpoint), name), identity)
             {
                 Key = policy.Key is { } key ? CreateKeyTemplate(key, policy.RequireKey) : null,
-                HeaderNeverSent = idempotent.ExplicitRequireKey is null && RecommendedSetUp.IsRegistered(_services) ? new() : null,
+                MissingHeaderWarning = idempotent.ExplicitRequireKey is null && RecommendedSetUp.IsRegistered(_services) ? new() : null,
             };
         }
         catch (Exception error) when (error is FormatException or ArgumentException)
@@ -133,7 +133,7 @@ internal sealed class IdempotentEndpoints
     private EndpointIdentity Identify(Endpoint endpoint)
     {
         var identity = new EndpointIdentity(Application, endpoint, _endpointDataSource?.Endpoints ?? []);
-        if (identity.HasLookalike)
+        if (identity.HasIndistinguishableTwin)
             _logger.AmbiguousEndpoints(EndpointLocks.GetRawRoute(endpoint));
         return identity;
     }

@@ -26,7 +26,7 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         try
         {
             response = await RunEndpointAsync(context, request, next, pending, captured, lifetime).ConfigureAwait(false);
-            if (response is not null && HandlerStart.WasRejectedBeforeHandler(context, endpoint.Endpoint, response))
+            if (response is not null && HandlerStartFilter.WasRejectedBeforeHandler(context, endpoint.Endpoint, response))
                 pending.Discard();
             if (response is not null && ResponseRules.ShouldStore(pending.State, policy, response))
                 reply = await StoreAsync(pending, response, tags).ConfigureAwait(false);
@@ -52,7 +52,7 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         Log(delivery.Problem, pending, tags);
         if (delivery.IsStoredAfterCommit)
         {
-            if (endpoint.ResponseStoredAfterCommit.TrySet())
+            if (endpoint.StoredAfterCommitWarning.TrySet())
                 logger.ResponseOutsideTransaction(tags.Route, request.CommittedMessage!.Name);
         }
 
@@ -73,11 +73,11 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
                 break;
             case ClientResponse.Gone:
                 captured.ResetStatusAndHeaders();
-                await rejections.ResponseGoneAsync(context).ConfigureAwait(false);
+                await rejections.WriteResponseGoneAsync(context).ConfigureAwait(false);
                 break;
             case ClientResponse.Unavailable:
                 captured.ResetStatusAndHeaders();
-                await rejections.UnavailableAsync(context, policy.RetryAfter).ConfigureAwait(false);
+                await rejections.WriteUnavailableAsync(context, policy.RetryAfter).ConfigureAwait(false);
                 break;
             case ClientResponse.Abort:
                 context.Abort();

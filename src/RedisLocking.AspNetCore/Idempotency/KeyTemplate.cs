@@ -26,7 +26,7 @@ internal sealed class KeyTemplate
     public bool IsInForm => Reader.ReadsForm;
 
     /// <summary>Gets the one-time warning that no request has included the optional key.</summary>
-    public OnceFlag NeverFound { get; } = new();
+    public OnceFlag MissingKeyWarning { get; } = new();
 
     private bool ToleratesUnreadableForm => IgnoresUnreadableForms && IsInForm && !_isRequired;
 
@@ -53,7 +53,7 @@ internal sealed class KeyTemplate
         if (names.All is not [var key, ..])
             return null;
 
-        NeverFound.TrySet();
+        MissingKeyWarning.TrySet();
         return key.Value;
     }
 

@@ -5,7 +5,7 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <summary>Represents the response of a running request. The middleware stores it, and the endpoint can store it earlier together with its data.</summary>
 internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPolicy policy, IdempotentRequest request, RecordAddress record, ILockLease lease)
 {
-    private StoredResponse? _inTransaction;
+    private StoredResponse? _transactionResponse;
 
     public IdempotencyPolicy Policy => policy;
 
@@ -62,19 +62,19 @@ internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPol
     /// <summary>Stores the response. Returns false if a newer request with the same key has started, whose response takes precedence.</summary>
     public ValueTask<bool> StoreAsync(StoredResponse response)
     {
-        var isAlreadyStored = _inTransaction is { } written && written.Serialize().SequenceEqual(response.Serialize());
+        var isAlreadyStored = _transactionResponse is { } written && written.Serialize().SequenceEqual(response.Serialize());
         return isAlreadyStored ? new(true) : responseStore.KeepAsync(CreateRecord(response), CancellationToken.None);
     }
 
     /// <summary>Returns the record that the fenced transaction writes before it commits, or null if the response isn't stored.</summary>
-    public AnswerToKeep? ForTransaction(StoredResponse response)
+    public AnswerToKeep? PrepareTransactionRecord(StoredResponse response)
     {
         if (!ResponseRules.ShouldStoreInTransaction(State, policy, response))
             return null;
 
-        _inTransaction = response.Body?.Length > policy.MaxAnswerBytes ? new StoredResponse(response.Status, [], Body: null) : response;
-        State = State.WriteInTransaction(hasBody: _inTransaction.Body is not null);
-        return CreateRecord(_inTransaction);
+        _transactionResponse = response.Body?.Length > policy.MaxAnswerBytes ? new StoredResponse(response.Status, [], Body: null) : response;
+        State = State.WriteInTransaction(hasBody: _transactionResponse.Body is not null);
+        return CreateRecord(_transactionResponse);
     }
 
     public void OnCommitted() => State = State.Commit();

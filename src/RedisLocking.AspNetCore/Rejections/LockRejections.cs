@@ -15,25 +15,25 @@ internal sealed class LockRejections(IOptions<LockingOptions> options)
     /// <param name="context">The request.</param>
     /// <param name="retryAfter">How long the client should wait before it retries.</param>
     /// <param name="showForm">A callback that displays the form again instead of the error page, or null.</param>
-    public Task ConflictAsync(HttpContext context, TimeSpan retryAfter, Func<LockRejectedContext, Task>? showForm = null) =>
+    public Task WriteConflictAsync(HttpContext context, TimeSpan retryAfter, Func<LockRejectedContext, Task>? showForm = null) =>
         WriteAsync(context, Rejection.Conflict(_options, retryAfter), showForm);
 
-    public Task UnavailableAsync(HttpContext context, TimeSpan retryAfter) => WriteAsync(context, Rejection.Unavailable(retryAfter));
+    public Task WriteUnavailableAsync(HttpContext context, TimeSpan retryAfter) => WriteAsync(context, Rejection.Unavailable(retryAfter));
 
-    public Task InvalidAsync(HttpContext context, RequestError error, LockRejectionReason reason = LockRejectionReason.InvalidRequest) =>
+    public Task WriteInvalidAsync(HttpContext context, RequestError error, LockRejectionReason reason = LockRejectionReason.InvalidRequest) =>
         WriteAsync(context, Rejection.Invalid(context, error, reason));
 
-    public Task KeyReusedAsync(HttpContext context) => WriteAsync(context, new(
+    public Task WriteKeyReusedAsync(HttpContext context) => WriteAsync(context, new(
         LockRejectionReason.KeyReused, StatusCodes.Status422UnprocessableEntity,
         "The Idempotency-Key was used for another request",
         "Send a new Idempotency-Key with each new request. Reuse a key only to retry the same request."));
 
-    public Task ResponseGoneAsync(HttpContext context) => WriteAsync(context, new(
+    public Task WriteResponseGoneAsync(HttpContext context) => WriteAsync(context, new(
         LockRejectionReason.AnswerGone, StatusCodes.Status410Gone,
         "The response is no longer available",
         "The request with this Idempotency-Key was processed, but its response was not stored. It will not be processed again."));
 
-    public Task OutcomeUnknownAsync(HttpContext context) => WriteAsync(context, new(
+    public Task WriteOutcomeUnknownAsync(HttpContext context) => WriteAsync(context, new(
         LockRejectionReason.OutcomeUnknown, StatusCodes.Status410Gone, "The outcome is unknown",
         "The request with this Idempotency-Key was started, but has no stored response. It will not be processed again. "
         + "Check whether it had an effect before you send it with a new key."));

@@ -24,7 +24,7 @@ internal sealed class AbortOnLoss : IAsyncDisposable
         _serverToken = context.RequestAborted;
 
         // Callbacks run in reverse order of registration. Link the token last, so that it's canceled before the server is called.
-        var lost = lease.LostWithReplacements();
+        var lost = lease.GetLostWithReplacements();
         _lostRegistration = lost.UnsafeRegister(static abort => ((AbortOnLoss)abort!).StartAbort(), this);
         _linkedSource = CancellationTokenSource.CreateLinkedTokenSource(lost, _serverToken);
         context.RequestAborted = _linkedSource.Token;
@@ -39,7 +39,7 @@ internal sealed class AbortOnLoss : IAsyncDisposable
         _linkedSource.Dispose();
 
         // The endpoint might have detected the loss and returned before the request was aborted.
-        if (_lease.LostWithReplacements().IsCancellationRequested)
+        if (_lease.GetLostWithReplacements().IsCancellationRequested)
             _context.Abort();
     }
 

@@ -25,7 +25,7 @@ public static class LockingApplicationBuilderExtensions
         var services = app.ApplicationServices;
         if (services.GetService<RequestLocker>() is null)
             throw new InvalidOperationException("UseLocking cannot find the required services. Call builder.AddRedisLocks().");
-        ProviderCreation.IfReady(services, () => MissingProvider.Require(services));
+        ProviderCreation.RunIfReady(services, () => MissingProvider.GetProviderOrThrow(services));
 
         services.GetRequiredService<EndpointCheck>().IsMiddlewareAdded = true;
         return app.Use(next => ActivatorUtilities.CreateInstance<LockingMiddleware>(services, next).InvokeAsync);

@@ -84,7 +84,7 @@ internal sealed class RequestLocker(
     {
         metrics.Count(endpointLock.Tags, RequestResults.Invalid);
         logger.RejectedInvalid(endpointLock.Tags.Route, error.StatusCode, error.Message);
-        return new RejectionResult((context, _) => rejections.InvalidAsync(context, error));
+        return new RejectionResult((context, _) => rejections.WriteInvalidAsync(context, error));
     }
 
     // The provider's operation deadline limits how long the release can take.
@@ -102,7 +102,7 @@ internal sealed class RequestLocker(
         }
     }
 
-    private RejectionResult RejectUnavailable(LockPolicy policy) => new((context, _) => rejections.UnavailableAsync(context, policy.RetryAfter));
+    private RejectionResult RejectUnavailable(LockPolicy policy) => new((context, _) => rejections.WriteUnavailableAsync(context, policy.RetryAfter));
 
     private RejectionResult RejectConflict(EndpointLock endpointLock)
     {
@@ -112,7 +112,7 @@ internal sealed class RequestLocker(
         return new RejectionResult((context, page) =>
         {
             Func<LockRejectedContext, Task>? showForm = showsForm && page is not null ? rejected => ConflictFormFilter.ShowAsync(rejected, page) : null;
-            return rejections.ConflictAsync(context, retryAfter, showForm);
+            return rejections.WriteConflictAsync(context, retryAfter, showForm);
         });
     }
 }

@@ -14,7 +14,7 @@ internal sealed class EndpointFinisher(ApplicationEndpoints endpoints, RouteSele
     public static bool NeedsMiddleware(Endpoint endpoint) =>
         EffectiveLock.Find(endpoint.Metadata) is not null
         || IdempotentEndpoints.FindEffectiveAttribute(endpoint.Metadata) is not null
-        || FencedEndpoints.Includes(endpoint);
+        || FencedEndpoints.IsFenced(endpoint);
 
     /// <summary>Adds the attributes that apply to the endpoint but are missing from its metadata. Returns the same instance if there are none.</summary>
     public Endpoint AddAttributes(Endpoint endpoint) => EffectiveLock.AddRequestClassLock(selections.ApplyConventions(endpoint));

@@ -40,7 +40,7 @@ internal sealed class EndpointGuard(EndpointPipeline pipeline, EndpointFinisher 
             if (!candidates.IsValidCandidate(index) || candidate.Endpoint is not { RequestDelegate: not null } endpoint)
                 continue;
 
-            var guarded = _guarded.GetOrAdd(endpoint, static (endpoint, guard) => guard.Replace(endpoint), this);
+            var guarded = _guarded.GetOrAdd(endpoint, static (endpoint, guard) => guard.CreateGuardedCopy(endpoint), this);
             candidates.ReplaceEndpoint(index, guarded, candidate.Values);
             if (pipeline.AddsMiddleware)
                 pipeline.BufferIdempotentForm(guarded, httpContext.Request);
@@ -49,7 +49,7 @@ internal sealed class EndpointGuard(EndpointPipeline pipeline, EndpointFinisher 
         return Task.CompletedTask;
     }
 
-    private Endpoint Replace(Endpoint mapped)
+    private Endpoint CreateGuardedCopy(Endpoint mapped)
     {
         var endpoint = finisher.AddAttributes(mapped);
         if (!EndpointFinisher.NeedsMiddleware(endpoint))

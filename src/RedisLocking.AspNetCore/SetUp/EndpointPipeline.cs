@@ -63,11 +63,11 @@ internal sealed class EndpointPipeline(IServiceProvider services, bool addsMiddl
     public IEnumerable<AttributeWithoutReader> FindUnregistered(Endpoint endpoint)
     {
         if (EffectiveLock.Find(endpoint.Metadata) is not null && services.GetService<RequestLocker>() is null)
-            yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Locked, endpoint);
+            yield return AttributeWithoutReader.ForEndpoint(AttributeWithoutReader.Locked, endpoint);
         if (IdempotentEndpoints.FindEffectiveAttribute(endpoint.Metadata) is not null && services.GetService<CallerResolver>() is null)
-            yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Idempotent, endpoint);
-        if (FencedEndpoints.Includes(endpoint) && services.GetService<RequestLocker>() is null)
-            yield return AttributeWithoutReader.OnEndpoint(AttributeWithoutReader.Fenced, endpoint);
+            yield return AttributeWithoutReader.ForEndpoint(AttributeWithoutReader.Idempotent, endpoint);
+        if (FencedEndpoints.IsFenced(endpoint) && services.GetService<RequestLocker>() is null)
+            yield return AttributeWithoutReader.ForEndpoint(AttributeWithoutReader.Fenced, endpoint);
     }
 
     // Idempotency runs outside the lock, so that a replayed request doesn't acquire it. The transaction runs inside both.
@@ -80,18 +80,18 @@ internal sealed class EndpointPipeline(IServiceProvider services, bool addsMiddl
         if (error is not null)
             return _ => throw new InvalidOperationException(error);
 
-        if (FencedEndpoints.Includes(endpoint))
+        if (FencedEndpoints.IsFenced(endpoint))
             run = services.GetRequiredService<FencedEndpoints>().Wrap(endpoint, run);
 
-        var callers = IdempotentEndpoints.FindEffectiveAttribute(endpoint.Metadata) is null ? null : services.GetService<CallerResolver>();
-        if (callers is not null)
-            run = HandlerStart.Wrap(endpoint, PartialResponseGuard.Wrap(run));
+        var callerResolver = IdempotentEndpoints.FindEffectiveAttribute(endpoint.Metadata) is null ? null : services.GetService<CallerResolver>();
+        if (callerResolver is not null)
+            run = HandlerStartFilter.Wrap(endpoint, PartialResponseGuard.Wrap(run));
         if (EffectiveLock.Find(endpoint.Metadata) is { } locked && services.GetService<RequestLocker>() is not null)
-            run = WithLock(endpoint, locked, run);
-        return callers is null ? run : WithIdempotency(endpoint, callers, run);
+            run = WrapInLock(endpoint, locked, run);
+        return callerResolver is null ? run : WrapInIdempotency(endpoint, callerResolver, run);
     }
 
-    private RequestDelegate WithLock(Endpoint endpoint, LockedAttribute locked, RequestDelegate run)
+    private RequestDelegate WrapInLock(Endpoint endpoint, LockedAttribute locked, RequestDelegate run)
     {
         var runIfSkipped = CreateFailingDelegate(endpoint, $"[Locked], but the locking middleware did not run for it. {UseLockingRemedy}");
         if (addsMiddleware)
@@ -103,9 +103,9 @@ internal sealed class EndpointPipeline(IServiceProvider services, bool addsMiddl
         return context => LockingMiddleware.HasRunFor(locked, context) ? run(context) : runIfSkipped(context);
     }
 
-    private RequestDelegate WithIdempotency(Endpoint endpoint, CallerResolver callers, RequestDelegate run)
+    private RequestDelegate WrapInIdempotency(Endpoint endpoint, CallerResolver callerResolver, RequestDelegate run)
     {
-        var tooEarly = CreateFailingDelegate(endpoint, $"[Idempotent], but the caller was not known yet when its middleware ran. {UseIdempotencyRemedy}");
+        var failIfCallerChanged = CreateFailingDelegate(endpoint, $"[Idempotent], but the caller was not known yet when its middleware ran. {UseIdempotencyRemedy}");
         var runIfSkipped = CreateFailingDelegate(endpoint, $"[Idempotent], but its middleware did not run. {UseIdempotencyRemedy}");
         if (addsMiddleware)
         {
@@ -117,7 +117,7 @@ internal sealed class EndpointPipeline(IServiceProvider services, bool addsMiddl
         return context => context.Features.Get<IdempotencyFeature>() switch
         {
             null => runIfSkipped(context),
-            { Caller: { } caller } when caller != callers.Resolve(context) => tooEarly(context),
+            { Caller: { } caller } when caller != callerResolver.Resolve(context) => failIfCallerChanged(context),
             _ => run(context),
         };
     }

@@ -36,7 +36,7 @@ internal sealed class SetUpCheck(
         });
 
         if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(ApplicationTransactions)) is true)
-            app.Use(UnsavedChanges.Wrap);
+            app.Use(UnsavedChangesMiddleware.Wrap);
         next(app);
 
         app.Use(pipeline =>
@@ -115,17 +115,17 @@ internal sealed class SetUpCheck(
         if (checksSettings && services.GetService<EndpointCheck>() is { } locks)
         {
             // Skipped for a provider that waits for an application-managed client. That provider is registered and has an idempotency store.
-            ProviderCreation.IfReady(services, () => MissingProvider.Require(services));
+            ProviderCreation.RunIfReady(services, () => MissingProvider.GetProviderOrThrow(services));
             locks.ThrowIfInvalid(endpoints);
             services.GetService<IdempotentEndpoints>()?.Check(endpoints);
 
             // A quorum provider has no idempotency store, and [Locked] alone doesn't require one.
             if (endpoints.Find(endpoint => IdempotentEndpoints.FindEffectiveAttribute(endpoint.Metadata) is not null) is { } idempotent)
-                ProviderCreation.IfReady(services, () => ThrowIfNoResponseStore(idempotent));
+                ProviderCreation.RunIfReady(services, () => ThrowIfNoResponseStore(idempotent));
         }
 
         var fencedErrors = endpoints
-            .Where(FencedEndpoints.Includes)
+            .Where(FencedEndpoints.IsFenced)
             .Select(endpoint => services.GetRequiredService<FencedEndpoints>().Validate(endpoint))
             .OfType<string>();
         ThrowIfAny(endpoints.SelectMany(FencedEndpoints.ValidatePageHandlers).Concat(fencedErrors));

@@ -9,7 +9,7 @@ namespace RedisLocking.AspNetCore.Transactions;
 /// <summary>Validates the endpoints that have <see cref="IFencedWork"/> metadata, and wraps them in their transaction.</summary>
 internal sealed class FencedEndpoints(IServiceProvider services, EndpointLocks locks, FencedRequests requests, IdempotentEndpoints? idempotency = null)
 {
-    public static bool Includes(Endpoint endpoint) => endpoint.Metadata.GetMetadata<IFencedWork>() is not null;
+    public static bool IsFenced(Endpoint endpoint) => endpoint.Metadata.GetMetadata<IFencedWork>() is not null;
 
     /// <summary>
     /// Returns an error for each Razor Pages handler method that has the attribute. It has no effect there, because ASP.NET Core selects the handler method
@@ -56,11 +56,11 @@ internal sealed class FencedEndpoints(IServiceProvider services, EndpointLocks l
     {
         _ when endpoint.IsHubOrGrpc() =>
             "it is [Fenced], but the status of a SignalR hub or a gRPC method does not indicate whether to commit; send a fenced request from it",
-        _ when endpoint.Metadata.GetOrderedMetadata<IFencedWork>().Distinct().Count() > 1 => FencingRules.TwoDatabases,
+        _ when endpoint.Metadata.GetOrderedMetadata<IFencedWork>().Distinct().Count() > 1 => FencingRules.MultipleDatabasesError,
         _ when !endpoint.Metadata.Any(static item => item is LockedAttribute or IdempotentAttribute) =>
             "it is [Fenced], but nothing could guard its transaction; add [Locked] or [Idempotent]",
-        _ when locked?.WhenUnavailable == WhenUnavailable.Proceed || idempotent?.WhenUnavailable == WhenUnavailable.Proceed => FencingRules.Proceeds,
-        _ when locked?.CanGuard() is false && idempotent is null => FencingRules.ManyHolders,
+        _ when locked?.WhenUnavailable == WhenUnavailable.Proceed || idempotent?.WhenUnavailable == WhenUnavailable.Proceed => FencingRules.ProceedPolicyError,
+        _ when locked?.CanGuard() is false && idempotent is null => FencingRules.MultipleHoldersError,
         _ => null,
     };
 }

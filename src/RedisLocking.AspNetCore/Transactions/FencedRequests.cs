@@ -38,7 +38,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
 
         // If the request has a lease, the locking middleware has already entered a RunningRequest for it.
         var request = lease is null ? new RunningRequest(endpoint.Route, logger) { IsFenced = true } : null;
-        using var abort = new AbortWatch(context);
+        using var abort = new AbortDetector(context);
         StoredResponse response;
         try
         {
@@ -54,7 +54,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
             if (pending is not null)
                 pending.Suppress(failure as LockUnavailableException); // The idempotency middleware responds, and stores nothing.
             else
-                await rejections.UnavailableAsync(context, endpoint.Lock?.Policy.RetryAfter ?? Rejection.DefaultRetryAfter).ConfigureAwait(false);
+                await rejections.WriteUnavailableAsync(context, endpoint.Lock?.Policy.RetryAfter ?? Rejection.DefaultRetryAfter).ConfigureAwait(false);
             return;
         }
         catch (OperationCanceledException) when (pending is null && (abort.IsAborted || context.HasClientDisconnected()))
@@ -69,7 +69,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
     }
 
     private static async Task<StoredResponse> CaptureAsync(
-        HttpContext context, FencedEndpoint endpoint, ILockLease? lease, PendingResponse? pending, AbortWatch abort)
+        HttpContext context, FencedEndpoint endpoint, ILockLease? lease, PendingResponse? pending, AbortDetector abort)
     {
         if (context.WebSockets.IsWebSocketRequest)
             RejectStream();
@@ -100,26 +100,26 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         async Task<StoredResponse> RespondAndCommitAsync()
         {
             if (pending is not null)
-                await run.MarkAsync(pending.OutcomeUnknown, context.RequestAborted).ConfigureAwait(false);
+                await run.MarkOutcomeUnknownAsync(pending.OutcomeUnknown, context.RequestAborted).ConfigureAwait(false);
             await endpoint.Run(context).ConfigureAwait(false);
             var response = await captured.EndAsync().ConfigureAwait(false);
 
             // A client disconnect doesn't roll back a handler that has succeeded. It also never cancels the cancellation token of an idempotent request.
-            var stop = pending is not null || context.HasTimedOut() ? context.RequestAborted : CancellationToken.None;
-            if (abort.IsAborted || stop.IsCancellationRequested)
-                throw new OperationCanceledException(stop);
-            ThrowIfCutOff(context, response);
+            var commitCancellation = pending is not null || context.HasTimedOut() ? context.RequestAborted : CancellationToken.None;
+            if (abort.IsAborted || commitCancellation.IsCancellationRequested)
+                throw new OperationCanceledException(commitCancellation);
+            ThrowIfTruncated(context, response);
             if (!response.IsSuccess)
                 return response;
 
-            if (HandlerFailure.HasOccurred(context))
+            if (HandlerFailureFilter.TryConsumeFailure(context))
             {
                 pending?.Discard();
                 return response;
             }
 
-            var responseRecord = pending?.ForTransaction(response);
-            await run.CommitAsync(responseRecord, stop).ConfigureAwait(false);
+            var responseRecord = pending?.PrepareTransactionRecord(response);
+            await run.CommitAsync(responseRecord, commitCancellation).ConfigureAwait(false);
             pending?.OnCommitted();
             return response;
         }
@@ -130,7 +130,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
     }
 
     // Many results return normally when they are canceled. A result that enumerates lazily might have done only part of the work by then.
-    private static void ThrowIfCutOff(HttpContext context, StoredResponse response)
+    private static void ThrowIfTruncated(HttpContext context, StoredResponse response)
     {
         var isRequestAborted = context.RequestAborted.IsCancellationRequested;
         if (HttpMethods.IsHead(context.Request.Method))

@@ -64,23 +64,23 @@ internal sealed class JsonValue
                 return null;
             if (reader.TokenType != JsonTokenType.StartObject)
                 throw new LockTemplateValueException(_placeholder, "is not inside an object");
-            if (!MoveToLast(ref reader, step))
+            if (!TryMoveToLastProperty(ref reader, step))
                 return null;
         }
 
         return reader.TokenType switch
         {
             JsonTokenType.String => new RawValue(reader.GetString()!, CultureInfo.InvariantCulture),
-            JsonTokenType.Number => Literal(FormatNumber(ref reader)),
-            JsonTokenType.True => Literal("true"),
-            JsonTokenType.False => Literal("false"),
+            JsonTokenType.Number => CreateLiteral(FormatNumber(ref reader)),
+            JsonTokenType.True => CreateLiteral("true"),
+            JsonTokenType.False => CreateLiteral("false"),
             JsonTokenType.Null => null,
             _ => throw new LockTemplateValueException(_placeholder, "is an array or an object"),
         };
     }
 
     // Moves from the start of an object to the value of its last property with that name.
-    private bool MoveToLast(ref Utf8JsonReader reader, int step)
+    private bool TryMoveToLastProperty(ref Utf8JsonReader reader, int step)
     {
         var last = default(Utf8JsonReader);
         var isFound = false;
@@ -104,7 +104,7 @@ internal sealed class JsonValue
     private bool HasName(ref Utf8JsonReader reader, int step) =>
         reader.ValueTextEquals(_names[step]) || (_ignoresCase && string.Equals(reader.GetString(), _names[step], StringComparison.OrdinalIgnoreCase));
 
-    private static RawValue Literal(string text) => new(text, CultureInfo.InvariantCulture, IsJsonLiteral: true);
+    private static RawValue CreateLiteral(string text) => new(text, CultureInfo.InvariantCulture, IsJsonLiteral: true);
 
     // A handler receives the same number for 5, 5.0, and 5e0, so they must produce the same lock name.
     private static string FormatNumber(ref Utf8JsonReader reader)

@@ -129,7 +129,7 @@ internal sealed class LockNameReader
 
         var allValues = values.ByTemplate.SelectMany(static templateValues => templateValues);
         var failure = allValues.FirstOrDefault(static value => value.ReadFailure is not null).ReadFailure;
-        var isAcceptedLargeBody = Rules.AcceptsAny && failure is InvalidRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge };
+        var isAcceptedLargeBody = Rules.AcceptsAnyValue && failure is InvalidRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge };
         return isAcceptedLargeBody ? null : failure;
     }
 
@@ -167,7 +167,7 @@ internal sealed class LockNameReader
                 body = body with { Json = json };
             }
         }
-        catch (InvalidRequestException failure) when (_isBodyChecked && (Rules.AcceptsAny || failure.StatusCode is StatusCodes.Status415UnsupportedMediaType))
+        catch (InvalidRequestException failure) when (_isBodyChecked && (Rules.AcceptsAnyValue || failure.StatusCode is StatusCodes.Status415UnsupportedMediaType))
         {
             return Read(context, body, bodyFailure: failure);
         }

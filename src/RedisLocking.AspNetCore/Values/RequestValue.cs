@@ -47,19 +47,19 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
         if (placeholder.Source is null)
         {
             if (bindings.LockedClass is { } request)
-                return new FromProperty(placeholder, request);
-            return isInRoute ? FromSources("route", "query") : FromSources("query");
+                return new PropertyRequestValue(placeholder, request);
+            return isInRoute ? CreateKeyedValue("route", "query") : CreateKeyedValue("query");
         }
 
 #pragma warning disable CS8524 // Without a default arm, the compiler reports a new source that is missing here.
         return PlaceholderSources.Find(placeholder.Source) switch
         {
             PlaceholderSource.Route when !isInRoute => throw CreateError($"but the route '{route?.RawText}' has no parameter of that name"),
-            PlaceholderSource.Route or PlaceholderSource.Query or PlaceholderSource.Header or PlaceholderSource.Form => FromSources(placeholder.Source),
+            PlaceholderSource.Route or PlaceholderSource.Query or PlaceholderSource.Header or PlaceholderSource.Form => CreateKeyedValue(placeholder.Source),
             PlaceholderSource.Cookie or PlaceholderSource.Claim or PlaceholderSource.Value =>
-                new FromCaller(placeholder, CallerValue.CreateReader(placeholder, bindings.Locking), bindings.IsCheckedAfterMvcFilters),
+                new CallerRequestValue(placeholder, CallerValue.CreateReader(placeholder, bindings.Locking), bindings.IsCheckedAfterMvcFilters),
             PlaceholderSource.Body when path.Split('.').Contains("") => throw CreateError("whose path has an empty step. Write it as {body:user.email}"),
-            PlaceholderSource.Body => new FromBody(placeholder, bindings.FindInBody(path), new JsonValue(placeholder, bindings.Json)),
+            PlaceholderSource.Body => new JsonRequestValue(placeholder, bindings.FindInBody(path), new JsonValue(placeholder, bindings.Json)),
             null when route?.GetParameter(placeholder.Source) is not null =>
                 throw CreateError($"but placeholders don't have route constraints. Write {{{placeholder.Source}}}"),
             null => throw CreateError(
@@ -68,7 +68,7 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
         };
 #pragma warning restore CS8524
 
-        FromKeys FromSources(params string[] sources) =>
+        KeyedRequestValue CreateKeyedValue(params string[] sources) =>
             new(placeholder, [.. sources.Select(source => new ValueLocation(source, path))], bindings.Find(path, sources), bindings.IsMvc);
 
         FormatException CreateError(string problem) => new($"The lock template '{template}' has the placeholder {placeholder}, {problem}.");
@@ -111,7 +111,7 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
         values.Count <= 1 ? values.ToString() : throw new LockTemplateValueException(placeholder, "occurs more than once");
 
     /// <summary>A route, query, header, or form value. If model binding prefers a value from another location, both values are locked.</summary>
-    private sealed class FromKeys(LockPlaceholder placeholder, ValueLocation[] placeholderLocations, HandlerValue bound, bool isMvc)
+    private sealed class KeyedRequestValue(LockPlaceholder placeholder, ValueLocation[] placeholderLocations, HandlerValue bound, bool isMvc)
         : RequestValue(placeholder, bound)
     {
         private readonly ValueLocation[] _binderLocations = bound.Locations;
@@ -148,7 +148,7 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
     }
 
     /// <summary>A claim, a cookie or a computed value. An MVC filter can sign the user in, so the value is read again after such filters.</summary>
-    private sealed class FromCaller(LockPlaceholder placeholder, Func<HttpContext, string?> read, bool hasMvcFilters)
+    private sealed class CallerRequestValue(LockPlaceholder placeholder, Func<HttpContext, string?> read, bool hasMvcFilters)
         : RequestValue(placeholder, HandlerValue.Unknown with { Binding = Binding.Verbatim })
     {
         public override bool IsChecked => hasMvcFilters && Placeholder.Source is not "cookie";
@@ -167,7 +167,7 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
         }
     }
 
-    private sealed class FromBody(LockPlaceholder placeholder, HandlerValue bound, JsonValue value) : RequestValue(placeholder, bound)
+    private sealed class JsonRequestValue(LockPlaceholder placeholder, HandlerValue bound, JsonValue value) : RequestValue(placeholder, bound)
     {
         public override PlaceholderValue Read(HttpContext context, RequestBody body) =>
             body.Json is { } json && value.Read(json.Span) is { } sent ? new PlaceholderValue(GetText(sent), sent.Text) : default;
@@ -175,7 +175,7 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
 
     /// <summary>A property of a locked request class. It has no value until the request object is bound.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "FastEndpoints binds the same properties.")]
-    private sealed class FromProperty(LockPlaceholder placeholder, Type request) : RequestValue(placeholder, HandlerValue.Unknown)
+    private sealed class PropertyRequestValue(LockPlaceholder placeholder, Type request) : RequestValue(placeholder, HandlerValue.Unknown)
     {
         private readonly PlaceholderPath _path = new(request, placeholder);
 

@@ -10,16 +10,16 @@ internal sealed class BenchCommand
     private static readonly TimeSpan DefaultDuration = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan MaxDuration = TimeSpan.FromMinutes(10);
 
-    private readonly Option<string> _for = new("--for") { Description = "How long to measure: up to 10m (default: 10s)", HelpName = "duration" };
+    private readonly Option<string> _duration = new("--for") { Description = "How long to measure: up to 10m (default: 10s)", HelpName = "duration" };
 
     public Command Create(CommandHost host)
     {
-        var command = new Command("bench", "Measures the round-trip and handoff latency of your Redis server, and recommends a TTL") { _for };
+        var command = new Command("bench", "Measures the round-trip and handoff latency of your Redis server, and recommends a TTL") { _duration };
         host.SetAction(command, async (parsed, backend, report) =>
         {
-            var duration = HoldOptions.GetDuration(parsed, _for, DefaultDuration);
+            var duration = CommonLeaseOptions.GetDuration(parsed, _duration, DefaultDuration);
             if (duration > MaxDuration)
-                throw CommandException.Usage($"--for must be at most 10m, but is '{parsed.GetValue(_for)}'.");
+                throw CommandException.Usage($"--for must be at most 10m, but is '{parsed.GetValue(_duration)}'.");
             var secondBackend = host.Connection.Open(parsed, report, host.Clock);
             await using (secondBackend.ConfigureAwait(false))
                 return await MeasureAsync(new Bench(backend, secondBackend, host.Clock), duration, report).ConfigureAwait(false);

@@ -13,7 +13,7 @@ internal sealed class CommandHost(TimeProvider clock)
         Recursive = true,
     };
 
-    public Connection Connection { get; } = new();
+    public ConnectionOptions Connection { get; } = new();
 
     public TimeProvider Clock => clock;
 

@@ -41,11 +41,11 @@ internal sealed class CommandOptions(string example)
         if (commandLine.Length == 0)
             throw CommandException.Usage($"{parsed.CommandResult.Command.Name} needs a command after --, as in: {example}");
         var request = readLock(parsed);
-        var grace = HoldOptions.GetDuration(parsed, _grace, LeaseTimes.DefaultGrace(request.Ttl));
-        if (grace > LeaseTimes.MaxGrace(request.Ttl))
+        var grace = CommonLeaseOptions.GetDuration(parsed, _grace, LeaseTimes.GetDefaultGrace(request.Ttl));
+        if (grace > LeaseTimes.GetMaxGrace(request.Ttl))
         {
             throw CommandException.Usage(
-                $"--grace must be at most half of the TTL, {DurationText.Format(LeaseTimes.MaxGrace(request.Ttl))} of {DurationText.Format(request.Ttl)}, "
+                $"--grace must be at most half of the TTL, {DurationText.Format(LeaseTimes.GetMaxGrace(request.Ttl))} of {DurationText.Format(request.Ttl)}, "
                 + $"but is '{parsed.GetValue(_grace)}'. "
                 + "The command must exit before another caller can acquire the lock.");
         }
@@ -54,6 +54,6 @@ internal sealed class CommandOptions(string example)
     }
 
     /// <summary>Creates the exception for Windows, where commands can't run under a lease.</summary>
-    public static CommandException NotSupportedOnWindows(string command) =>
+    public static CommandException CreateWindowsNotSupportedException(string command) =>
         CommandException.Usage($"{command} needs signals and process groups, which Windows does not have. Use acquire, renew and release.");
 }

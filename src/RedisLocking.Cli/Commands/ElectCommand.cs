@@ -29,13 +29,13 @@ internal sealed class ElectCommand
         Description = "Exit with 76 if the leadership is lost, and with 69 if the store does not respond, instead of retrying",
     };
 
-    private readonly HoldOptions _hold = new();
+    private readonly CommonLeaseOptions _leaseOptions = new();
     private readonly CommandOptions _command = new("redislock elect --name billing --value \"$HOSTNAME\" -- ./serve");
 
     public Command Create(CommandHost host)
     {
         var command = new Command(Name, "Waits to become the leader of an election, and runs a command while it is the leader") { _command.Argument };
-        foreach (var option in (IEnumerable<Option>)[_name, _value, .. _hold.Options, _command.Option, _once])
+        foreach (var option in (IEnumerable<Option>)[_name, _value, .. _leaseOptions.Options, _command.Option, _once])
             command.Add(option);
         host.SetAction(command, (parsed, backend, report) => RunAsync(parsed, backend, report, host.Clock));
         return command.WithExamples(
@@ -45,7 +45,7 @@ internal sealed class ElectCommand
 
     private Task<int> RunAsync(ParseResult parsed, ILockBackend backend, Report report, TimeProvider clock) =>
         OperatingSystem.IsWindows()
-            ? throw CommandOptions.NotSupportedOnWindows(Name)
+            ? throw CommandOptions.CreateWindowsNotSupportedException(Name)
             : RunAsync(_command.Read(parsed, Read), parsed.GetValue(_once), backend, report, clock);
 
     [UnsupportedOSPlatform("windows")]
@@ -58,7 +58,7 @@ internal sealed class ElectCommand
 
     private LockRequest Read(ParseResult parsed)
     {
-        var (ttl, owner) = _hold.Read(parsed);
+        var (ttl, owner) = _leaseOptions.Read(parsed);
         return new LockRequest(
             new LockName(parsed.GetRequiredValue(_name)), ttl, Timeout.InfiniteTimeSpan, owner, RequestKind.Leader,
             Value: parsed.GetValue(_value) ?? Environment.MachineName)

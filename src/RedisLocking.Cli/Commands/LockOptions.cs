@@ -41,9 +41,9 @@ internal sealed class LockOptions
         HelpName = "duration",
     };
 
-    private readonly HoldOptions _hold = new();
+    private readonly CommonLeaseOptions _leaseOptions = new();
 
-    public IEnumerable<Option> Options => [_key, _wait, _mode, _permits, _minHold, .. _hold.Options];
+    public IEnumerable<Option> Options => [_key, _wait, _mode, _permits, _minHold, .. _leaseOptions.Options];
 
     public LockOptions() => _mode.CompletionSources.Add("read", "write");
 
@@ -51,10 +51,10 @@ internal sealed class LockOptions
     /// <exception cref="CommandException">A value is invalid or out of range.</exception>
     public LockRequest Read(ParseResult parsed, TimeSpan defaultWait = default)
     {
-        var (ttl, owner) = _hold.Read(parsed);
-        var wait = parsed.GetValue(_wait) == Forever ? Timeout.InfiniteTimeSpan : HoldOptions.GetDuration(parsed, _wait, defaultWait);
+        var (ttl, owner) = _leaseOptions.Read(parsed);
+        var wait = parsed.GetValue(_wait) == Forever ? Timeout.InfiniteTimeSpan : CommonLeaseOptions.GetDuration(parsed, _wait, defaultWait);
         var (kind, permits) = ReadKind(parsed);
-        var minHold = HoldOptions.GetDuration(parsed, _minHold, TimeSpan.Zero);
+        var minHold = CommonLeaseOptions.GetDuration(parsed, _minHold, TimeSpan.Zero);
         if (minHold > LeaseOptions.MaxTtl)
             throw CommandException.Usage($"--min-hold must be at most 24h, but is '{parsed.GetValue(_minHold)}'.");
 

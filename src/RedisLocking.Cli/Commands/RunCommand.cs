@@ -30,7 +30,7 @@ internal sealed class RunCommand
     private async Task<int> RunAsync(ParseResult parsed, ILockBackend backend, Report report, TimeProvider clock)
     {
         if (OperatingSystem.IsWindows())
-            throw CommandOptions.NotSupportedOnWindows(Name);
+            throw CommandOptions.CreateWindowsNotSupportedException(Name);
 
         // By default, a job waits only until its next occurrence, when cron starts a new waiter. Waiters for a job that hangs would otherwise accumulate.
         var job = _cron.Read(parsed, _command.GetCommandLine(parsed), clock.GetUtcNow());

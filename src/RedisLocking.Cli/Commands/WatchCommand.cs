@@ -28,7 +28,7 @@ internal sealed class WatchCommand
 
     private async Task<int> WatchAsync(ParseResult parsed, ILockBackend backend, Report report, TimeProvider clock)
     {
-        var interval = HoldOptions.GetDuration(parsed, _interval, DefaultInterval);
+        var interval = CommonLeaseOptions.GetDuration(parsed, _interval, DefaultInterval);
         if (interval < MinInterval)
             throw CommandException.Usage($"--interval must be 50ms or more, but is '{parsed.GetValue(_interval)}'.");
 

@@ -24,31 +24,31 @@ internal static class BashScript
                 esac
             done
             case "$before" in
-        {{string.Join('\n', OptionsWithValues(root).Select(ValueCase))}}
+        {{string.Join('\n', GetOptionsWithValues(root).Select(FormatValueCase))}}
             esac
             case "$command" in
-        {{string.Join('\n', root.Subcommands.Select(command => CommandCase(root, command)))}}
-        {{Case("*", [.. GetNames(root.Subcommands), .. GetOptionNames(root)])}}
+        {{string.Join('\n', root.Subcommands.Select(command => FormatCommandCase(root, command)))}}
+        {{FormatCase("*", [.. GetNames(root.Subcommands), .. GetOptionNames(root)])}}
             esac
         }
         complete -F _redislock redislock
 
         """;
 
-    private static string CommandCase(RootCommand root, Command command)
+    private static string FormatCommandCase(RootCommand root, Command command)
     {
         var globalOptions = root.Options.Where(option => option.Recursive && option is not HelpOption);
-        return Case(command.Name, [.. command.Arguments.SelectMany(GetLabels), .. GetOptionNames(command), .. GetNames(globalOptions)]);
+        return FormatCase(command.Name, [.. command.Arguments.SelectMany(GetLabels), .. GetOptionNames(command), .. GetNames(globalOptions)]);
     }
 
-    private static string ValueCase(Option option) => option.HelpName == "file"
+    private static string FormatValueCase(Option option) => option.HelpName == "file"
         ? $"        {option.Name}) compopt -o filenames 2>/dev/null; local IFS=$'\\n'; COMPREPLY=($(compgen -f -- \"$word\")); return ;;"
-        : Case(string.Join('|', option.Aliases.Prepend(option.Name)), GetLabels(option), " return");
+        : FormatCase(string.Join('|', option.Aliases.Prepend(option.Name)), GetLabels(option), " return");
 
-    private static string Case(string pattern, IEnumerable<string> words, string suffix = "") =>
+    private static string FormatCase(string pattern, IEnumerable<string> words, string suffix = "") =>
         $"        {pattern}) COMPREPLY=($(compgen -W \"{string.Join(' ', words)}\" -- \"$word\"));{suffix} ;;";
 
-    private static IEnumerable<Option> OptionsWithValues(RootCommand root) =>
+    private static IEnumerable<Option> GetOptionsWithValues(RootCommand root) =>
         root.Options
             .Concat(root.Subcommands.SelectMany(command => command.Options))
             .Where(option => option.Arity.MinimumNumberOfValues > 0)

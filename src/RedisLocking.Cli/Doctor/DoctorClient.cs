@@ -150,7 +150,7 @@ internal sealed class DoctorClient : IAsyncDisposable
         }
         finally
         {
-            await ClientClosing.AbortAsync(connecting);
+            await ClientShutdown.AbortAsync(connecting);
         }
     }
 

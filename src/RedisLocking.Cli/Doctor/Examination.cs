@@ -9,7 +9,7 @@ internal sealed class Examination : IAsyncDisposable
 {
     private readonly Sandbox _sandbox;
     private readonly DoctorClient _client;
-    private readonly Cleanup _cleanup;
+    private readonly SandboxCleaner _cleanup;
 
     /// <summary>Initializes a run without connecting.</summary>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
@@ -18,7 +18,7 @@ internal sealed class Examination : IAsyncDisposable
     {
         _sandbox = new Sandbox(RedisLockOptionsRules.ValidateAndClone(options, _ => null), storePrefix, clock);
         _client = new DoctorClient(options, _sandbox.Keys, clock);
-        _cleanup = new Cleanup(_client, _sandbox);
+        _cleanup = new SandboxCleaner(_client, _sandbox);
     }
 
     /// <summary>Gets the result of the cleanup, or null if the run stopped before it wrote anything.</summary>
@@ -30,26 +30,26 @@ internal sealed class Examination : IAsyncDisposable
     {
         try
         {
-            var survey = await Topology.DiscoverAsync(_client).WaitAsync(cancellationToken);
-            var serversVerdict = TopologyCheck.Check(survey);
-            var sentinelsVerdict = await SentinelCheck.CheckAsync(_client, survey).WaitAsync(cancellationToken);
+            var topology = await Topology.DiscoverAsync(_client).WaitAsync(cancellationToken);
+            var serversVerdict = TopologyCheck.Check(topology);
+            var sentinelsVerdict = await SentinelCheck.CheckAsync(_client, topology).WaitAsync(cancellationToken);
             List<Check> checks =
             [
                 serversVerdict.ToCheck("servers"),
                 sentinelsVerdict.ToCheck("sentinels"),
-                CheckEach(survey.Responding, EvictionPolicyCheck.Check).ToCheck("eviction"),
-                CheckEach(survey.Responding, MemoryCheck.Check).ToCheck("memory"),
-                CheckEach(survey.Responding, PersistenceCheck.Check).ToCheck("persistence"),
-                CheckEach(survey.Primaries, primary => ReplicationCheck.Check(primary, survey.Setup == Topology.Cluster)).ToCheck("replicas"),
-                ClockCheck.Check(survey.Responding).ToCheck("clock"),
-                LatencyCheck.Check(survey.Primaries).ToCheck("latency"),
+                CheckEach(topology.Responding, EvictionPolicyCheck.Check).ToCheck("eviction"),
+                CheckEach(topology.Responding, MemoryCheck.Check).ToCheck("memory"),
+                CheckEach(topology.Responding, PersistenceCheck.Check).ToCheck("persistence"),
+                CheckEach(topology.Primaries, primary => ReplicationCheck.Check(primary, topology.Setup == Topology.Cluster)).ToCheck("replicas"),
+                ClockCheck.Check(topology.Responding).ToCheck("clock"),
+                LatencyCheck.Check(topology.Primaries).ToCheck("latency"),
             ];
             try
             {
-                var permissionsVerdict = await new PermissionCheck(_client, _sandbox, survey).CheckAsync(cancellationToken);
+                var permissionsVerdict = await new PermissionCheck(_client, _sandbox, topology).CheckAsync(cancellationToken);
                 checks.Add(permissionsVerdict.ToCheck("rights"));
 
-                var featureChecks = await new Features(_sandbox, _client, survey.Primaries, cancellationToken).TryAllAsync();
+                var featureChecks = await new FeatureTester(_sandbox, _client, topology.Primaries, cancellationToken).TestAllAsync();
                 checks.AddRange(featureChecks);
             }
             finally
@@ -57,8 +57,8 @@ internal sealed class Examination : IAsyncDisposable
                 CleanupResult = await _cleanup.RunAsync();
             }
 
-            NodeView[] nodes = [.. survey.Nodes.Select(node => new NodeView(node.Address, node.IsPrimary ? "primary" : "replica", node.Version))];
-            return new Diagnosis(survey.Setup, nodes, [.. checks, CleanupResult!.ToCheck("cleanup")], _cleanup.RemainingKeys);
+            NodeView[] nodes = [.. topology.Nodes.Select(node => new NodeView(node.Address, node.IsPrimary ? "primary" : "replica", node.Version))];
+            return new Diagnosis(topology.Setup, nodes, [.. checks, CleanupResult!.ToCheck("cleanup")], _cleanup.RemainingKeys);
         }
         catch (StoreFailure failure)
         {

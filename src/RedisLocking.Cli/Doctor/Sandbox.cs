@@ -68,21 +68,21 @@ internal sealed class Sandbox : IAsyncDisposable
     }
 
     /// <summary>Adds the keys of a lock to <see cref="KnownKeys"/>, and returns the name of the lock.</summary>
-    public LockName Lock(string name)
+    public LockName RegisterLock(string name)
     {
         var keys = Keys.ForLock(name);
         string[] counters = [Keys.GetCounter(name, cluster: false)!, Keys.GetCounter(name, cluster: true)!, Keys.GetLockCounter(name)!];
-        string[] acks = [Keys.Acks(tag: null)!, Keys.Acks(HashSlot.GetTag(KeySpace.GetSlot(name)))!, Keys.Acks(name)!];
+        string[] acks = [Keys.GetAcksKey(tag: null)!, Keys.GetAcksKey(HashSlot.GetTag(KeySpace.GetSlot(name)))!, Keys.GetAcksKey(name)!];
         _keys.UnionWith([keys.Lock, keys.Queue, keys.Leader, keys.Response!, Keys.Waits!, .. acks]);
         _keys.UnionWith(counters.SelectMany(counter => CounterSuffixes.Select(suffix => counter + suffix)));
         return name;
     }
 
     /// <summary>Returns the name of a lock that is stored on the given primary.</summary>
-    public LockName LockOn(Node primary) => Lock(GetHashTag(primary));
+    public LockName RegisterLockOn(Node primary) => RegisterLock(GetHashTag(primary));
 
     /// <summary>Adds the keys of a store entry to <see cref="KnownKeys"/>, and returns <paramref name="key"/>.</summary>
-    public string Entry(string key)
+    public string RegisterEntry(string key)
     {
         var entry = $"{StoreArea.Prefix}:{{{Partition}}}:{key}";
         _keys.UnionWith([entry, .. GetRevisionKeys().Select(revision => $"{revision}:of:{entry}")]);
@@ -90,14 +90,14 @@ internal sealed class Sandbox : IAsyncDisposable
     }
 
     /// <summary>Adds the key of a sequence to <see cref="KnownKeys"/>, and returns <paramref name="name"/>.</summary>
-    public string Sequence(string name)
+    public string RegisterSequence(string name)
     {
         _keys.Add($"{StoreArea.Prefix}:sequence:{{{name}}}");
         return name;
     }
 
     /// <summary>Returns a key on the given primary that no feature uses.</summary>
-    public RedisKey ScratchKey(KeyArea area, Node primary)
+    public RedisKey RegisterScratchKey(KeyArea area, Node primary)
     {
         var key = $"{area.Prefix}:scratch:{{{GetHashTag(primary)}}}";
         _keys.Add(key);

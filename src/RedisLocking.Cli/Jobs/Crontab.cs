@@ -67,7 +67,7 @@ internal sealed class Crontab
     /// <exception cref="CommandException">No occurrence is due.</exception>
     public Occurrence GetOccurrence(DateTimeOffset now)
     {
-        var found = FindDue(now) ?? FindRepeated(now);
+        var found = FindDue(now) ?? FindDueInRepeatedHour(now);
         if (found is not { } due)
         {
             throw CommandException.Usage(string.Create(
@@ -86,7 +86,7 @@ internal sealed class Crontab
     /// Finds the occurrence for a start in the hour that is repeated when daylight saving time ends. Kubernetes starts a job again in that hour,
     /// which is a second start of the first occurrence.
     /// </summary>
-    private DateTimeOffset? FindRepeated(DateTimeOffset now)
+    private DateTimeOffset? FindDueInRepeatedHour(DateTimeOffset now)
     {
         foreach (var offset in (ReadOnlySpan<TimeSpan>)[TimeSpan.Zero, MaxEarlyStart, -MaxLateStart])
         {

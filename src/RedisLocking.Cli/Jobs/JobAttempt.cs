@@ -20,7 +20,7 @@ internal sealed class JobAttempt(IJobBackend jobs, AcquiredLease lease, Occurren
     {
         try
         {
-            return await JobStep.RetryAsync(() => jobs.CompleteAsync(lease, occurrence.Due), lease.Ttl, clock, CancellationToken.None)
+            return await JobStoreRetry.RetryAsync(() => jobs.CompleteAsync(lease, occurrence.Due), lease.Ttl, clock, CancellationToken.None)
                 .ConfigureAwait(false);
         }
         catch (LockUnavailableException unavailable)

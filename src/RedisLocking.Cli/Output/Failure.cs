@@ -12,7 +12,7 @@ internal sealed record Failure(string Error, string Message, int ExitCode)
         LockUnavailableException { IsOtherKind: true } otherKind => new("other-kind", otherKind.Message, ExitCodes.Usage),
         LockUnavailableException unavailable => new("unavailable", unavailable.Message, ExitCodes.Unavailable),
         LockLostException lost => new("lost", lost.Message, ExitCodes.Lost),
-        ArgumentException argument => new("usage", WithoutParameter(argument), ExitCodes.Usage),
+        ArgumentException argument => new("usage", GetMessageWithoutParameter(argument), ExitCodes.Usage),
         _ => new("internal", $"unexpected error: {exception.GetType().Name}: {exception.Message}", ExitCodes.Internal),
     };
 
@@ -21,7 +21,7 @@ internal sealed record Failure(string Error, string Message, int ExitCode)
     public string SingleLineMessage => string.Join(' ', Message.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries));
 
     // The parameter name refers to the library's API, and doesn't appear on the command line.
-    private static string WithoutParameter(ArgumentException argument)
+    private static string GetMessageWithoutParameter(ArgumentException argument)
     {
         var end = argument.ParamName is null ? -1 : argument.Message.IndexOf($" (Parameter '{argument.ParamName}')", StringComparison.Ordinal);
         return end < 0 ? argument.Message : argument.Message[..end];

@@ -30,7 +30,7 @@ internal sealed class ChildProcess
     {
         var arguments = OriginalBytes.GetArguments(command.Arguments);
         var environment = OriginalBytes.GetVariables(CreateEnvironment(variables));
-        using var spawn = new Spawn().WithDefaultAction(Posix.Pipe);
+        using var spawn = new ProcessSpawner().WithDefaultAction(Posix.Pipe);
         var (pid, error, exited) = spawn.Start(command.Path, arguments, environment);
 
         // Run a script without a #! line in the shell, as execvp does.

@@ -19,13 +19,13 @@ internal sealed record CommandLine(string Path, IReadOnlyList<string> Arguments)
         var found = GetCandidatePaths(name).Where(File.Exists).ToList();
         if (found.Find(IsExecutable) is { } path)
             return new CommandLine(path, arguments);
-        throw found.Count > 0 || Directory.Exists(name) ? NotExecutable(name) : NotFound(name);
+        throw found.Count > 0 || Directory.Exists(name) ? CreateNotExecutableException(name) : CreateNotFoundException(name);
     }
 
-    public static CommandException NotExecutable(string name) =>
+    public static CommandException CreateNotExecutableException(string name) =>
         new(ExitCodes.NotExecutable, "not-executable", $"'{name}' is not executable.");
 
-    public static CommandException NotFound(string name) =>
+    public static CommandException CreateNotFoundException(string name) =>
         new(ExitCodes.NotFound, "not-found", $"command '{name}' was not found{(name.Contains('/', StringComparison.Ordinal) ? "" : " in PATH")}.");
 
     private static IEnumerable<string> GetCandidatePaths(string name)

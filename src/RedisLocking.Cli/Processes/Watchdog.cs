@@ -28,7 +28,7 @@ internal sealed class Watchdog : IDisposable
     public static Watchdog Start()
     {
         var pipe = new AnonymousPipeServerStream(PipeDirection.Out, HandleInheritability.None);
-        using var spawn = new Spawn().WithInput(pipe.ClientSafePipeHandle).WithAllSignalsBlocked();
+        using var spawn = new ProcessSpawner().WithInput(pipe.ClientSafePipeHandle).WithAllSignalsBlocked();
         var (_, error, _) = spawn.Start("/bin/sh", OriginalBytes.Encode(["sh", "-c", Script]), OriginalBytes.Encode(["PATH=/usr/bin:/bin"]));
         pipe.DisposeLocalCopyOfClientHandle();
         if (error == 0)

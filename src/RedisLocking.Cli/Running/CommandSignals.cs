@@ -13,7 +13,7 @@ internal sealed class CommandSignals : IDisposable
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stopRequested = new();
     private ChildProcess? _child;
-    private bool _interrupted;
+    private bool _wasInterrupted;
 
     /// <summary>
     /// Gets a cancellation token for the first terminating signal. SIGHUP doesn't cancel it while a command runs, because many programs reload their
@@ -62,9 +62,9 @@ internal sealed class CommandSignals : IDisposable
 
     private void Forward(ChildProcess child, int signal)
     {
-        var isSecondInterrupt = _interrupted && signal == Posix.Int;
+        var isSecondInterrupt = _wasInterrupted && signal == Posix.Int;
         child.Signal(isSecondInterrupt ? Posix.Kill : signal);
         if (signal == Posix.Int)
-            _interrupted = true;
+            _wasInterrupted = true;
     }
 }

@@ -11,11 +11,11 @@ namespace RedisLocking.Cli.Running;
 /// </summary>
 /// <param name="backend">The store of the elections.</param>
 /// <param name="request">The command and its election.</param>
-/// <param name="once">Whether to exit if the leadership is lost or the store doesn't respond.</param>
+/// <param name="exitsOnFailure">Whether to exit if the leadership is lost or the store doesn't respond.</param>
 /// <param name="report">Receives the events and notes.</param>
 /// <param name="clock">The clock.</param>
 [UnsupportedOSPlatform("windows")]
-internal sealed class ElectedRun(ILockBackend backend, RunRequest request, bool once, Report report, TimeProvider clock) : IDisposable
+internal sealed class ElectedRun(ILockBackend backend, RunRequest request, bool exitsOnFailure, Report report, TimeProvider clock) : IDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
@@ -38,7 +38,7 @@ internal sealed class ElectedRun(ILockBackend backend, RunRequest request, bool 
             var result = await leased.RunAsync(leadership).ConfigureAwait(false);
             if (result.Lost is null)
                 return result.ExitCode;
-            if (once)
+            if (exitsOnFailure)
                 throw result.Lost;
             if (_signals.StopSignal is null)
                 report.WriteNote($"{result.Lost.Message} redislock is a candidate again.");
@@ -60,7 +60,7 @@ internal sealed class ElectedRun(ILockBackend backend, RunRequest request, bool 
                     return leadership;
                 continue;
             }
-            catch (Exception failure) when (!once && IsTransient(failure))
+            catch (Exception failure) when (!exitsOnFailure && IsTransient(failure))
             {
                 if (!hasReported)
                     report.WriteNote($"{failure.Message} Retrying.");

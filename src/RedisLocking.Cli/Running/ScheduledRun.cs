@@ -67,8 +67,8 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
             return await HandleNotRunAsync().ConfigureAwait(false);
         if (start.Rejection is { } rejection)
             return Skip(rejection, status);
-        if (JobClash.Find(Name, job, status) is { } clash)
-            Warn($"job '{Name}' takes over {job.Occurrence} from another job, which is then not tried again. {clash.Message}");
+        if (JobConflict.Find(Name, job, status) is { } conflict)
+            Warn($"job '{Name}' takes over {job.Occurrence} from another job, which is then not tried again. {conflict.Message}");
 
         var result = await leased.RunAsync(lease, new JobAttempt(backend.Jobs, lease, job.Occurrence, start.Attempt, clock)).ConfigureAwait(false);
         return result.Lost is null ? result.ExitCode : throw result.Lost;
@@ -130,7 +130,7 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
         }
     }
 
-    private Task<T> RetryAsync<T>(Func<Task<T>> step, TimeSpan retryTimeout) => JobStep.RetryAsync(step, retryTimeout, clock, _signals.StopRequested);
+    private Task<T> RetryAsync<T>(Func<Task<T>> step, TimeSpan retryTimeout) => JobStoreRetry.RetryAsync(step, retryTimeout, clock, _signals.StopRequested);
 
     /// <summary>
     /// Determines the result if this host didn't run the occurrence. It isn't an error if another host is running it or might have completed it.
@@ -147,9 +147,9 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
 
     private int Skip(JobOutcome outcome, JobStatus? status, bool mayBeMissed = false)
     {
-        var clash = JobClash.Find(Name, job, status);
-        var warning = clash is null ? null : $"job '{Name}' did not run this command for {job.Occurrence}. {clash.Message}";
-        if (clash is { IsOtherJob: true })
+        var conflict = JobConflict.Find(Name, job, status);
+        var warning = conflict is null ? null : $"job '{Name}' did not run this command for {job.Occurrence}. {conflict.Message}";
+        if (conflict is { IsOtherJob: true })
             throw new CommandException(ExitCodes.Conflict, "conflict", warning!);
         if (warning is not null)
             Warn(warning);

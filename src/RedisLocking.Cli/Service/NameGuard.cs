@@ -23,7 +23,7 @@ internal sealed partial class NameGuard(ServiceClient client)
         CancellationToken cancellationToken)
     {
         // Verify a fragile name in advance, because the "held" and "free" responses don't contain the name, and a forced release can't be undone.
-        if (FragileName().IsMatch(name.Value) && !_verified.ContainsKey(name))
+        if (FragileNameRegex().IsMatch(name.Value) && !_verified.ContainsKey(name))
         {
             await VerifyNameAsync(name, timeout, cancellationToken).ConfigureAwait(false);
             _verified[name] = true;
@@ -101,5 +101,5 @@ internal sealed partial class NameGuard(ServiceClient client)
 
     /// <summary>Matches an empty segment, a dot segment, or a character whose meaning changes when a path is decoded.</summary>
     [GeneratedRegex(@"(^|/)\.{0,2}/|/\.{1,2}$|[%?#;\\]", RegexOptions.ExplicitCapture, Timeout.Infinite)]
-    private static partial Regex FragileName();
+    private static partial Regex FragileNameRegex();
 }

@@ -46,7 +46,7 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
         {
             { IsSuccessStatusCode: true } => true,
             { StatusCode: HttpStatusCode.Gone } => false,
-            { StatusCode: HttpStatusCode.BadRequest } when HandleText.HasMinHold(new LeaseHandle(handle)) =>
+            { StatusCode: HttpStatusCode.BadRequest } when LeaseHandleFormat.HasMinHold(new LeaseHandle(handle)) =>
                 throw _client.Unavailable(
                     ServiceClient.AnyLock, "has an instance that is too old for --min-hold", new TransientResponseException(retryAfter: null)),
             _ => throw _client.Unexpected(ServiceClient.AnyLock, response, problem),

@@ -32,7 +32,7 @@ internal sealed class ServiceJobs(ServiceClient client, TimeSpan timeout) : IJob
         async Task<JobStart> ReadStartAsync(HttpResponseMessage response, CancellationToken token)
         {
             if (response.StatusCode == HttpStatusCode.Gone)
-                throw JobLease.LostBeforeRun(lease.Name);
+                throw JobLease.CreateLostBeforeRunException(lease.Name);
 
             var body = await response.Content.ReadFromJsonAsync(ServiceJson.Default.JobStartBody, token).ConfigureAwait(false);
             return body switch

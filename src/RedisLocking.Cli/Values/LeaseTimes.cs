@@ -34,8 +34,8 @@ internal sealed record LeaseTimes(TimeSpan Ttl, TimeSpan Grace)
     private TimeSpan Margin => Durations.Clamp(Ttl / 20, MinMargin, MaxMargin);
 
     /// <summary>Returns a third of the TTL, but at most 10 seconds.</summary>
-    public static TimeSpan DefaultGrace(TimeSpan ttl) => Durations.Clamp(ttl / 3, TimeSpan.Zero, MaxDefaultGrace);
+    public static TimeSpan GetDefaultGrace(TimeSpan ttl) => Durations.Clamp(ttl / 3, TimeSpan.Zero, MaxDefaultGrace);
 
     /// <summary>Returns the maximum grace period that leaves enough time for renewals.</summary>
-    public static TimeSpan MaxGrace(TimeSpan ttl) => ttl / 2;
+    public static TimeSpan GetMaxGrace(TimeSpan ttl) => ttl / 2;
 }

@@ -120,8 +120,8 @@ internal abstract class DistributedLock : IDistributedLock
         try
         {
             cancellationToken.ThrowIfCancellationRequested();
-            if (lease is JointLease joint)
-                return await joint.DetachUnusedAsync().ConfigureAwait(false);
+            if (lease is MultiLockLease multiLockLease)
+                return await multiLockLease.DetachUnusedAsync().ConfigureAwait(false);
             return await lease.DetachAsync(cancellationToken: CancellationToken.None).ConfigureAwait(false);
         }
         finally
@@ -147,13 +147,13 @@ internal abstract class DistributedLock : IDistributedLock
         }
 
         EnforceFlowRules(wait);
-        if (Rules.Watch is not { } watch)
+        if (Rules.OrderMonitor is not { } watch)
             return AcquireUnchecked(wait, onConflict, cancellationToken);
 
         var site = CallSite.Capture();
         if (wait != TimeSpan.Zero) // A request that doesn't wait can't deadlock.
             watch.RecordRequest(FlowLeases.GetHeld(Rules), Names, site);
-        return watch.RecordGrantAsync(AcquireUnchecked(wait, onConflict, cancellationToken), site);
+        return watch.RecordAcquisitionAsync(AcquireUnchecked(wait, onConflict, cancellationToken), site);
     }
 
     private ValueTask<ILockLease?> AcquireUnchecked(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)

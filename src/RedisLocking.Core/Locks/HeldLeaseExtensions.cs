@@ -13,9 +13,9 @@ internal static class HeldLeaseExtensions
     public static bool IsShared(this ILockLease lease) => lease is SharedLease || (lease.Parts is { Count: > 0 } parts && parts.All(IsShared));
 
     /// <inheritdoc cref="IReplaceableLease.Latest"/>
-    public static ILockLease Latest(this ILockLease lease) => lease is IReplaceableLease replaceable ? replaceable.Latest : lease;
+    public static ILockLease GetLatest(this ILockLease lease) => lease is IReplaceableLease replaceable ? replaceable.Latest : lease;
 
     /// <inheritdoc cref="IReplaceableLease.LostWithReplacements"/>
-    public static CancellationToken LostWithReplacements(this ILockLease lease) =>
+    public static CancellationToken GetLostWithReplacements(this ILockLease lease) =>
         lease is IReplaceableLease replaceable ? replaceable.LostWithReplacements : lease.Lost;
 }

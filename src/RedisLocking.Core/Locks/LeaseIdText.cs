@@ -17,7 +17,7 @@ internal readonly record struct LeaseIdText(string? Machine, int? ProcessId, str
     private const string ReleasedMark = "released-";
 
     /// <summary>The prefix of the IDs of detached leases.</summary>
-    public const string Detached = Version + "/" + NoMachine + "/0/";
+    public const string DetachedPrefix = Version + "/" + NoMachine + "/0/";
 
     public bool IsDetached => Machine is null && Since is not null;
 
@@ -28,7 +28,7 @@ internal readonly record struct LeaseIdText(string? Machine, int? ProcessId, str
     /// Returns the ID under which the store retains a released lease for the rest of its minimum hold time. No process or handle owns this
     /// ID. It preserves the holder and lock type, so all versions can parse it.
     /// </summary>
-    public static string Released(string leaseId)
+    public static string ToReleasedId(string leaseId)
     {
         var lastSlash = leaseId.LastIndexOf('/');
         var randomPartStart = leaseId.LastIndexOf('/', lastSlash - 1) + 1;
@@ -36,7 +36,7 @@ internal readonly record struct LeaseIdText(string? Machine, int? ProcessId, str
     }
 
     /// <summary>
-    /// Determines whether the ID was created by <see cref="Released"/>. An owner label can't cause a false match, because it's in a
+    /// Determines whether the ID was created by <see cref="ToReleasedId"/>. An owner label can't cause a false match, because it's in a
     /// different segment.
     /// </summary>
     public static bool IsReleased(string leaseId)
@@ -47,7 +47,7 @@ internal readonly record struct LeaseIdText(string? Machine, int? ProcessId, str
     }
 
     /// <summary>Parses an ID. Parts that cannot be read are null.</summary>
-    public static LeaseIdText Read(string leaseId)
+    public static LeaseIdText Parse(string leaseId)
     {
         if (leaseId.Split('/') is not [Version, var machine, var process, .. var middle, _, var sequence] || middle.Length > 1)
             return default;

@@ -17,15 +17,15 @@ internal sealed class LeaseIds
 
     // Indicates to the scripts that this process sends alerts (Waiting/alert.lua). Library versions that don't send alerts never use this
     // letter in the random part.
-    private const string SendsAlerts = "o";
+    private const string AlertSupportMarker = "o";
 
     private readonly TimeProvider _time;
-    private readonly string _machine;
-    private readonly string _process;
+    private readonly string _machinePrefix;
+    private readonly string _providerPrefix;
     private long _sequence;
 
     public LeaseIds(TimeProvider time)
-        : this(time, GetSafeMachineName(), Environment.ProcessId, SendsAlerts + RandomNumberGenerator.GetString(RandomAlphabet, RandomLength))
+        : this(time, GetSafeMachineName(), Environment.ProcessId, AlertSupportMarker + RandomNumberGenerator.GetString(RandomAlphabet, RandomLength))
     {
     }
 
@@ -37,8 +37,8 @@ internal sealed class LeaseIds
     {
         _time = time;
         Random = random;
-        _machine = $"{LeaseIdText.Version}/{machine}/{processId.ToString(CultureInfo.InvariantCulture)}/";
-        _process = $"{_machine}{Random}/";
+        _machinePrefix = $"{LeaseIdText.Version}/{machine}/{processId.ToString(CultureInfo.InvariantCulture)}/";
+        _providerPrefix = $"{_machinePrefix}{Random}/";
     }
 
     /// <summary>Gets the random part, which all IDs of this provider share and no other provider has.</summary>
@@ -59,7 +59,7 @@ internal sealed class LeaseIds
     /// <summary>Creates an ID for a caller that has already read the clock and must not read it again here.</summary>
     public string NextAt(long unixMicroseconds, string kind = "", string? owner = null)
     {
-        var prefix = owner is null ? _process : $"{_machine}{LeaseIdText.Escape(owner)}/{Random}/";
+        var prefix = owner is null ? _providerPrefix : $"{_machinePrefix}{LeaseIdText.Escape(owner)}/{Random}/";
         var sequence = NextSequence(unixMicroseconds);
         return string.Create(CultureInfo.InvariantCulture, $"{prefix}{sequence}{kind}");
     }

@@ -32,5 +32,5 @@ internal sealed record LeaseTerms(TimeSpan Ttl, TimeSpan? MaxHold, string? Owner
     /// <summary>
     /// Returns the part of <see cref="MinHold"/> that remains after the lock has been held for the specified time, or null if none remains.
     /// </summary>
-    public TimeSpan? MinHoldLeftAfter(TimeSpan held) => MinHold > held ? MinHold - held : null;
+    public TimeSpan? GetRemainingMinHold(TimeSpan held) => MinHold > held ? MinHold - held : null;
 }

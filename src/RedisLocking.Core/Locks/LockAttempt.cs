@@ -19,7 +19,7 @@ internal readonly struct LockAttempt
     /// <summary>Gets the suggested retry delay after a conflict, or null if there is none.</summary>
     public TimeSpan? RetryAfter => _retryAfter > TimeSpan.Zero ? _retryAfter : null;
 
-    public static LockAttempt Granted(ILockLease lease) => new(lease, retryAfter: TimeSpan.Zero);
+    public static LockAttempt Acquired(ILockLease lease) => new(lease, retryAfter: TimeSpan.Zero);
 
     public static LockAttempt Conflict(TimeSpan? holderExpiresIn) => new(lease: null, GetRetryAfter(holderExpiresIn));
 

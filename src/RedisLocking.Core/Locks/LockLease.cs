@@ -170,7 +170,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
 
         var state = Interlocked.CompareExchange(ref _state, StateReleased, StateHeld);
         if (state == StateHeld)
-            EndByHolder();
+            OnEndedByHolder();
         if (state is StateUpgraded or StateDowngraded or StateDetached)
             completion.SetResult(true); // The lease held the lock until a new lease or a handle replaced it.
         else
@@ -253,7 +253,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     /// <summary>Marks a lease so that its release makes the lock available immediately, regardless of <see cref="LeaseOptions.MinHold"/>.</summary>
     public static void MarkUnused(ILockLease unused)
     {
-        var parts = unused is JointLease combined ? combined.Parts : [unused];
+        var parts = unused is MultiLockLease multiLockLease ? multiLockLease.Parts : [unused];
         foreach (var part in parts)
         {
             if (part is LockLease lease)
@@ -273,7 +273,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         var detachment = await DetachCoreAsync(ttl).ConfigureAwait(false);
         if (TryLeaveHeldState(StateDetached))
         {
-            EndByHolder();
+            OnEndedByHolder();
             OnDetached();
             return detachment;
         }
@@ -286,17 +286,17 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
 
     /// <summary>
     /// Marks the lease as replaced by a lease with the specified mode, or returns false if it's no longer held. This method calls no other
-    /// code, so it can run under a gate. Afterward, call <see cref="EndExchanged"/> outside the gate.
+    /// code, so it can run under a gate. Afterward, call <see cref="CompleteReplacement"/> outside the gate.
     /// </summary>
-    public bool TryExchange(LockMode mode) => TryLeaveHeldState(mode == LockMode.Write ? StateUpgraded : StateDowngraded);
+    public bool TryMarkReplaced(LockMode mode) => TryLeaveHeldState(mode == LockMode.Write ? StateUpgraded : StateDowngraded);
 
-    /// <summary>Completes an upgrade or downgrade. Call this method once, after <see cref="TryExchange"/> has returned true.</summary>
-    public void EndExchanged() => EndByHolder();
+    /// <summary>Completes an upgrade or downgrade. Call this method once, after <see cref="TryMarkReplaced"/> has returned true.</summary>
+    public void CompleteReplacement() => OnEndedByHolder();
 
     /// <summary>
     /// Records the lease that replaced this lease in an upgrade or downgrade. Call this method before the holder receives the new lease.
     /// </summary>
-    public void ContinueAs(LockLease next)
+    public void RecordReplacement(LockLease next)
     {
         Volatile.Write(ref next._succession, Succession);
         Succession.Add(next);
@@ -381,7 +381,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     private async ValueTask<LeaseHandle> DetachSingleAsync(TimeSpan? ttl)
     {
         var detachment = await DetachPartAsync(ttl).ConfigureAwait(false);
-        return HandleText.Write([detachment.Grant]);
+        return LeaseHandleFormat.Write([detachment.Grant]);
     }
 
     private bool TryLeaveHeldState(int newState) => Interlocked.CompareExchange(ref _state, newState, StateHeld) == StateHeld;
@@ -396,7 +396,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
             SignalLost();
     }
 
-    private void EndByHolder()
+    private void OnEndedByHolder()
     {
         if (Volatile.Read(ref _ended) is { } ended)
             LossThreads.Cancel(ended);

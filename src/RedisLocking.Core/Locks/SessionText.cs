@@ -13,16 +13,16 @@ internal static class SessionText
     /// Returns the suffix of the IDs of a session's leases. No other ID contains <c>@</c>. The election suffix <c>e</c> is also a
     /// hexadecimal digit, but it identifies an election only directly after the sequence number.
     /// </summary>
-    public static string Suffix(string id) => "@" + id;
+    public static string GetLeaseIdSuffix(string id) => "@" + id;
 
-    public static ObjectDisposedException Closed() => new(nameof(ILockSession), "The session is closed. Open a new one.");
+    public static ObjectDisposedException CreateClosedException() => new(nameof(ILockSession), "The session is closed. Open a new one.");
 
-    public static NotSupportedException NotDetachable(LockName name) =>
+    public static NotSupportedException CreateNotDetachableException(LockName name) =>
         new($"The lease on lock '{name}' belongs to a session, which is bound to its process, so it cannot be detached. Acquire the lock without a session.");
 
     /// <param name="name">The requested lock.</param>
     /// <param name="reason">The reason, as a clause that completes an error message.</param>
     /// <param name="innerException">The exception that revealed the loss, if there is one.</param>
-    public static LockLostException Lost(LockName name, string reason, Exception? innerException = null) =>
+    public static LockLostException CreateLostException(LockName name, string reason, Exception? innerException = null) =>
         new(name, $"Lock '{name}' cannot be acquired, because its session is lost: {reason}. Open a new session.", innerException);
 }

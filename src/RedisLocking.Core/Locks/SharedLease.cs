@@ -31,7 +31,7 @@ internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? onReturn = 
     /// <exception cref="LockLostException">The lease is no longer valid.</exception>
     public static SharedLease Create(ILockLease held, LockAccess requested, string caller)
     {
-        var latest = held.Latest();
+        var latest = held.GetLatest();
         ThrowIfInsufficient(latest, requested, caller);
         latest.ThrowIfLost();
         return new SharedLease(latest);

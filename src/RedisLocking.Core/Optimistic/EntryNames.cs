@@ -26,7 +26,7 @@ internal static class EntryNames
             throw new ArgumentException($"A sequence name must be 1 to 1,024 bytes of UTF-8; this one has {bytes}.", nameof(name));
     }
 
-    public static string NotComparable(string key, string kind, ComparisonTarget target) =>
+    public static string FormatNotComparableMessage(string key, string kind, ComparisonTarget target) =>
         $"The value of '{key}' is {kind}, which is neither greater nor less than {(target == ComparisonTarget.Text ? "a string" : "a number")}. "
         + "Nothing was changed.";
 }

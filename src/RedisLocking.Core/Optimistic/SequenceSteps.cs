@@ -50,7 +50,7 @@ internal static class SequenceSteps
     /// Determines whether these are the most recently allocated numbers. The result is always false for a cycling sequence, which might
     /// have completed whole cycles since.
     /// </summary>
-    public static bool AreLast(SequenceOptions range, long next, SequenceRange numbers) =>
+    public static bool AreLastAllocated(SequenceOptions range, long next, SequenceRange numbers) =>
         !range.Cycle && numbers.First >= range.Minimum && numbers.First + numbers.Count == next;
 
     /// <summary>Creates the exception for a sequence that doesn't have enough numbers left.</summary>

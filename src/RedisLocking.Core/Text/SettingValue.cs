@@ -23,7 +23,7 @@ internal static class SettingValue
     }
 
     /// <summary>Formats an invalid value for a message. The value is omitted if it might be a misplaced connection string.</summary>
-    public static string Display(string value)
+    public static string FormatForMessage(string value)
     {
         var mightBeConnectionString = value.Length > MaxDisplayLength || value.AsSpan().ContainsAny('=', '@');
         return mightBeConnectionString ? "a value that might contain a password" : $"'{value}'";

@@ -7,7 +7,7 @@ namespace RedisLocking.Core.Text;
 internal static class TypedDuration
 {
     /// <summary>A description of the allowed format, for use in error messages.</summary>
-    public const string Form = "a number and a unit, such as \"250ms\", \"30s\", \"5m\" or \"24h\"";
+    public const string FormatDescription = "a number and a unit, such as \"250ms\", \"30s\", \"5m\" or \"24h\"";
 
     private static readonly SearchValues<char> Digits = SearchValues.Create("0123456789.");
     private static readonly SearchValues<char> UnitTerminators = SearchValues.Create(" 0123456789.");

@@ -8,16 +8,16 @@ internal sealed class Alarm : IDisposable
     private static readonly TimeSpan MinDueTime = TimeSpan.FromMilliseconds(1);
 
     private readonly TimeProvider _time;
-    private readonly long _since;
-    private readonly TimeSpan _span;
+    private readonly long _startTimestamp;
+    private readonly TimeSpan _delay;
     private readonly Action _callback;
     private readonly ITimer _timer;
 
-    public Alarm(TimeProvider time, long since, TimeSpan span, Action callback)
+    public Alarm(TimeProvider time, long startTimestamp, TimeSpan delay, Action callback)
     {
         _time = time;
-        _since = since;
-        _span = span;
+        _startTimestamp = startTimestamp;
+        _delay = delay;
         _callback = callback;
         _timer = ThreadTimer.Create(time, static alarm => ((Alarm)alarm!).InvokeOrReschedule(), this);
     }
@@ -28,7 +28,7 @@ internal sealed class Alarm : IDisposable
 
     private void InvokeOrReschedule()
     {
-        var remaining = _span - _time.GetElapsedTime(_since);
+        var remaining = _delay - _time.GetElapsedTime(_startTimestamp);
         if (remaining <= TimeSpan.Zero)
             _callback();
         else

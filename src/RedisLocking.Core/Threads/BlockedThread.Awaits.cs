@@ -38,7 +38,7 @@ internal sealed partial class BlockedThread
     /// </summary>
     public static StandIn StandInIf(bool isWaitedFor)
     {
-        var needsStandIn = isWaitedFor && Volatile.Read(ref _count) > 0 && _current is null;
+        var needsStandIn = isWaitedFor && Volatile.Read(ref _blockedThreadCount) > 0 && _current is null;
         if (!needsStandIn)
             return new StandIn(thread: null);
 
@@ -47,11 +47,11 @@ internal sealed partial class BlockedThread
     }
 
     /// <summary>Makes this the current synchronization context until the result is disposed.</summary>
-    public Captured Capture()
+    public ContextScope Capture()
     {
-        var captured = new Captured(SynchronizationContext.Current);
+        var scope = new ContextScope(SynchronizationContext.Current);
         SetSynchronizationContext(this);
-        return captured;
+        return scope;
     }
 
     private Task<T> RelayCore<T>(Task<T> task)
@@ -75,7 +75,7 @@ internal sealed partial class BlockedThread
     }
 
     /// <summary>Restores the previous synchronization context when it's disposed.</summary>
-    internal readonly ref struct Captured(SynchronizationContext? previous)
+    internal readonly ref struct ContextScope(SynchronizationContext? previous)
     {
         public void Dispose() => SetSynchronizationContext(previous);
     }

@@ -29,11 +29,11 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
 
     [ThreadStatic]
     private static BlockedThread? _current;
-    private static int _count;
+    private static int _blockedThreadCount;
 
     private readonly Queue<(SendOrPostCallback Callback, object? State)> _work = new();
     private readonly int _threadId;
-    private TaskCompletionSource? _wake;
+    private TaskCompletionSource? _wakeSignal;
     private bool _isCompleted;
     private bool _hasLeft;
 
@@ -47,7 +47,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
     {
         get
         {
-            if (Volatile.Read(ref _count) == 0)
+            if (Volatile.Read(ref _blockedThreadCount) == 0)
                 return null;
             if (_current is not null)
                 return _current;
@@ -65,19 +65,19 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
         var callerContext = SynchronizationContext.Current;
         var thread = new BlockedThread(Environment.CurrentManagedThreadId);
         _current = thread;
-        Interlocked.Increment(ref _count);
+        Interlocked.Increment(ref _blockedThreadCount);
 
         // A custom provider might await without ConfigureAwait(false), which would deadlock if the caller's context needs this thread.
         SetSynchronizationContext(null);
         try
         {
-            return thread.WorkUntil(call());
+            return thread.RunUntilCompleted(call());
         }
         finally
         {
             SetSynchronizationContext(callerContext);
             _current = outer;
-            Interlocked.Decrement(ref _count);
+            Interlocked.Decrement(ref _blockedThreadCount);
             thread.Leave();
         }
     }
@@ -96,7 +96,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
         {
             owner = _hasLeft ? Shared : this;
             owner._work.Enqueue((d, state));
-            wake = owner.TakeWake_NeedsGate();
+            wake = owner.TakeWakeSignal_NeedsGate();
         }
 
         wake?.SetResult();
@@ -120,7 +120,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
         _current = null;
     }
 
-    private T WorkUntil<T>(ValueTask<T> call)
+    private T RunUntilCompleted<T>(ValueTask<T> call)
     {
         var awaiter = call.GetAwaiter();
         if (awaiter.IsCompleted)
@@ -128,7 +128,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
 
         using (Capture())
             awaiter.UnsafeOnCompleted(OnCompleted);
-        while (TryWork())
+        while (TryRunNextWorkItem())
         {
             // Each iteration runs one work item or sleeps.
         }
@@ -137,7 +137,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
     }
 
     /// <summary>Runs one work item, or sleeps until one might be available. Returns false when the call has completed.</summary>
-    private bool TryWork()
+    private bool TryRunNextWorkItem()
     {
         (SendOrPostCallback Callback, object? State) work;
         Task? woken = null;
@@ -151,8 +151,8 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
                 hasWork = Shared._work.TryDequeue(out work);
             if (!hasWork)
             {
-                _wake = new TaskCompletionSource();
-                woken = _wake.Task;
+                _wakeSignal = new TaskCompletionSource();
+                woken = _wakeSignal.Task;
                 Sleeping.Add(this);
             }
         }
@@ -171,7 +171,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
         lock (Gate)
         {
             _isCompleted = true;
-            wake = TakeWake_NeedsGate();
+            wake = TakeWakeSignal_NeedsGate();
         }
 
         wake?.SetResult();
@@ -190,7 +190,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
 
             // This thread might have been woken for shared work, so wake another thread instead.
             if (Shared._work.Count > 0)
-                next = Shared.TakeWake_NeedsGate();
+                next = Shared.TakeWakeSignal_NeedsGate();
         }
 
         next?.SetResult();
@@ -199,13 +199,13 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
     }
 
     /// <summary>Returns the signal that wakes a thread for this object's work, or null if no suitable thread is sleeping.</summary>
-    private TaskCompletionSource? TakeWake_NeedsGate()
+    private TaskCompletionSource? TakeWakeSignal_NeedsGate()
     {
         var thread = this == Shared ? Sleeping.FirstOrDefault() : this;
         if (thread is null)
             return null;
 
         var wasSleeping = Sleeping.Remove(thread);
-        return wasSleeping ? thread._wake : null;
+        return wasSleeping ? thread._wakeSignal : null;
     }
 }

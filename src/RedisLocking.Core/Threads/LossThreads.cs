@@ -16,12 +16,12 @@ internal static class LossThreads
     private const int IdleMilliseconds = 10_000;
 
     private static readonly object Gate = new();
-    private static readonly Queue<CancellationTokenSource> Waiting = new();
-    private static int _threads;
-    private static int _sleeping;
+    private static readonly Queue<CancellationTokenSource> PendingSources = new();
+    private static int _threadCount;
+    private static int _sleepingCount;
 
     // The number of threads that aren't running a callback, including the sleeping ones. A thread counts itself before it waits for the gate.
-    private static int _available;
+    private static int _availableCount;
 
     /// <summary>Cancels the tokens. Returns when they are canceled, and does not wait for their callbacks.</summary>
     public static void Cancel(params ReadOnlySpan<CancellationTokenSource> sources)
@@ -29,7 +29,7 @@ internal static class LossThreads
         lock (Gate)
         {
             foreach (var source in sources)
-                Waiting.Enqueue(source);
+                PendingSources.Enqueue(source);
             EnsureThread_NeedsGate();
         }
 
@@ -47,23 +47,23 @@ internal static class LossThreads
     /// </summary>
     private static void EnsureThread_NeedsGate()
     {
-        if (Waiting.Count == 0 || Volatile.Read(ref _available) > _sleeping)
+        if (PendingSources.Count == 0 || Volatile.Read(ref _availableCount) > _sleepingCount)
             return;
 
-        if (_sleeping > 0)
+        if (_sleepingCount > 0)
         {
             Monitor.Pulse(Gate);
         }
         else if (!TryStart_NeedsGate())
         {
-            while (Waiting.TryDequeue(out var source))
+            while (PendingSources.TryDequeue(out var source))
                 _ = source.CancelAsync();
         }
     }
 
     private static bool TryStart_NeedsGate()
     {
-        if (_threads == MaxThreads)
+        if (_threadCount == MaxThreads)
             return false;
         try
         {
@@ -75,8 +75,8 @@ internal static class LossThreads
             return false;
         }
 
-        _threads++;
-        Interlocked.Increment(ref _available);
+        _threadCount++;
+        Interlocked.Increment(ref _availableCount);
         return true;
     }
 
@@ -93,7 +93,7 @@ internal static class LossThreads
                 ApplicationErrors.Report(errors);
             }
 
-            Interlocked.Increment(ref _available);
+            Interlocked.Increment(ref _availableCount);
         }
     }
 
@@ -102,17 +102,17 @@ internal static class LossThreads
     {
         lock (Gate)
         {
-            _sleeping++;
+            _sleepingCount++;
             var isSignaled = true;
-            while (isSignaled && Waiting.Count == 0)
+            while (isSignaled && PendingSources.Count == 0)
                 isSignaled = Monitor.Wait(Gate, IdleMilliseconds);
-            _sleeping--;
+            _sleepingCount--;
 
-            Interlocked.Decrement(ref _available);
-            if (Waiting.TryDequeue(out var next))
+            Interlocked.Decrement(ref _availableCount);
+            if (PendingSources.TryDequeue(out var next))
                 EnsureThread_NeedsGate();
             else
-                _threads--;
+                _threadCount--;
             return next;
         }
     }

@@ -4,16 +4,16 @@ namespace RedisLocking.Core.Threads;
 internal static class TimerThread
 {
     private static readonly object Gate = new();
-    private static readonly long Start = TimeProvider.System.GetTimestamp();
+    private static readonly long StartTimestamp = TimeProvider.System.GetTimestamp();
     private static readonly SortedSet<ThreadTimer> Armed = new(Comparer<ThreadTimer>.Create(CompareByDueTime));
 
     private static long _lastNumber;
     private static bool _isStarted;
     private static TimeSpan _sleepsUntil;
 
-    private static TimeSpan Now => TimeProvider.System.GetElapsedTime(Start);
+    private static TimeSpan Now => TimeProvider.System.GetElapsedTime(StartTimestamp);
 
-    public static long NextNumber() => Interlocked.Increment(ref _lastNumber);
+    public static long GetNextNumber() => Interlocked.Increment(ref _lastNumber);
 
     /// <summary>Sets the timer to fire after this time, and replaces its previous time. An infinite time stops it.</summary>
     public static void Arm(ThreadTimer timer, TimeSpan dueTime)

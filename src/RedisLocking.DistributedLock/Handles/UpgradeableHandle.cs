@@ -9,21 +9,21 @@ internal sealed class UpgradeableHandle : SynchronizationHandle, IDistributedLoc
 {
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _lost = new();
-    private readonly ILockLease _upgradeable;
+    private readonly ILockLease _mutexLease;
     private IReadWriteLease? _reader;
     private ILockLease _current;
 
     /// <summary>Initializes a handle that owns both leases.</summary>
-    /// <param name="upgradeable">The lease on the mutex that excludes other upgradeable readers.</param>
+    /// <param name="mutexLease">The lease on the mutex that excludes other upgradeable readers.</param>
     /// <param name="reader">The read lease, which an upgrade replaces.</param>
     /// <param name="time">The clock that measures the TTL if the handle is never disposed.</param>
-    public UpgradeableHandle(ILockLease upgradeable, IReadWriteLease reader, TimeProvider time)
+    public UpgradeableHandle(ILockLease mutexLease, IReadWriteLease reader, TimeProvider time)
         : base(time)
     {
-        _upgradeable = upgradeable;
+        _mutexLease = mutexLease;
         _reader = reader;
         _current = reader;
-        ForwardLoss(upgradeable);
+        ForwardLoss(mutexLease);
         ForwardLoss(reader);
     }
 
@@ -59,7 +59,7 @@ internal sealed class UpgradeableHandle : SynchronizationHandle, IDistributedLoc
         lock (_gate)
             current = _current;
         await current.DisposeAsync().ConfigureAwait(false);
-        await _upgradeable.DisposeAsync().ConfigureAwait(false);
+        await _mutexLease.DisposeAsync().ConfigureAwait(false);
     }
 
     private async ValueTask<bool> UpgradeAsync(IReadWriteLease reader, TimeSpan timeout, CancellationToken cancellationToken)

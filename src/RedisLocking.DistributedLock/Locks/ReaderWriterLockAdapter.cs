@@ -78,8 +78,8 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
     {
         try
         {
-            var upgradeable = await UpgradeMutex.TryAcquireAsync(timeout.Total, cancellationToken).ConfigureAwait(false);
-            if (upgradeable is null)
+            var mutexLease = await UpgradeMutex.TryAcquireAsync(timeout.Total, cancellationToken).ConfigureAwait(false);
+            if (mutexLease is null)
                 return null;
 
             IReadWriteLease? reader = null;
@@ -90,10 +90,10 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
             finally
             {
                 if (reader is null)
-                    await upgradeable.DisposeAsync().ConfigureAwait(false);
+                    await mutexLease.DisposeAsync().ConfigureAwait(false);
             }
 
-            return reader is null ? null : new UpgradeableHandle(upgradeable, reader, _time);
+            return reader is null ? null : new UpgradeableHandle(mutexLease, reader, _time);
         }
         catch (LockHeldByFlowException held)
         {

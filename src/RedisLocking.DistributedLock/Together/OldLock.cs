@@ -14,7 +14,7 @@ internal sealed class OldLock(
 
     public async ValueTask<IOldLease?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
-        var requested = TimeProvider.System.GetTimestamp();
+        var requestedAt = TimeProvider.System.GetTimestamp();
         var timeout = wait > MaxTimeout ? MaxTimeout : wait;
         IDistributedSynchronizationHandle? handle;
         if (BlockedThread.MayBlock)
@@ -27,7 +27,7 @@ internal sealed class OldLock(
         if (!RedisHandleState.IsRedisHandle(handle))
             return new UnpolledLease(handle);
         if (RedisHandleState.Read(handle) is { } state)
-            return new PolledHandle(handle, state).Start(requested);
+            return new PolledHandle(handle, state).Start(requestedAt);
 
         provider.WarnOnceOfUnknownVersion(handle);
         return new UnpolledLease(handle);

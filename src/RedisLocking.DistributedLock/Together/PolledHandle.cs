@@ -14,7 +14,7 @@ internal sealed class PolledHandle : PolledLease
 
     private readonly IDistributedSynchronizationHandle _handle;
     private readonly IReadOnlyCollection<Task<bool>> _calls;
-    private readonly Server[] _servers;
+    private readonly ServerExtensionTracker[] _servers;
 
     // The library schedules its extensions with the system clock. An injected clock that runs ahead would report a held lock as lost.
     public PolledHandle(IDistributedSynchronizationHandle handle, RedisHandleState state)
@@ -22,8 +22,8 @@ internal sealed class PolledHandle : PolledLease
     {
         _handle = handle;
         _calls = state.Calls;
-        _servers = [.. _calls.Select(_ => new Server())];
-        handle.HandleLostToken.UnsafeRegister(_ => Lose(), state: null);
+        _servers = [.. _calls.Select(_ => new ServerExtensionTracker())];
+        handle.HandleLostToken.UnsafeRegister(_ => SignalLoss(), state: null);
     }
 
     protected override TimeSpan? Poll(TimeSpan previousPoll)
@@ -36,11 +36,11 @@ internal sealed class PolledHandle : PolledLease
     protected override ValueTask ReleaseCoreAsync() => OldHandles.ReleaseAsync(_handle);
 
     /// <summary>Tracks the extensions on one Redis server.</summary>
-    private sealed class Server
+    private sealed class ServerExtensionTracker
     {
         private Task<bool>? _call;
-        private TimeSpan _sent;
-        private TimeSpan? _extended;
+        private TimeSpan _sentAt;
+        private TimeSpan? _extendedAt;
 
         /// <summary>Returns the earliest time at which the last successful call can have been sent.</summary>
         public TimeSpan? Poll(Task<bool> latest, TimeSpan previousPoll)
@@ -49,17 +49,17 @@ internal sealed class PolledHandle : PolledLease
             {
                 RecordResult();
                 _call = latest;
-                _sent = previousPoll;
+                _sentAt = previousPoll;
             }
 
             RecordResult();
-            return _extended;
+            return _extendedAt;
         }
 
         private void RecordResult()
         {
             if (_call is { IsCompletedSuccessfully: true, Result: true })
-                _extended = _sent;
+                _extendedAt = _sentAt;
         }
     }
 }

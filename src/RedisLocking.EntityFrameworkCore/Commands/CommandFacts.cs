@@ -12,7 +12,7 @@ internal enum TransactionKind
     OfContext,
 
     /// <summary>The application has obtained the underlying <c>DbTransaction</c>, and can commit it without EF Core.</summary>
-    HandedOut,
+    Exposed,
 
     /// <summary>The command runs in a <c>TransactionScope</c>, whose commit bypasses EF Core.</summary>
     OfScope,
@@ -36,7 +36,7 @@ internal readonly record struct CommandFacts(CommandSource Source, bool HasRawSq
     public bool IsOutsideFencedTransaction { get; init; }
 
     /// <summary>Gets whether a <c>[Fenced]</c> handler in the async flow uses the same database through any context.</summary>
-    public bool IsCovered { get; init; }
+    public bool IsInFencedDatabase { get; init; }
 
     /// <summary>Gets whether the async flow has a lease of any kind.</summary>
     public bool HasLease { get; init; }

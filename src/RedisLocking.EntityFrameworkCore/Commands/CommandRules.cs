@@ -16,9 +16,9 @@ internal static class CommandRules
     {
         var isPlainReadOrWrite = command.Effect is SqlEffect.Read or SqlEffect.Write;
         var mayChangeSchema = !isPlainReadOrWrite && command.Source is not CommandSource.ValueGenerator;
-        var needsAutomaticFence = !command.IsCovered && command.Effect is not SqlEffect.Setting;
+        var needsAutomaticFence = !command.IsInFencedDatabase && command.Effect is not SqlEffect.Setting;
         return GetGuardSteps(command)
-            | When(mayChangeSchema, FenceSteps.ForgetSchema)
+            | When(mayChangeSchema, FenceSteps.ClearKnownRows)
             | When(needsAutomaticFence, GetWarningSteps(command) | GetTokenSteps(command));
     }
 
@@ -41,11 +41,11 @@ internal static class CommandRules
         if (!command.HasLocks)
         {
             // A lease without an exclusive lock is a read lock or a semaphore permit.
-            return When(command.HasLease && command.Effect.Writes(), FenceSteps.WarnOfManyHolders)
+            return When(command.HasLease && command.Effect.Writes(), FenceSteps.WarnOfSharedLock)
                 | When(command is { HasLease: true, Effect: SqlEffect.Read or SqlEffect.RawQuery }, FenceSteps.TrackRead);
         }
 
-        var isUnguarded = command is { Effect: SqlEffect.First or SqlEffect.Unguardable }
+        var isUnguarded = command is { Effect: SqlEffect.MustRunFirst or SqlEffect.Unguardable }
             or { Effect: SqlEffect.Standalone, Transaction: TransactionKind.None };
         return When(isUnguarded, FenceSteps.WarnOfUnguardedSql)
             | When(command.Source is CommandSource.SaveChanges, FenceSteps.WarnOfOldEntities)
@@ -57,7 +57,7 @@ internal static class CommandRules
         if (command.Transaction is TransactionKind.None)
             return When(command.HasLocks, GetAutocommitSteps(command));
 
-        return When(command.HasLocks || command.TransactionHasLocks, FenceSteps.Depend | GetTransactionSteps(command));
+        return When(command.HasLocks || command.TransactionHasLocks, FenceSteps.DependOnLocks | GetTransactionSteps(command));
     }
 
     private static FenceSteps GetAutocommitSteps(CommandFacts command) => command.Effect switch
@@ -65,8 +65,8 @@ internal static class CommandRules
         SqlEffect.Maintenance or SqlEffect.PartialRollback => FenceSteps.None,
 
         // These commands can't be wrapped in a transaction, so the tokens can only be checked beforehand.
-        SqlEffect.Standalone or SqlEffect.First or SqlEffect.Unguardable => FenceSteps.RecheckToken,
-        SqlEffect.Read when command.HasOtherWriter => FenceSteps.LeaveToWriter,
+        SqlEffect.Standalone or SqlEffect.MustRunFirst or SqlEffect.Unguardable => FenceSteps.RecheckToken,
+        SqlEffect.Read when command.HasOtherWriter => FenceSteps.DeferToOtherWriter,
         SqlEffect.Read => FenceSteps.RecordToken,
 
         // The command might write, so it gets a transaction in which the tokens are checked.
@@ -79,20 +79,20 @@ internal static class CommandRules
     private static FenceSteps GetTransactionSteps(CommandFacts command) => command switch
     {
         // No statement may precede this command. The tokens are checked before the commit.
-        { Effect: SqlEffect.First, Transaction: TransactionKind.OfContext } => FenceSteps.None,
-        { Effect: SqlEffect.PartialRollback, Transaction: TransactionKind.OfContext } => FenceSteps.ForgetHeld,
-        { Effect: SqlEffect.PartialRollback } => FenceSteps.ForgetHeld | FenceSteps.WarnOfUnguardedSql,
+        { Effect: SqlEffect.MustRunFirst, Transaction: TransactionKind.OfContext } => FenceSteps.None,
+        { Effect: SqlEffect.PartialRollback, Transaction: TransactionKind.OfContext } => FenceSteps.ForgetRowLocks,
+        { Effect: SqlEffect.PartialRollback } => FenceSteps.ForgetRowLocks | FenceSteps.WarnOfUnguardedSql,
 
         // Other code can write in a TransactionScope without EF Core, so even a read locks the rows.
         { Effect: SqlEffect.Read, Transaction: TransactionKind.OfScope } => FenceSteps.LockRow,
         { Effect: SqlEffect.Read } => FenceSteps.RecordToken,
 
         // EF Core sends the commit of this write, so the tokens are checked then.
-        { Effect: SqlEffect.Write, Transaction: TransactionKind.OfContext } => FenceSteps.Reopen | FenceSteps.RecordToken,
+        { Effect: SqlEffect.Write, Transaction: TransactionKind.OfContext } => FenceSteps.RestartTransaction | FenceSteps.RecordToken,
 
         // Any other write might be committed without EF Core, so the tokens are checked now.
-        { Effect: SqlEffect.Unguardable } => FenceSteps.Reopen | FenceSteps.LockRow | FenceSteps.ForgetHeld,
-        _ => FenceSteps.Reopen | FenceSteps.LockRow,
+        { Effect: SqlEffect.Unguardable } => FenceSteps.RestartTransaction | FenceSteps.LockRow | FenceSteps.ForgetRowLocks,
+        _ => FenceSteps.RestartTransaction | FenceSteps.LockRow,
     };
 
     private static FenceSteps When(bool applies, FenceSteps steps) => applies ? steps : FenceSteps.None;

@@ -19,7 +19,7 @@ internal enum FenceSteps
     CheckWrite = 1 << 3,
 
     /// <summary>Reports a write under a read lock or a semaphore permit, which can't be fenced.</summary>
-    WarnOfManyHolders = 1 << 4,
+    WarnOfSharedLock = 1 << 4,
 
     /// <summary>Reports SQL whose writes can be committed separately from the check of the tokens.</summary>
     WarnOfUnguardedSql = 1 << 5,
@@ -28,16 +28,16 @@ internal enum FenceSteps
     WarnOfOldEntities = 1 << 6,
 
     /// <summary>Leaves the recording of the tokens to another context's open transaction. No other holder can write before that transaction commits.</summary>
-    LeaveToWriter = 1 << 7,
+    DeferToOtherWriter = 1 << 7,
 
     /// <summary>Checks the tokens again, without a transaction. A pause between that check and the command isn't covered.</summary>
     RecheckToken = 1 << 8,
 
     /// <summary>Makes the commit of the transaction depend on the locks.</summary>
-    Depend = 1 << 9,
+    DependOnLocks = 1 << 9,
 
     /// <summary>Begins a new transaction if the database has terminated the current one without the driver detecting it.</summary>
-    Reopen = 1 << 10,
+    RestartTransaction = 1 << 10,
 
     /// <summary>Records the tokens, unless the context has already done so.</summary>
     RecordToken = 1 << 11,
@@ -58,10 +58,10 @@ internal enum FenceSteps
     TrackWrite = 1 << 16,
 
     /// <summary>Treats the fence rows as unlocked, because the command might end the transaction or roll part of it back.</summary>
-    ForgetHeld = 1 << 17,
+    ForgetRowLocks = 1 << 17,
 
     /// <summary>Makes the next command check the tokens again, because this one might switch the connection to another fence table.</summary>
-    ForgetSchema = 1 << 18,
+    ClearKnownRows = 1 << 18,
 
     /// <summary>Reports a second read under a read lock.</summary>
     TrackRead = 1 << 19,

@@ -19,7 +19,7 @@ internal static partial class RawSql
         if (commitsImplicitly && effects.Contains(SqlEffect.RawWrite))
             return SqlEffect.Unguardable;
 
-        var accessesNoRows = Array.TrueForAll(effects, effect => effect is SqlEffect.First or SqlEffect.Setting);
+        var accessesNoRows = Array.TrueForAll(effects, effect => effect is SqlEffect.MustRunFirst or SqlEffect.Setting);
         return accessesNoRows ? SqlEffect.Setting : effects.Max();
     }
 
@@ -53,8 +53,8 @@ internal static partial class RawSql
             _ when isSqlServer && SqlServerTransactionControl.IsMatch(statement) => SqlEffect.Unguardable,
             _ when isSqlServer && SqlServerProcedureCall.IsMatch(statement) => SqlEffect.Standalone,
             ("CALL", _) when isPostgreSql => SqlEffect.Standalone,
-            ("LOCK", _) when isPostgreSql => SqlEffect.First,
-            ("PRAGMA", _) or ("SET", "TRANSACTION") when !isSqlServer => SqlEffect.First,
+            ("LOCK", _) when isPostgreSql => SqlEffect.MustRunFirst,
+            ("PRAGMA", _) or ("SET", "TRANSACTION") when !isSqlServer => SqlEffect.MustRunFirst,
             ("ROLLBACK", "TO") => SqlEffect.PartialRollback,
             ("BEGIN" or "START" or "COMMIT" or "END" or "ROLLBACK" or "XA" or "LOCK" or "UNLOCK", _) when !isSqlServer => SqlEffect.Unguardable,
             ("VACUUM" or "REINDEX" or "CLUSTER" or "OPTIMIZE" or "ANALYZE" or "DISCARD" or "ATTACH" or "DETACH" or "BACKUP" or "RESTORE" or "DBCC", _) =>

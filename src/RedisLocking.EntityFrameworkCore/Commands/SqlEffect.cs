@@ -30,7 +30,7 @@ internal enum SqlEffect
     Standalone,
 
     /// <summary>The command reads or writes, and also contains a statement that must be the first of its transaction or must run outside of one.</summary>
-    First,
+    MustRunFirst,
 
     /// <summary>The command begins or ends a transaction, or combines a write with a statement that does.</summary>
     Unguardable,

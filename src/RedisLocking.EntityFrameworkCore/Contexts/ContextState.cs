@@ -249,8 +249,8 @@ internal sealed class ContextState
         if (transactionLeases is not null)
         {
             // The save isn't committed yet, so its leases pass to the transaction instead of being released.
-            transactionLeases.Heir = saveLeases.Heir ?? transactionLeases.Heir;
-            saveLeases.Heir = transactionLeases;
+            transactionLeases.Successor = saveLeases.Successor ?? transactionLeases.Successor;
+            saveLeases.Successor = transactionLeases;
             scope.Track(transactionLeases);
         }
 
@@ -303,7 +303,7 @@ internal sealed class ContextState
         // If a transaction is open, it gets the lease first, and passes it on when it ends.
         transactionLeases ??= scope!.DeferredLeases;
         if (transactionLeases is not null)
-            transactionLeases.Heir = saveLeases;
+            transactionLeases.Successor = saveLeases;
         else
             request.DeferReleaseTo(saveLeases);
     }

@@ -102,7 +102,7 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
         var (facts, locks) = await fence.DescribeAsync(command, initialFacts, state.IsExposed).ConfigureAwait(false);
         var writer = facts.HasLocks && fence.NeedsWriteLock ? ScopeContexts.FindOtherWriter(context) : null;
         var steps = CommandRules.Decide(facts with { HasOtherWriter = writer is not null });
-        if (steps.HasFlag(FenceSteps.LeaveToWriter))
+        if (steps.HasFlag(FenceSteps.DeferToOtherWriter))
             writer!.RegisterUse();
         try
         {

@@ -59,7 +59,7 @@ internal sealed partial class ContextFence
         facts = facts with
         {
             Transaction = GetKind(transaction, isExposed),
-            IsCovered = FencedHandlers.IsRunningInDatabaseOf(Context),
+            IsInFencedDatabase = FencedHandlers.IsRunningInDatabaseOf(Context),
             Effect = GetEffect(command, facts),
         };
         return (facts, locks);
@@ -72,7 +72,7 @@ internal sealed partial class ContextFence
     {
         var effect = facts.Effect;
         GuardedTransaction? transaction = null;
-        if (steps.HasFlag(FenceSteps.Depend))
+        if (steps.HasFlag(FenceSteps.DependOnLocks))
             transaction = _hidden?.Guarded ?? _transaction;
         if (transaction is not null)
             DependOn(transaction, locks);
@@ -85,7 +85,7 @@ internal sealed partial class ContextFence
 
         if (steps.HasFlag(FenceSteps.RecheckToken))
             await RecheckAsync(locks, effect, cancellationToken).ConfigureAwait(false);
-        if (steps.HasFlag(FenceSteps.Reopen))
+        if (steps.HasFlag(FenceSteps.RestartTransaction))
             await ReopenIfEndedAsync(transaction!, cancellationToken).ConfigureAwait(false);
         if (steps.HasFlag(FenceSteps.BeginTransaction))
             transaction = await BeginHiddenTransactionAsync(command, effect, steps, locks, cancellationToken).ConfigureAwait(false);
@@ -97,9 +97,9 @@ internal sealed partial class ContextFence
         if (steps.HasFlag(FenceSteps.TrackWrite))
             TrackWrite(transaction, effect, locks);
         TrackEffect(facts, locks);
-        if (steps.HasFlag(FenceSteps.ForgetHeld))
+        if (steps.HasFlag(FenceSteps.ForgetRowLocks))
             transaction!.ForgetRowLocks();
-        if (steps.HasFlag(FenceSteps.ForgetSchema))
+        if (steps.HasFlag(FenceSteps.ClearKnownRows))
             OnSchemaMayHaveChanged();
     }
 
@@ -139,13 +139,13 @@ internal sealed partial class ContextFence
             return;
 
         // If an enclosing request has a lock, the write of a [Fenced] handler is also committed under that lock.
-        if (facts.IsCovered && effect.Writes())
+        if (facts.IsInFencedDatabase && effect.Writes())
             transaction.OnWrite(SqlEffect.RawWrite);
 
         // A setting can make the transaction read-only, or select a schema without the fence table.
         if (effect == SqlEffect.Setting)
             transaction.CanUseFenceTable = false;
-        else if (!transaction.HasSnapshot && !facts.IsCovered)
+        else if (!transaction.HasSnapshot && !facts.IsInFencedDatabase)
             transaction.HasSnapshot = _checker.Rows.UsesSnapshots(transaction);
     }
 
@@ -155,7 +155,7 @@ internal sealed partial class ContextFence
             return TransactionKind.None;
         if (transaction.Local is null)
             return TransactionKind.OfScope;
-        return isExposed ? TransactionKind.HandedOut : TransactionKind.OfContext;
+        return isExposed ? TransactionKind.Exposed : TransactionKind.OfContext;
     }
 
     private SqlEffect GetEffect(DbCommand command, CommandFacts facts) => facts.Source switch

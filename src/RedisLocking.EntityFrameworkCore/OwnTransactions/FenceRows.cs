@@ -104,7 +104,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
     {
         var statements = state switch
         {
-            RowState.Updated => Database.TouchRow,
+            RowState.Updated => Database.UpdateMatchingRow,
             RowState.Locked => Database.LockMatchingRow,
             _ => SqlDatabase.FindMatchingRow,
         };

@@ -38,7 +38,7 @@ internal sealed class FenceWarnings(DbContext context)
 
     public void BeforeCommand(List<HeldLock> locks, GuardedTransaction? transaction, FenceSteps steps)
     {
-        if (steps.HasFlag(FenceSteps.WarnOfManyHolders))
+        if (steps.HasFlag(FenceSteps.WarnOfSharedLock))
             RunningRequest.Innermost?.WarnOnce(FencingLog.ManyHolders, ContextName);
         if (steps.HasFlag(FenceSteps.WarnOfUnguardedSql))
             OnUnguardedSql();

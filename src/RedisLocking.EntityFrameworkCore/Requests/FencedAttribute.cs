@@ -61,7 +61,7 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
     private static FencingRegistration<TContext>? FindRegistration(IServiceProvider services)
     {
         var registration = services.GetService<FencingRegistration<TContext>>();
-        if (registration is null && !TestHost.SkipsHost(services))
+        if (registration is null && !TestHost.IsTestWithoutHost(services))
             throw new InvalidOperationException($"[Fenced<{Name}>] needs a registration: call builder.AddFence<{Name}>() or services.AddFencing<{Name}>().");
 
         return registration;

@@ -65,7 +65,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         return ContextGuard.RunAsync(watch, lease, cancellationToken);
     }
 
-    public Task MarkAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken) => RunOrFailAsync(async () =>
+    public Task MarkOutcomeUnknownAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken) => RunOrFailAsync(async () =>
     {
         await WriteRecordAsync(outcomeUnknown, cancellationToken).ConfigureAwait(false);
         _unknownOutcome = outcomeUnknown;

@@ -30,7 +30,7 @@ internal static class OtherConnections
         var contextNames = string.Join(" and ", contexts.Select(context => context.Type.Name));
         foreach (var assembly in contexts.SelectMany(context => GetApplicationAssemblies(context.Type)).Distinct())
         {
-            var connectionApi = AssemblyUses.Get(assembly)?.Openers.FirstOrDefault(api => contexts.Any(context => CanReach(api, context.Dialect)));
+            var connectionApi = AssemblyUses.Get(assembly)?.ConnectionApis.FirstOrDefault(api => contexts.Any(context => CanReach(api, context.Dialect)));
             if (connectionApi is not null)
                 FencingLog.OtherConnections(loggers.CreateLogger(Category), assembly.GetName().Name!, connectionApi, contextNames);
         }

@@ -10,7 +10,7 @@ internal static class OldRows
         var database = table.Database ?? throw new NotSupportedException(
             $"Old rows are removed only with a built-in dialect, because the columns of '{table.Name}' are unknown. "
             + "Delete the rows with a custom statement.");
-        var (findFirst, findNext, delete) = Statements(database, table.KeyColumn, timeColumn);
+        var (findFirst, findNext, delete) = GetStatements(database, table.KeyColumn, timeColumn);
         var session = new SqlSession(connection);
         var time = SqlValue.FromDuration(-age);
         return table.UseAsync(session, async () =>
@@ -29,7 +29,7 @@ internal static class OldRows
     }
 
     /// <summary>Returns the queries for the key range of the first and of each later batch, and the statement that deletes a batch.</summary>
-    public static (string First, string Next, string Delete) Statements(SqlDatabase database, string key, string timeColumn)
+    public static (string First, string Next, string Delete) GetStatements(SqlDatabase database, string key, string timeColumn)
     {
         var isOld = $"{timeColumn} <= {database.NowWithOffset}";
 

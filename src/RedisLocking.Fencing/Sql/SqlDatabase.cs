@@ -41,7 +41,7 @@ internal abstract class SqlDatabase
     /// Gets statements like <see cref="LockMatchingRow"/> that also update the row, so that <see cref="Guard"/> fails in a snapshot that is older than the
     /// commit. SQLite needs no update, because it rejects every write from an outdated snapshot.
     /// </summary>
-    public virtual string TouchRow => LockMatchingRow;
+    public virtual string UpdateMatchingRow => LockMatchingRow;
 
     /// <summary>
     /// Gets a locking query that returns a row if the fence row has a newer token. A non-locking query would create MySQL's snapshot before the token is

@@ -8,34 +8,34 @@ internal static partial class HostingLog
     public const string Category = "RedisLocking.Hosting";
 
     [LoggerMessage(1, LogLevel.Information, "This instance leads '{Election}' with fencing token {FencingToken}. Starting {Service}", EventName = "Leads")]
-    public static partial void Leads(this ILogger logger, LockName election, FencingToken fencingToken, string service);
+    public static partial void LeadershipAcquired(this ILogger logger, LockName election, FencingToken fencingToken, string service);
 
     [LoggerMessage(
         2,
         LogLevel.Warning,
         "This instance has lost the leadership of '{Election}' (token {FencingToken}). {Service} was canceled and has stopped",
         EventName = "Lost")]
-    public static partial void Lost(this ILogger logger, LockName election, FencingToken fencingToken, string service);
+    public static partial void LeadershipLost(this ILogger logger, LockName election, FencingToken fencingToken, string service);
 
     [LoggerMessage(
         3,
         LogLevel.Error,
         "{Service}, which runs on the leader of '{Election}', failed. This instance resigns, and campaigns again in {Pause}",
         EventName = "Failed")]
-    public static partial void Failed(this ILogger logger, Exception failure, LockName election, string service, TimeSpan pause);
+    public static partial void ServiceFailed(this ILogger logger, Exception failure, LockName election, string service, TimeSpan pause);
 
     [LoggerMessage(
         4,
         LogLevel.Information,
         "{Service}, which runs on the leader of '{Election}', has completed. This instance resigns, and campaigns again in {Pause}",
         EventName = "Ended")]
-    public static partial void Ended(this ILogger logger, LockName election, string service, TimeSpan pause);
+    public static partial void ServiceCompleted(this ILogger logger, LockName election, string service, TimeSpan pause);
 
     [LoggerMessage(5, LogLevel.Warning, "This instance cannot campaign for '{Election}' now ({Why}). Retrying in {Pause}")]
     public static partial void CannotCampaign(this ILogger logger, LockName election, string why, TimeSpan pause);
 
     [LoggerMessage(6, LogLevel.Information, "This instance resigns from '{Election}' because the application is stopping", EventName = "Resigns")]
-    public static partial void Resigns(this ILogger logger, LockName election);
+    public static partial void Resigning(this ILogger logger, LockName election);
 
     [LoggerMessage(
         7,

@@ -33,7 +33,7 @@ internal sealed class LeaderElectedHost(
     ILogger logger)
     : ApplicationService(application, options.WaitsForApplicationStart, time)
 {
-    private readonly string _name = service.GetType().Name;
+    private readonly string _serviceName = service.GetType().Name;
     private readonly Backoff _backoff = new();
 
     protected override Task CheckAsync()
@@ -74,7 +74,7 @@ internal sealed class LeaderElectedHost(
         catch (Exception unavailable) when (unavailable is LockUnavailableException || !election.IsCreated)
         {
             status.RecordFailure(unavailable);
-            var delay = _backoff.Next();
+            var delay = _backoff.GetNextDelay();
             logger.CannotCampaign(election.Name, unavailable.Message, delay);
             await Task.Delay(delay, Time, stoppingToken).ConfigureAwait(false);
             return null;
@@ -87,13 +87,13 @@ internal sealed class LeaderElectedHost(
         TimeSpan delay;
         await using (leadership.ConfigureAwait(false))
         {
-            logger.Leads(election.Name, leadership.FencingToken, _name);
+            logger.LeadershipAcquired(election.Name, leadership.FencingToken, _serviceName);
             status.StartLeading(leadership, Time.GetUtcNow());
             var failure = await RunServiceAsync(leadership, stoppingToken).ConfigureAwait(false);
             status.StopLeading();
             if (stoppingToken.IsCancellationRequested || election.IsContainerDisposed)
             {
-                logger.Resigns(election.Name);
+                logger.Resigning(election.Name);
                 return;
             }
 
@@ -101,19 +101,19 @@ internal sealed class LeaderElectedHost(
             var stoppedBecauseOfLoss = leadership.Lost.IsCancellationRequested && failure is (null or OperationCanceledException or LockLostException);
             if (stoppedBecauseOfLoss)
             {
-                logger.Lost(election.Name, leadership.FencingToken, _name);
+                logger.LeadershipLost(election.Name, leadership.FencingToken, _serviceName);
                 return;
             }
 
-            delay = _backoff.Next();
+            delay = _backoff.GetNextDelay();
             if (failure is null)
             {
-                logger.Ended(election.Name, _name, delay);
+                logger.ServiceCompleted(election.Name, _serviceName, delay);
             }
             else
             {
                 status.RecordFailure(failure);
-                logger.Failed(failure, election.Name, _name, delay);
+                logger.ServiceFailed(failure, election.Name, _serviceName, delay);
             }
         }
 
@@ -126,7 +126,7 @@ internal sealed class LeaderElectedHost(
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(leadership.Lost, stoppingToken);
         using var slowStopWarning = new SlowStopWarning(
-            () => logger.IgnoresCancellation(election.Name, _name, SlowStopWarning.GracePeriod), Time, stop.Token);
+            () => logger.IgnoresCancellation(election.Name, _serviceName, SlowStopWarning.GracePeriod), Time, stop.Token);
         try
         {
             await service.ExecuteAsync(leadership, stop.Token).ConfigureAwait(false);

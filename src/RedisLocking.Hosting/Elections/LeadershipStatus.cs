@@ -3,7 +3,7 @@ namespace RedisLocking.Elections;
 /// <summary>Tracks the current state of a candidate.</summary>
 internal sealed class LeadershipStatus(LockName election) : ILeadershipStatus
 {
-    private volatile Leading? _leading;
+    private volatile Term? _term;
     private volatile Exception? _failure;
 
     public LockName Election => election;
@@ -17,17 +17,17 @@ internal sealed class LeadershipStatus(LockName election) : ILeadershipStatus
     public Exception? LastFailure => _failure;
 
     // A cancellation token reports the cancellation before its callbacks run, so this property is already null in the callbacks for a loss.
-    private Leading? Current => _leading is { Lease.Lost.IsCancellationRequested: false } leading ? leading : null;
+    private Term? Current => _term is { Lease.Lost.IsCancellationRequested: false } term ? term : null;
 
     public void StartLeading(ILeadership lease, DateTimeOffset since)
     {
         _failure = null;
-        _leading = new Leading(lease, since);
+        _term = new Term(lease, since);
     }
 
-    public void StopLeading() => _leading = null;
+    public void StopLeading() => _term = null;
 
     public void RecordFailure(Exception failure) => _failure = failure;
 
-    private sealed record Leading(ILeadership Lease, DateTimeOffset Since);
+    private sealed record Term(ILeadership Lease, DateTimeOffset Since);
 }

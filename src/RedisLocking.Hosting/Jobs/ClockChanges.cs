@@ -20,7 +20,7 @@ internal static class ClockChanges
         {
             var after = to - before > Day ? before + Day : to;
             if (zone.GetUtcOffset(after) != offset)
-                return Seconds.FindFirst(before, after, time => zone.GetUtcOffset(time) != offset);
+                return WholeSeconds.FindFirst(before, after, time => zone.GetUtcOffset(time) != offset);
         }
 
         return null;

@@ -17,12 +17,12 @@ internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, TimeProv
     /// <summary>How often a run is checked for delaying the schedule. If a shorter run causes skips, the warnings about those skips reveal it.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(1);
 
-    private readonly long _created = time.GetTimestamp();
+    private readonly long _createdAt = time.GetTimestamp();
 
     /// <summary>Gets the exception that the work threw, which has already been logged.</summary>
     public Exception? Failure { get; private set; }
 
-    private DateTimeOffset Now => storeNow + time.GetElapsedTime(_created);
+    private DateTimeOffset Now => storeNow + time.GetElapsedTime(_createdAt);
 
     public async Task RunAsync(JobRun run, CancellationToken cancellationToken)
     {

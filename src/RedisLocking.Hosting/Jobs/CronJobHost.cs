@@ -28,11 +28,11 @@ internal sealed class CronJobHost(
     private static readonly TimeSpan FinalRecordTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ScheduleReconciler _reconciler = new(job.Scheduler, job.Schedule);
-    private readonly ScheduleConflictLogger _reporter = new(job.Name, job.Scheduler, time, logger);
+    private readonly ScheduleConflictLogger _conflictLogger = new(job.Name, job.Scheduler, time, logger);
     private readonly CronPlanner _planner = new(job.Scheduler, job.Schedule, job.Options.MissedRuns);
-    private readonly long _created = time.GetTimestamp();
+    private readonly long _createdAt = time.GetTimestamp();
     private Backoff _backoff = new();
-    private DateTimeOffset _announced;
+    private DateTimeOffset _lastLoggedOccurrence;
     private CronAttempt? _attempt;
 
     protected override async Task CheckAsync()
@@ -99,13 +99,13 @@ internal sealed class CronJobHost(
         catch (LockLostException lost)
         {
             logger.JobLost(job.Name, lost.Message);
-            return _backoff.Next();
+            return _backoff.GetNextDelay();
         }
         catch (Exception failure)
         {
             // Create the metric series, so that an alert can detect a job that never reaches its store.
             metrics.Report(job.Name, lastSuccess: null);
-            var delay = _backoff.Next();
+            var delay = _backoff.GetNextDelay();
             logger.JobCannotRun(job.Name, failure.Message, delay);
             return delay;
         }
@@ -122,12 +122,12 @@ internal sealed class CronJobHost(
             return MaxSleep;
         }
 
-        var reconciliation = _reconciler.Update(status, Time.GetElapsedTime(_created));
-        _reporter.Report(reconciliation);
+        var reconciliation = _reconciler.Update(status, Time.GetElapsedTime(_createdAt));
+        _conflictLogger.Report(reconciliation);
         if (reconciliation.MustRecord)
             await distributedJob.Value.RecordSchedulerAsync(reconciliation.Since, stoppingToken).ConfigureAwait(false);
 
-        var (occurrence, skippedFrom) = _planner.Next(status, reconciliation.Since);
+        var (occurrence, skippedFrom) = _planner.SelectNext(status, reconciliation.Since);
         if (skippedFrom is { } first)
             logger.JobSkips(job.Name, first, occurrence, job.Options.MissedRuns.ToString());
         if (occurrence > status.Now)
@@ -146,9 +146,9 @@ internal sealed class CronJobHost(
 
     private TimeSpan GetSleepTime(DateTimeOffset occurrence, TimeSpan remaining)
     {
-        if (occurrence != _announced)
+        if (occurrence != _lastLoggedOccurrence)
         {
-            _announced = occurrence;
+            _lastLoggedOccurrence = occurrence;
             logger.JobIsDue(job.Name, occurrence);
         }
 

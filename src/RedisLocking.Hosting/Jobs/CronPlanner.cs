@@ -18,14 +18,14 @@ internal sealed class CronPlanner(JobScheduler scheduler, CronSchedule schedule,
     public void MarkFinished(DateTimeOffset occurrence)
     {
         _lastFinished = occurrence;
-        _lastHandled = Later(_lastHandled, occurrence);
+        _lastHandled = Max(_lastHandled, occurrence);
     }
 
     /// <summary>Selects the occurrence to run next.</summary>
     /// <param name="status">The job record.</param>
     /// <param name="since">The time after which the occurrences of the schedule are due.</param>
     /// <returns>The occurrence, which might be in the future, and the first skipped occurrence before it, if any.</returns>
-    public (DateTimeOffset Occurrence, DateTimeOffset? SkippedFrom) Next(JobStatus status, DateTimeOffset since)
+    public (DateTimeOffset Occurrence, DateTimeOffset? SkippedFrom) SelectNext(JobStatus status, DateTimeOffset since)
     {
         var wasClockSetBack = _lastHandled - status.Now > Occurrences.MaxAhead;
         if (wasClockSetBack)
@@ -42,7 +42,7 @@ internal sealed class CronPlanner(JobScheduler scheduler, CronSchedule schedule,
                 return (started, null);
         }
 
-        _lastHandled = Later(_lastHandled, status.LastStarted);
+        _lastHandled = Max(_lastHandled, status.LastStarted);
         var first = schedule.GetNext(_lastHandled > since ? _lastHandled.Value : since);
         if (first > status.Now || rule == MissedRuns.RunAll)
             return (first, null);
@@ -57,7 +57,7 @@ internal sealed class CronPlanner(JobScheduler scheduler, CronSchedule schedule,
         return (next, first);
     }
 
-    private static DateTimeOffset? Later(DateTimeOffset? first, DateTimeOffset? second) => first is null || second > first ? second : first;
+    private static DateTimeOffset? Max(DateTimeOffset? first, DateTimeOffset? second) => first is null || second > first ? second : first;
 
     /// <summary>
     /// Determines whether the occurrence became due before the last run completed. A run of a previous schedule is ignored, because this instance

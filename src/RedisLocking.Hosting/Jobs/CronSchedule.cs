@@ -66,7 +66,7 @@ internal sealed class CronSchedule
     public DateTimeOffset? FindFirstInstance(DateTimeOffset time) => _zone.FindFirstInstance(time);
 
     /// <summary>Returns the occurrences after <paramref name="from"/> and no later than <paramref name="to"/>.</summary>
-    public IEnumerable<DateTimeOffset> Between(DateTimeOffset from, DateTimeOffset to)
+    public IEnumerable<DateTimeOffset> GetOccurrences(DateTimeOffset from, DateTimeOffset to)
     {
         for (var time = GetNext(from); time <= to; time = GetNext(time))
             yield return time;
@@ -80,7 +80,7 @@ internal sealed class CronSchedule
     public DateTimeOffset GetNext(DateTimeOffset time)
     {
         // There is no occurrence between "time" and "passed", and "offset" is the UTC offset at "known".
-        var passed = Seconds.Floor(time);
+        var passed = WholeSeconds.Floor(time);
         var known = passed;
         var offset = _zone.GetUtcOffset(passed);
         while (FindNextAtOffset(passed, offset) is { } candidate)
@@ -111,11 +111,11 @@ internal sealed class CronSchedule
     /// <summary>Returns the last occurrence that is no later than the specified time.</summary>
     public DateTimeOffset GetLatest(DateTimeOffset time)
     {
-        var end = Seconds.Floor(time);
+        var end = WholeSeconds.Floor(time);
         var window = TimeSpan.FromSeconds(1);
         while (GetNext(end - window) > end)
             window *= 2;
-        return Seconds.FindFirst(end - window, end, second => GetNext(second) > end);
+        return WholeSeconds.FindFirst(end - window, end, second => GetNext(second) > end);
     }
 
     /// <summary>

@@ -10,26 +10,26 @@ internal sealed class ScheduleConflictLogger(LockName job, JobScheduler schedule
     /// <summary>The minimum interval between warnings about a conflict. A conflict is detected in each round, which can be every second.</summary>
     private static readonly TimeSpan MinWarningInterval = TimeSpan.FromHours(1);
 
-    private long? _applicationReported;
-    private long? _scheduleReported;
+    private long? _applicationWarnedAt;
+    private long? _scheduleWarnedAt;
 
-    public void Report(Reconciliation step)
+    public void Report(Reconciliation reconciliation)
     {
-        if (step.PreviousSchedule is { } previous)
+        if (reconciliation.PreviousSchedule is { } previous)
             logger.JobIsRescheduled(job, previous, scheduler.Schedule);
-        if (step.DroppedOccurrence is { } dropped)
+        if (reconciliation.DroppedOccurrence is { } dropped)
             logger.JobDrops(job, dropped);
-        if (step.UncertainOccurrence is { } uncertain)
+        if (reconciliation.UncertainOccurrence is { } uncertain)
             logger.JobMayRunExtra(job, uncertain);
-        if (step.OtherApplication is { } application && IsWarningDue(_applicationReported))
+        if (reconciliation.OtherApplication is { } application && IsWarningDue(_applicationWarnedAt))
         {
-            _applicationReported = time.GetTimestamp();
+            _applicationWarnedAt = time.GetTimestamp();
             logger.JobHasTwoApplications(job, JobSchedulers.GetDisplayName(scheduler), JobSchedulers.GetDisplayName(application));
         }
 
-        if (step.OtherSchedule is { } schedule && IsWarningDue(_scheduleReported))
+        if (reconciliation.OtherSchedule is { } schedule && IsWarningDue(_scheduleWarnedAt))
         {
-            _scheduleReported = time.GetTimestamp();
+            _scheduleWarnedAt = time.GetTimestamp();
             logger.JobHasTwoSchedules(job, scheduler.Schedule, schedule);
         }
     }

@@ -54,15 +54,15 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
         // If Since is far in the future, the store's clock was set back, so start over.
         var result = Since is { } since && since - status.Now <= Occurrences.MaxAhead
             ? ReconcileAgain(status, since)
-            : ReconcileFirst(status, Seconds.Floor(status.Now - uptime));
+            : ReconcileFirst(status, WholeSeconds.Floor(status.Now - uptime));
         Since = result.Since;
         _lastStarted = status.LastStarted;
         return result;
     }
 
-    private static DateTimeOffset Earlier(DateTimeOffset first, DateTimeOffset second) => first < second ? first : second;
+    private static DateTimeOffset Min(DateTimeOffset first, DateTimeOffset second) => first < second ? first : second;
 
-    private static DateTimeOffset Later(DateTimeOffset first, DateTimeOffset? second) => second > first ? second.Value : first;
+    private static DateTimeOffset Max(DateTimeOffset first, DateTimeOffset? second) => second > first ? second.Value : first;
 
     /// <summary>Returns the time since which the recorded schedule applies. Without one, returns the last occurrence or the registration time.</summary>
     private static DateTimeOffset? GetRecordedStart(JobStatus status)
@@ -88,7 +88,7 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
 
     private Reconciliation ReconcileWithUnknownRun(JobStatus status, DateTimeOffset unknownRun, DateTimeOffset start)
     {
-        var result = CreateResult(status, Later(start, unknownRun)) with { PreviousSchedule = Unknown };
+        var result = CreateResult(status, Max(start, unknownRun)) with { PreviousSchedule = Unknown };
         if (unknownRun == status.LastCompleted)
             return result with { DroppedOccurrence = FindFirstBetween(unknownRun, start) };
         return result with { DroppedOccurrence = unknownRun <= start ? unknownRun : null };
@@ -96,13 +96,13 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
 
     private Reconciliation ReconcileWithRecordedSchedule(string? previousSchedule, JobStatus status, DateTimeOffset start)
     {
-        var from = Earlier(Seconds.Floor(GetRecordedStart(status) ?? start), start);
+        var from = Min(WholeSeconds.Floor(GetRecordedStart(status) ?? start), start);
         if (previousSchedule is null || schedule.IsSameAs(previousSchedule))
             return CreateResult(status, from) with { UncertainOccurrence = FindUncertainOccurrence(status, from, start) };
 
         var previous = CronSchedule.TryParseText(previousSchedule);
         var since = previous is null ? start : FindCommonStart(previous, from, start);
-        var dropped = previous?.Between(Later(from, status.LastStarted), start)
+        var dropped = previous?.GetOccurrences(Max(from, status.LastStarted), start)
             .Take(MaxCompared)
             .Where(time => time <= since || !schedule.Contains(time))
             .Cast<DateTimeOffset?>()
@@ -116,7 +116,7 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
     /// </summary>
     private DateTimeOffset? FindUncertainOccurrence(JobStatus status, DateTimeOffset since, DateTimeOffset start) =>
         status is { LastStarted: { } last, StartedBy: null or { Schedule: not null } } && !schedule.Contains(last)
-            ? FindFirstBetween(Later(since, last), start)
+            ? FindFirstBetween(Max(since, last), start)
             : null;
 
     /// <summary>
@@ -144,7 +144,7 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
         var latest = schedule.GetLatest(start);
         for (var compared = 0; compared < MaxCompared && latest > from && previous.Contains(latest); compared++)
             latest = schedule.GetLatest(latest.AddSeconds(-1));
-        return Later(from, latest);
+        return Max(from, latest);
     }
 
     private Reconciliation ReconcileAgain(JobStatus status, DateTimeOffset since)
@@ -152,9 +152,9 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
         var unknownRun = FindUnknownRun(status);
         var isOwnSchedule = status.Scheduler?.Schedule is { } recorded && schedule.IsSameAs(recorded);
         if (unknownRun is not null)
-            since = Later(since, unknownRun);
+            since = Max(since, unknownRun);
         else if (isOwnSchedule && status.ScheduledSince is { } earlier)
-            since = Earlier(since, earlier);
+            since = Min(since, earlier);
 
         var result = CreateResult(status, since);
         var isNewRun = status.LastStarted != _lastStarted;

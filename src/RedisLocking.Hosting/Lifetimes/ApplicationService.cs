@@ -15,7 +15,7 @@ internal abstract class ApplicationService(IHostApplicationLifetime? application
     private static readonly TimeSpan SlowStartupThreshold = TimeSpan.FromSeconds(30);
 
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private ITimer? _reminder;
+    private ITimer? _slowStartupTimer;
 
     protected TimeProvider Time => time;
 
@@ -24,7 +24,7 @@ internal abstract class ApplicationService(IHostApplicationLifetime? application
         await CheckAsync().ConfigureAwait(false);
         if (application is not null && waitsForStart)
         {
-            _reminder = time.CreateTimer(_ => LogSlowStartup(SlowStartupThreshold), state: null, SlowStartupThreshold, Timeout.InfiniteTimeSpan);
+            _slowStartupTimer = time.CreateTimer(_ => LogSlowStartup(SlowStartupThreshold), state: null, SlowStartupThreshold, Timeout.InfiniteTimeSpan);
             application.ApplicationStarted.UnsafeRegister(_ => OnStarted(), state: null);
         }
         else
@@ -37,7 +37,7 @@ internal abstract class ApplicationService(IHostApplicationLifetime? application
 
     public override void Dispose()
     {
-        _reminder?.Dispose();
+        _slowStartupTimer?.Dispose();
         base.Dispose();
     }
 
@@ -58,7 +58,7 @@ internal abstract class ApplicationService(IHostApplicationLifetime? application
         await using (registration.ConfigureAwait(false))
         {
             await _started.Task.WaitAsync(stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            _reminder?.Dispose();
+            _slowStartupTimer?.Dispose();
             try
             {
                 if (!stopping.IsCancellationRequested)
@@ -73,7 +73,7 @@ internal abstract class ApplicationService(IHostApplicationLifetime? application
 
     private void OnStarted()
     {
-        _reminder?.Dispose();
+        _slowStartupTimer?.Dispose();
         _started.TrySetResult();
     }
 }

@@ -12,19 +12,19 @@ internal sealed class Backoff
     public static readonly TimeSpan InitialDelay = TimeSpan.FromSeconds(1);
     public static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(30);
 
-    private TimeSpan _next = InitialDelay;
+    private TimeSpan _nextLimit = InitialDelay;
 
-    public void ReportLeadership(TimeSpan time)
+    public void ReportLeadership(TimeSpan duration)
     {
-        if (time >= MaxDelay)
-            _next = InitialDelay;
+        if (duration >= MaxDelay)
+            _nextLimit = InitialDelay;
     }
 
     [SuppressMessage("Security", "CA5394", Justification = "The value is not a secret.")]
-    public TimeSpan Next()
+    public TimeSpan GetNextDelay()
     {
-        var limit = _next;
-        _next = limit * 2 < MaxDelay ? limit * 2 : MaxDelay;
+        var limit = _nextLimit;
+        _nextLimit = limit * 2 < MaxDelay ? limit * 2 : MaxDelay;
         return limit * (0.5 + (Random.Shared.NextDouble() / 2));
     }
 }

@@ -23,7 +23,7 @@ internal sealed class InMemoryAdministration(LockTable table) : ILockAdministrat
         ArgumentNullException.ThrowIfNull(prefix);
         ArgumentOutOfRangeException.ThrowIfLessThan(size, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(size, ILockAdministration.MaxPageSize);
-        var after = PageCursor.Read(cursor);
+        var after = PageCursor.Decode(cursor);
         return cancellationToken.IsCancellationRequested
             ? ValueTask.FromCanceled<LockPage>(cancellationToken)
             : new ValueTask<LockPage>(List(prefix, after, size));
@@ -64,7 +64,7 @@ internal sealed class InMemoryAdministration(LockTable table) : ILockAdministrat
             .Take(size + 1)
             .ToList();
         var page = names.Take(size).ToList();
-        var next = names.Count > size ? PageCursor.After(page[^1]) : null;
+        var next = names.Count > size ? PageCursor.Encode(page[^1]) : null;
         return new LockPage([.. table.GetSnapshots(page).Select(ToLockInfo)], next);
     }
 
@@ -95,7 +95,7 @@ internal sealed class InMemoryAdministration(LockTable table) : ILockAdministrat
 
     private static LockHolder ToLockHolder(IHolder holder)
     {
-        var id = LeaseIdText.Read(holder.LeaseId);
+        var id = LeaseIdText.Parse(holder.LeaseId);
         return new LockHolder(
             holder.LeaseId, id.Owner, id.Machine, id.ProcessId, id.IsDetached, ToReadWriteMode(holder.Mode), id.Since, holder.ExpiresIn);
     }

@@ -10,10 +10,10 @@ internal static class PageCursor
 
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    public static string After(LockName last) => Version + Base64Url.EncodeToString(StrictUtf8.GetBytes(last.Value));
+    public static string Encode(LockName last) => Version + Base64Url.EncodeToString(StrictUtf8.GetBytes(last.Value));
 
     /// <exception cref="ArgumentException">The cursor wasn't returned by a previous page.</exception>
-    public static string? Read(string? cursor)
+    public static string? Decode(string? cursor)
     {
         if (cursor is null)
             return null;
@@ -25,12 +25,12 @@ internal static class PageCursor
         }
         catch (Exception exception) when (exception is FormatException or ArgumentException)
         {
-            throw InvalidCursor(exception);
+            throw CreateInvalidCursorException(exception);
         }
 
-        throw InvalidCursor(inner: null);
+        throw CreateInvalidCursorException(inner: null);
     }
 
-    private static ArgumentException InvalidCursor(Exception? inner) =>
+    private static ArgumentException CreateInvalidCursorException(Exception? inner) =>
         new("This cursor does not come from a page of this provider. Pass LockPage.Next without changes.", "cursor", inner);
 }

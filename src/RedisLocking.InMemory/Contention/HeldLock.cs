@@ -21,7 +21,7 @@ internal sealed class HeldLock(LockKind kind)
     public LinkedList<LockWaiter> Waiters { get; } = [];
 
     /// <summary>Gets the reader that waits to upgrade, or null if there is none. It's always first in the queue.</summary>
-    public LockWaiter? Upgrader => Waiters.First?.Value is { Upgrades: not null } first ? first : null;
+    public LockWaiter? Upgrader => Waiters.First?.Value is { LeaseToUpgrade: not null } first ? first : null;
 
     /// <summary>Gets the holder whose remaining TTL determines the suggested retry delay after a conflict.</summary>
     public IHolder OldestHolder => Holders.First!.Value;
@@ -29,9 +29,9 @@ internal sealed class HeldLock(LockKind kind)
     private bool HasWriter => Holders.First?.Value.Mode == LockMode.Write;
 
     /// <summary>Returns the lease ID suffix that identifies the lock type and mode of a detached lease.</summary>
-    public string Suffix(LockMode mode) => (kind, mode) switch
+    public string GetLeaseIdSuffix(LockMode mode) => (kind, mode) switch
     {
-        (LockKind.Semaphore, _) => KindSuffix.Semaphore(Permits),
+        (LockKind.Semaphore, _) => KindSuffix.ForSemaphore(Permits),
         (LockKind.Election, _) => KindSuffix.Election,
         (_, LockMode.Read) => KindSuffix.Reader,
         (_, LockMode.Write) => KindSuffix.Writer,
@@ -41,7 +41,7 @@ internal sealed class HeldLock(LockKind kind)
     /// <summary>Removes the reader's pending upgrade from the queue and returns it, or returns null if there is none.</summary>
     public LockWaiter? RemoveUpgrader(IHolder reader)
     {
-        if (Upgrader is not { } upgrader || upgrader.Upgrades != reader)
+        if (Upgrader is not { } upgrader || upgrader.LeaseToUpgrade != reader)
             return null;
 
         var removed = upgrader.TryLeave_NeedsGate();

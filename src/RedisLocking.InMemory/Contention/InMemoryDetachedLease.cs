@@ -21,9 +21,9 @@ internal class InMemoryDetachedLease(DetachedGrant grant, LockTable table) : IDe
     protected LockTable Table => table;
 
     /// <summary>Returns the lease's entry in the table, or null if the lease no longer exists.</summary>
-    public DetachedHold? FindHold() => table.FindHold(LeaseId);
+    public DetachedHolder? FindHolder() => table.FindDetachedHolder(LeaseId);
 
-    public ValueTask<TimeSpan?> CheckAsync(CancellationToken cancellationToken = default) => ExecuteAsync(() => table.Check(LeaseId), cancellationToken);
+    public ValueTask<TimeSpan?> CheckAsync(CancellationToken cancellationToken = default) => ExecuteAsync(() => table.GetRemainingTtl(LeaseId), cancellationToken);
 
     public ValueTask<bool> RenewAsync(CancellationToken cancellationToken = default) => ExecuteAsync(() => table.Renew(LeaseId), cancellationToken);
 

@@ -37,7 +37,7 @@ internal sealed partial class LockTable
     /// </summary>
     public (LockSnapshot Snapshot, FencingToken Token)? ForceRelease(LockName name, string? leaseId)
     {
-        var now = _leases.Now();
+        var now = _leases.ReadClock();
         var grants = default(PendingGrants);
         LockSnapshot snapshot;
         LockWaiter? upgrader;
@@ -58,7 +58,7 @@ internal sealed partial class LockTable
                 _detached.Remove(holder.LeaseId);
             held.Holders.Clear();
             ClearLeader_NeedsGate(held);
-            GrantToWaiters(held, now, ref grants);
+            GrantToWaiters_NeedsGate(held, now, ref grants);
             if (held.Holders.Count == 0)
                 _held.Remove(name);
         }

@@ -8,7 +8,7 @@ namespace RedisLocking.Contention;
 internal sealed partial class LockTable
 {
     private readonly Dictionary<LockWaiter, LongWait> _longWaits = [];
-    private readonly RecentDeadlocks _recent = new();
+    private readonly RecentDeadlocks _recentDeadlocks = new();
     private long _lastWaitNumber;
     private volatile bool _hasCycles;
 
@@ -28,7 +28,7 @@ internal sealed partial class LockTable
     /// <summary>Starts the deadlock search timer. Returns null if the wait can't be part of a deadlock, or times out before the search.</summary>
     private Alarm? StartSearchTimer(LockWaiter waiter, TimeSpan wait, OnConflict onConflict)
     {
-        if (!Rules.Searches(wait) || waiter.Request.Kind == LockKind.Election)
+        if (!Rules.MaySearchForDeadlock(wait) || waiter.Request.Kind == LockKind.Election)
             return null;
 
         var held = FlowLeases.GetHeld(Rules);
@@ -41,7 +41,7 @@ internal sealed partial class LockTable
 
     private Alarm StartSearchTimer(LongWait wait)
     {
-        wait.MustYield = _recent.MustYield(Rules, wait.Since);
+        wait.MustYield = _recentDeadlocks.MustYield(Rules, wait.Since);
         var delay = wait.MustYield ? TimeSpan.Zero : Rules.SearchAfter!.Value;
         var alarm = new Alarm(Time, Time.GetTimestamp(), delay, () => AddLongWait(wait));
         alarm.Start();
@@ -61,12 +61,12 @@ internal sealed partial class LockTable
                 return;
         }
 
-        Search();
+        SearchForDeadlocks();
     }
 
     private bool HasLongWait_NeedsGate(LockName name) => _held.TryGetValue(name, out var held) && held.Waiters.Any(_longWaits.ContainsKey);
 
-    private void Search()
+    private void SearchForDeadlocks()
     {
         using var critical = TimeCritical.Enter();
         var now = Now;
@@ -76,7 +76,7 @@ internal sealed partial class LockTable
 
         var cycles = WaitGraph.FindCycles(waits.Keys, now);
         _hasCycles = cycles.Count > 0;
-        _recent.Add(waits.Keys, cycles, now, now);
+        _recentDeadlocks.Add(waits.Keys, cycles, now, now);
         foreach (var cycle in cycles)
         {
             var victim = waits[cycle.Victim];
@@ -94,7 +94,7 @@ internal sealed partial class LockTable
 
     private void SearchAgainWhenDue(LongWait victim, WaitCycle cycle, TimeSpan now)
     {
-        var alarm = new Alarm(Time, since: 0, cycle.Due, Search);
+        var alarm = new Alarm(Time, startTimestamp: 0, cycle.Due, SearchForDeadlocks);
         Alarm? unused = alarm;
         lock (_gate)
         {
@@ -116,7 +116,7 @@ internal sealed partial class LockTable
             cycle.Log(Rules.Logger, now);
     }
 
-    private void EndSearch(LockWaiter waiter)
+    private void StopSearch(LockWaiter waiter)
     {
         Alarm? alarm = null;
         lock (_gate)
@@ -139,13 +139,13 @@ internal sealed partial class LockTable
         Id = ("", wait.Number),
         Name = wait.Waiter.Name,
         Permits = _held[wait.Waiter.Name].Permits,
-        IsUpgrade = wait.Waiter.Upgrades is not null,
-        Holds = WaitRecord.StillHeld(wait.Held, wait.Waiter.Name, wait.Waiter.Upgrades?.LeaseId),
+        IsUpgrade = wait.Waiter.LeaseToUpgrade is not null,
+        Holds = WaitRecord.GetHeldLocks(wait.Held, wait.Waiter.Name, wait.Waiter.LeaseToUpgrade?.LeaseId),
         Since = wait.Since,
         Confirmed = TimeSpan.MaxValue, // All waits are read under the gate, so none is outdated.
         Rule = Rules.HasQuickVictims ? VictimRule.Quick : VictimRule.Late,
-        IsTry = wait.OnConflict == OnConflict.ReturnNull || wait.MustYield,
-        Due = wait.Since + WaitRecord.DueAfter(wait.Limit),
+        IsPreferredVictim = wait.OnConflict == OnConflict.ReturnNull || wait.MustYield,
+        Due = wait.Since + WaitRecord.GetTimeUntilDue(wait.Limit),
         Owner = wait.Waiter.Terms.Owner,
     };
 

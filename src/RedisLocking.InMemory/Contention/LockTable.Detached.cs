@@ -10,60 +10,60 @@ internal sealed partial class LockTable
     private const string ReleasedByOtherReason = "another caller released the detached lease";
 
     /// <summary>Detached leases by their IDs. Only a handle can produce such an ID.</summary>
-    private readonly Dictionary<string, DetachedHold> _detached = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, DetachedHolder> _detached = new(StringComparer.Ordinal);
 
     public Detachment Detach(InMemoryLease lease, TimeSpan? ttl)
     {
         if (lease.Terms.Session is not null)
-            throw SessionText.NotDetachable(lease.Name);
+            throw SessionText.CreateNotDetachableException(lease.Name);
 
-        var grant = lease is AttachedLease attached ? ReturnToHandle(attached, ttl) : Replace(lease, ttl ?? lease.Terms.Ttl);
+        var grant = lease is AttachedLease attached ? ReturnToHandle(attached, ttl) : ReplaceWithDetached(lease, ttl ?? lease.Terms.Ttl);
         if (grant is null)
             throw CreateLostException(lease);
         return new Detachment(grant, new InMemoryDetachedLease(grant, this));
     }
 
     /// <summary>Returns the remaining TTL of a detached lease, or null if it no longer exists.</summary>
-    public TimeSpan? Check(string leaseId)
+    public TimeSpan? GetRemainingTtl(string leaseId)
     {
-        var now = _leases.Now();
-        DetachedHold? hold;
+        var now = _leases.ReadClock();
+        DetachedHolder? holder;
         lock (_gate)
-            hold = FindDetached(leaseId, now);
-        return hold?.ExpiresIn;
+            holder = FindDetached_NeedsGate(leaseId, now);
+        return holder?.ExpiresIn;
     }
 
     /// <summary>Returns a detached lease, or null if it no longer exists.</summary>
-    public DetachedHold? FindHold(string leaseId)
+    public DetachedHolder? FindDetachedHolder(string leaseId)
     {
-        var now = _leases.Now();
+        var now = _leases.ReadClock();
         lock (_gate)
-            return FindDetached(leaseId, now);
+            return FindDetached_NeedsGate(leaseId, now);
     }
 
     /// <summary>Renews a detached lease. Returns false if it no longer exists.</summary>
     public bool Renew(string leaseId)
     {
-        var now = _leases.Now();
+        var now = _leases.ReadClock();
         lock (_gate)
         {
-            var hold = FindDetached(leaseId, now);
-            hold?.Renew_NeedsGate(now);
-            return hold is not null;
+            var holder = FindDetached_NeedsGate(leaseId, now);
+            holder?.Renew_NeedsGate(now);
+            return holder is not null;
         }
     }
 
     /// <summary>Attaches to a detached lease. Returns null if it no longer exists.</summary>
     public InMemoryLease? Attach(string leaseId)
     {
-        var now = _leases.Now();
+        var now = _leases.ReadClock();
         lock (_gate)
         {
-            if (FindDetached(leaseId, now) is not { } hold)
+            if (FindDetached_NeedsGate(leaseId, now) is not { } holder)
                 return null;
 
-            var lease = new AttachedLease(hold, now, Time, this);
-            hold.Attached.Add(lease);
+            var lease = new AttachedLease(holder, now, Time, this);
+            holder.Attached.Add(lease);
             return lease;
         }
     }
@@ -71,23 +71,23 @@ internal sealed partial class LockTable
     /// <summary>Releases a detached lease. Returns false if it no longer exists.</summary>
     public bool Release(string leaseId)
     {
-        var now = _leases.Now();
+        var now = _leases.ReadClock();
         var grants = default(PendingGrants);
-        DetachedHold? hold;
-        ReleasedHold? minHoldEntry;
+        DetachedHolder? holder;
+        MinHoldPlaceholder? minHoldEntry;
         lock (_gate)
         {
-            hold = FindDetached(leaseId, now);
-            if (hold is null)
+            holder = FindDetached_NeedsGate(leaseId, now);
+            if (holder is null)
                 return false;
 
-            minHoldEntry = AddMinHoldEntry_NeedsGate(hold, hold.MinHoldLeftAt(now), now);
-            Remove(hold, now, ref grants);
+            minHoldEntry = AddMinHoldEntry_NeedsGate(holder, holder.GetRemainingMinHold(now), now);
+            Remove(holder, now, ref grants);
         }
 
         if (minHoldEntry is not null)
             ScheduleRemoval(minHoldEntry);
-        hold.Revoke(ReleasedByOtherReason);
+        holder.Revoke(ReleasedByOtherReason);
         grants.Notify();
         return true;
     }
@@ -95,35 +95,35 @@ internal sealed partial class LockTable
     // Called when an attached lease is released or lost, which releases the detached lease for all attached leases.
     private bool EndHold(AttachedLease lease, bool keepsMinHold)
     {
-        var now = _leases.Now();
+        var now = _leases.ReadClock();
         var grants = default(PendingGrants);
-        var hold = lease.Hold;
-        ReleasedHold? minHoldEntry;
+        var holder = lease.Holder;
+        MinHoldPlaceholder? minHoldEntry;
         lock (_gate)
         {
-            if (hold.Node.List is null)
+            if (holder.Node.List is null)
                 return false;
-            if (!hold.Attached.Remove(lease))
+            if (!holder.Attached.Remove(lease))
                 return false;
 
-            minHoldEntry = AddMinHoldEntry_NeedsGate(hold, keepsMinHold ? hold.MinHoldLeftAt(now) : null, now);
-            Remove(hold, now, ref grants);
+            minHoldEntry = AddMinHoldEntry_NeedsGate(holder, keepsMinHold ? holder.GetRemainingMinHold(now) : null, now);
+            Remove(holder, now, ref grants);
         }
 
         if (minHoldEntry is not null)
             ScheduleRemoval(minHoldEntry);
-        hold.Revoke(ReleasedByOtherReason);
+        holder.Revoke(ReleasedByOtherReason);
         grants.Notify();
         return true;
     }
 
     // Replaces a lease with a detached lease. Returns null if the lease is no longer held.
-    private DetachedGrant? Replace(InMemoryLease lease, TimeSpan ttl)
+    private DetachedGrant? ReplaceWithDetached(InMemoryLease lease, TimeSpan ttl)
     {
-        var secret = DetachedGrant.NewSecret();
-        var now = _leases.Now();
+        var secret = DetachedGrant.CreateSecret();
+        var now = _leases.ReadClock();
         var grants = default(PendingGrants);
-        DetachedHold hold;
+        DetachedHolder holder;
         LockWaiter? upgrader;
         lock (_gate)
         {
@@ -132,75 +132,75 @@ internal sealed partial class LockTable
 
             var held = _held[lease.Name];
             var token = _leases.NextToken(now);
-            var grant = new DetachedGrant(lease.Name, held.Suffix(lease.Mode), lease.Terms.Owner, ttl, token, secret, lease.MinHoldLeftAt(now));
-            hold = new DetachedHold(grant, lease.Mode, Time, now);
-            holders.AddBefore(lease.Node, hold.Node);
+            var grant = new DetachedGrant(lease.Name, held.GetLeaseIdSuffix(lease.Mode), lease.Terms.Owner, ttl, token, secret, lease.GetRemainingMinHold(now));
+            holder = new DetachedHolder(grant, lease.Mode, Time, now);
+            holders.AddBefore(lease.Node, holder.Node);
             holders.Remove(lease.Node);
-            _detached.Add(hold.LeaseId, hold);
-            DetachLeader_NeedsGate(held, hold);
+            _detached.Add(holder.LeaseId, holder);
+            DetachLeader_NeedsGate(held, holder);
             upgrader = held.RemoveUpgrader(lease);
-            GrantToWaiters(held, now, ref grants);
+            GrantToWaiters_NeedsGate(held, now, ref grants);
         }
 
         upgrader?.Fail(CreateLostException(lease));
         grants.Notify();
-        hold.StartAlarm(() => RemoveIfExpired(hold));
-        return hold.Grant;
+        holder.StartAlarm(() => RemoveIfExpired(holder));
+        return holder.Grant;
     }
 
     // Returns an attached lease to its handle. Returns null if the detached lease no longer exists.
     private DetachedGrant? ReturnToHandle(AttachedLease lease, TimeSpan? ttl)
     {
-        var hold = lease.Hold;
-        DetachedTtl.ThrowIfDifferent(ttl, hold.Grant.Ttl);
-        var now = _leases.Now();
+        var holder = lease.Holder;
+        DetachedTtl.ThrowIfDifferent(ttl, holder.Grant.Ttl);
+        var now = _leases.ReadClock();
         lock (_gate)
         {
-            if (_isClosed || hold.Node.List is null)
+            if (_isClosed || holder.Node.List is null)
                 return null;
-            if (!hold.Attached.Remove(lease))
+            if (!holder.Attached.Remove(lease))
                 return null;
 
-            hold.Renew_NeedsGate(now);
-            return hold.Grant;
+            holder.Renew_NeedsGate(now);
+            return holder.Grant;
         }
     }
 
     // Renewals don't reschedule the alarm. It fires when the lease would have expired without them, and is then restarted.
-    private void RemoveIfExpired(DetachedHold hold)
+    private void RemoveIfExpired(DetachedHolder holder)
     {
-        var now = _leases.Now();
+        var now = _leases.ReadClock();
         var grants = default(PendingGrants);
         bool isExpired;
         lock (_gate)
         {
-            if (_isClosed || hold.Node.List is null)
+            if (_isClosed || holder.Node.List is null)
                 return;
 
-            if (hold.Attached.Count > 0)
-                hold.Renew_NeedsGate(now);
-            isExpired = hold.IsExpired_NeedsGate(now);
+            if (holder.Attached.Count > 0)
+                holder.Renew_NeedsGate(now);
+            isExpired = holder.IsExpired_NeedsGate(now);
             if (isExpired)
-                Remove(hold, now, ref grants);
+                Remove(holder, now, ref grants);
         }
 
         if (isExpired)
-            hold.StopAlarm();
+            holder.StopAlarm();
         else
-            hold.StartAlarm(() => RemoveIfExpired(hold));
+            holder.StartAlarm(() => RemoveIfExpired(holder));
         grants.Notify();
     }
 
     // The alarm can be late, so check the clock to determine whether the lease has expired.
-    private DetachedHold? FindDetached(string leaseId, GrantMoment now)
+    private DetachedHolder? FindDetached_NeedsGate(string leaseId, GrantMoment now)
     {
         ObjectDisposedException.ThrowIf(_isClosed, typeof(InMemoryLockProvider));
-        return _detached.TryGetValue(leaseId, out var hold) && !hold.IsExpired_NeedsGate(now) ? hold : null;
+        return _detached.TryGetValue(leaseId, out var holder) && !holder.IsExpired_NeedsGate(now) ? holder : null;
     }
 
-    private void Remove(DetachedHold hold, GrantMoment now, ref PendingGrants grants)
+    private void Remove(DetachedHolder holder, GrantMoment now, ref PendingGrants grants)
     {
-        _detached.Remove(hold.LeaseId);
-        Remove((IHolder)hold, now, ref grants);
+        _detached.Remove(holder.LeaseId);
+        Remove((IHolder)holder, now, ref grants);
     }
 }

@@ -23,7 +23,7 @@ internal sealed partial class LockTable
             changes = _leadersChanged.Task;
             if (!_held.TryGetValue(name, out held))
                 return null;
-            ThrowIfMixed(held, name, LockRequest.Leader);
+            ThrowIfDifferentKind(held, name, LockRequest.Leader);
             holder = held.OldestHolder;
             leader = held.Leader;
         }
@@ -34,13 +34,13 @@ internal sealed partial class LockTable
 
     public bool Proclaim(InMemoryLease leader, string value, Action whileLeading)
     {
-        var now = _leases.Now();
+        var now = _leases.ReadClock();
         lock (_gate)
         {
             if (leader.Node.List is null)
                 return false;
 
-            SetLeaderValue(_held[leader.Name], value, leader.FencingToken, now);
+            SetLeaderValue_NeedsGate(_held[leader.Name], value, leader.FencingToken, now);
             whileLeading();
             return true;
         }
@@ -49,32 +49,32 @@ internal sealed partial class LockTable
     /// <summary>Proclaims the value of a detached leadership.</summary>
     public bool Proclaim(string leaseId, string value)
     {
-        var now = _leases.Now();
+        var now = _leases.ReadClock();
         lock (_gate)
         {
-            if (FindDetached(leaseId, now) is not { } hold)
+            if (FindDetached_NeedsGate(leaseId, now) is not { } hold)
                 return false;
 
-            SetLeaderValue(_held[hold.Name], value, hold.Grant.Token, now);
+            SetLeaderValue_NeedsGate(_held[hold.Name], value, hold.Grant.Token, now);
             return true;
         }
     }
 
-    private void SetLeaderValue(HeldLock held, string value, FencingToken token, GrantMoment now)
+    private void SetLeaderValue_NeedsGate(HeldLock held, string value, FencingToken token, GrantMoment now)
     {
         var since = held.Leader?.Leader.Since ?? DateTimeOffset.UnixEpoch.AddMicroseconds(now.UnixMicroseconds);
         var revision = (held.Leader?.Revision ?? 0) + 1;
         held.Leader = new Proclamation(new LeaderInfo(value, token, since), revision);
-        SignalLeaders();
+        SignalLeaderChange_NeedsGate();
     }
 
     /// <summary>Updates the leader's fencing token when the leadership is detached.</summary>
-    private void DetachLeader_NeedsGate(HeldLock held, DetachedHold hold)
+    private void DetachLeader_NeedsGate(HeldLock held, DetachedHolder hold)
     {
         if (held.Leader is not { } leader)
             return;
         held.Leader = leader with { Leader = leader.Leader with { FencingToken = hold.Grant.Token } };
-        SignalLeaders();
+        SignalLeaderChange_NeedsGate();
     }
 
     /// <summary>Clears the proclaimed value when the leader changes or resigns.</summary>
@@ -83,11 +83,11 @@ internal sealed partial class LockTable
         if (held.Kind != LockKind.Election)
             return;
         held.Leader = null;
-        SignalLeaders();
+        SignalLeaderChange_NeedsGate();
     }
 
     // Waiting observers continue on the thread pool, outside the gate.
-    private void SignalLeaders()
+    private void SignalLeaderChange_NeedsGate()
     {
         _leadersChanged.TrySetResult();
         _leadersChanged = NewSignal();

@@ -12,7 +12,7 @@ internal sealed partial class LockTable
             holder = _held.GetValueOrDefault(name)?.Holders.FirstOrDefault(candidate => candidate.LeaseId == leaseId);
 
         // Check for expiration outside the gate, because an expired lease passes its lock to the next waiter.
-        var isLive = holder is InMemoryLease lease ? lease.IsLive : FindHold(leaseId) is not null;
+        var isLive = holder is InMemoryLease lease ? lease.IsLive : FindDetachedHolder(leaseId) is not null;
         lock (_gate)
             return action(isLive && holder?.Node.List is not null);
     }

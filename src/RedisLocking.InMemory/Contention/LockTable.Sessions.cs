@@ -45,13 +45,13 @@ internal sealed partial class LockTable
         }
 
         foreach (var waiter in waiters)
-            waiter.Fail(SessionText.Closed());
+            waiter.Fail(SessionText.CreateClosedException());
         return leases;
     }
 
     private void ThrowIfSessionClosed(string? session)
     {
         if (session is not null && !_isClosed && !_sessions.ContainsKey(session))
-            throw SessionText.Closed();
+            throw SessionText.CreateClosedException();
     }
 }

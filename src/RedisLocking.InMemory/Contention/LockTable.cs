@@ -28,7 +28,7 @@ internal sealed partial class LockTable : ILeaseTable
 
     public TimeProvider Time => _leases.Time;
 
-    public void ContinueTokens() => _leases.ContinueTokens();
+    public void ShareTokenCounter() => _leases.ShareTokenCounter();
 
     public bool IsClosed => _isClosed;
 
@@ -67,7 +67,7 @@ internal sealed partial class LockTable : ILeaseTable
         finally
         {
             if (search is not null)
-                EndSearch(waiter);
+                StopSearch(waiter);
         }
     }
 
@@ -79,8 +79,8 @@ internal sealed partial class LockTable : ILeaseTable
     {
         List<LockWaiter> waiters = [];
         List<InMemoryLease> holders = [];
-        List<ReleasedHold> released = [];
-        DetachedHold[] detached;
+        List<MinHoldPlaceholder> released = [];
+        DetachedHolder[] detached;
         Action[] sessions;
         lock (_gate)
         {
@@ -91,7 +91,7 @@ internal sealed partial class LockTable : ILeaseTable
             foreach (var held in _held.Values)
             {
                 holders.AddRange(held.Holders.OfType<InMemoryLease>());
-                released.AddRange(held.Holders.OfType<ReleasedHold>());
+                released.AddRange(held.Holders.OfType<MinHoldPlaceholder>());
                 waiters.AddRange(held.Waiters);
                 held.Waiters.Clear();
             }
@@ -99,13 +99,13 @@ internal sealed partial class LockTable : ILeaseTable
             sessions = [.. _sessions.Values];
             detached = [.. _detached.Values];
             holders.AddRange(detached.SelectMany(hold => hold.Attached));
-            SignalLeaders();
+            SignalLeaderChange_NeedsGate();
         }
 
         foreach (var waiter in waiters)
             waiter.Fail(new LockUnavailableException(waiter.Name, $"The provider of lock '{waiter.Name}' was disposed during the wait for the lock."));
         foreach (var holder in holders)
-            holder.LoseWithProvider();
+            holder.OnProviderDisposed();
         foreach (var hold in detached)
             hold.StopAlarm();
         foreach (var hold in released)
@@ -117,18 +117,18 @@ internal sealed partial class LockTable : ILeaseTable
     private LockAttempt AcquireCore(LockName name, LockRequest request, LeaseTerms terms, bool enqueue, out LockWaiter? waiter)
     {
         waiter = null;
-        var now = _leases.Now();
+        var now = _leases.ReadClock();
         var grants = default(PendingGrants);
         InMemoryLease? granted = null;
         IHolder holder;
         lock (_gate)
         {
             ThrowIfSessionClosed(terms.Session);
-            var held = GetOrAdd(name, request);
-            Resize(held, request, now, ref grants);
+            var held = GetOrAdd_NeedsGate(name, request);
+            UpdatePermits_NeedsGate(held, request, now, ref grants);
             if (held.Waiters.Count == 0 && held.HasRoomFor(request))
             {
-                granted = AddHolder(held, name, request, terms, now);
+                granted = AddHolder_NeedsGate(held, name, request, terms, now);
             }
             else if (enqueue)
             {
@@ -143,16 +143,16 @@ internal sealed partial class LockTable : ILeaseTable
         if (granted is null)
             return LockAttempt.Conflict(holder.ExpiresIn);
 
-        granted.StartMaxHold();
-        return LockAttempt.Granted(granted);
+        granted.StartMaxHoldTimer();
+        return LockAttempt.Acquired(granted);
     }
 
-    private HeldLock GetOrAdd(LockName name, LockRequest request)
+    private HeldLock GetOrAdd_NeedsGate(LockName name, LockRequest request)
     {
         ObjectDisposedException.ThrowIf(_isClosed, typeof(InMemoryLockProvider));
         if (_held.TryGetValue(name, out var held))
         {
-            ThrowIfMixed(held, name, request);
+            ThrowIfDifferentKind(held, name, request);
             return held;
         }
 
@@ -161,25 +161,25 @@ internal sealed partial class LockTable : ILeaseTable
         return held;
     }
 
-    private static void ThrowIfMixed(HeldLock held, LockName name, LockRequest request)
+    private static void ThrowIfDifferentKind(HeldLock held, LockName name, LockRequest request)
     {
         if (held.Kind != request.Kind)
-            throw MixedKinds.CreateException(name, held.Kind.Describe(), request.Kind.Describe());
+            throw LockTypeMismatch.CreateException(name, held.Kind.Describe(), request.Kind.Describe());
     }
 
     // The most recently requested number of permits applies. If it has increased, waiters might be able to acquire the lock.
-    private void Resize(HeldLock held, LockRequest request, GrantMoment now, ref PendingGrants grants)
+    private void UpdatePermits_NeedsGate(HeldLock held, LockRequest request, GrantMoment now, ref PendingGrants grants)
     {
         if (held.Permits == request.Permits)
             return;
 
         held.Permits = request.Permits;
-        GrantToWaiters(held, now, ref grants);
+        GrantToWaiters_NeedsGate(held, now, ref grants);
     }
 
-    private InMemoryLease AddHolder(HeldLock held, LockName name, LockRequest request, LeaseTerms terms, GrantMoment now)
+    private InMemoryLease AddHolder_NeedsGate(HeldLock held, LockName name, LockRequest request, LeaseTerms terms, GrantMoment now)
     {
-        var grant = _leases.Grant(name, terms, now);
+        var grant = _leases.CreateGrant(name, terms, now);
         var lease = request.Kind switch
         {
             LockKind.ReadWrite => new InMemoryReadWriteLease(request.Mode, grant, this),
@@ -191,11 +191,11 @@ internal sealed partial class LockTable : ILeaseTable
     }
 
     // Passes the lock to waiters in queue order until one of them can't acquire it.
-    private void GrantToWaiters(HeldLock held, GrantMoment now, ref PendingGrants grants)
+    private void GrantToWaiters_NeedsGate(HeldLock held, GrantMoment now, ref PendingGrants grants)
     {
         while (held.Waiters.First?.Value is { } next)
         {
-            var lease = TryGrant(held, next, now);
+            var lease = TryGrant_NeedsGate(held, next, now);
             if (lease is null)
                 return;
 
@@ -204,22 +204,22 @@ internal sealed partial class LockTable : ILeaseTable
         }
     }
 
-    private InMemoryLease? TryGrant(HeldLock held, LockWaiter next, GrantMoment now)
+    private InMemoryLease? TryGrant_NeedsGate(HeldLock held, LockWaiter next, GrantMoment now)
     {
-        if (next.Upgrades is { } reader)
-            return held.Holders.Count == 1 ? TryExchange(held, reader, LockMode.Write, now) : null;
-        return held.HasRoomFor(next.Request) ? AddHolder(held, next.Name, next.Request, next.Terms, now) : null;
+        if (next.LeaseToUpgrade is { } reader)
+            return held.Holders.Count == 1 ? TryChangeMode_NeedsGate(held, reader, LockMode.Write, now) : null;
+        return held.HasRoomFor(next.Request) ? AddHolder_NeedsGate(held, next.Name, next.Request, next.Terms, now) : null;
     }
 
-    public bool EndHold(InMemoryLease lease, bool keepsMinHold)
+    public bool ReleaseLock(InMemoryLease lease, bool keepsMinHold)
     {
         if (lease is AttachedLease attached)
             return EndHold(attached, keepsMinHold);
 
-        var now = _leases.Now();
-        var remainingMinHold = keepsMinHold ? lease.MinHoldLeftAt(now) : null;
+        var now = _leases.ReadClock();
+        var remainingMinHold = keepsMinHold ? lease.GetRemainingMinHold(now) : null;
         var grants = default(PendingGrants);
-        ReleasedHold? minHoldEntry;
+        MinHoldPlaceholder? minHoldEntry;
         LockWaiter? upgrader;
         lock (_gate)
         {
@@ -244,7 +244,7 @@ internal sealed partial class LockTable : ILeaseTable
         held.Holders.Remove(holder.Node);
         ClearLeader_NeedsGate(held);
         var upgrader = held.RemoveUpgrader(holder);
-        GrantToWaiters(held, now, ref grants);
+        GrantToWaiters_NeedsGate(held, now, ref grants);
         if (held.Holders.Count == 0)
             _held.Remove(holder.Name);
         return upgrader;
@@ -254,13 +254,13 @@ internal sealed partial class LockTable : ILeaseTable
     {
         // No search runs until the victim of a cycle is due, so the last result might be outdated.
         if (_hasCycles && onConflict == OnConflict.Throw)
-            Search();
+            SearchForDeadlocks();
         var holder = RemoveWaiter(waiter);
         if (holder is null)
             return;
 
         var conflict = LockAttempt.Conflict(holder.ExpiresIn);
-        if (onConflict == OnConflict.Throw && _recent.ExplainTimeout(waiter.Name, waiter.Request.Permits, wait, conflict.RetryAfter, Now) is { } deadlock)
+        if (onConflict == OnConflict.Throw && _recentDeadlocks.FindDeadlockException(waiter.Name, waiter.Request.Permits, wait, conflict.RetryAfter, Now) is { } deadlock)
             waiter.Fail(deadlock);
         else
             waiter.Complete(conflict);
@@ -277,7 +277,7 @@ internal sealed partial class LockTable : ILeaseTable
     // writer is removed, the readers behind it might be able to acquire the lock.
     private IHolder? RemoveWaiter(LockWaiter waiter)
     {
-        var now = _leases.Now();
+        var now = _leases.ReadClock();
         var grants = default(PendingGrants);
         IHolder holder;
         lock (_gate)
@@ -286,7 +286,7 @@ internal sealed partial class LockTable : ILeaseTable
                 return null;
 
             var held = _held[waiter.Name];
-            GrantToWaiters(held, now, ref grants);
+            GrantToWaiters_NeedsGate(held, now, ref grants);
             holder = held.OldestHolder;
         }
 

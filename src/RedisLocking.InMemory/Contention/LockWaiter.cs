@@ -20,9 +20,9 @@ internal sealed class LockWaiter
     }
 
     /// <summary>Creates a waiter for a reader that wants to become the writer.</summary>
-    public LockWaiter(InMemoryReadWriteLease upgrades)
-        : this(upgrades.Name, LockRequest.Write, upgrades.Terms)
-        => Upgrades = upgrades;
+    public LockWaiter(InMemoryReadWriteLease leaseToUpgrade)
+        : this(leaseToUpgrade.Name, LockRequest.Write, leaseToUpgrade.Terms)
+        => LeaseToUpgrade = leaseToUpgrade;
 
     public LockName Name { get; }
 
@@ -31,7 +31,7 @@ internal sealed class LockWaiter
     public LeaseTerms Terms { get; }
 
     /// <summary>Gets the read lease to upgrade, or null if this waiter isn't an upgrade.</summary>
-    public InMemoryReadWriteLease? Upgrades { get; }
+    public InMemoryReadWriteLease? LeaseToUpgrade { get; }
 
     public Task<LockAttempt> Outcome => _outcome.Task;
 

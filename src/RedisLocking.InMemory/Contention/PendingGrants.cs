@@ -37,8 +37,8 @@ internal struct PendingGrants
 
     private static void Notify((LockWaiter Waiter, InMemoryLease Lease) granted)
     {
-        granted.Waiter.Upgrades?.EndReplaced(granted.Lease);
-        granted.Lease.StartMaxHold();
-        granted.Waiter.Complete(LockAttempt.Granted(granted.Lease));
+        granted.Waiter.LeaseToUpgrade?.CompleteReplacement(granted.Lease);
+        granted.Lease.StartMaxHoldTimer();
+        granted.Waiter.Complete(LockAttempt.Acquired(granted.Lease));
     }
 }

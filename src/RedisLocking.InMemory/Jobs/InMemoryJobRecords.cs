@@ -39,7 +39,7 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
         return UpdateAsync(lease, (record, isHeld) =>
         {
             if (!isHeld)
-                throw JobLease.LostBeforeRun(lease.Name);
+                throw JobLease.CreateLostBeforeRunException(lease.Name);
 
             var status = record.Status;
             if (status.GetFinalOutcome(occurrence) is { } settled)

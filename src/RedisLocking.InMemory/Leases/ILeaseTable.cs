@@ -11,7 +11,7 @@ internal interface ILeaseTable
     /// <summary>Releases the lock. Returns false if the lease no longer holds it.</summary>
     /// <param name="lease">The lease.</param>
     /// <param name="keepsMinHold">Whether the lock remains held for the rest of the lease's minimum hold time.</param>
-    bool EndHold(InMemoryLease lease, bool keepsMinHold);
+    bool ReleaseLock(InMemoryLease lease, bool keepsMinHold);
 
     /// <summary>Turns the lease into a detached lease.</summary>
     /// <exception cref="LockLostException">The lease no longer holds its lock.</exception>

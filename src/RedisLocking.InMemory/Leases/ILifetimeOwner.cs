@@ -9,11 +9,11 @@ internal interface ILifetimeOwner
     /// Registers an action that runs outside any gate when the lease or session becomes invalid. To avoid a race, check
     /// <see cref="HasEnded"/> afterward.
     /// </summary>
-    void WhenEnded(Action action);
+    void RegisterEndCallback(Action action);
 }
 
 /// <summary>Adds actions to the delegate field of an <see cref="ILifetimeOwner"/>. The field is null for most instances.</summary>
-internal static class EndActions
+internal static class LifetimeCallbacks
 {
     public static void Add(ref Action? field, Action action)
     {

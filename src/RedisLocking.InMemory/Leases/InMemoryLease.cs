@@ -17,7 +17,7 @@ internal class InMemoryLease : LockLease, IHolder, ILifetimeOwner
     private readonly ILeaseTable _table;
     private long _minHoldStart;
     private Alarm? _maxHold;
-    private Action? _whenEnded;
+    private Action? _endCallbacks;
     private string? _lossReason;
     private bool _providerDisposed;
     private InMemoryLease? _writer;
@@ -41,7 +41,7 @@ internal class InMemoryLease : LockLease, IHolder, ILifetimeOwner
     /// </summary>
     public bool HasEnded => !IsLive && (!WasUpgraded || Volatile.Read(ref _writer) is { HasEnded: true });
 
-    public void WhenEnded(Action action) => EndActions.Add(ref _whenEnded, action);
+    public void RegisterEndCallback(Action action) => LifetimeCallbacks.Add(ref _endCallbacks, action);
 
     public override LockName Name { get; }
 
@@ -73,25 +73,25 @@ internal class InMemoryLease : LockLease, IHolder, ILifetimeOwner
     public override FlowRules Rules => _table.Rules;
 
     /// <summary>Returns the remaining minimum hold time, or null if none remains.</summary>
-    public TimeSpan? MinHoldLeftAt(GrantMoment now) => Terms.MinHoldLeftAfter(_time.GetElapsedTime(_minHoldStart, now.Timestamp));
+    public TimeSpan? GetRemainingMinHold(GrantMoment now) => Terms.GetRemainingMinHold(_time.GetElapsedTime(_minHoldStart, now.Timestamp));
 
     public override void RestartMinHold() => _minHoldStart = _time.GetTimestamp();
 
     /// <summary>Completes the replacement of this lease after an upgrade or downgrade.</summary>
-    public void EndReplaced(InMemoryLease next)
+    public void CompleteReplacement(InMemoryLease next)
     {
-        ContinueAs(next);
-        EndExchanged();
+        RecordReplacement(next);
+        CompleteReplacement();
         if (!WasUpgraded)
             return;
         Volatile.Write(ref _writer, next);
-        next.WhenEnded(RunEndActions);
+        next.RegisterEndCallback(RunEndCallbacks);
         if (next.HasEnded)
-            RunEndActions();
+            RunEndCallbacks();
     }
 
     /// <summary>Starts the timer for MaxHold, if there is a limit. Called once, before a caller gets the lease.</summary>
-    public void StartMaxHold()
+    public void StartMaxHoldTimer()
     {
         if (Terms.MaxHold is not { } maxHold)
             return;
@@ -102,7 +102,7 @@ internal class InMemoryLease : LockLease, IHolder, ILifetimeOwner
             _maxHold.Dispose(); // The provider was disposed before it could see this alarm.
     }
 
-    public void LoseWithProvider()
+    public void OnProviderDisposed()
     {
         _providerDisposed = IsHeld;
         Revoke("its provider was disposed");
@@ -122,7 +122,7 @@ internal class InMemoryLease : LockLease, IHolder, ILifetimeOwner
     {
         // The alarm can be late, so check the clock to determine whether the lease has already expired.
         var expired = !_providerDisposed && IsExpired();
-        var wasHeld = _table.EndHold(this, keepsMinHold: !expired && !IsUnused);
+        var wasHeld = _table.ReleaseLock(this, keepsMinHold: !expired && !IsUnused);
         completion.SetResult(wasHeld && !expired);
     }
 
@@ -130,10 +130,10 @@ internal class InMemoryLease : LockLease, IHolder, ILifetimeOwner
     {
         _maxHold?.Dispose();
         if (!WasUpgraded)
-            RunEndActions();
+            RunEndCallbacks();
         if (lost && !_providerDisposed)
-            _table.EndHold(this, keepsMinHold: false);
+            _table.ReleaseLock(this, keepsMinHold: false);
     }
 
-    private void RunEndActions() => Volatile.Read(ref _whenEnded)?.Invoke();
+    private void RunEndCallbacks() => Volatile.Read(ref _endCallbacks)?.Invoke();
 }

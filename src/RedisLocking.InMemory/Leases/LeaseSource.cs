@@ -21,7 +21,7 @@ internal sealed class LeaseSource(TimeProvider time)
     /// Shares the token counter with other sources whose fake clocks started at the same time. This must be done before the first
     /// acquisition.
     /// </summary>
-    public void ContinueTokens()
+    public void ShareTokenCounter()
     {
         if (time != TimeProvider.System)
             _lastToken = CountersByClockStart.GetOrAdd(time.GetUtcNow(), _lastToken);
@@ -30,11 +30,11 @@ internal sealed class LeaseSource(TimeProvider time)
     /// <summary>
     /// Reads the clock. The caller must not hold the table's gate, because the clock can be application code.
     /// </summary>
-    public GrantMoment Now() => new(time.GetTimestamp(), (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
+    public GrantMoment ReadClock() => new(time.GetTimestamp(), (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
 
-    public LeaseGrant Grant(LockName name, LeaseTerms terms, GrantMoment moment)
+    public LeaseGrant CreateGrant(LockName name, LeaseTerms terms, GrantMoment moment)
     {
-        var suffix = terms.Session is { } session ? SessionText.Suffix(session) : "";
+        var suffix = terms.Session is { } session ? SessionText.GetLeaseIdSuffix(session) : "";
         var leaseId = _ids.NextAt(moment.UnixMicroseconds, suffix, terms.Owner);
         return new LeaseGrant(name, leaseId, NextToken(moment), terms, moment.Timestamp, time);
     }

@@ -22,8 +22,8 @@ public sealed class InMemoryVersionedStore : IVersionedStore
     {
         SerializerOptions = JsonSettings.CreateReadOnlyCopy((options ?? new InMemoryStoreOptions()).SerializerOptions);
         TimeProvider = timeProvider ?? TimeProvider.System;
-        _lifetimes = new MemoryLifetimes(_entries, _gate, Now);
-        _history = new MemoryHistory(_entries, _lifetimes, _gate, TimeProvider, Now);
+        _lifetimes = new MemoryLifetimes(_entries, _gate, GetUnixMicroseconds);
+        _history = new MemoryHistory(_entries, _lifetimes, _gate, TimeProvider, GetUnixMicroseconds);
     }
 
     /// <inheritdoc/>
@@ -42,13 +42,13 @@ public sealed class InMemoryVersionedStore : IVersionedStore
         if (cancellationToken.IsCancellationRequested)
             return ValueTask.FromCanceled<TransactionReply>(cancellationToken);
 
-        var leases = GuardLeases.GetLeases(request);
+        var leases = TransactionLeases.GetLeases(request);
         var owners = LifetimeOwners.FindAll(request);
         TransactionReply? reply = null;
         if (leases.Count == 0)
             reply = Execute(request, new HashSet<InMemoryLease>(), owners);
         else
-            GuardLeases.GetTable(leases).RunWithLeases(leases, held => reply = Execute(request, held, owners));
+            TransactionLeases.GetTable(leases).RunWithLeases(leases, held => reply = Execute(request, held, owners));
         _lifetimes.Track(_history, owners.Values);
         return new(reply!);
     }
@@ -58,7 +58,7 @@ public sealed class InMemoryVersionedStore : IVersionedStore
     {
         ArgumentNullException.ThrowIfNull(request);
         cancellationToken.ThrowIfCancellationRequested();
-        var now = Now();
+        var now = GetUnixMicroseconds();
         lock (_gate)
         {
             _lifetimes.RemoveExpired_NeedsGate(_history, now);
@@ -75,21 +75,21 @@ public sealed class InMemoryVersionedStore : IVersionedStore
     public ISequence Sequence(string name, SequenceOptions? options = null)
     {
         EntryNames.ThrowIfInvalidSequenceName(name);
-        return new MemorySequence(name, options, _entries.Numbers, _gate);
+        return new MemorySequence(name, options, _entries.Sequences, _gate);
     }
 
     private TransactionReply Execute(TransactionRequest request, IReadOnlySet<InMemoryLease> held, IReadOnlyDictionary<Lifetime, ILifetimeOwner> owners)
     {
         // The clock may be the application's code, so it is read outside the gate.
-        var now = Now();
+        var now = GetUnixMicroseconds();
         lock (_gate)
         {
             _lifetimes.RemoveExpired_NeedsGate(_history, now);
-            var step = new MemoryStep(_entries, _history, _lifetimes, held, owners, now);
+            var step = new MemoryTransaction(_entries, _history, _lifetimes, held, owners, now);
             var reply = step.Execute(request);
             return step.Commit(reply);
         }
     }
 
-    private long Now() => (TimeProvider.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+    private long GetUnixMicroseconds() => (TimeProvider.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 }

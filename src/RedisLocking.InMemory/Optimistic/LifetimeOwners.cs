@@ -36,7 +36,7 @@ internal static class LifetimeOwners
             case { Session: InMemorySession session }:
                 return session;
             case { DetachedLease: InMemoryDetachedLease lease }:
-                return lease.FindHold();
+                return lease.FindHolder();
             default:
                 var other = (object?)lifetime.Lease ?? (object?)lifetime.DetachedLease ?? lifetime.Session!;
                 throw new ArgumentException(

@@ -9,11 +9,11 @@ internal sealed class MemoryEntries
 
     public MemoryIndex Index { get; } = new();
 
-    public MemoryNumbers Numbers { get; } = new();
+    public MemorySequenceTable Sequences { get; } = new();
 
     /// <summary>Gets the groups that have members.</summary>
     public Dictionary<string, MemoryGroup> Groups { get; } = new(StringComparer.Ordinal);
 }
 
 /// <summary>Represents the version of a group, the number of its members, and the member that was changed last.</summary>
-internal sealed record MemoryGroup(long Version, int Members, string Changed);
+internal sealed record MemoryGroup(long Version, int MemberCount, string LastChangedMember);

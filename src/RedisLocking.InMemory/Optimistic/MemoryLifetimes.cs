@@ -67,7 +67,7 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
                     continue;
             }
 
-            owner.WhenEnded(() => RemoveOwnedEntries(history, owner));
+            owner.RegisterEndCallback(() => RemoveOwnedEntries(history, owner));
             if (owner.HasEnded)
                 RemoveOwnedEntries(history, owner);
         }
@@ -104,7 +104,7 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
     {
         foreach (var batch in keys.Chunk(StoreLimits.MaxOperations))
         {
-            var step = new MemoryStep(committed, history, this, new HashSet<InMemoryLease>(), new Dictionary<Lifetime, ILifetimeOwner>(), time);
+            var step = new MemoryTransaction(committed, history, this, new HashSet<InMemoryLease>(), new Dictionary<Lifetime, ILifetimeOwner>(), time);
             var reply = step.Execute(new TransactionRequest([], [.. batch.Select(Operation.Delete)], []));
             step.Commit(reply);
         }

@@ -7,7 +7,7 @@ namespace RedisLocking.Optimistic;
 /// <param name="requestedRange">The range that the application specified, or null.</param>
 /// <param name="numbers">The next numbers of all sequences.</param>
 /// <param name="gate">The store's gate.</param>
-internal sealed class MemorySequence(string name, SequenceOptions? requestedRange, MemoryNumbers numbers, Lock gate) : ISequence
+internal sealed class MemorySequence(string name, SequenceOptions? requestedRange, MemorySequenceTable numbers, Lock gate) : ISequence
 {
     public string Name => name;
 
@@ -66,7 +66,7 @@ internal sealed class MemorySequence(string name, SequenceOptions? requestedRang
         lock (gate)
         {
             var (next, range) = numbers.Find(name, requestedRange);
-            if (!SequenceSteps.AreLast(range, next, returned))
+            if (!SequenceSteps.AreLastAllocated(range, next, returned))
                 return new(false);
             numbers.Set(name, returned.First);
             return new(true);

@@ -61,7 +61,7 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
     /// <exception cref="HistoryCompactedException">A state is no longer retained.</exception>
     public IReadOnlyList<StoredEntry?> Read(IReadOnlyList<string> keys, long revision, bool isTime)
     {
-        var states = keys.Select(key => StateAfter(key, ChangePosition.EndOf(revision))).ToList();
+        var states = keys.Select(key => GetStateAfter(key, ChangePosition.EndOf(revision))).ToList();
 
         // An entry without any recorded change might have been deleted and then removed from the history.
         var oldest = states
@@ -99,7 +99,7 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
 
         var changes = page
             .Where(state => range.Contains(state.Key))
-            .Select(state => new StoredChange(state.Key, state.Position, StateAfter(state.Key, state.Position).Entry));
+            .Select(state => new StoredChange(state.Key, state.Position, GetStateAfter(state.Key, state.Position).Entry));
         return ([.. changes], reached, following is not null);
     }
 
@@ -135,7 +135,7 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
             _statesByKey.Remove(state.Key);
     }
 
-    private (long Since, StoredEntry? Entry, long? End) StateAfter(string key, ChangePosition position)
+    private (long Since, StoredEntry? Entry, long? End) GetStateAfter(string key, ChangePosition position)
     {
         if (_statesByKey.GetValueOrDefault(key)?.GetAfter(position).FirstOrDefault() is { } retained)
             return (retained.Since, retained.Before, retained.ExpiresAt);

@@ -26,7 +26,7 @@ internal sealed class InMemorySession : ILockSession, ILifetimeOwner
 
     public bool HasEnded => _isClosed || _lost.IsCancellationRequested;
 
-    public void WhenEnded(Action action) => EndActions.Add(ref _whenEnded, action);
+    public void RegisterEndCallback(Action action) => LifetimeCallbacks.Add(ref _whenEnded, action);
 
     public TimeSpan Ttl => _terms.Ttl;
 
@@ -38,10 +38,10 @@ internal sealed class InMemorySession : ILockSession, ILifetimeOwner
 
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
-        var parts = JointParts.Flatten<InMemoryLock, InMemorySession>(
+        var parts = MultiLockParts.Flatten<InMemoryLock, InMemorySession>(
             locks, this, static (part, session) => part.BelongsTo(session._table) && part.Terms.Session == session._id);
         ThrowIfClosed();
-        return parts is [var only] ? only : new InMemoryJointLock(parts, _table);
+        return parts is [var only] ? only : new InMemoryMultiLock(parts, _table);
     }
 
     public async ValueTask<bool> CloseAsync()
@@ -75,6 +75,6 @@ internal sealed class InMemorySession : ILockSession, ILifetimeOwner
     {
         ObjectDisposedException.ThrowIf(_table.IsClosed, typeof(InMemoryLockProvider));
         if (_isClosed)
-            throw SessionText.Closed();
+            throw SessionText.CreateClosedException();
     }
 }

@@ -24,7 +24,7 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
     {
         var registered = services.GetService<IServiceProviderIsService>();
         var policies = services.GetService<IOptions<LockPolicies>>()?.Value ?? new LockPolicies();
-        var types = LoadedTypes.ThatMayLock().ToList();
+        var types = LoadedTypes.GetLockCandidates().ToList();
         var errors = types
             .Select(type => RegisteredRequest.Validate(type, policies, IsRegistered, ValidateSetup)
                 ?? CreateError(RegisteredRequest.FindIneffectiveAttribute(type, IsRegistered)))

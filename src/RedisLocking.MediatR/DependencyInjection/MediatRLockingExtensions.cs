@@ -24,7 +24,7 @@ public static class MediatRLockingExtensions
     public static IServiceCollection AddMediatRLocking(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
-        RequestGuards.Supply(services);
+        RequestGuards.AddOpenBehaviors(services);
         services.TryAddSingleton<ILockLeaseAccessor, LockLeaseAccessor>();
         return services.AddSingleton<IHostedService>(static provider => new LockedRequestsCheck(provider, configuration: null));
     }

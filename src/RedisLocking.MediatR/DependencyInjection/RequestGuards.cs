@@ -22,9 +22,9 @@ internal static class RequestGuards
             return;
 
         ScopeIdentity.Add(services);
-        services.AddSingleton(provider => new MissingBehaviors(services, provider, supplies: false));
+        services.AddSingleton(provider => new MissingBehaviors(services, provider, createsMissingBehavior: false));
         services.AddSingleton<IHostedService>(provider => new UnguardedRequestsCheck(services, provider));
-        foreach (var behavior in LoadedTypes.ThatMayLock().SelectMany(RegisteredRequest.GetBehaviorServiceTypes))
+        foreach (var behavior in LoadedTypes.GetLockCandidates().SelectMany(RegisteredRequest.GetBehaviorServiceTypes))
         {
             var guard = behavior.GetGenericTypeDefinition() == typeof(IPipelineBehavior<,>)
                 ? typeof(OutermostBehavior<,>)
@@ -41,10 +41,10 @@ internal static class RequestGuards
     /// application into a no-op, so <c>AddRedisLocks</c> defers it until the host is built. Until then, the guards acquire the lock for a service
     /// provider that the application builds early. They don't cover generic requests, or requests that have a dedicated behavior class.
     /// </remarks>
-    public static void Supply(IServiceCollection services)
+    public static void AddOpenBehaviors(IServiceCollection services)
     {
         Add(services);
-        services.AddSingleton(provider => new MissingBehaviors(services, provider, supplies: true));
+        services.AddSingleton(provider => new MissingBehaviors(services, provider, createsMissingBehavior: true));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, UnreachableHandlersCheck>());
 
         // The first behavior is the outermost. Only a behavior that the application inserts at index 0 afterward precedes these.
@@ -61,19 +61,19 @@ internal static class RequestGuards
     }
 
     /// <summary>Returns whether the service is implemented by one of the specified generic type definitions.</summary>
-    public static bool IsOneOf(this ServiceDescriptor service, params Type[] definitions) =>
+    public static bool IsImplementedByAny(this ServiceDescriptor service, params Type[] definitions) =>
         service.ImplementationType is { IsGenericType: true } type && definitions.Contains(type.GetGenericTypeDefinition());
 
     // A behavior class for one specific request has the same service type as the guard of that request.
     private static void RemoveGuardsThatBlockTryAdd(IServiceCollection services)
     {
-        var implemented = LoadedTypes.ThatMayLock().SelectMany(static type => type.GetInterfaces()).ToHashSet();
+        var implemented = LoadedTypes.GetLockCandidates().SelectMany(static type => type.GetInterfaces()).ToHashSet();
         RemoveGuards(services, implemented.Contains);
     }
 
     private static void RemoveGuards(IServiceCollection services, Func<Type, bool> serviceTypeFilter)
     {
-        var guards = services.Where(static service => service.IsOneOf(typeof(OutermostBehavior<,>), typeof(OutermostStreamBehavior<,>))).ToList();
+        var guards = services.Where(static service => service.IsImplementedByAny(typeof(OutermostBehavior<,>), typeof(OutermostStreamBehavior<,>))).ToList();
         foreach (var guard in guards.Where(guard => serviceTypeFilter(guard.ServiceType)))
             services.Remove(guard);
     }

@@ -15,7 +15,7 @@ internal sealed class UnguardedRequestsCheck(IServiceCollection registrations, I
     public Task StartAsync(CancellationToken cancellationToken)
     {
         var guarded = registrations
-            .Where(service => service.IsOneOf(
+            .Where(service => service.IsImplementedByAny(
                 typeof(OutermostBehavior<,>), typeof(OutermostStreamBehavior<,>), typeof(LockingBehavior<,>), typeof(LockingStreamBehavior<,>)))
             .Select(service => service.ServiceType)
             .ToHashSet();
@@ -24,7 +24,7 @@ internal sealed class UnguardedRequestsCheck(IServiceCollection registrations, I
             where RegisteredRequest.IsHandler(service.ServiceType) && service.ServiceType.IsConstructedGenericType
             let request = service.ServiceType.GenericTypeArguments[0]
             where !RegisteredRequest.GetBehaviorServiceTypes(request).All(IsGuarded)
-            select AttributeWithoutReader.OnRequest(request));
+            select AttributeWithoutReader.ForRequest(request));
         return Task.CompletedTask;
 
         bool IsGuarded(Type behavior) => guarded.Contains(behavior) || guarded.Contains(behavior.GetGenericTypeDefinition());

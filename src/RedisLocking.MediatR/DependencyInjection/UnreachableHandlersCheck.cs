@@ -26,7 +26,7 @@ internal sealed class UnreachableHandlersCheck(IServiceProvider services) : IHos
         if (services.GetService<IServiceProviderIsService>() is not { } container)
             return [];
 
-        var unregistered = LoadedTypes.ThatMayLock()
+        var unregistered = LoadedTypes.GetLockCandidates()
             .SelectMany(RegisteredRequest.GetHandlerServiceTypes)
             .Where(handler => !container.IsService(handler))
             .ToHashSet();
@@ -34,7 +34,7 @@ internal sealed class UnreachableHandlersCheck(IServiceProvider services) : IHos
             return [];
 
         // A locked request without any handler class is a contract that another application handles.
-        var unreachable = LoadedTypes.ThatUseMediatR()
+        var unreachable = LoadedTypes.GetHandlerCandidates()
             .Where(static type => !type.IsAbstract)
             .SelectMany(static type => type.GetInterfaces())
             .Where(unregistered.Contains);

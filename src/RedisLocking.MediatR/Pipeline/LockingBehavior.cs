@@ -64,6 +64,6 @@ public sealed class LockingBehavior<TRequest, TResponse> : IPipelineBehavior<TRe
         if (scope is null && _locks.IsFenced)
             throw RegisteredRequest.CreateMissingScopeError(typeof(TRequest));
 
-        return _locks.Begin(request, scope, cancellationToken).HandleAsync(token => next(token), _onConflict);
+        return _locks.CreateRunningMessage(request, scope, cancellationToken).HandleAsync(token => next(token), _onConflict);
     }
 }

@@ -51,7 +51,7 @@ public sealed class LockingStreamBehavior<TRequest, TResponse> : IStreamPipeline
     private static async IAsyncEnumerable<TResponse> StreamLockedAsync(
         MessageTypeLocks locks, TRequest request, StreamHandlerDelegate<TResponse> next, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var items = locks.Begin(request, SenderScope<TRequest>.Current, cancellationToken).HandleAsync(() => next());
+        var items = locks.CreateRunningMessage(request, SenderScope<TRequest>.Current, cancellationToken).HandleAsync(() => next());
         await foreach (var item in items.ConfigureAwait(false))
             yield return item;
     }

@@ -11,8 +11,8 @@ namespace RedisLocking.Pipeline;
 /// <summary>Decides once for each locked request type what happens if its pipeline has no behavior that acquires the lock.</summary>
 /// <param name="registrations">The application's service registrations.</param>
 /// <param name="services">The application's services.</param>
-/// <param name="supplies">True to create the missing behavior, as <c>AddMediatRLocking</c> does; false to reject the request.</param>
-internal sealed class MissingBehaviors(IServiceCollection registrations, IServiceProvider services, bool supplies)
+/// <param name="createsMissingBehavior">True to create the missing behavior, as <c>AddMediatRLocking</c> does; false to reject the request.</param>
+internal sealed class MissingBehaviors(IServiceCollection registrations, IServiceProvider services, bool createsMissingBehavior)
 {
     private readonly ConcurrentDictionary<Type, object?> _decisions = new();
     private readonly ConcurrentDictionary<Type, bool> _reportedOrders = new();
@@ -24,7 +24,7 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
         (TLocking?)_decisions.GetOrAdd(typeof(TLocking), static (_, state) => state.Self.Decide<TBehavior, TLocking>(state.Scope), (Self: this, Scope: scope));
 
     /// <summary>Returns whether the request's pipelines include the behavior that captures the sender's service scope.</summary>
-    public bool CapturesSenderScope(Type request) => supplies || RegisteredRequest.GetBehaviorServiceTypes(request).All(HasGuard);
+    public bool CapturesSenderScope(Type request) => createsMissingBehavior || RegisteredRequest.GetBehaviorServiceTypes(request).All(HasGuard);
 
     private bool HasGuard(Type behavior) =>
         registrations.Any(service =>
@@ -40,19 +40,19 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
         var behaviors = scope.GetServices<TBehavior>().OfType<object>().ToList();
         var hasLockingBehavior = behaviors.Exists(static behavior => behavior is TLocking)
             || registrations.Any(service => service.ServiceType == behaviorDefinition && service.ImplementationType == lockingDefinition);
-        if (hasLockingBehavior || supplies)
+        if (hasLockingBehavior || createsMissingBehavior)
             ReportPrecedingBehaviors(request, behaviors);
 
         if (hasLockingBehavior)
             return null;
-        if (supplies)
-            return ActivatorUtilities.CreateInstance<TLocking>(services, MissingProvider.Require(services));
-        if (AttributeWithoutReader.OnRequest(request).FindError(services) is not { } errorMessage)
+        if (createsMissingBehavior)
+            return ActivatorUtilities.CreateInstance<TLocking>(services, MissingProvider.GetProviderOrThrow(services));
+        if (AttributeWithoutReader.ForRequest(request).FindError(services) is not { } errorMessage)
             return null;
 
         // A test that has no host can't have called AddRedisLocks.
-        return TestHost.SkipsHost(services)
-            ? ActivatorUtilities.CreateInstance<TLocking>(services, MissingProvider.Require(services), Options.Create(GetRecommendedPolicies()))
+        return TestHost.IsTestWithoutHost(services)
+            ? ActivatorUtilities.CreateInstance<TLocking>(services, MissingProvider.GetProviderOrThrow(services), Options.Create(GetRecommendedPolicies()))
             : throw new InvalidOperationException(errorMessage);
     }
 

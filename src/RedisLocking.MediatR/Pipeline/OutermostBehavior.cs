@@ -30,14 +30,14 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
     private Task<TResponse> HandleLockedAsync(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
     {
         var missingBehaviors = scope.GetRequiredService<MissingBehaviors>();
-        var supplied = missingBehaviors.Find<IPipelineBehavior<TRequest, TResponse>, LockingBehavior<TRequest, TResponse>>(scope);
-        return supplied is not null || IsFenced ? RunRemainingPipelineAsync(supplied, request, next, cancellationToken) : next(cancellationToken);
+        var lockingBehavior = missingBehaviors.Find<IPipelineBehavior<TRequest, TResponse>, LockingBehavior<TRequest, TResponse>>(scope);
+        return lockingBehavior is not null || IsFenced ? RunRemainingPipelineAsync(lockingBehavior, request, next, cancellationToken) : next(cancellationToken);
     }
 
     // LeaseTokenBehavior must run immediately before the handler. No registration can guarantee that position, because the application can add
     // behaviors later. The rest of the pipeline is therefore rebuilt with that behavior at the end.
     private async Task<TResponse> RunRemainingPipelineAsync(
-        LockingBehavior<TRequest, TResponse>? supplied, TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
+        LockingBehavior<TRequest, TResponse>? lockingBehavior, TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
     {
         var rest = scope.GetServices<IPipelineBehavior<TRequest, TResponse>>()
             .SkipWhile(behavior => behavior is not OutermostBehavior<TRequest, TResponse>)
@@ -45,13 +45,13 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
             .ToList();
         if (rest.Count == 0)
         {
-            var response = supplied is null ? next(cancellationToken) : supplied.Handle(request, next, cancellationToken);
+            var response = lockingBehavior is null ? next(cancellationToken) : lockingBehavior.Handle(request, next, cancellationToken);
             return await response.ConfigureAwait(false);
         }
 
         // Insert the lock after the exception processors, so that the application's exception handlers also receive locking exceptions.
-        if (supplied is not null)
-            rest.Insert(rest.TakeWhile(IsExceptionProcessor).Count(), supplied);
+        if (lockingBehavior is not null)
+            rest.Insert(rest.TakeWhile(IsExceptionProcessor).Count(), lockingBehavior);
         rest.RemoveAll(behavior => behavior is LeaseTokenBehavior<TRequest, TResponse>);
         var lockingIndex = IsFenced ? rest.FindIndex(behavior => behavior is LockingBehavior<TRequest, TResponse>) : -1;
         if (lockingIndex >= 0)

@@ -7,7 +7,7 @@ namespace RedisLocking.Pipeline;
 /// <typeparam name="TRequest">The type of the request.</typeparam>
 internal static class SenderScope<TRequest>
 {
-    private static readonly bool IsAlwaysNeeded = typeof(TRequest).IsFenced() || typeof(TRequest).MayNeedCaller();
+    private static readonly bool IsAlwaysNeeded = typeof(TRequest).IsFenced() || typeof(TRequest).MayNeedHttpRequest();
 
     /// <summary>Gets the sender's service provider, or null if no outermost behavior has captured it.</summary>
     public static IServiceProvider? Current => RunningRequest.Find(static request => request.MessageType == typeof(TRequest))?.Scope;

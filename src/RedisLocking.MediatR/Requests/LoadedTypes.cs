@@ -6,13 +6,13 @@ namespace RedisLocking.Requests;
 internal static class LoadedTypes
 {
     /// <summary>Returns the types in all loaded assemblies that reference a package with locking attributes.</summary>
-    public static IEnumerable<Type> ThatMayLock() =>
-        FromAssembliesThatReference("RedisLocking.Abstractions", "RedisLocking.AspNetCore", "RedisLocking.EntityFrameworkCore");
+    public static IEnumerable<Type> GetLockCandidates() =>
+        GetTypesOfReferencingAssemblies("RedisLocking.Abstractions", "RedisLocking.AspNetCore", "RedisLocking.EntityFrameworkCore");
 
     /// <summary>Returns the types in all loaded assemblies that can declare a handler.</summary>
-    public static IEnumerable<Type> ThatUseMediatR() => FromAssembliesThatReference("MediatR");
+    public static IEnumerable<Type> GetHandlerCandidates() => GetTypesOfReferencingAssemblies("MediatR");
 
-    private static IEnumerable<Type> FromAssembliesThatReference(params string[] names) =>
+    private static IEnumerable<Type> GetTypesOfReferencingAssemblies(params string[] names) =>
         AppDomain.CurrentDomain.GetAssemblies()
             .Where(assembly => !assembly.IsDynamic && assembly.GetReferencedAssemblies().Any(reference => names.Contains(reference.Name)))
             .SelectMany(GetLoadableTypes);

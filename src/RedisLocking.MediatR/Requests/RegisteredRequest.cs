@@ -15,7 +15,7 @@ internal static class RegisteredRequest
     /// <param name="validateSetup">A callback that throws if the application hasn't registered the services that the request needs.</param>
     /// <returns>The error, or null if the settings are valid or the type has no lock or no handler.</returns>
     public static InvalidOperationException? Validate(Type type, LockPolicies policies, Func<Type, bool> isRegistered, Action<LockedMessage> validateSetup) =>
-        IsConcrete(type) && type.HasLock() && IsHandled(type, isRegistered) ? Check(type, policies, validateSetup) : null;
+        IsConcrete(type) && type.HasLock() && IsHandled(type, isRegistered) ? FindSettingsError(type, policies, validateSetup) : null;
 
     /// <inheritdoc cref="LockedMessage.HasInvalidInner"/>
     public static bool HasInvalidInner(Type type, Func<Type, bool> isRegistered) =>
@@ -42,7 +42,7 @@ internal static class RegisteredRequest
 
         if (type.IsAssignableTo(typeof(INotification)) && type.HasLock() && isRegistered(typeof(INotificationHandler<>).MakeGenericType(type)))
         {
-            return Unread(
+            return CreateIneffectiveAttribute(
                 AttributeWithoutReader.GetAttributeName(type),
                 "it is a notification, which has no pipeline, so the lock would never be acquired; send a locked request from its handlers");
         }
@@ -53,10 +53,10 @@ internal static class RegisteredRequest
             .OfType<string>()
             .FirstOrDefault();
         return misplaced is { } name
-            ? Unread(name, $"[{name}] is on a handler, where it has no effect; put it on the request")
+            ? CreateIneffectiveAttribute(name, $"[{name}] is on a handler, where it has no effect; put it on the request")
             : null;
 
-        AttributeWithoutReader Unread(string attribute, string error) =>
+        AttributeWithoutReader CreateIneffectiveAttribute(string attribute, string error) =>
             new(AttributePlaces.Services, attribute, new LockedMessageException(type, error).Message);
     }
 
@@ -150,7 +150,7 @@ internal static class RegisteredRequest
             || definition == typeof(INotificationHandler<>);
     }
 
-    private static LockedMessageException? Check(Type type, LockPolicies policies, Action<LockedMessage> validateSetup)
+    private static LockedMessageException? FindSettingsError(Type type, LockPolicies policies, Action<LockedMessage> validateSetup)
     {
         try
         {

@@ -18,14 +18,14 @@ internal static class DocumentClasses
         var classes = BsonClassMap.GetRegisteredClassMaps()
             .Select(static map => map.ClassType)
             .Where(static type => !type.IsAbstract && type.IsAssignableTo(typeof(TDocument)));
-        if (classes.FirstOrDefault(static type => !AcceptsMarks(BsonClassMap.LookupClassMap(type))) is { } strict)
+        if (classes.FirstOrDefault(static type => !AcceptsFenceField(BsonClassMap.LookupClassMap(type))) is { } unreadableClass)
         {
             throw new InvalidOperationException(
-                $"A fenced write adds the field '{FenceMark.Field}' to the document, and the driver could then no longer read it as {strict.Name}. "
+                $"A fenced write adds the field '{FenceMark.Field}' to the document, and the driver could then no longer read it as {unreadableClass.Name}. "
                 + $"Give that class [BsonIgnoreExtraElements], or a member [BsonElement(\"{FenceMark.Field}\"), BsonIgnoreIfNull] BsonDocument? Fence.");
         }
     }
 
-    private static bool AcceptsMarks(BsonClassMap map) =>
+    private static bool AcceptsFenceField(BsonClassMap map) =>
         map.IgnoreExtraElements || map.ExtraElementsMemberMap is not null || map.AllMemberMaps.Any(static member => member.ElementName == FenceMark.Field);
 }

@@ -6,12 +6,12 @@ namespace RedisLocking.Mongo;
 /// <summary>Accesses one document under one lease. Each write checks and sets a <see cref="FenceMark"/> for each lock in the same command.</summary>
 internal sealed class FencedDocument<TDocument>
 {
-    private static readonly FindOneAndUpdateOptions<TDocument> ReturnMarked = new() { ReturnDocument = ReturnDocument.After };
+    private static readonly FindOneAndUpdateOptions<TDocument> ReturnUpdatedDocument = new() { ReturnDocument = ReturnDocument.After };
 
     private readonly IMongoCollection<TDocument> _collection;
     private readonly ILockLease _lease;
     private readonly FenceMark[] _marks;
-    private readonly RenderArgs<TDocument> _rendering;
+    private readonly RenderArgs<TDocument> _renderArgs;
     private readonly BsonValue _id;
     private readonly BsonDocument _filter;
 
@@ -23,12 +23,12 @@ internal sealed class FencedDocument<TDocument>
         DocumentClasses.ThrowIfUnreadable(collection.DocumentSerializer);
         _collection = collection.WithWriteConcern(collection.Settings.WriteConcern.WithMajority());
         _lease = lease;
-        _marks = [.. lease.Singles().Select(static single => new FenceMark(single))];
-        _rendering = new(
+        _marks = [.. lease.GetSingleLeases().Select(static single => new FenceMark(single))];
+        _renderArgs = new(
             collection.DocumentSerializer, collection.Settings.SerializerRegistry, translationOptions: collection.Database.Client.Settings.TranslationOptions);
 
         // The filter must identify one document. Otherwise, a rejected write would apply to the next matching document, or insert a second one.
-        var conditions = filter.Render(_rendering);
+        var conditions = filter.Render(_renderArgs);
         _id = IdFilter.FindId(conditions) ?? throw new ArgumentException(
             $"The filter of a fenced write under lock '{lease.Name}' must compare _id with one value, as in: order => order.Id == id. "
             + "It can have additional conditions.",
@@ -40,7 +40,7 @@ internal sealed class FencedDocument<TDocument>
     public async Task<TDocument?> FindAsync(CancellationToken cancellationToken)
     {
         _lease.ThrowIfLost();
-        var found = await _collection.FindOneAndUpdateAsync(_filter, WithMarks(new BsonDocument()), ReturnMarked, cancellationToken).ConfigureAwait(false);
+        var found = await _collection.FindOneAndUpdateAsync(_filter, WithMarks(new BsonDocument()), ReturnUpdatedDocument, cancellationToken).ConfigureAwait(false);
         if (found is null)
             await ThrowIfRejectedAsync(collation: null, cancellationToken).ConfigureAwait(false);
         return found;
@@ -49,7 +49,7 @@ internal sealed class FencedDocument<TDocument>
     public async Task<UpdateResult> UpdateAsync(UpdateDefinition<TDocument> update, UpdateOptions? options, CancellationToken cancellationToken)
     {
         _lease.ThrowIfLost();
-        var marked = WithMarks(update.Render(_rendering));
+        var marked = WithMarks(update.Render(_renderArgs));
         for (var isRetry = false; ; isRetry = true)
         {
             try
@@ -73,12 +73,12 @@ internal sealed class FencedDocument<TDocument>
     // The token of a mark only increases, so a mark that has rejected the write still rejects the lease here.
     private async Task ThrowIfRejectedAsync(Collation? collation, CancellationToken cancellationToken)
     {
-        var newest = _collection.WithReadPreference(ReadPreference.Primary).WithReadConcern(ReadConcern.Local);
+        var primary = _collection.WithReadPreference(ReadPreference.Primary).WithReadConcern(ReadConcern.Local);
         foreach (var mark in _marks)
         {
             var rejectionFilter = mark.RejectionFilter.Add("_id", new BsonDocument("$eq", _id));
             var options = new CountOptions { Collation = collation, Limit = 1 };
-            var rejectingCount = await newest.CountDocumentsAsync(rejectionFilter, options, cancellationToken).ConfigureAwait(false);
+            var rejectingCount = await primary.CountDocumentsAsync(rejectionFilter, options, cancellationToken).ConfigureAwait(false);
             if (rejectingCount > 0)
                 throw mark.Lease.CreateRejection($"the document in '{_collection.CollectionNamespace.CollectionName}'");
         }

@@ -7,17 +7,17 @@ namespace RedisLocking.Mongo;
 internal static class Expressions
 {
     /// <summary>The field that contains the expiration time, after which a TTL index removes the document.</summary>
-    public const string EndsAt = "endsAt";
+    public const string ExpiresAtField = "endsAt";
 
-    public static BsonDocument Id(LockName name) => new("_id", name.Value);
+    public static BsonDocument MatchId(LockName name) => new("_id", name.Value);
 
     public static BsonDocument Call(string name, params BsonValue[] arguments) => new(name, new BsonArray(arguments));
 
     /// <summary>Returns a string literal. In an expression, a plain string with a leading <c>$</c> would refer to a field.</summary>
-    public static BsonDocument Text(string text) => new("$literal", text);
+    public static BsonDocument Literal(string text) => new("$literal", text);
 
     public static BsonDocument FromNow(TimeSpan time) => Call("$add", "$$NOW", (long)Math.Ceiling(time.TotalMilliseconds));
 
-    public static UpdateDefinition<BsonDocument> Update(string stage, BsonDocument argument) =>
+    public static UpdateDefinition<BsonDocument> CreatePipelineUpdate(string stage, BsonDocument argument) =>
         new PipelineUpdateDefinition<BsonDocument>(new[] { new BsonDocument(stage, argument) });
 }

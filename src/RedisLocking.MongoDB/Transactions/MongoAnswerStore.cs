@@ -27,7 +27,7 @@ public sealed class MongoAnswerStore : IAnswerStore
     /// </summary>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="MongoException">The database rejected the command, for example because the user can't create indexes.</exception>
-    public Task EnsureCollectionsAsync(CancellationToken cancellationToken = default) => _records.EnsureAsync(cancellationToken);
+    public Task EnsureCollectionsAsync(CancellationToken cancellationToken = default) => _records.EnsureIndexesAsync(cancellationToken);
 
     /// <summary>Stores the response in the same transaction as the request's data. Commit the transaction afterward.</summary>
     /// <param name="session">A session with an open transaction.</param>
@@ -44,7 +44,7 @@ public sealed class MongoAnswerStore : IAnswerStore
     {
         ArgumentNullException.ThrowIfNull(session);
         ArgumentNullException.ThrowIfNull(answer);
-        return SessionTransaction.RunOrDoomAsync(session, _records, answer.Name, async () =>
+        return SessionTransaction.RunOrPreventCommitAsync(session, _records, answer.Name, async () =>
         {
             var stored = await _records.WriteAsync(session, CreateWrite(answer), cancellationToken).ConfigureAwait(false);
             if (ToRecord(stored).Token != answer.Token)
@@ -84,7 +84,7 @@ public sealed class MongoAnswerStore : IAnswerStore
         LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        var hasExpired = Expressions.Call("$lte", $"${Expressions.EndsAt}", "$$NOW");
+        var hasExpired = Expressions.Call("$lte", $"${Expressions.ExpiresAtField}", "$$NOW");
         var isRetry = Expressions.Call(
             "$and", Expressions.Call("$not", "$answer"), Expressions.Call("$eq", "$request", request.ToArray()), HasNoLaterToken(token));
         var canStart = Expressions.Call("$or", hasExpired, isRetry);

@@ -19,7 +19,7 @@ public sealed class MongoFence
     /// <summary>The value that is stored as the lease ID if the token was raised without a lease.</summary>
     private const string RaisedLeaseId = "raised";
 
-    private const string LeaseId = "leaseId";
+    private const string LeaseIdField = "leaseId";
 
     // A holder that is paused for longer than this is stopped only when its own clock shows that its lease has expired.
     private static readonly TimeSpan Retention = TimeSpan.FromDays(30);
@@ -47,7 +47,7 @@ public sealed class MongoFence
         await _fences.Database.RunCommandAsync<BsonDocument>(new BsonDocument("ping", 1), cancellationToken: cancellationToken).ConfigureAwait(false);
         if (SessionTransaction.IsStandalone(_fences.Database.Client))
             throw SessionTransaction.CreateStandaloneException();
-        await _fences.EnsureAsync(cancellationToken).ConfigureAwait(false);
+        await _fences.EnsureIndexesAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -69,14 +69,14 @@ public sealed class MongoFence
     {
         ArgumentNullException.ThrowIfNull(session);
         ArgumentNullException.ThrowIfNull(lease);
-        return SessionTransaction.RunOrDoomAsync(session, _fences, lease.Name, async () =>
+        return SessionTransaction.RunOrPreventCommitAsync(session, _fences, lease.Name, async () =>
         {
             lease.ThrowIfLost();
-            foreach (var single in lease.Singles())
+            foreach (var single in lease.GetSingleLeases())
             {
                 var write = CreateWrite(single.Name, single.FencingToken, single.LeaseId);
                 var fence = await _fences.WriteAsync(session, write, cancellationToken).ConfigureAwait(false);
-                var isRecorded = fence["token"] == single.FencingToken.Value && fence[LeaseId] == single.LeaseId;
+                var isRecorded = fence["token"] == single.FencingToken.Value && fence[LeaseIdField] == single.LeaseId;
                 if (!isRecorded)
                     throw single.CreateRejection($"collection '{_fences.Namespace.CollectionName}'");
             }
@@ -100,8 +100,8 @@ public sealed class MongoFence
     private static TokenWrite CreateWrite(LockName name, FencingToken token, string leaseId)
     {
         var isSameLease = Expressions.Call(
-            "$and", Expressions.Call("$eq", "$token", token.Value), Expressions.Call("$eq", $"${LeaseId}", Expressions.Text(leaseId)));
-        var passes = Expressions.Call("$or", Expressions.Call("$lt", "$token", token.Value), isSameLease);
-        return new TokenWrite(name, token, passes, new BsonDocument(LeaseId, Expressions.Text(leaseId)), Retention);
+            "$and", Expressions.Call("$eq", "$token", token.Value), Expressions.Call("$eq", $"${LeaseIdField}", Expressions.Literal(leaseId)));
+        var isAccepted = Expressions.Call("$or", Expressions.Call("$lt", "$token", token.Value), isSameLease);
+        return new TokenWrite(name, token, isAccepted, new BsonDocument(LeaseIdField, Expressions.Literal(leaseId)), Retention);
     }
 }

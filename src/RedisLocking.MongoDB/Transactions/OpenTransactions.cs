@@ -38,9 +38,9 @@ internal sealed class OpenTransactions(IMongoCollection<BsonDocument> collection
         var fields = new BsonDocument
         {
             { "entries", Expressions.Call("$slice", Expressions.Call("$concatArrays", others, new BsonArray { entry }), -MaxEntries) },
-            { Expressions.EndsAt, Expressions.FromNow(Retention) },
+            { Expressions.ExpiresAtField, Expressions.FromNow(Retention) },
         };
-        return Collection.UpdateOneAsync(Expressions.Id(name), Expressions.Update("$set", fields), Upsert, cancellationToken);
+        return Collection.UpdateOneAsync(Expressions.MatchId(name), Expressions.CreatePipelineUpdate("$set", fields), Upsert, cancellationToken);
     }
 
     /// <summary>Aborts the listed transactions that have a smaller token. Their holders have lost the lock.</summary>
@@ -53,7 +53,7 @@ internal sealed class OpenTransactions(IMongoCollection<BsonDocument> collection
 
     private async Task AbortOlderCoreAsync(LockName name, FencingToken token, CancellationToken cancellationToken)
     {
-        var list = await Collection.Find(Expressions.Id(name)).FirstOrDefaultAsync(cancellationToken).ConfigureAwait(false);
+        var list = await Collection.Find(Expressions.MatchId(name)).FirstOrDefaultAsync(cancellationToken).ConfigureAwait(false);
         if (list is null)
             return;
 

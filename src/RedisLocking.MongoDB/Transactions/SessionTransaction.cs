@@ -8,7 +8,7 @@ namespace RedisLocking.Mongo;
 internal static class SessionTransaction
 {
     // Limits how long the original exception is delayed if MongoDB doesn't respond. The commit is prevented even without a response.
-    private static readonly TimeSpan DoomTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan PreventCommitTimeout = TimeSpan.FromSeconds(10);
 
     // MongoDB rejects every transaction with this read concern.
     private static readonly TransactionOptions InvalidOptions = new(ReadConcern.Linearizable, writeConcern: WriteConcern.W1);
@@ -16,7 +16,7 @@ internal static class SessionTransaction
     /// <summary>Runs the step. If it throws, the session commits nothing until the application aborts its transaction.</summary>
     /// <exception cref="ArgumentException">The session has no transaction, or belongs to a different client than the database.</exception>
     /// <exception cref="InvalidOperationException">The MongoDB server doesn't support transactions.</exception>
-    public static async Task RunOrDoomAsync(IClientSessionHandle session, TokenCollection collection, LockName name, Func<Task> step)
+    public static async Task RunOrPreventCommitAsync(IClientSessionHandle session, TokenCollection collection, LockName name, Func<Task> step)
     {
         if (!session.IsInTransaction)
         {
@@ -42,7 +42,7 @@ internal static class SessionTransaction
         }
         catch when (!IsStandalone(session.Client))
         {
-            await DoomAsync(session, collection.Namespace).ConfigureAwait(false);
+            await PreventCommitAsync(session, collection.Namespace).ConfigureAwait(false);
             throw;
         }
     }
@@ -59,9 +59,9 @@ internal static class SessionTransaction
     /// Prevents the session from committing anything. An abort alone isn't enough, because the driver would then autocommit each of the session's commands.
     /// The session therefore gets a new transaction that can't succeed.
     /// </summary>
-    private static async Task DoomAsync(IClientSessionHandle session, CollectionNamespace collection)
+    private static async Task PreventCommitAsync(IClientSessionHandle session, CollectionNamespace collection)
     {
-        using var timeout = new CancellationTokenSource(DoomTimeout, TimeProvider.System);
+        using var timeout = new CancellationTokenSource(PreventCommitTimeout, TimeProvider.System);
         await session.AbortTransactionAsync(timeout.Token).ConfigureAwait(false);
         session.StartTransaction(InvalidOptions);
 

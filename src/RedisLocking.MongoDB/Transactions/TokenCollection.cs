@@ -9,7 +9,7 @@ namespace RedisLocking.Mongo;
 /// </summary>
 internal sealed class TokenCollection
 {
-    private const int WriteConflict = 112;
+    private const int WriteConflictCode = 112;
     private const int MaxNameLength = 100;
 
     // Most writes complete sooner. A write that takes longer is probably waiting for a transaction.
@@ -18,7 +18,7 @@ internal sealed class TokenCollection
     private static readonly FindOneAndUpdateOptions<BsonDocument> Upsert = new() { IsUpsert = true, ReturnDocument = ReturnDocument.After };
 
     private readonly IMongoCollection<BsonDocument> _documents;
-    private readonly OpenTransactions _open;
+    private readonly OpenTransactions _openTransactions;
 
     /// <summary>Initializes the collection without accessing the database.</summary>
     /// <exception cref="ArgumentException"><paramref name="collection"/> isn't a valid name.</exception>
@@ -40,24 +40,24 @@ internal sealed class TokenCollection
             .WithReadConcern(ReadConcern.Majority)
             .WithWriteConcern(database.Settings.WriteConcern.WithMajority());
         _documents = Database.GetCollection<BsonDocument>(collection);
-        _open = new OpenTransactions(Database.GetCollection<BsonDocument>($"{collection}.transactions"));
+        _openTransactions = new OpenTransactions(Database.GetCollection<BsonDocument>($"{collection}.transactions"));
     }
 
     public IMongoDatabase Database { get; }
 
     public CollectionNamespace Namespace => _documents.CollectionNamespace;
 
-    public async Task EnsureAsync(CancellationToken cancellationToken)
+    public async Task EnsureIndexesAsync(CancellationToken cancellationToken)
     {
-        var index = new CreateIndexModel<BsonDocument>(new BsonDocument(Expressions.EndsAt, 1), new CreateIndexOptions { ExpireAfter = TimeSpan.Zero });
+        var index = new CreateIndexModel<BsonDocument>(new BsonDocument(Expressions.ExpiresAtField, 1), new CreateIndexOptions { ExpireAfter = TimeSpan.Zero });
         await _documents.Indexes.CreateOneAsync(index, cancellationToken: cancellationToken).ConfigureAwait(false);
-        await _open.Collection.Indexes.CreateOneAsync(index, cancellationToken: cancellationToken).ConfigureAwait(false);
+        await _openTransactions.Collection.Indexes.CreateOneAsync(index, cancellationToken: cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Returns the document, or null if it doesn't exist or has expired. The TTL index removes an expired document up to a minute later.</summary>
     public async Task<BsonDocument?> FindAsync(LockName name, CancellationToken cancellationToken)
     {
-        var filter = Expressions.Id(name).Add("$expr", Expressions.Call("$gt", $"${Expressions.EndsAt}", "$$NOW"));
+        var filter = Expressions.MatchId(name).Add("$expr", Expressions.Call("$gt", $"${Expressions.ExpiresAtField}", "$$NOW"));
         return await _documents.Find(filter).FirstOrDefaultAsync(cancellationToken).ConfigureAwait(false);
     }
 
@@ -66,14 +66,14 @@ internal sealed class TokenCollection
     /// </summary>
     public async Task<BsonDocument> WriteAsync(TokenWrite write, CancellationToken cancellationToken)
     {
-        var written = _documents.FindOneAndUpdateAsync(Expressions.Id(write.Name), write.ToUpdate(), Upsert, cancellationToken);
+        var writeTask = _documents.FindOneAndUpdateAsync(Expressions.MatchId(write.Name), write.ToUpdate(), Upsert, cancellationToken);
         while (true)
         {
-            await ((Task)written).WaitAsync(BlockedAfter, TimeProvider.System, CancellationToken.None)
+            await ((Task)writeTask).WaitAsync(BlockedAfter, TimeProvider.System, CancellationToken.None)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (written.IsCompleted)
-                return await written.ConfigureAwait(false);
-            await _open.AbortOlderAsync(write.Name, write.Token, cancellationToken).ConfigureAwait(false);
+            if (writeTask.IsCompleted)
+                return await writeTask.ConfigureAwait(false);
+            await _openTransactions.AbortOlderAsync(write.Name, write.Token, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -81,16 +81,16 @@ internal sealed class TokenCollection
     /// <exception cref="MongoCommandException">Another transaction has locked or changed the document. The error is labeled as transient.</exception>
     public async Task<BsonDocument> WriteAsync(IClientSessionHandle session, TokenWrite write, CancellationToken cancellationToken)
     {
-        await _open.AddAsync(session, write.Name, write.Token, cancellationToken).ConfigureAwait(false);
+        await _openTransactions.AddAsync(session, write.Name, write.Token, cancellationToken).ConfigureAwait(false);
         try
         {
-            return await _documents.FindOneAndUpdateAsync(session, Expressions.Id(write.Name), write.ToUpdate(), Upsert, cancellationToken)
+            return await _documents.FindOneAndUpdateAsync(session, Expressions.MatchId(write.Name), write.ToUpdate(), Upsert, cancellationToken)
                 .ConfigureAwait(false);
         }
-        catch (MongoCommandException conflict) when (conflict.Code == WriteConflict)
+        catch (MongoCommandException conflict) when (conflict.Code == WriteConflictCode)
         {
             // The conflict has aborted this transaction. Abort the older ones too, so that its retry finds the document unlocked.
-            await _open.AbortOlderAsync(write.Name, write.Token, cancellationToken).ConfigureAwait(false);
+            await _openTransactions.AbortOlderAsync(write.Name, write.Token, cancellationToken).ConfigureAwait(false);
             throw;
         }
     }

@@ -19,12 +19,12 @@ internal sealed record TokenWrite(LockName Name, FencingToken Token, BsonDocumen
         {
             { "_id", "$_id" },
             { "token", Token.Value },
-            { Expressions.EndsAt, Expressions.FromNow(KeepFor) },
+            { Expressions.ExpiresAtField, Expressions.FromNow(KeepFor) },
 
             // MongoDB skips an update that changes nothing, and a transaction then wouldn't lock the document.
             { "writes", Expressions.Call("$add", Expressions.Call("$ifNull", "$writes", 0L), 1L) },
         };
         next.AddRange(Fields);
-        return Expressions.Update("$replaceWith", Expressions.Call("$cond", Condition, next, "$$ROOT"));
+        return Expressions.CreatePipelineUpdate("$replaceWith", Expressions.Call("$cond", Condition, next, "$$ROOT"));
     }
 }

@@ -32,8 +32,8 @@ internal sealed class CallBatch
     /// <summary>Gets the earliest deadline of the pending calls, or null if no call is pending.</summary>
     public TimeSpan? NextDeadline => _calls.Min(call => call.IsCompleted ? default(TimeSpan?) : call.Deadline);
 
-    /// <inheritdoc cref="MeteredCalls.AreLarge"/>
-    public bool IsLarge => _calls.Exists(static call => call.Meter is { AreLarge: true });
+    /// <inheritdoc cref="CallMeter.HasLargeCalls"/>
+    public bool IsLarge => _calls.Exists(static call => call.Meter is { HasLargeCalls: true });
 
     /// <summary>Passes the reply task of a sent copy of this batch to the meters of its pending calls.</summary>
     public void OnSent(Task reply)
@@ -78,16 +78,16 @@ internal sealed class CallBatch
     public RedisKey[] BuildKeys(StoreKeys keys, bool cluster, string? lane)
     {
         StoreKey? first = cluster ? GetFirstKeyOfSingleSlot(keys.Partition) : null;
-        var found = new List<RedisKey> { lane is null ? _calls[0].Keys[0].Text : keys.Lane(lane, first) };
+        var redisKeys = new List<RedisKey> { lane is null ? _calls[0].Keys[0].Text : keys.GetLaneKey(lane, first) };
         if (Kind.HasRevision)
-            found.Add(keys.Revision(first));
+            redisKeys.Add(keys.GetRevisionKey(first));
         foreach (var call in _calls)
         {
             foreach (var key in call.Keys)
-                found.Add(key.Text);
+                redisKeys.Add(key.Text);
         }
 
-        return [.. found];
+        return [.. redisKeys];
     }
 
     private static byte[] CreateEmptyPart(StoreCall call)

@@ -22,7 +22,7 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
 
     private readonly Lock _gate = new();
     private readonly Queue<StoreCall> _waiting = new();
-    private readonly HashSet<CallBatch> _slow = [];
+    private readonly HashSet<CallBatch> _slowBatches = [];
     private volatile RedisScript _script = script;
     private int _inFlight;
 
@@ -32,7 +32,7 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
         lock (_gate)
         {
             _waiting.Enqueue(call);
-            batch = TakeNext_NeedsGate(DefaultMaxInFlight + _slow.Count);
+            batch = TakeNext_NeedsGate(DefaultMaxInFlight + _slowBatches.Count);
         }
 
         if (batch is not null)
@@ -64,7 +64,7 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
         List<CallBatch> waiting = [];
         lock (_gate)
         {
-            _slow.Add(batch);
+            _slowBatches.Add(batch);
             while (TakeNext_NeedsGate(MaxInFlight) is { } next)
                 waiting.Add(next);
         }
@@ -99,8 +99,8 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
         lock (_gate)
         {
             _inFlight--;
-            _slow.Remove(batch);
-            return TakeNext_NeedsGate(DefaultMaxInFlight + _slow.Count);
+            _slowBatches.Remove(batch);
+            return TakeNext_NeedsGate(DefaultMaxInFlight + _slowBatches.Count);
         }
     }
 

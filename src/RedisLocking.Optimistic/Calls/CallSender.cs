@@ -14,7 +14,7 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
     private static readonly RedisValue RecordTtl = (long)TimeSpan.FromMinutes(10).TotalMilliseconds;
 
     private readonly ScriptResender _resender = new(runner, operationDeadline);
-    private readonly Lanes _lanes = new();
+    private readonly LanePool _lanes = new();
 
     /// <summary>Returns the replies in the order of the calls, or null if all calls were completed with an exception.</summary>
     /// <param name="batch">The calls.</param>

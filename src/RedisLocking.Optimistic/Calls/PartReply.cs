@@ -5,7 +5,7 @@ namespace RedisLocking.Optimistic.Calls;
 /// <summary>Reads a script's reply to one call in a batch (see <c>record.lua</c>). The values are read sequentially.</summary>
 internal sealed class PartReply
 {
-    private const int Failed = -1;
+    private const int FailedMarker = -1;
 
     private readonly RedisResult[] _values;
     private readonly int _start;
@@ -21,29 +21,29 @@ internal sealed class PartReply
     }
 
     /// <summary>Gets the error of a failed part, or null if the part was executed.</summary>
-    public string? Error => GetNumber(_start) == Failed ? (string)_values[_start + 1]! : null;
+    public string? Error => GetNumber(_start) == FailedMarker ? (string)_values[_start + 1]! : null;
 
     /// <summary>Gets the last number of the reply.</summary>
     public long LastNumber => GetNumber(_start + _length - 1);
 
-    public long NextNumber() => GetNumber(_position++);
+    public long ReadNumber() => GetNumber(_position++);
 
-    public byte[] NextBytes() => (byte[])_values[_position++]!;
+    public byte[] ReadBytes() => (byte[])_values[_position++]!;
 
-    public string NextText() => (string)_values[_position++]!;
+    public string ReadString() => (string)_values[_position++]!;
 
     /// <summary>
     /// Reads the next entry, which is encoded as 0 if it doesn't exist, or as its version, value, create revision and modify revision.
     /// </summary>
-    public StoredEntry? NextEntry(string key)
+    public StoredEntry? ReadEntry(string key)
     {
-        var version = NextNumber();
+        var version = ReadNumber();
         if (version <= 0)
             return null;
 
-        var value = NextBytes();
-        var createRevision = NextNumber();
-        var modifyRevision = NextNumber();
+        var value = ReadBytes();
+        var createRevision = ReadNumber();
+        var modifyRevision = ReadNumber();
         return new StoredEntry(key, value, version, createRevision, modifyRevision);
     }
 

@@ -21,10 +21,10 @@ internal abstract class StoreCall(CallKind kind, string name)
     public abstract byte[] Arguments { get; }
 
     /// <summary>Gets the estimated memory that the call can add to the store.</summary>
-    public virtual Growth Growth => default;
+    public virtual MemoryGrowth Growth => default;
 
     /// <summary>Gets the caller's meter, or null if the caller doesn't meter its calls.</summary>
-    public MeteredCalls? Meter { get; } = MeteredCalls.Current;
+    public CallMeter? Meter { get; } = CallMeter.Current;
 
     /// <summary>Gets or sets the time at which the call is abandoned.</summary>
     public TimeSpan Deadline { get; set; }

@@ -8,11 +8,11 @@ internal sealed class StoreMetrics : IDisposable
 {
     public const string MeterName = "RedisLocking.Optimistic";
 
-    private readonly Meter? _ownMeter;
-    private readonly Histogram<double> _calls;
+    private readonly Meter? _ownedMeter;
+    private readonly Histogram<double> _callDuration;
     private readonly UpDownCounter<long> _watches;
     private readonly Counter<long> _changes;
-    private readonly Counter<long> _compacted;
+    private readonly Counter<long> _historyMisses;
 
     public StoreMetrics(IMeterFactory? factory)
     {
@@ -21,35 +21,35 @@ internal sealed class StoreMetrics : IDisposable
         if (meter is null)
         {
             meter = new Meter(MeterName);
-            _ownMeter = meter;
+            _ownedMeter = meter;
         }
 
-        _calls = meter.CreateHistogram(
+        _callDuration = meter.CreateHistogram(
             "redislocking.store.call.duration", "s", "The duration of a store call, by operation and result.", advice: LockMetrics.Durations);
         _watches = meter.CreateUpDownCounter<long>("redislocking.store.watches", "{watch}", "Watches that are open now.");
         _changes = meter.CreateCounter<long>("redislocking.store.watch.changes", "{change}", "Changes that watches have returned.");
-        _compacted = meter.CreateCounter<long>(
+        _historyMisses = meter.CreateCounter<long>(
             "redislocking.store.history.misses", "{read}", "Reads and watches that needed history that is no longer retained.");
         ZeroCounts.Register(meter, () =>
         {
             _watches.Add(0);
             _changes.Add(0);
-            _compacted.Add(0);
+            _historyMisses.Add(0);
         });
     }
 
-    public bool MeasuresCalls => _calls.Enabled;
+    public bool IsCallDurationEnabled => _callDuration.Enabled;
 
     public void RecordCall(string operation, bool succeeded, TimeSpan duration) =>
-        _calls.Record(duration.TotalSeconds, new(LockTags.Operation, operation), new(LockTags.Result, succeeded ? "answered" : "failed"));
+        _callDuration.Record(duration.TotalSeconds, new(LockTags.Operation, operation), new(LockTags.Result, succeeded ? "answered" : "failed"));
 
-    public void WatchOpened() => _watches.Add(1);
+    public void RecordWatchOpened() => _watches.Add(1);
 
-    public void WatchEnded() => _watches.Add(-1);
+    public void RecordWatchClosed() => _watches.Add(-1);
 
     public void RecordChanges(int changes) => _changes.Add(changes);
 
-    public void RecordHistoryMiss() => _compacted.Add(1);
+    public void RecordHistoryMiss() => _historyMisses.Add(1);
 
-    public void Dispose() => _ownMeter?.Dispose();
+    public void Dispose() => _ownedMeter?.Dispose();
 }

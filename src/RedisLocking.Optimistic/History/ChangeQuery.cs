@@ -13,7 +13,7 @@ namespace RedisLocking.Optimistic.History;
 internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadCursor Cursor)> Readers, int Limit)
 {
     /// <summary>Gets the last revision to read.</summary>
-    public long Last { get; init; } = StoreLimits.MaxNumber;
+    public long LastRevision { get; init; } = StoreLimits.MaxNumber;
 
     /// <summary>Gets the changes whose presence Redis must verify, in addition to the witnesses of the cursors.</summary>
     public IReadOnlyList<ChangePosition?> OtherWitnesses { get; init; } = [];
@@ -21,7 +21,7 @@ internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadCursor Cur
     public bool IsForWatches { get; init; }
 
     /// <summary>Gets a value indicating whether the reply must include <see cref="ChangeScan.Newest"/>.</summary>
-    public bool WantsNewest { get; init; }
+    public bool IncludesNewest { get; init; }
 
     public HistoryCall ToCall(StoreKeys keys)
     {
@@ -29,13 +29,13 @@ internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadCursor Cur
         var part = new PartWriter();
         part.Add(1); // The number of keys.
         part.Add(ChangeIds.Format(after));
-        part.Add(Last);
+        part.Add(LastRevision);
         part.Add(Limit);
         part.Add(StoreLimits.MaxValueBytes);
         part.Add(keys.Prefix);
         part.Add(keys.Partition ?? "");
         part.Add(IsForWatches ? 1 : 0);
-        part.Add(WantsNewest ? 1 : 0);
+        part.Add(IncludesNewest ? 1 : 0);
         var witnesses = Readers
             .Select(reader => reader.Cursor.Witness)
             .Concat(OtherWitnesses)
@@ -51,8 +51,8 @@ internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadCursor Cur
         AddRanges(ranges, after, range => range.IsSingle ? null : range.KeyPrefix);
         AddRanges(ranges, after, range => range.GroupName);
         part.Add(ranges.ToArray());
-        var onlyChecksPosition = Limit == 1 && Last <= after.Revision;
-        return new HistoryCall(onlyChecksPosition ? HistoryCall.ChecksPosition : HistoryCall.ReadsChanges, [keys.Range(KeyRange.All)], part);
+        var onlyChecksPosition = Limit == 1 && LastRevision <= after.Revision;
+        return new HistoryCall(onlyChecksPosition ? HistoryCall.CheckPositionKind : HistoryCall.ReadChangesKind, [keys.GetRangeKey(KeyRange.All)], part);
     }
 
     // Each range is sent with the number of revisions by which its readers are ahead, so that Redis omits the changes that they already

@@ -9,42 +9,42 @@ internal sealed class ChangeScan
     // A notice reports either a witness that is missing or a gap in the history.
     private const int MissingWitnessNotice = 0;
 
-    private readonly HashSet<ChangePosition> _missing = [];
+    private readonly HashSet<ChangePosition> _missingWitnesses = [];
     private readonly List<(string Key, ChangePosition End)> _gaps = [];
-    private readonly ChangePosition _dropped;
+    private readonly ChangePosition _lastDropped;
     private readonly long _oldestRevision;
 
     /// <exception cref="InvalidOperationException">History is not enabled for the store.</exception>
     public ChangeScan(PartReply reply, bool hasNewest)
     {
         // The reply starts with 0 if the history is disabled, and otherwise with the number of notices plus one.
-        var noticeCount = reply.NextNumber() - 1;
+        var noticeCount = reply.ReadNumber() - 1;
         if (noticeCount < 0)
             throw HistoryRules.CreateNotEnabledException();
         if (noticeCount > 0)
         {
-            _dropped = ChangeIds.Parse(reply.NextText());
-            _oldestRevision = reply.NextNumber();
+            _lastDropped = ChangeIds.Parse(reply.ReadString());
+            _oldestRevision = reply.ReadNumber();
         }
 
         for (; noticeCount > 0; noticeCount--)
             ReadNotice(reply);
 
         if (hasNewest)
-            Newest = ChangeIds.ParseOptional(reply.NextText());
-        HasMore = reply.NextNumber() == 1;
-        var millisecondsToExpiration = reply.NextNumber();
+            Newest = ChangeIds.ParseOptional(reply.ReadString());
+        HasMore = reply.ReadNumber() == 1;
+        var millisecondsToExpiration = reply.ReadNumber();
         NextExpiration = millisecondsToExpiration > 0 ? TimeSpan.FromMilliseconds(millisecondsToExpiration) : null;
-        LastSeen = ChangeIds.ParseOptional(reply.NextText());
-        var endsTransaction = reply.NextNumber() == 1;
+        LastSeen = ChangeIds.ParseOptional(reply.ReadString());
+        var endsTransaction = reply.ReadNumber() == 1;
         Reached = endsTransaction && LastSeen is { } seen ? ChangePositions.AfterTransaction(seen.Revision) : LastSeen;
 
-        var changes = new StoredChange[reply.NextNumber()];
+        var changes = new StoredChange[reply.ReadNumber()];
         for (var index = 0; index < changes.Length; index++)
         {
-            var position = ChangeIds.Parse(reply.NextText());
-            var key = reply.NextText();
-            var entry = reply.NextEntry(key);
+            var position = ChangeIds.Parse(reply.ReadString());
+            var key = reply.ReadString();
+            var entry = reply.ReadEntry(key);
             changes[index] = new StoredChange(key, position, entry);
         }
 
@@ -71,20 +71,20 @@ internal sealed class ChangeScan
     /// <summary>Determines whether Redis might have lost changes before the cursor, for example in a failover.</summary>
     public bool MightHaveLostChanges(ReadCursor cursor)
     {
-        if (cursor.Witness is not { } witness || !_missing.Contains(witness))
+        if (cursor.Witness is not { } witness || !_missingWitnesses.Contains(witness))
             return false;
-        if (witness.IsAfter(_dropped))
+        if (witness.IsAfter(_lastDropped))
             return true;
 
         // The retention limits might have removed the witness. Accept that explanation unless they have also passed the cursor, and the
         // reader has received a change or can rewind.
-        return _dropped.IsAfter(cursor.After) && (cursor.After.IsChange() || cursor.Earlier is not null);
+        return _lastDropped.IsAfter(cursor.After) && (cursor.After.IsChange() || cursor.Earlier is not null);
     }
 
     /// <summary>Returns the exception for a reader that relies on the witness if Redis has definitely lost it; otherwise, null.</summary>
     public HistoryCompactedException? FindLossError(ChangePosition? witness)
     {
-        var isLost = witness is { } change && _missing.Contains(change) && change.IsAfter(_dropped);
+        var isLost = witness is { } change && _missingWitnesses.Contains(change) && change.IsAfter(_lastDropped);
         if (!isLost)
             return null;
 
@@ -108,16 +108,16 @@ internal sealed class ChangeScan
 
     private void ReadNotice(PartReply reply)
     {
-        var kind = reply.NextNumber();
+        var kind = reply.ReadNumber();
         if (kind == MissingWitnessNotice)
         {
-            var witness = ChangeIds.Parse(reply.NextText());
-            _missing.Add(witness);
+            var witness = ChangeIds.Parse(reply.ReadString());
+            _missingWitnesses.Add(witness);
             return;
         }
 
-        var key = reply.NextText();
-        var end = ChangeIds.Parse(reply.NextText());
+        var key = reply.ReadString();
+        var end = ChangeIds.Parse(reply.ReadString());
         _gaps.Add((key, end));
     }
 }

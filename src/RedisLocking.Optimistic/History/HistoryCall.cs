@@ -8,19 +8,19 @@ namespace RedisLocking.Optimistic.History;
 /// <summary>Represents a call of one of the scripts of the history.</summary>
 internal sealed class HistoryCall(CallKind kind, IReadOnlyList<StoreKey> keys, PartWriter part) : StoreCall(kind, keys[0].Name)
 {
-    public static readonly CallKind Manages = new(Load("History/manage.lua"), hasRevision: true, writes: true, maxCalls: 1);
+    public static readonly CallKind ManageKind = new(Load("History/manage.lua"), hasRevision: true, writes: true, maxCalls: 1);
 
-    public static readonly CallKind ReadsStates = new(Load("History/read.lua"), hasRevision: true, writes: false, maxCalls: 1);
+    public static readonly CallKind ReadStatesKind = new(Load("History/read.lua"), hasRevision: true, writes: false, maxCalls: 1);
 
-    public static readonly CallKind ReadsChanges = new(Load("History/changes.lua"), hasRevision: true, writes: false, maxCalls: 1);
+    public static readonly CallKind ReadChangesKind = new(Load("History/changes.lua"), hasRevision: true, writes: false, maxCalls: 1);
 
     /// <summary>The kind for reading the current revision. The replies are short, so watches that start together share a script call.</summary>
-    public static readonly CallKind ReadsRevision = new(Manages.Script, hasRevision: true, writes: false);
+    public static readonly CallKind ReadRevisionKind = new(ManageKind.Script, hasRevision: true, writes: false);
 
     /// <summary>
     /// The kind for reads that only validate a position and return no changes. The replies are short, so these reads share a script call.
     /// </summary>
-    public static readonly CallKind ChecksPosition = new(ReadsChanges.Script, hasRevision: true, writes: false);
+    public static readonly CallKind CheckPositionKind = new(ReadChangesKind.Script, hasRevision: true, writes: false);
 
     public override IReadOnlyList<StoreKey> Keys => keys;
 

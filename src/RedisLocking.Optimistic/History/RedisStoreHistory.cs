@@ -17,7 +17,7 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
     private const int Compacted = 1;
     private const int MoreToRemove = 2;
 
-    private readonly StoreCalls _calls;
+    private readonly StoreCallDispatcher _calls;
     private readonly StoreKeys _keys;
     private readonly StoreMetrics _metrics;
     private readonly WatchReader _reader;
@@ -25,7 +25,7 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
     // Created on demand, because only watches need it.
     private readonly Lazy<TimingWheel> _wheel;
 
-    public RedisStoreHistory(StoreCalls calls, StoreKeys keys, RedisConnection connection, MonotonicClock clock, StoreMetrics metrics)
+    public RedisStoreHistory(StoreCallDispatcher calls, StoreKeys keys, RedisConnection connection, MonotonicClock clock, StoreMetrics metrics)
     {
         _calls = calls;
         _keys = keys;
@@ -36,8 +36,8 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         LeaderChangeSignal CreateChangeSignal()
         {
             var wheel = _wheel.Value;
-            StoreKey? slotKey = connection.Cluster.IsKnownToBeCluster ? keys.Range(KeyRange.All) : null;
-            return new LeaderChangeSignal(connection, wheel, clock, keys.ChangedChannel(slotKey));
+            StoreKey? slotKey = connection.Cluster.IsKnownToBeCluster ? keys.GetRangeKey(KeyRange.All) : null;
+            return new LeaderChangeSignal(connection, wheel, clock, keys.GetChangeChannel(slotKey));
         }
     }
 
@@ -48,16 +48,16 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         var maxAgeOfDeleted = HistoryRules.ToMicroseconds(limits.MaxAgeOfDeleted) ?? 0;
         var part = CreatePart("on", limits.MaxVersions ?? 0, maxAge, maxAgeOfDeleted);
         part.Add(_keys.Partition ?? "");
-        await ManageAllAsync(part, cancellationToken).ConfigureAwait(false);
+        await ManageUntilCompleteAsync(part, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask DisableAsync(CancellationToken cancellationToken = default) =>
-        await ManageAllAsync(CreatePart("off"), cancellationToken).ConfigureAwait(false);
+        await ManageUntilCompleteAsync(CreatePart("off"), cancellationToken).ConfigureAwait(false);
 
     public async ValueTask CompactAsync(long revision, CancellationToken cancellationToken = default)
     {
         HistoryRules.ValidateRevision(revision, nameof(revision));
-        var outcome = await ManageAllAsync(CreatePart("compact", revision), cancellationToken).ConfigureAwait(false);
+        var outcome = await ManageUntilCompleteAsync(CreatePart("compact", revision), cancellationToken).ConfigureAwait(false);
         if (outcome == NoHistory)
             throw HistoryRules.CreateNotEnabledException();
     }
@@ -77,7 +77,7 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
     {
         HistoryRules.ValidatePageRequest(range, after, last, limit);
         var cursor = ReadCursor.At(after);
-        var scan = await ScanAsync(new ChangeQuery([(range, cursor)], limit) { Last = last }, cancellationToken).ConfigureAwait(false);
+        var scan = await ScanAsync(new ChangeQuery([(range, cursor)], limit) { LastRevision = last }, cancellationToken).ConfigureAwait(false);
         if (scan.FindError(range, cursor) is { } error)
         {
             _metrics.RecordHistoryMiss();
@@ -109,7 +109,7 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         var watch = _reader.Add(range, first);
         try
         {
-            _metrics.WatchOpened();
+            _metrics.RecordWatchOpened();
             while (true)
             {
                 var page = await TakeAsync(watch, cancellationToken).ConfigureAwait(false);
@@ -127,19 +127,19 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         finally
         {
             _reader.Remove(watch);
-            _metrics.WatchEnded();
+            _metrics.RecordWatchClosed();
         }
     }
 
     public async Task<ChangeScan> ScanAsync(ChangeQuery query, CancellationToken cancellationToken)
     {
         var reply = await _calls.RunAsync(query.ToCall(_keys), cancellationToken).ConfigureAwait(false);
-        return new ChangeScan(reply, query.WantsNewest);
+        return new ChangeScan(reply, query.IncludesNewest);
     }
 
     /// <summary>Removes expired entries by making a call that has no other effect.</summary>
     /// <param name="slotKey">A key in the hash slot of the entries.</param>
-    public Task RemoveExpiredAsync(StoreKey slotKey) => ManageAsync(HistoryCall.ReadsRevision, CreatePart("last"), CancellationToken.None, slotKey);
+    public Task RemoveExpiredAsync(StoreKey slotKey) => ManageAsync(HistoryCall.ReadRevisionKind, CreatePart("last"), CancellationToken.None, slotKey);
 
     public void Dispose()
     {
@@ -175,41 +175,41 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         part.Add(keys.Count);
         foreach (var key in keys)
             part.Add(key);
-        var call = new HistoryCall(HistoryCall.ReadsStates, [.. keys.Select(_keys.Entry)], part);
+        var call = new HistoryCall(HistoryCall.ReadStatesKind, [.. keys.Select(_keys.GetEntryKey)], part);
         var reply = await _calls.RunAsync(call, cancellationToken).ConfigureAwait(false);
-        var outcome = reply.NextNumber();
+        var outcome = reply.ReadNumber();
         if (outcome == NoHistory)
             throw HistoryRules.CreateNotEnabledException();
         if (outcome == Compacted)
         {
-            var oldestRevision = reply.NextNumber();
+            var oldestRevision = reply.ReadNumber();
             _metrics.RecordHistoryMiss();
             throw new HistoryCompactedException(oldestRevision);
         }
 
-        return [.. keys.Select(key => reply.NextEntry(key))];
+        return [.. keys.Select(key => reply.ReadEntry(key))];
     }
 
     // Each call removes a limited number of states, so that Redis can serve other clients in between.
-    private async Task<long> ManageAllAsync(PartWriter part, CancellationToken cancellationToken)
+    private async Task<long> ManageUntilCompleteAsync(PartWriter part, CancellationToken cancellationToken)
     {
         long outcome;
         do
-            outcome = await ManageAsync(HistoryCall.Manages, part, cancellationToken).ConfigureAwait(false);
+            outcome = await ManageAsync(HistoryCall.ManageKind, part, cancellationToken).ConfigureAwait(false);
         while (outcome == MoreToRemove);
         return outcome;
     }
 
     private async Task<long> ReadLastRevisionAsync(CancellationToken cancellationToken)
     {
-        var revision = await ManageAsync(HistoryCall.ReadsRevision, CreatePart("last"), cancellationToken).ConfigureAwait(false);
+        var revision = await ManageAsync(HistoryCall.ReadRevisionKind, CreatePart("last"), cancellationToken).ConfigureAwait(false);
         return revision > 0 ? revision : throw HistoryRules.CreateNotEnabledException();
     }
 
     private async Task<long> ManageAsync(CallKind kind, PartWriter part, CancellationToken cancellationToken, StoreKey? slotKey = null)
     {
-        var call = new HistoryCall(kind, [slotKey ?? _keys.Range(KeyRange.All)], part);
+        var call = new HistoryCall(kind, [slotKey ?? _keys.GetRangeKey(KeyRange.All)], part);
         var reply = await _calls.RunAsync(call, cancellationToken).ConfigureAwait(false);
-        return reply.NextNumber();
+        return reply.ReadNumber();
     }
 }

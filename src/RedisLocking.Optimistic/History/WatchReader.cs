@@ -8,8 +8,8 @@ namespace RedisLocking.Optimistic.History;
 /// waits for a consumer.
 /// </summary>
 /// <param name="scan">A delegate that reads a page of changes.</param>
-/// <param name="listen">A delegate that creates the signal for new changes. Its channel is known only after the first reply from Redis.</param>
-internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func<LeaderChangeSignal> listen) : IDisposable
+/// <param name="createSignal">A delegate that creates the signal for new changes. Its channel is known only after the first reply from Redis.</param>
+internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func<LeaderChangeSignal> createSignal) : IDisposable
 {
     private const int PageSize = 100;
 
@@ -18,7 +18,7 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
 
     private readonly Lock _gate = new();
     private readonly HashSet<Watch> _watches = [];
-    private readonly WatchScheduler _turns = new();
+    private readonly WatchScheduler _scheduler = new();
     private readonly TaskCompletionSource _closed = NewSignal();
     private TaskCompletionSource? _idle;
     private bool _isRunning;
@@ -86,33 +86,33 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
         LeaderChangeSignal? signal = null;
         try
         {
-            Task? woken = null;
+            Task? changeSignaled = null;
             while (true)
             {
                 // Changes that are made after this call complete the task, so none is missed between a read and the wait.
-                var isWoken = woken is null or { IsCompleted: true };
-                if (isWoken && signal is not null)
-                    woken = await signal.NextAsync().ConfigureAwait(false);
-                var chosen = Choose(isWoken, out var idle);
+                var isChangeSignaled = changeSignaled is null or { IsCompleted: true };
+                if (isChangeSignaled && signal is not null)
+                    changeSignaled = await signal.NextAsync().ConfigureAwait(false);
+                var chosen = ChooseWatches(isChangeSignaled, out var idle);
                 if (chosen is null)
                     return;
 
                 if (idle is not null)
                 {
-                    await Task.WhenAny(idle, woken ?? idle, _closed.Task).ConfigureAwait(false);
+                    await Task.WhenAny(idle, changeSignaled ?? idle, _closed.Task).ConfigureAwait(false);
                     continue;
                 }
 
                 var read = await TryReadAsync(chosen).ConfigureAwait(false);
                 if (read is not null)
                 {
-                    signal ??= listen();
+                    signal ??= createSignal();
                     if (read.NextExpiration is { } timeToExpiration)
                         signal.WakeIn(timeToExpiration);
                 }
-                else if (woken is not null)
+                else if (changeSignaled is not null)
                 {
-                    await Task.WhenAny(woken, _closed.Task).ConfigureAwait(false);
+                    await Task.WhenAny(changeSignaled, _closed.Task).ConfigureAwait(false);
                 }
             }
         }
@@ -133,13 +133,13 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
 
     // Chooses the watches for the next read, or returns null if the reader has stopped. If there is nothing to read, idle completes when
     // that might have changed.
-    private List<Watch>? Choose(bool isWoken, out Task? idle)
+    private List<Watch>? ChooseWatches(bool isChangeSignaled, out Task? idle)
     {
         lock (_gate)
         {
-            foreach (var watch in _watches.Where(watch => isWoken && watch.Stage == WatchStage.Current))
+            foreach (var watch in _watches.Where(watch => isChangeSignaled && watch.Stage == WatchStage.Current))
                 watch.Stage = WatchStage.Due;
-            var chosen = _turns.Next(_watches);
+            var chosen = _scheduler.ChooseNext(_watches);
             _idle = chosen.Count == 0 ? NewSignal() : null;
             idle = _idle?.Task;
             _isRunning = _watches.Count > 0;
@@ -159,7 +159,7 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
             {
                 OtherWitnesses = [.. chosen.Select(watch => watch.WitnessAhead)],
                 IsForWatches = true,
-                WantsNewest = chosen.Exists(watch => !watch.HasStarted && watch.Cursor.Witness is null),
+                IncludesNewest = chosen.Exists(watch => !watch.HasStarted && watch.Cursor.Witness is null),
             };
             var read = await scan(query).ConfigureAwait(false);
             Deliver(read, chosen);

@@ -15,11 +15,11 @@ internal sealed class WatchScheduler
     // instead, so that a watch that is only slightly behind doesn't wait for the others.
     private const int TurnsPerNewest = 4;
 
-    private bool _wereDueLast;
-    private int _catchUps;
+    private bool _lastReadWasForDueWatches;
+    private int _catchUpTurn;
 
     /// <summary>Returns the watches for the next read, or an empty list if there is nothing to read.</summary>
-    public List<Watch> Next(IReadOnlyCollection<Watch> watches)
+    public List<Watch> ChooseNext(IReadOnlyCollection<Watch> watches)
     {
         var due = watches.Where(watch => watch.Stage == WatchStage.Due).ToList();
         if (!due.Exists(watch => watch.IsWaiting))
@@ -35,15 +35,15 @@ internal sealed class WatchScheduler
             .OrderBy(watch => watch.Cursor.After, ChangePositions.Order)
             .ToList();
         var canCatchUp = behind.Exists(watch => watch.IsWaiting);
-        var isTurnToCatchUp = canCatchUp && (_wereDueLast || due.Count == 0);
-        _wereDueLast = due.Count > 0 && !isTurnToCatchUp;
-        return isTurnToCatchUp ? CatchUp(behind) : due;
+        var isTurnToCatchUp = canCatchUp && (_lastReadWasForDueWatches || due.Count == 0);
+        _lastReadWasForDueWatches = due.Count > 0 && !isTurnToCatchUp;
+        return isTurnToCatchUp ? ChooseCatchUpWatches(behind) : due;
     }
 
-    private List<Watch> CatchUp(List<Watch> behind)
+    private List<Watch> ChooseCatchUpWatches(List<Watch> behind)
     {
-        _catchUps = (_catchUps + 1) % TurnsPerNewest;
-        var firstWatch = _catchUps == 0 ? behind.FindLast(watch => watch.IsWaiting) : behind.Find(watch => watch.IsWaiting);
+        _catchUpTurn = (_catchUpTurn + 1) % TurnsPerNewest;
+        var firstWatch = _catchUpTurn == 0 ? behind.FindLast(watch => watch.IsWaiting) : behind.Find(watch => watch.IsWaiting);
         var start = firstWatch!.Cursor.After;
         HashSet<ChangePosition?> witnesses = [];
         List<Watch> chosen = [];

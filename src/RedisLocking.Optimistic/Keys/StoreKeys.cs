@@ -12,20 +12,20 @@ namespace RedisLocking.Optimistic.Keys;
 /// </summary>
 internal sealed class StoreKeys(string prefix, string? partition, ClusterDetection cluster)
 {
-    public StoreKey Entry(string key) =>
+    public StoreKey GetEntryKey(string key) =>
         (partition ?? EntryNames.FindGroup(key)) is { } tag ? new(key, $"{prefix}:{{{tag}}}:{key}", tag) : UseKeyAsTag(key, $"{prefix}:");
 
-    public StoreKey Group(string name) => partition is null
+    public StoreKey GetGroupKey(string name) => partition is null
         ? new(name, $"{prefix}:group:{{{name}}}", name)
         : new(name, $"{prefix}:group:{{{partition}}}:{name}", partition);
 
-    public StoreKey Sequence(string name) => UseKeyAsTag(name, $"{prefix}:sequence:");
+    public StoreKey GetSequenceKey(string name) => UseKeyAsTag(name, $"{prefix}:sequence:");
 
     /// <summary>
     /// Returns a key that never exists, in the hash slot of a range. Without a partition, only a single key, a group, or a prefix with a
     /// complete tag maps to one slot. For other ranges, the tag is empty.
     /// </summary>
-    public StoreKey Range(KeyRange range)
+    public StoreKey GetRangeKey(KeyRange range)
     {
         var name = range.GroupName ?? GetKeyPattern(range);
         var tag = partition ?? FindTag(range);
@@ -33,7 +33,7 @@ internal sealed class StoreKeys(string prefix, string? partition, ClusterDetecti
     }
 
     /// <summary>Returns the key that stores the progress of a scan that builds the index of a range (see <c>Listing/build.lua</c>).</summary>
-    public StoreKey BuildProgress(StoreKey range, string scan) => range with { Text = $"{prefix}:build:{{{range.Tag}}}:{scan}" };
+    public StoreKey GetBuildProgressKey(StoreKey range, string scan) => range with { Text = $"{prefix}:build:{{{range.Tag}}}:{scan}" };
 
     /// <summary>Wraps a key that matched <see cref="Pattern"/>. The key might belong to another client, in which case it might have no tag.</summary>
     public static StoreKey FromScannedKey(string key) => new(key, key, HashSlot.ExtractTag(key));
@@ -48,7 +48,7 @@ internal sealed class StoreKeys(string prefix, string? partition, ClusterDetecti
     public string? Partition => partition;
 
     /// <summary>Returns the key of a lock or a session, as the engine created it.</summary>
-    public static StoreKey Lock(LockName name, string key) => new(name.Value, key, HashSlot.ExtractTag(key));
+    public static StoreKey GetLockKey(LockName name, string key) => new(name.Value, key, HashSlot.ExtractTag(key));
 
     /// <summary>
     /// Returns the key of the revision. There is one for each server. In a Cluster there is one for each hash slot, so that it is in the
@@ -58,23 +58,23 @@ internal sealed class StoreKeys(string prefix, string? partition, ClusterDetecti
     /// <exception cref="ArgumentException">
     /// The server would need a revision key for each tag, which would remain after its entries are deleted.
     /// </exception>
-    public string Revision(StoreKey? slotKey) => slotKey switch
+    public string GetRevisionKey(StoreKey? slotKey) => slotKey switch
     {
         null => $"{prefix}:revision",
         _ when cluster.NeedsEqualTags && partition is null => throw new ArgumentException(
             "This server has shards, but not the hash slots of Redis Cluster. "
             + $"Set {nameof(RedisStoreOptions)}.{nameof(RedisStoreOptions.Partition)}, which keeps all entries on one shard."),
-        { } key => $"{prefix}:revision:{{{SharedTag(key)}}}",
+        { } key => $"{prefix}:revision:{{{GetSharedTag(key)}}}",
     };
 
     /// <summary>Returns the channel on which the scripts notify watchers of changes (see <c>History/keep.lua</c>).</summary>
-    public string ChangedChannel(StoreKey? slotKey) => Revision(slotKey) + ":changed";
+    public string GetChangeChannel(StoreKey? slotKey) => GetRevisionKey(slotKey) + ":changed";
 
     /// <summary>Returns the key of the last call in a client's lane (see <c>Calls/record.lua</c>).</summary>
-    public string Lane(string clientAndLane, StoreKey? slotKey) =>
-        slotKey is { } key ? $"{prefix}:call:{{{SharedTag(key)}}}:{clientAndLane}" : $"{prefix}:call:{clientAndLane}";
+    public string GetLaneKey(string clientAndLane, StoreKey? slotKey) =>
+        slotKey is { } key ? $"{prefix}:call:{{{GetSharedTag(key)}}}:{clientAndLane}" : $"{prefix}:call:{clientAndLane}";
 
-    private string SharedTag(StoreKey key) => cluster.NeedsEqualTags ? key.Tag : HashSlot.GetTag(key.Slot);
+    private string GetSharedTag(StoreKey key) => cluster.NeedsEqualTags ? key.Tag : HashSlot.GetTag(key.Slot);
 
     private static string GetKeyPattern(KeyRange range) => range.IsSingle ? range.KeyPrefix! : range.KeyPrefix + "*";
 
@@ -84,7 +84,7 @@ internal sealed class StoreKeys(string prefix, string? partition, ClusterDetecti
         if (range.GroupName is { } group)
             return group;
         if (range.IsSingle)
-            return Entry(range.KeyPrefix!).Tag;
+            return GetEntryKey(range.KeyPrefix!).Tag;
         return EntryNames.FindGroup(range.KeyPrefix!) ?? "";
     }
 

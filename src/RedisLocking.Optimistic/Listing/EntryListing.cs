@@ -7,7 +7,7 @@ using RedisLocking.Optimistic.Keys;
 namespace RedisLocking.Optimistic.Listing;
 
 /// <summary>Lists entries with the index in Redis, and builds the index if there is none.</summary>
-internal sealed class EntryListing(StoreCalls calls, KeyScan scan, StoreKeys keys, ClusterDetection cluster)
+internal sealed class EntryListing(StoreCallDispatcher calls, KeyScan scan, StoreKeys keys, ClusterDetection cluster)
 {
     // A build restarts after a failover, and after each write by a process that runs the first release of this library, which doesn't
     // maintain the index.
@@ -21,7 +21,7 @@ internal sealed class EntryListing(StoreCalls calls, KeyScan scan, StoreKeys key
     /// <exception cref="StoreUnavailableException">Redis did not respond, or the index was removed repeatedly.</exception>
     public async ValueTask<RangeReply> ReadAsync(RangeRequest request, CancellationToken cancellationToken)
     {
-        var rangeKey = keys.Range(request.Range);
+        var rangeKey = keys.GetRangeKey(request.Range);
         for (var builds = 0; builds < MaxBuilds;)
         {
             var reply = await calls.RunAsync(new ListCall(request, keys, rangeKey), cancellationToken).ConfigureAwait(false);
@@ -47,8 +47,8 @@ internal sealed class EntryListing(StoreCalls calls, KeyScan scan, StoreKeys key
         {
             for (var builds = 0; builds < MaxBuilds; builds++)
             {
-                var build = new IndexBuild(calls, scan, keys, rangeKey, slot == AllSlots ? null : slot);
-                var isComplete = await build.TryAsync().ConfigureAwait(false);
+                var build = new IndexBuilder(calls, scan, keys, rangeKey, slot == AllSlots ? null : slot);
+                var isComplete = await build.TryBuildAsync().ConfigureAwait(false);
                 if (isComplete)
                     return;
             }

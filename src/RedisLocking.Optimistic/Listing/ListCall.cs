@@ -7,7 +7,7 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Optimistic.Listing;
 
 /// <summary>Represents a call of <c>list.lua</c>.</summary>
-internal sealed class ListCall(RangeRequest request, StoreKeys keys, StoreKey rangeKey) : StoreCall(Lists, rangeKey.Name)
+internal sealed class ListCall(RangeRequest request, StoreKeys keys, StoreKey rangeKey) : StoreCall(ListKind, rangeKey.Name)
 {
     // A single value can also be this large, so a page has at most twice this many bytes.
     private const int MaxPageBytes = StoreLimits.MaxValueBytes;
@@ -15,37 +15,37 @@ internal sealed class ListCall(RangeRequest request, StoreKeys keys, StoreKey ra
     // Redis serves no other client while a script runs. Processing this many entries takes about 2 ms.
     private const int MaxPageEntries = 250;
 
-    private static readonly CallKind Lists = new(
+    private static readonly CallKind ListKind = new(
         RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Listing/list.lua"), hasRevision: true, writes: false, maxCalls: 1);
 
     public override IReadOnlyList<StoreKey> Keys { get; } = [rangeKey];
 
-    public override byte[] Arguments { get; } = Write(request, keys);
+    public override byte[] Arguments { get; } = EncodeArguments(request, keys);
 
     /// <summary>Reads the outcome, which comes before the page.</summary>
-    public static ListOutcome ReadOutcome(PartReply reply) => (ListOutcome)reply.NextNumber();
+    public static ListOutcome ReadOutcome(PartReply reply) => (ListOutcome)reply.ReadNumber();
 
     /// <summary>Reads the page.</summary>
     public static RangeReply ReadPage(PartReply reply)
     {
-        var count = reply.NextNumber();
-        var hasMore = reply.NextNumber() == 1;
-        var entries = new StoredEntry[reply.NextNumber()];
+        var count = reply.ReadNumber();
+        var hasMore = reply.ReadNumber() == 1;
+        var entries = new StoredEntry[reply.ReadNumber()];
         for (var index = 0; index < entries.Length; index++)
         {
-            var key = reply.NextText();
-            var version = reply.NextNumber();
-            var value = reply.NextBytes();
-            var createRevision = reply.NextNumber();
-            var modifyRevision = reply.NextNumber();
+            var key = reply.ReadString();
+            var version = reply.ReadNumber();
+            var value = reply.ReadBytes();
+            var createRevision = reply.ReadNumber();
+            var modifyRevision = reply.ReadNumber();
             entries[index] = new StoredEntry(key, value, version, createRevision, modifyRevision);
         }
 
-        var revision = reply.NextNumber();
+        var revision = reply.ReadNumber();
         return new RangeReply(entries, count, hasMore, revision);
     }
 
-    private static byte[] Write(RangeRequest request, StoreKeys keys)
+    private static byte[] EncodeArguments(RangeRequest request, StoreKeys keys)
     {
         // The bounds refer to members of the index (see Transactions/index.lua), in the syntax of ZRANGEBYLEX: "[" includes the bound,
         // and "(" excludes it. The byte 0xff never occurs in UTF-8, so it sorts after every key that has the prefix.

@@ -8,7 +8,7 @@ namespace RedisLocking.Optimistic.Sequences;
 /// <param name="key">The key of the sequence.</param>
 /// <param name="requestedRange">The range that the application specified, or null.</param>
 /// <param name="calls">The object that sends the calls.</param>
-internal sealed class RedisSequence(StoreKey key, SequenceOptions? requestedRange, StoreCalls calls) : ISequence
+internal sealed class RedisSequence(StoreKey key, SequenceOptions? requestedRange, StoreCallDispatcher calls) : ISequence
 {
     private const int Rejected = 0;
     private const int RangeMismatch = 2;
@@ -20,13 +20,13 @@ internal sealed class RedisSequence(StoreKey key, SequenceOptions? requestedRang
     public async ValueTask<SequenceRange> NextAsync(int count = 1, CancellationToken cancellationToken = default)
     {
         SequenceSteps.ThrowIfMoreThanRange(Options, Name, count);
-        var (done, number, range) = await CallAsync(SequenceCall.Writes, "next", count, cancellationToken).ConfigureAwait(false);
+        var (done, number, range) = await CallAsync(SequenceCall.WriteKind, "next", count, cancellationToken).ConfigureAwait(false);
         return done ? new SequenceRange(number, count, range) : throw SequenceSteps.CreateExhaustedException(range, Name, number, count);
     }
 
     public async ValueTask<long> PeekAsync(CancellationToken cancellationToken = default)
     {
-        var result = await CallAsync(SequenceCall.Reads, "peek", amount: 0, cancellationToken).ConfigureAwait(false);
+        var result = await CallAsync(SequenceCall.ReadKind, "peek", amount: 0, cancellationToken).ConfigureAwait(false);
         return result.Number;
     }
 
@@ -34,28 +34,28 @@ internal sealed class RedisSequence(StoreKey key, SequenceOptions? requestedRang
     {
         if (requestedRange is not null)
             SequenceSteps.ThrowIfOutside(requestedRange, Name, number);
-        var (done, _, range) = await CallAsync(SequenceCall.Writes, "set", number, cancellationToken).ConfigureAwait(false);
+        var (done, _, range) = await CallAsync(SequenceCall.WriteKind, "set", number, cancellationToken).ConfigureAwait(false);
         if (!done)
             SequenceSteps.ThrowIfOutside(range, Name, number);
     }
 
     public async ValueTask<long> AddAsync(long amount, CancellationToken cancellationToken = default)
     {
-        var (done, number, range) = await CallAsync(SequenceCall.Writes, "add", amount, cancellationToken).ConfigureAwait(false);
+        var (done, number, range) = await CallAsync(SequenceCall.WriteKind, "add", amount, cancellationToken).ConfigureAwait(false);
         return done ? number : throw SequenceSteps.CreateOutOfRangeException(range, Name, number, amount);
     }
 
     public async ValueTask<bool> TryReturnAsync(SequenceRange numbers, CancellationToken cancellationToken = default)
     {
         SequenceSteps.ThrowIfEmpty(numbers);
-        var result = await CallAsync(SequenceCall.Writes, "return", numbers.Count, cancellationToken, numbers.First).ConfigureAwait(false);
+        var result = await CallAsync(SequenceCall.WriteKind, "return", numbers.Count, cancellationToken, numbers.First).ConfigureAwait(false);
         return result.Done;
     }
 
     public async ValueTask SetRangeAsync(SequenceOptions range, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(range);
-        await CallAsync(new SequenceCall(SequenceCall.Writes, key, "range", amount: 0, first: 0, range), cancellationToken).ConfigureAwait(false);
+        await CallAsync(new SequenceCall(SequenceCall.WriteKind, key, "range", amount: 0, first: 0, range), cancellationToken).ConfigureAwait(false);
     }
 
     private Task<(bool Done, long Number, SequenceOptions Range)> CallAsync(
@@ -65,8 +65,8 @@ internal sealed class RedisSequence(StoreKey key, SequenceOptions? requestedRang
     private async Task<(bool Done, long Number, SequenceOptions Range)> CallAsync(SequenceCall call, CancellationToken cancellationToken)
     {
         var reply = await calls.RunAsync(call, cancellationToken).ConfigureAwait(false);
-        var outcome = reply.NextNumber();
-        var number = reply.NextNumber();
+        var outcome = reply.ReadNumber();
+        var number = reply.ReadNumber();
         var range = SequenceCall.ReadRange(reply);
         if (outcome == RangeMismatch)
             throw new SequenceRangeException(Name, range);

@@ -11,17 +11,17 @@ internal sealed class SequenceCall(CallKind kind, StoreKey key, string command, 
 {
     private const int RangeNotSpecified = 2;
 
-    private static readonly RedisScript Sequence = RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Sequences/sequence.lua");
+    private static readonly RedisScript SequenceScript = RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Sequences/sequence.lua");
 
-    public static readonly CallKind Writes = new(Sequence, hasRevision: false, writes: true);
+    public static readonly CallKind WriteKind = new(SequenceScript, hasRevision: false, writes: true);
 
-    public static readonly CallKind Reads = new(Sequence, hasRevision: false, writes: false);
+    public static readonly CallKind ReadKind = new(SequenceScript, hasRevision: false, writes: false);
 
     public override IReadOnlyList<StoreKey> Keys { get; } = [key];
 
-    public override byte[] Arguments { get; } = Write(command, amount, first, range);
+    public override byte[] Arguments { get; } = EncodeArguments(command, amount, first, range);
 
-    public override Growth Growth => Kind.Writes ? new(Growth.EstimateForKey(Name)) : default;
+    public override MemoryGrowth Growth => Kind.Writes ? new(MemoryGrowth.EstimateForKey(Name)) : default;
 
     /// <summary>Writes the range that the caller specified, which can be null, in the format that <c>load_sequence</c> expects.</summary>
     public static void AddRange(PartWriter part, SequenceOptions? range)
@@ -42,9 +42,9 @@ internal sealed class SequenceCall(CallKind kind, StoreKey key, string command, 
     /// <summary>Reads the range that applies.</summary>
     public static SequenceOptions ReadRange(PartReply reply)
     {
-        var minimum = reply.NextNumber();
-        var maximum = reply.NextNumber();
-        var cycles = reply.NextNumber() == 1;
+        var minimum = reply.ReadNumber();
+        var maximum = reply.ReadNumber();
+        var cycles = reply.ReadNumber() == 1;
         return SequenceOptions.Range(minimum, maximum, cycles);
     }
 
@@ -55,7 +55,7 @@ internal sealed class SequenceCall(CallKind kind, StoreKey key, string command, 
         return (range.Minimum, range.Maximum, range.Cycle ? 1 : 0);
     }
 
-    private static byte[] Write(string command, long amount, long first, SequenceOptions? range)
+    private static byte[] EncodeArguments(string command, long amount, long first, SequenceOptions? range)
     {
         var part = new PartWriter();
         part.Add(1); // The number of keys.

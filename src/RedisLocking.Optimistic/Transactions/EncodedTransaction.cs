@@ -21,7 +21,7 @@ internal sealed class EncodedTransaction
     private readonly List<StoreKey> _keys = [];
     private readonly Dictionary<string, int> _positions = new(StringComparer.Ordinal);
     private readonly HashSet<int> _orderedAsText = [];
-    private readonly HashSet<RedisLease> _lifetimes = [];
+    private readonly HashSet<RedisLease> _lifetimeLeases = [];
     private HashSet<(SlotLeases Leases, int Slot)>? _missingSlotLeases;
 
     /// <exception cref="ArgumentException">The transaction depends on a lease that is not allowed here.</exception>
@@ -30,7 +30,7 @@ internal sealed class EncodedTransaction
         _keySpace = keySpace;
         _database = database;
         var keyCountOffset = _part.Reserve();
-        _part.Add(MeteredCalls.Current?.MaxReadBytes ?? 0);
+        _part.Add(CallMeter.Current?.MaxReadBytes ?? 0);
         Add(request);
         _part.Set(keyCountOffset, _keys.Count);
         Arguments = _part.ToArray();
@@ -44,7 +44,7 @@ internal sealed class EncodedTransaction
     public IReadOnlySet<int> OrderedAsText => _orderedAsText;
 
     /// <summary>Gets the leases that entries are bound to.</summary>
-    public IReadOnlyCollection<RedisLease> Lifetimes => _lifetimes;
+    public IReadOnlyCollection<RedisLease> LifetimeLeases => _lifetimeLeases;
 
     /// <summary>Gets the slots in which an entry is bound to a session that has no lease in that slot yet. Such a put would be rejected.</summary>
     public IReadOnlyCollection<(SlotLeases Leases, int Slot)> MissingSlotLeases => (IReadOnlyCollection<(SlotLeases, int)>?)_missingSlotLeases ?? [];
@@ -74,11 +74,11 @@ internal sealed class EncodedTransaction
         {
             case OperationKind.Get:
                 _part.Add("r");
-                _part.Add(GetOrAddKey(_keySpace.Entry(operation.Key)));
+                _part.Add(GetOrAddKey(_keySpace.GetEntryKey(operation.Key)));
                 break;
             case OperationKind.Put:
                 _part.Add(operation.Lifetime is null ? "p" : "e");
-                _part.Add(GetOrAddKey(_keySpace.Entry(operation.Key)));
+                _part.Add(GetOrAddKey(_keySpace.GetEntryKey(operation.Key)));
                 _part.Add(GetGroupPosition(operation.Key));
                 _part.Add((operation.ExpectedVersion + 1) ?? 0); // The version is incremented, so that 0 can mean any version.
                 _part.Add(operation.Value.Span);
@@ -87,16 +87,16 @@ internal sealed class EncodedTransaction
                 break;
             case OperationKind.Delete:
                 _part.Add("d");
-                _part.Add(GetOrAddKey(_keySpace.Entry(operation.Key)));
+                _part.Add(GetOrAddKey(_keySpace.GetEntryKey(operation.Key)));
                 _part.Add(GetGroupPosition(operation.Key));
                 break;
             case OperationKind.GetGroup:
                 _part.Add("g");
-                _part.Add(GetOrAddKey(_keySpace.Group(operation.Key)));
+                _part.Add(GetOrAddKey(_keySpace.GetGroupKey(operation.Key)));
                 break;
             case OperationKind.Next:
                 _part.Add("s");
-                _part.Add(GetOrAddKey(_keySpace.Sequence(operation.Key)));
+                _part.Add(GetOrAddKey(_keySpace.GetSequenceKey(operation.Key)));
                 _part.Add(operation.Count);
                 SequenceCall.AddRange(_part, operation.Range);
                 break;
@@ -117,9 +117,9 @@ internal sealed class EncodedTransaction
 
         var key = comparison.Target switch
         {
-            ComparisonTarget.GroupVersion => _keySpace.Group(comparison.Key),
-            ComparisonTarget.NextNumber => _keySpace.Sequence(comparison.Key),
-            _ => _keySpace.Entry(comparison.Key),
+            ComparisonTarget.GroupVersion => _keySpace.GetGroupKey(comparison.Key),
+            ComparisonTarget.NextNumber => _keySpace.GetSequenceKey(comparison.Key),
+            _ => _keySpace.GetEntryKey(comparison.Key),
         };
         var position = GetOrAddKey(key);
         if (comparison is { Target: ComparisonTarget.Text, Operator: ComparisonOperator.Greater or ComparisonOperator.Less })
@@ -127,7 +127,7 @@ internal sealed class EncodedTransaction
         var operand = comparison.Target == ComparisonTarget.NextNumber
             ? $"{comparison.Operand} {SequenceCall.FormatRange(comparison.Range)}"
             : comparison.Operand;
-        Add(TargetLetter(comparison.Target) + OperatorSymbol(comparison.Operator), position, operand);
+        Add(GetTargetCode(comparison.Target) + GetOperatorSymbol(comparison.Operator), position, operand);
     }
 
     // A lease that is no longer valid is encoded as an empty ID. The lock might still contain its real ID, because the next lease in this
@@ -135,7 +135,7 @@ internal sealed class EncodedTransaction
     private void Add(ILockLease lease)
     {
         var redis = ValidateLease(lease);
-        var position = GetOrAddKey(StoreKeys.Lock(redis.Name, redis.LockKey));
+        var position = GetOrAddKey(StoreKeys.GetLockKey(redis.Name, redis.LockKey));
         var leaseId = redis.PinLocally();
         Add("l=", position, leaseId ?? "");
     }
@@ -158,7 +158,7 @@ internal sealed class EncodedTransaction
             _ => ResolveOwner(ValidateLease(lifetime.Lease!)),
         };
         _part.Add(0);
-        _part.Add(GetOrAddKey(StoreKeys.Lock(name, key)));
+        _part.Add(GetOrAddKey(StoreKeys.GetLockKey(name, key)));
         _part.Add(id);
     }
 
@@ -166,7 +166,7 @@ internal sealed class EncodedTransaction
     {
         var id = lease.PinLocally();
         if (id is not null)
-            _lifetimes.Add(lease);
+            _lifetimeLeases.Add(lease);
         return (lease.Name, lease.LockKey, id ?? NoLease);
     }
 
@@ -195,7 +195,7 @@ internal sealed class EncodedTransaction
         if (redis.SlotLeases is not { } leases)
             return ResolveOwner(redis.Lease);
 
-        var slot = _keySpace.Entry(entry).Slot;
+        var slot = _keySpace.GetEntryKey(entry).Slot;
         if (leases.Find(slot) is { } lease)
             return ResolveOwner(lease);
         _missingSlotLeases ??= [];
@@ -242,7 +242,7 @@ internal sealed class EncodedTransaction
         _part.Add(operand);
     }
 
-    private int GetGroupPosition(string key) => EntryNames.FindGroup(key) is { } name ? GetOrAddKey(_keySpace.Group(name)) : 0;
+    private int GetGroupPosition(string key) => EntryNames.FindGroup(key) is { } name ? GetOrAddKey(_keySpace.GetGroupKey(name)) : 0;
 
     private int GetOrAddKey(StoreKey key)
     {
@@ -253,7 +253,7 @@ internal sealed class EncodedTransaction
         return _keys.Count;
     }
 
-    private static string TargetLetter(ComparisonTarget target) => target switch
+    private static string GetTargetCode(ComparisonTarget target) => target switch
     {
         ComparisonTarget.Version => "v",
         ComparisonTarget.CreateRevision => "c",
@@ -266,7 +266,7 @@ internal sealed class EncodedTransaction
         _ => "g",
     };
 
-    private static string OperatorSymbol(ComparisonOperator @operator) => @operator switch
+    private static string GetOperatorSymbol(ComparisonOperator @operator) => @operator switch
     {
         ComparisonOperator.Equal => "=",
         ComparisonOperator.NotEqual => "!",

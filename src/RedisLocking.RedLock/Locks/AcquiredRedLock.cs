@@ -32,23 +32,23 @@ internal sealed class AcquiredRedLock(IDistributedLock mutex, ILockLease firstLe
 
     /// <summary>Gets the number of renewals that were due up to the last time the lock was known to be held.</summary>
     /// <remarks>The value is calculated because providers don't count the renewals of each lease, and in-memory leases aren't renewed.</remarks>
-    public int ExtendCount => CountExtensions();
+    public int ExtendCount => UpdateExtendCount();
 
     public void Dispose()
     {
-        if (TryDispose())
+        if (TryMarkDisposed())
             BlockedThread.Wait(_lease.DisposeAsync);
     }
 
-    public ValueTask DisposeAsync() => TryDispose() ? _lease.DisposeAsync() : ValueTask.CompletedTask;
+    public ValueTask DisposeAsync() => TryMarkDisposed() ? _lease.DisposeAsync() : ValueTask.CompletedTask;
 
-    private bool TryDispose()
+    private bool TryMarkDisposed()
     {
-        CountExtensions();
+        UpdateExtendCount();
         return Interlocked.Exchange(ref _isDisposed, 1) == 0;
     }
 
-    private int CountExtensions()
+    private int UpdateExtendCount()
     {
         var due = (int)(time.GetElapsedTime(_acquiredAt) / _lease.RenewalInterval);
         if (due > _extensions && IsAcquired)

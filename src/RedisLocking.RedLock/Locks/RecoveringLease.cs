@@ -14,7 +14,7 @@ internal sealed class RecoveringLease : IAsyncDisposable
 
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _disposal = new();
-    private readonly CancellationToken _disposed;
+    private readonly CancellationToken _disposalToken;
     private readonly IDistributedLock _mutex;
     private readonly TimeProvider _time;
     private ILockLease _current;
@@ -22,7 +22,7 @@ internal sealed class RecoveringLease : IAsyncDisposable
 
     public RecoveringLease(IDistributedLock mutex, ILockLease lease, TimeProvider time)
     {
-        _disposed = _disposal.Token;
+        _disposalToken = _disposal.Token;
         _mutex = mutex;
         _time = time;
         _current = lease;
@@ -91,7 +91,7 @@ internal sealed class RecoveringLease : IAsyncDisposable
             lease = await TryAcquireAsync().ConfigureAwait(false);
             while (lease is null)
             {
-                await Task.Delay(RenewalInterval, _time, _disposed).ConfigureAwait(false);
+                await Task.Delay(RenewalInterval, _time, _disposalToken).ConfigureAwait(false);
                 lease = await TryAcquireAsync().ConfigureAwait(false);
             }
         }
@@ -117,7 +117,7 @@ internal sealed class RecoveringLease : IAsyncDisposable
         var status = RedLockStatus.Conflicted;
         try
         {
-            var lease = await _mutex.TryAcquireAsync(TimeSpan.Zero, _disposed).ConfigureAwait(false);
+            var lease = await _mutex.TryAcquireAsync(TimeSpan.Zero, _disposalToken).ConfigureAwait(false);
             if (lease is not null)
                 return lease;
         }
@@ -135,7 +135,7 @@ internal sealed class RecoveringLease : IAsyncDisposable
     {
         lock (_gate)
         {
-            if (_disposed.IsCancellationRequested)
+            if (_disposalToken.IsCancellationRequested)
                 return false;
 
             Volatile.Write(ref _current, lease);

@@ -13,7 +13,7 @@ internal sealed class OldLock(IDistributedLockFactory factory, LockName name, Ti
     public async ValueTask<IOldLease?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
         var waitTime = wait == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : wait;
-        var requested = time.GetTimestamp();
+        var requestedAt = time.GetTimestamp();
         IRedLock redLock;
         if (BlockedThread.MayBlock)
             redLock = Create(waitTime, cancellationToken);
@@ -21,7 +21,7 @@ internal sealed class OldLock(IDistributedLockFactory factory, LockName name, Ti
             redLock = await factory.CreateLockAsync(OldNames.GetOriginalName(name), expiry, waitTime, RetryTime, cancellationToken).ConfigureAwait(false);
 
         if (redLock.IsAcquired)
-            return new PolledRedLock(redLock, expiry, time).Start(requested);
+            return new PolledRedLock(redLock, expiry, time).Start(requestedAt);
 
         var status = redLock.Status;
         await OldHandles.ReleaseAsync(redLock).ConfigureAwait(false);

@@ -18,7 +18,7 @@ internal sealed class PolledRedLock(IRedLock redLock, TimeSpan expiry, TimeProvi
     protected override TimeSpan? Poll(TimeSpan previousPoll)
     {
         if (!redLock.IsAcquired)
-            Lose();
+            SignalLoss();
 
         var before = _extensions;
         _extensions = redLock.ExtendCount;

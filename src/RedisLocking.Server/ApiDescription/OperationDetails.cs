@@ -10,7 +10,7 @@ namespace RedisLocking.Server.ApiDescription;
 internal static class OperationDetails
 {
     /// <summary>The description of each parameter. A parameter name has the same meaning in all operations.</summary>
-    private static readonly FrozenDictionary<string, string> Parameters = new Dictionary<string, string>(StringComparer.Ordinal)
+    private static readonly FrozenDictionary<string, string> ParameterDescriptions = new Dictionary<string, string>(StringComparer.Ordinal)
     {
         ["name"] = "A name of 1 to 1,024 bytes of UTF-8, percent-encoded. A '/' doesn't need to be encoded. Names are compared byte by byte.",
         ["key"] = "A key of 1 to 1,024 bytes of UTF-8, percent-encoded. A '/' doesn't need to be encoded. Keys are compared byte by byte.",
@@ -59,7 +59,7 @@ internal static class OperationDetails
         foreach (var parameter in operation.Parameters.OfType<OpenApiParameter>())
         {
             var isLeaseId = parameter is { Name: "lease", In: ParameterLocation.Query };
-            parameter.Description ??= isLeaseId ? LeaseIdDescription : Parameters.GetValueOrDefault(parameter.Name ?? "");
+            parameter.Description ??= isLeaseId ? LeaseIdDescription : ParameterDescriptions.GetValueOrDefault(parameter.Name ?? "");
         }
 
         var allHeaders = pathParameter is "name" or "key" ? headers.Append(NameHeader.Description) : headers;

@@ -105,7 +105,7 @@ internal static class SchemaDetails
         {
             Type = JsonSchemaType.String,
             Description = "The machine-readable error type. Later versions might add types. For an unknown type, use the status code.",
-            Enum = [.. ProblemCodes.All().Select(code => (JsonNode)JsonValue.Create(ProblemCodes.GetTypeUri(code)))],
+            Enum = [.. ProblemCodes.GetAll().Select(code => (JsonNode)JsonValue.Create(ProblemCodes.GetTypeUri(code)))],
         };
         schema.Properties["title"] = CreateStringSchema("A human-readable summary of the error.");
         schema.Properties["status"] = new OpenApiSchema { Type = JsonSchemaType.Integer, Format = "int32", Description = "The HTTP status code." };

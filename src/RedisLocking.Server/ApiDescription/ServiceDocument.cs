@@ -6,8 +6,8 @@ namespace RedisLocking.Server.ApiDescription;
 /// <summary>Adds the information that ASP.NET Core can't infer to the OpenAPI document, so that generated clients are complete.</summary>
 internal static class ServiceDocument
 {
-    private const string Bearer = "ApiKey";
-    private const string Header = "ApiKeyHeader";
+    private const string BearerScheme = "ApiKey";
+    private const string HeaderScheme = "ApiKeyHeader";
 
     private const string Description =
         """
@@ -45,13 +45,13 @@ internal static class ServiceDocument
     {
         document.Components ??= new OpenApiComponents();
         document.Components.SecuritySchemes ??= new Dictionary<string, IOpenApiSecurityScheme>(StringComparer.Ordinal);
-        document.Components.SecuritySchemes[Bearer] = new OpenApiSecurityScheme
+        document.Components.SecuritySchemes[BearerScheme] = new OpenApiSecurityScheme
         {
             Type = SecuritySchemeType.Http,
             Scheme = "bearer",
             Description = "An API key in the Authorization header.",
         };
-        document.Components.SecuritySchemes[Header] = new OpenApiSecurityScheme
+        document.Components.SecuritySchemes[HeaderScheme] = new OpenApiSecurityScheme
         {
             Type = SecuritySchemeType.ApiKey,
             In = ParameterLocation.Header,
@@ -62,8 +62,8 @@ internal static class ServiceDocument
         // Either scheme is sufficient.
         document.Security =
         [
-            new OpenApiSecurityRequirement { [new OpenApiSecuritySchemeReference(Bearer, document)] = [] },
-            new OpenApiSecurityRequirement { [new OpenApiSecuritySchemeReference(Header, document)] = [] },
+            new OpenApiSecurityRequirement { [new OpenApiSecuritySchemeReference(BearerScheme, document)] = [] },
+            new OpenApiSecurityRequirement { [new OpenApiSecuritySchemeReference(HeaderScheme, document)] = [] },
         ];
     }
 

@@ -12,7 +12,7 @@ internal sealed class ApiKeyHandler(IOptionsMonitor<AuthenticationSchemeOptions>
 {
     public const string SchemeName = "ApiKey";
 
-    private const string Bearer = "Bearer ";
+    private const string BearerPrefix = "Bearer ";
 
     protected override Task<AuthenticateResult> HandleAuthenticateAsync() => Task.FromResult(Authenticate());
 
@@ -39,8 +39,8 @@ internal sealed class ApiKeyHandler(IOptionsMonitor<AuthenticationSchemeOptions>
     private static bool TryReadKey(HttpRequest request, [NotNullWhen(true)] out string? key)
     {
         var authorization = request.Headers.Authorization.ToString();
-        key = authorization.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase)
-            ? authorization[Bearer.Length..].Trim()
+        key = authorization.StartsWith(BearerPrefix, StringComparison.OrdinalIgnoreCase)
+            ? authorization[BearerPrefix.Length..].Trim()
             : request.Headers["X-Api-Key"].ToString();
         return key.Length > 0;
     }

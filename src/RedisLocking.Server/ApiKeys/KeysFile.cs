@@ -24,7 +24,7 @@ internal sealed record KeysFile(IReadOnlyList<ApiKeyOptions> Keys, string? Error
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
-            return Invalid($"The file cannot be read: {failure.Message}");
+            return FromError($"The file cannot be read: {failure.Message}");
         }
     }
 
@@ -35,12 +35,12 @@ internal sealed record KeysFile(IReadOnlyList<ApiKeyOptions> Keys, string? Error
         if (invalidIndex >= 0)
         {
             var line = text.AsSpan(0, invalidIndex).Count('\n') + 1;
-            return Invalid($"The file is not UTF-8 at line {line}. Save it as UTF-8 instead of ANSI or Windows-1252.");
+            return FromError($"The file is not UTF-8 at line {line}. Save it as UTF-8 instead of ANSI or Windows-1252.");
         }
 
         var json = Encoding.UTF8.GetBytes(text);
         if (JsonSyntax.FindError(json, isLenient: true) is { } syntaxError)
-            return Invalid($"The file is {syntaxError}.");
+            return FromError($"The file is {syntaxError}.");
 
         IConfiguration configuration;
         try
@@ -49,16 +49,16 @@ internal sealed record KeysFile(IReadOnlyList<ApiKeyOptions> Keys, string? Error
         }
         catch (FormatException duplicateKey)
         {
-            return Invalid(duplicateKey.Message);
+            return FromError(duplicateKey.Message);
         }
 
         var reader = new SettingsReader();
         reader.Read(configuration, KnownSettings);
         if (reader.Errors is [var first, ..])
-            return Invalid(first);
+            return FromError(first);
         var section = configuration.GetSection(AccessOptions.KeysSetting.Name);
-        return section.Exists() ? new KeysFile(ApiKeyOptions.ReadAll(section), Error: null, text) : Invalid("The file has no ApiKeys.");
+        return section.Exists() ? new KeysFile(ApiKeyOptions.ReadAll(section), Error: null, text) : FromError("The file has no ApiKeys.");
     }
 
-    private static KeysFile Invalid(string error) => new([], error);
+    private static KeysFile FromError(string error) => new([], error);
 }

@@ -18,7 +18,7 @@ internal sealed class MemoryBudget : IDisposable
     /// <summary>How long a request can be queued. It exceeds <see cref="MaxTransferTime"/>, so the request outlasts the current slow clients.</summary>
     public static readonly TimeSpan MaxQueueTime = TimeSpan.FromSeconds(10);
 
-    private const int Unit = 1024;
+    private const int BytesPerUnit = 1024;
 
     // The default deadline of a Redis call. A request that is queued behind pending calls is rejected when its own call would have timed out.
     private static readonly TimeSpan RejectionCheckInterval = TimeSpan.FromSeconds(2);
@@ -30,8 +30,8 @@ internal sealed class MemoryBudget : IDisposable
     private readonly SlowClients _slowClients;
     private readonly ITimer _slowClientCheck;
     private readonly ConcurrentDictionary<MemoryReservation, bool> _reservations = [];
-    private int _awaitingRedis;
-    private int _queued;
+    private int _awaitingRedisCount;
+    private int _queuedCount;
 
     /// <param name="bytes">The total size of the reservations.</param>
     /// <param name="queueBytes">The total size that queued requests can wait for.</param>
@@ -39,13 +39,13 @@ internal sealed class MemoryBudget : IDisposable
     /// <param name="slowClients">Disconnects slow clients.</param>
     public MemoryBudget(long bytes, long queueBytes, TimeProvider time, SlowClients slowClients)
     {
-        _units = (int)(bytes / Unit);
+        _units = (int)(bytes / BytesPerUnit);
         _time = time;
         _slowClients = slowClients;
         _limiter = new ConcurrencyLimiter(new ConcurrencyLimiterOptions
         {
             PermitLimit = _units,
-            QueueLimit = (int)Math.Min(queueBytes / Unit, int.MaxValue),
+            QueueLimit = (int)Math.Min(queueBytes / BytesPerUnit, int.MaxValue),
             QueueProcessingOrder = QueueProcessingOrder.OldestFirst,
         });
         _slowClientCheck = time.CreateTimer(_ => DisconnectSlowClients(), state: null, SlowClientCheckInterval, SlowClientCheckInterval);
@@ -59,8 +59,8 @@ internal sealed class MemoryBudget : IDisposable
         var lease = await WaitAsync(bytes, context.RequestAborted);
         if (!lease.IsAcquired)
             throw CreateExhaustedException();
-        var calls = MeteredCalls.Current;
-        calls?.AreLarge = true;
+        var calls = CallMeter.Current;
+        calls?.HasLargeCalls = true;
         var reservation = Track(context, lease, calls);
         context.Response.RegisterForDispose(reservation);
         context.Response.OnStarting(() =>
@@ -90,19 +90,19 @@ internal sealed class MemoryBudget : IDisposable
 
     private async Task<RateLimitLease> AcquireAsync(long bytes, CancellationToken cancellationToken)
     {
-        var units = (int)Math.Clamp(bytes / Unit, 1, _units);
+        var units = (int)Math.Clamp(bytes / BytesPerUnit, 1, _units);
         var acquisition = _limiter.AcquireAsync(units, cancellationToken);
         if (acquisition.IsCompleted)
             return await acquisition;
 
-        Interlocked.Increment(ref _queued);
+        Interlocked.Increment(ref _queuedCount);
         try
         {
             return await acquisition;
         }
         finally
         {
-            Interlocked.Decrement(ref _queued);
+            Interlocked.Decrement(ref _queuedCount);
         }
     }
 
@@ -131,12 +131,12 @@ internal sealed class MemoryBudget : IDisposable
 
     private ProblemException? FindRejection(long queuedAt)
     {
-        if (Volatile.Read(ref _awaitingRedis) > 0)
+        if (Volatile.Read(ref _awaitingRedisCount) > 0)
             return ProblemException.NotSent();
         return _time.GetElapsedTime(queuedAt) >= MaxQueueTime ? CreateExhaustedException() : null;
     }
 
-    private MemoryReservation Track(HttpContext context, RateLimitLease lease, MeteredCalls? calls)
+    private MemoryReservation Track(HttpContext context, RateLimitLease lease, CallMeter? calls)
     {
         var reservation = new MemoryReservation(_time, _slowClients.CreateDisconnectCallback(context), Release);
         _reservations[reservation] = true;
@@ -154,19 +154,19 @@ internal sealed class MemoryBudget : IDisposable
 
     private void DisconnectSlowClients()
     {
-        if (Volatile.Read(ref _queued) == 0)
+        if (Volatile.Read(ref _queuedCount) == 0)
             return;
         foreach (var (reservation, _) in _reservations)
             reservation.DisconnectIfSlow(MaxTransferTime);
     }
 
-    private async Task ReleaseAsync(RateLimitLease lease, MeteredCalls calls)
+    private async Task ReleaseAsync(RateLimitLease lease, CallMeter calls)
     {
         var releasing = calls.ReleaseAfterRepliesAsync(lease);
         if (releasing.IsCompleted)
             return;
-        Interlocked.Increment(ref _awaitingRedis);
+        Interlocked.Increment(ref _awaitingRedisCount);
         await releasing;
-        Interlocked.Decrement(ref _awaitingRedis);
+        Interlocked.Decrement(ref _awaitingRedisCount);
     }
 }

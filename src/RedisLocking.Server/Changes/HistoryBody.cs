@@ -40,6 +40,6 @@ internal sealed record HistoryBody
     {
         if (text is null)
             return null;
-        return TypedDuration.TryParse(text, out var age) ? age : throw ProblemException.BadRequest($"{name} must be {TypedDuration.Form}.");
+        return TypedDuration.TryParse(text, out var age) ? age : throw ProblemException.BadRequest($"{name} must be {TypedDuration.FormatDescription}.");
     }
 }

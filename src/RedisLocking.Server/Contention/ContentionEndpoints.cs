@@ -22,7 +22,7 @@ internal static class ContentionEndpoints
         bool Includes(string name) => (prefix is null || name.StartsWith(prefix, StringComparison.Ordinal)) && context.User.CanAccess(name);
 
         // Locks with current waiters come first, even if none of these waits has completed yet.
-        var (since, contended) = contention.GetMostContended(MaxLocks, Includes);
+        var (since, contended) = contention.GetTopContended(MaxLocks, Includes);
         var withWaiters = waiters
             .Where(pair => Includes(pair.Key))
             .OrderByDescending(pair => pair.Value)

@@ -40,7 +40,7 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
     /// <summary>Returns the locks with waits or failed acquisitions, ordered by descending total wait.</summary>
     /// <param name="maxCount">The maximum number of locks to return.</param>
     /// <param name="includes">Selects locks by name.</param>
-    public (DateTimeOffset Since, IReadOnlyList<LockContention> Locks) GetMostContended(int maxCount, Func<string, bool> includes)
+    public (DateTimeOffset Since, IReadOnlyList<LockContention> Locks) GetTopContended(int maxCount, Func<string, bool> includes)
     {
         lock (_gate)
         {
@@ -64,7 +64,7 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
                 .ThenBy(pair => pair.Key, StringComparer.Ordinal)
                 .Take(maxCount)
                 .Select(pair => new LockContention(
-                    pair.Key, pair.Value.Acquisitions, pair.Value.Rejections, pair.Value.Waits.Quantile(0.5), pair.Value.Waits.Quantile(0.99)));
+                    pair.Key, pair.Value.Acquisitions, pair.Value.Rejections, pair.Value.Waits.GetQuantile(0.5), pair.Value.Waits.GetQuantile(0.99)));
             return (_previousStart, [.. locks]);
         }
     }

@@ -27,7 +27,7 @@ internal sealed class WaitHistogram
     }
 
     /// <summary>Returns the duration, in seconds, that the given fraction of all durations doesn't exceed. Returns 0 if there are none.</summary>
-    public double Quantile(double fraction)
+    public double GetQuantile(double fraction)
     {
         var remaining = (int)Math.Ceiling(fraction * _count);
         for (var bucket = 0; bucket < BucketCount && _count > 0; bucket++)

@@ -27,7 +27,7 @@ internal sealed record CampaignRequest
 
     /// <summary>Validates the request, and converts it to acquire parameters.</summary>
     /// <exception cref="ProblemException">A property of the request is invalid.</exception>
-    public AcquireParameters ToTerms(TimeSpan maxWait)
+    public AcquireParameters ToAcquireParameters(TimeSpan maxWait)
     {
         var request = new AcquireRequest { Ttl = Ttl, Wait = Wait, Owner = Owner };
         return AcquireParameters.From(request, maxWait) with { Form = Events.LockForm.Election, Value = ValidateValue(Value) };

@@ -25,5 +25,5 @@ internal sealed class KnownLease(string id, LockEvent acquisition)
     public bool IsFromService { get; init; } = acquisition.Token is not null;
 
     /// <summary>Determines whether the lease might have expired. <see cref="Expires"/> is late by the latency of the store's reply.</summary>
-    public bool MayHaveExpiredAt(DateTimeOffset now) => Expires - HeldLeases.MaxMessageDelay <= now;
+    public bool MayHaveExpiredAt(DateTimeOffset now) => Expires - LeaseEventMerger.MaxMessageDelay <= now;
 }

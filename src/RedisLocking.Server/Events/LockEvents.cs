@@ -5,22 +5,22 @@ namespace RedisLocking.Server.Events;
 /// <summary>Collects the events from this service instance, other instances and polls, and passes them to the observers and lease metrics.</summary>
 internal sealed class LockEvents
 {
-    private readonly HeldLeases _leases;
+    private readonly LeaseEventMerger _leases;
     private readonly IReplicas _replicas;
-    private readonly LostLeases _lost;
-    private readonly HoldTimes _holdTimes;
+    private readonly LossDetector _lost;
+    private readonly HoldTimeRecorder _holdTimes;
 
-    public LockEvents(IReplicas replicas, IEnumerable<ILockObserver> observers, LostLeases lost, LockMetrics metrics)
+    public LockEvents(IReplicas replicas, IEnumerable<ILockObserver> observers, LossDetector lost, LockMetrics metrics)
     {
         ILockObserver[] all = [.. observers];
-        _leases = new HeldLeases(new KnownLeases(metrics), lost, lockEvent =>
+        _leases = new LeaseEventMerger(new KnownLeaseIndex(metrics), lost, lockEvent =>
         {
             foreach (var observer in all)
                 observer.Observe(lockEvent);
         });
         _replicas = replicas;
         _lost = lost;
-        _holdTimes = new HoldTimes(metrics);
+        _holdTimes = new HoldTimeRecorder(metrics);
         replicas.OnReceived = Apply;
     }
 
@@ -43,10 +43,10 @@ internal sealed class LockEvents
     /// <summary>Reports that a client used a lease that is no longer valid. It counts as lost unless it was released.</summary>
     public void ReportGone(IDetachedLease lease) => _lost.RecordGone(lease, _leases.Find(lease.LeaseId));
 
-    /// <inheritdoc cref="HeldLeases.ApplyPoll"/>
+    /// <inheritdoc cref="LeaseEventMerger.ApplyPoll"/>
     public void ApplyPoll(IReadOnlyList<LockInfo> locks, DateTimeOffset startedAt, DateTimeOffset now) => _leases.ApplyPoll(locks, startedAt, now);
 
-    /// <inheritdoc cref="HeldLeases.StopPolling"/>
+    /// <inheritdoc cref="LeaseEventMerger.StopPolling"/>
     public void StopPolling(IReadOnlyList<LockInfo> polledLocks) => _leases.StopPolling(polledLocks);
 
     // The metrics need every message, even one that the observers don't receive because the end of the lease was already reported.

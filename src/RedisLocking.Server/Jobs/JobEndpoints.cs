@@ -119,7 +119,7 @@ internal static class JobEndpoints
         var status = await records.ReadAsync(name, CancellationToken.None);
         if (status.LastStarted is not null)
             return null;
-        return await reserve.AdmitAsync(new Growth(Growth.EstimateForKey(name.Value)), context.RequestAborted);
+        return await reserve.AdmitAsync(new MemoryGrowth(MemoryGrowth.EstimateForKey(name.Value)), context.RequestAborted);
     }
 
     private static IDetachedLease FindMutex(HttpContext context, ILockProvider locks, string lease)

@@ -12,7 +12,7 @@ namespace RedisLocking.Server.Leases;
 /// Counts and logs lost client leases. Every service instance can detect the same loss, so only the first one to record it in the store counts it.
 /// </summary>
 internal sealed class LossCounter(
-    LostLeases lost, IIdempotencyRecords records, LockMetrics metrics, TimeProvider time, ILogger<LossCounter> logger) : BackgroundService
+    LossDetector lost, IIdempotencyRecords records, LockMetrics metrics, TimeProvider time, ILogger<LossCounter> logger) : BackgroundService
 {
     private const int MaxConcurrentCalls = 100;
     private const int KeyHashSizeInBytes = 16;

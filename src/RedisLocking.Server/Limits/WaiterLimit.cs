@@ -19,7 +19,7 @@ internal sealed class WaiterLimit(int maxCount, long maxBytes) : IDisposable
     private readonly Lock _gate = new();
     private int _count;
     private long _bytes;
-    private long _rejected;
+    private long _rejectedCount;
 
     public WaiterLimit(IOptions<ServiceOptions> options)
         : this(options.Value.MaxWaiting, (long)(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes * HeapFraction))
@@ -30,7 +30,7 @@ internal sealed class WaiterLimit(int maxCount, long maxBytes) : IDisposable
     public int Count => Volatile.Read(ref _count);
 
     /// <summary>Gets the number of rejected requests.</summary>
-    public long Rejected => Interlocked.Read(ref _rejected);
+    public long RejectedCount => Interlocked.Read(ref _rejectedCount);
 
     /// <summary>Gets a cancellation token that is canceled when the service shuts down.</summary>
     public CancellationToken Closing => _closing.Token;
@@ -48,7 +48,7 @@ internal sealed class WaiterLimit(int maxCount, long maxBytes) : IDisposable
     /// <summary>Counts a request that wasn't admitted, and returns its 429 response.</summary>
     public IResult Reject(HttpContext context)
     {
-        Interlocked.Increment(ref _rejected);
+        Interlocked.Increment(ref _rejectedCount);
 
         // An idle connection also retains memory, which no limit would count.
         if (HttpProtocol.IsHttp11(context.Request.Protocol))

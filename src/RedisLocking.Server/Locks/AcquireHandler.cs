@@ -11,7 +11,7 @@ namespace RedisLocking.Server.Locks;
 
 /// <summary>Handles acquire and campaign requests, and returns the lease handle to the client.</summary>
 internal sealed class AcquireHandler(
-    ILockProvider locks, IdempotentAcquireHandler idempotent, UnusedLeases unused, WaiterLimit waiting, WaitingRequests requests, LockEvents events,
+    ILockProvider locks, IdempotentAcquireHandler idempotent, UnusedLeaseReleaser unused, WaiterLimit waiting, WaitingRequests requests, LockEvents events,
     NameNotices nameNotices, TimeProvider time)
 {
     public const string Description =

@@ -45,7 +45,7 @@ internal sealed record AcquireParameters(LockForm Form, int Permits, TimeSpan Wa
 
     /// <summary>Returns a string that identifies the request. The owner can contain any character except a line break, so it's last on its line.</summary>
     /// <remarks>Without a MinHold, the string is the same as in released versions, because a retry can reach an instance of such a version.</remarks>
-    public string Describe()
+    public string GetFingerprintText()
     {
         var minHoldSuffix = Options.MinHold is { } minHold ? $"+{minHold.Ticks}" : "";
         var valueLine = Value is null ? "" : "\n" + Value;
@@ -98,7 +98,7 @@ internal sealed record AcquireParameters(LockForm Form, int Permits, TimeSpan Wa
     }
 
     private static TimeSpan ParseDuration(string field, string text) =>
-        TypedDuration.TryParse(text, out var duration) ? duration : throw ProblemException.BadRequest($"{field} must be {TypedDuration.Form}.");
+        TypedDuration.TryParse(text, out var duration) ? duration : throw ProblemException.BadRequest($"{field} must be {TypedDuration.FormatDescription}.");
 
     private static string? ValidateOwner(string? owner)
     {

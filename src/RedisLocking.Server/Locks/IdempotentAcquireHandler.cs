@@ -20,7 +20,7 @@ namespace RedisLocking.Server.Locks;
 /// would wait for its own lock.
 /// </remarks>
 internal sealed class IdempotentAcquireHandler(
-    IIdempotencyRecords records, RecordCompactor compactor, ILockProvider locks, UnusedLeases unused, Cleanups cleanups)
+    IIdempotencyRecords records, RecordCompactor compactor, ILockProvider locks, UnusedLeaseReleaser unused, Cleanups cleanups)
 {
     /// <summary>The maximum time that a request takes in addition to its wait.</summary>
     private static readonly TimeSpan ProcessingAllowance = TimeSpan.FromSeconds(30);
@@ -38,13 +38,13 @@ internal sealed class IdempotentAcquireHandler(
         IdempotencyKey key, LockName name, AcquireParameters parameters, HttpContext context, Func<Task<(LeaseAnswer? Lease, IResult Response)>> acquire)
     {
         var wait = parameters.Wait;
-        var fingerprint = GetFingerprint(name, parameters.Describe());
+        var fingerprint = GetFingerprint(name, parameters.GetFingerprintText());
         var json = IdempotencyJson.Default.Record;
         var record = new RequestRecord(records, key, name, JsonSerializer.SerializeToUtf8Bytes(new Record(fingerprint, Granted: null), json));
-        var notRequested = $"Lock '{name}' was not requested, because the {IdempotencyKey.Header} could not be recorded.";
-        var (isDuplicate, previous) = await record.BeginAsync(json, wait + ProcessingAllowance, notRequested, context.RequestAborted);
+        var ifUnavailable = $"Lock '{name}' was not requested, because the {IdempotencyKey.Header} could not be recorded.";
+        var (isDuplicate, previous) = await record.BeginAsync(json, wait + ProcessingAllowance, ifUnavailable, context.RequestAborted);
         if (previous is not null)
-            return await ReplayAsync(record, previous, fingerprint, notRequested, context);
+            return await ReplayAsync(record, previous, fingerprint, ifUnavailable, context);
         if (isDuplicate)
         {
             var message = $"The record of this {IdempotencyKey.Header} cannot be read. Retry with a new key.";
@@ -55,7 +55,7 @@ internal sealed class IdempotentAcquireHandler(
         try
         {
             // Read the mark after the record, because the mark is written before the record expires.
-            var isMarked = await record.IsMarkedAsync(notRequested, context.RequestAborted);
+            var isMarked = await record.IsMarkedAsync(ifUnavailable, context.RequestAborted);
             if (isMarked)
                 return ServiceProblems.RequestFinished();
 
@@ -105,7 +105,7 @@ internal sealed class IdempotentAcquireHandler(
             var previous = await record.FindAsync(IdempotencyJson.Default.Record, ifUnavailable, context.RequestAborted);
             if (previous is null)
                 return null;
-            return await ReplayAsync(record, previous, GetFingerprint(name, parameters.Describe()), ifUnavailable, context);
+            return await ReplayAsync(record, previous, GetFingerprint(name, parameters.GetFingerprintText()), ifUnavailable, context);
         }
         catch (LockUnavailableException)
         {

@@ -26,7 +26,7 @@ internal sealed record LockAnswer(
         HolderAnswer.From(info.Holders),
         info.HolderCount,
         info.Waiters,
-        [.. info.Queue.Select(waiter => new WaiterAnswer(waiter.Owner, waiter.Machine, waiter.ProcessId, ModeText.Format(waiter.Mode), waiter.Since))],
+        [.. info.Queue.Select(waiter => new WaiterAnswer(waiter.Owner, waiter.Machine, waiter.ProcessId, ModeFormatter.Format(waiter.Mode), waiter.Since))],
         info.Permits);
 
     private static string FormatType(LockType type) => type switch
@@ -63,7 +63,7 @@ internal sealed record HolderAnswer(
         holder.Machine,
         holder.ProcessId,
         holder.IsDetached,
-        ModeText.Format(holder.Mode),
+        ModeFormatter.Format(holder.Mode),
         holder.Since,
         holder.ExpiresIn?.TotalSeconds))];
 }
@@ -78,7 +78,7 @@ internal sealed record WaiterAnswer(
     string? Owner, string? Machine, int? ProcessId, [property: AllowedValues("read", "write")] string? Mode, DateTimeOffset? Since);
 
 /// <summary>Formats lock modes for responses.</summary>
-internal static class ModeText
+internal static class ModeFormatter
 {
     public static string? Format(LockMode? mode) => mode switch { LockMode.Read => "read", LockMode.Write => "write", _ => null };
 }

@@ -17,7 +17,7 @@ internal static class WaitEndpoints
             + "`prefix` applies to the lock that a caller waits for.")
         .Produces<WaitsAnswer>().ProducesProblems();
 
-    private static async Task<IResult> ListAsync(HttpContext context, WaitSurvey survey, string? prefix = null)
+    private static async Task<IResult> ListAsync(HttpContext context, WaitCache survey, string? prefix = null)
     {
         var waits = await survey.ReadAsync(context.RequestAborted);
         var visible = waits

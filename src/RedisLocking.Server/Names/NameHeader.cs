@@ -32,7 +32,7 @@ internal static class NameHeader
     {
         try
         {
-            return PercentText.Decode(header);
+            return PercentDecoder.Decode(header);
         }
         catch (ArgumentException exception)
         {

@@ -22,7 +22,7 @@ internal static class PathName
             throw ProblemException.BadRequest($"The path must consist of /v1/, the kind of resource, and the {description}, percent-encoded.");
         try
         {
-            var nameInPath = PercentText.Decode(path.AsSpan(start + 1));
+            var nameInPath = PercentDecoder.Decode(path.AsSpan(start + 1));
             var name = NameHeader.Restore(context.Request, nameInPath);
             return factory(name);
         }

@@ -4,5 +4,5 @@ namespace RedisLocking.Server.Names;
 internal sealed class QueryNames(params string[] names)
 {
     /// <summary>Determines whether the endpoint reads a parameter with this name.</summary>
-    public bool Has(string name) => names.Contains(name, StringComparer.OrdinalIgnoreCase);
+    public bool Contains(string name) => names.Contains(name, StringComparer.OrdinalIgnoreCase);
 }

@@ -50,7 +50,7 @@ internal sealed class UnreadInput(TimeProvider time, ILogger<UnreadInput> logger
 
     private void CheckQuery(HttpContext context, QueryNames known)
     {
-        if (context.Request.Query.Keys.FirstOrDefault(name => !known.Has(name)) is not { } unknown)
+        if (context.Request.Query.Keys.FirstOrDefault(name => !known.Contains(name)) is not { } unknown)
             return;
 
         // The name is written to a header and to the log, so only a short alphanumeric name is included.

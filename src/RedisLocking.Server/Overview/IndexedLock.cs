@@ -4,12 +4,12 @@ namespace RedisLocking.Server.Overview;
 
 /// <summary>Represents the index entry of a held lock, with the values for searching and sorting.</summary>
 /// <param name="Name">The lock.</param>
-/// <param name="Holder">The owner labels and machines of the holders, one per line.</param>
+/// <param name="HolderText">The owner labels and machines of the holders, one per line.</param>
 /// <param name="Since">The time when the first holder acquired the lock, or <see cref="DateTimeOffset.MaxValue"/> if it's unknown.</param>
-/// <param name="Holders">The number of holders.</param>
+/// <param name="HolderCount">The number of holders.</param>
 /// <param name="Waiters">The number of waiters.</param>
 /// <param name="SeenAt">The time when the lock was read, according to this service instance.</param>
-internal sealed record IndexedLock(string Name, string Holder, DateTimeOffset Since, int Holders, int Waiters, DateTimeOffset SeenAt)
+internal sealed record IndexedLock(string Name, string HolderText, DateTimeOffset Since, int HolderCount, int Waiters, DateTimeOffset SeenAt)
 {
     public static IndexedLock From(LockInfo info, DateTimeOffset seenAt)
     {

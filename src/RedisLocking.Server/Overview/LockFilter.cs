@@ -11,7 +11,7 @@ internal sealed record LockFilter(string Search, string Prefix, IReadOnlyList<st
     private bool MatchesSearch(IndexedLock entry) =>
         Search.Length == 0
         || entry.Name.Contains(Search, StringComparison.OrdinalIgnoreCase)
-        || entry.Holder.Contains(Search, StringComparison.OrdinalIgnoreCase);
+        || entry.HolderText.Contains(Search, StringComparison.OrdinalIgnoreCase);
 
     private bool IsAllowed(IndexedLock entry) =>
         AllowedPrefixes.Count == 0 || AllowedPrefixes.Any(prefix => entry.Name.StartsWith(prefix, StringComparison.Ordinal));

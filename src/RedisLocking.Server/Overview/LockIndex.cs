@@ -49,8 +49,8 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
                 break;
 
             case LockEventType.Released or LockEventType.Expired when _locks.TryGetValue(lockEvent.Name, out var held):
-                if (held.Holders > 1)
-                    _locks.TryUpdate(lockEvent.Name, held with { Holders = held.Holders - 1 }, held);
+                if (held.HolderCount > 1)
+                    _locks.TryUpdate(lockEvent.Name, held with { HolderCount = held.HolderCount - 1 }, held);
                 else
                     _locks.TryRemove(KeyValuePair.Create(lockEvent.Name, held));
                 break;
@@ -104,7 +104,7 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
     }
 
     /// <summary>Finds the locks that match a filter. Returns their count, the first <paramref name="maxCount"/> in the given order, and their groups.</summary>
-    public FoundLocks Find(LockFilter filter, IComparer<IndexedLock> order, int maxCount)
+    public LockSearchResult Find(LockFilter filter, IComparer<IndexedLock> order, int maxCount)
     {
         // Use a bounded heap whose root is the worst match so far. Sorting all matches would be much slower.
         var count = 0;
@@ -125,13 +125,13 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
         }
 
         var firstLocks = top.UnorderedItems.Select(item => item.Element).Order(order);
-        return new FoundLocks(count, waiters, [.. firstLocks], groups.GetTop(maxCount));
+        return new LockSearchResult(count, waiters, [.. firstLocks], groups.GetTop(maxCount));
     }
 
     private IndexedLock CreateEntry(LockEvent acquisition, IndexedLock? previous)
     {
         var since = previous is null || acquisition.IsExclusive ? acquisition.At : previous.Since;
-        var holders = acquisition.IsExclusive ? 1 : (previous?.Holders ?? 0) + 1;
+        var holders = acquisition.IsExclusive ? 1 : (previous?.HolderCount ?? 0) + 1;
         return new(acquisition.Name, acquisition.Owner ?? "", since, holders, previous?.Waiters ?? 0, time.GetUtcNow());
     }
 }
@@ -141,4 +141,4 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
 /// <param name="Waiters">The number of waiters for these locks.</param>
 /// <param name="First">The first locks in the order of the search.</param>
 /// <param name="Groups">The top groups, ordered by the number of waiters and then by the number of locks.</param>
-internal sealed record FoundLocks(int Count, int Waiters, IReadOnlyList<IndexedLock> First, IReadOnlyList<LockGroup> Groups);
+internal sealed record LockSearchResult(int Count, int Waiters, IReadOnlyList<IndexedLock> First, IReadOnlyList<LockGroup> Groups);

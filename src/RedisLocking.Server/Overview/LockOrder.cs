@@ -17,7 +17,7 @@ internal static class LockOrder
     {
         [Default] = (left, right) => right.Waiters.CompareTo(left.Waiters),
         ["name"] = (_, _) => 0,
-        ["holder"] = (left, right) => NameOrder.Compare(left.Holder, right.Holder),
+        ["holder"] = (left, right) => NameOrder.Compare(left.HolderText, right.HolderText),
         ["age"] = (left, right) => left.Since.CompareTo(right.Since),
     }.ToFrozenDictionary(StringComparer.Ordinal);
 

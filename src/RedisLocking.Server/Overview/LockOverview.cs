@@ -8,7 +8,7 @@ internal sealed class LockOverview(ILockAdministration administration, LockSurve
 
     /// <summary>Returns the result of a search, and the current state of its first locks.</summary>
     /// <exception cref="LockUnavailableException">The store didn't respond.</exception>
-    public async Task<(FoundLocks Found, IReadOnlyList<LockInfo> Locks)> FindAsync(
+    public async Task<(LockSearchResult Found, IReadOnlyList<LockInfo> Locks)> FindAsync(
         LockFilter filter, IComparer<IndexedLock> order, int maxCount, CancellationToken cancellationToken)
     {
         await survey.RefreshAsync(cancellationToken);

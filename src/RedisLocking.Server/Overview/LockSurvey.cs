@@ -22,8 +22,8 @@ internal sealed class LockSurvey : IDisposable
     private readonly TimeProvider _time;
     private readonly ILogger<LockSurvey> _logger;
     private readonly CancellationTokenSource _disposed = new();
-    private readonly SharedWork _fullPoll;
-    private readonly SharedWork _waiterPoll;
+    private readonly SharedOperation _fullPoll;
+    private readonly SharedOperation _waiterPoll;
     private bool _hasTooManyLocks;
 
     public LockSurvey(
@@ -35,8 +35,8 @@ internal sealed class LockSurvey : IDisposable
         _requests = requests;
         _time = time;
         _logger = logger;
-        _fullPoll = new SharedWork(ReadAllAsync, MinPollInterval, time);
-        _waiterPoll = new SharedWork(ReadWaitedForAsync, MinWaiterPollInterval, time);
+        _fullPoll = new SharedOperation(ReadAllAsync, MinPollInterval, time);
+        _waiterPoll = new SharedOperation(ReadWaitedForAsync, MinWaiterPollInterval, time);
     }
 
     /// <summary>Polls all locks, unless they were polled recently.</summary>

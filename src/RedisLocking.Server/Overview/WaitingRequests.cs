@@ -30,15 +30,15 @@ internal sealed class WaitingRequests(StoreKind store)
             return info;
 
         // For a reader-writer lock, this is a lower bound: requests that are queued behind one without an entry have no entry either.
-        var withoutEntry = CountAbove(info.Name, LockForm.Mutex, maxEntries: 1)
-            + CountAbove(info.Name, LockForm.Election, maxEntries: 1)
-            + CountAbove(info.Name, LockForm.Semaphore, info.Permits ?? int.MaxValue)
-            + CountAbove(info.Name, LockForm.Write, maxEntries: 1)
-            + CountAbove(info.Name, LockForm.Read, MaxReaderEntries);
+        var withoutEntry = CountWithoutEntry(info.Name, LockForm.Mutex, maxEntries: 1)
+            + CountWithoutEntry(info.Name, LockForm.Election, maxEntries: 1)
+            + CountWithoutEntry(info.Name, LockForm.Semaphore, info.Permits ?? int.MaxValue)
+            + CountWithoutEntry(info.Name, LockForm.Write, maxEntries: 1)
+            + CountWithoutEntry(info.Name, LockForm.Read, MaxReaderEntries);
         return info with { Waiters = info.Waiters + withoutEntry };
     }
 
-    private int CountAbove(LockName name, LockForm form, int maxEntries) => Math.Max(0, _counts.GetValueOrDefault((name.Value, form)) - maxEntries);
+    private int CountWithoutEntry(LockName name, LockForm form, int maxEntries) => Math.Max(0, _counts.GetValueOrDefault((name.Value, form)) - maxEntries);
 
     private void Remove((string Name, LockForm Form) key)
     {

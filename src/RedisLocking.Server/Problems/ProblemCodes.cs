@@ -26,7 +26,7 @@ internal static class ProblemCodes
     public const string Unavailable = "unavailable";
 
     /// <summary>Returns all codes.</summary>
-    public static IEnumerable<string> All() => typeof(ProblemCodes).GetFields(BindingFlags.Public | BindingFlags.Static)
+    public static IEnumerable<string> GetAll() => typeof(ProblemCodes).GetFields(BindingFlags.Public | BindingFlags.Static)
         .Where(field => field.IsLiteral)
         .Select(field => (string)field.GetRawConstantValue()!);
 

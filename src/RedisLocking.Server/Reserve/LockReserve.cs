@@ -19,7 +19,7 @@ internal sealed class LockReserve(
     MemoryLimit limit, Func<CancellationToken, Task<IReadOnlyList<ServerMemory>>> read, TimeSpan maxWait, TimeProvider time) : IDisposable
 {
     // The number of service instances that can use their shares of the available memory concurrently.
-    private const int Shares = 16;
+    private const int ShareCount = 16;
     private const long MaxShareBytes = 4 * 1024 * 1024;
 
     // The index of the keys can exceed the limit by one eighth, because an operator must list the values to find the ones to delete.
@@ -35,15 +35,15 @@ internal sealed class LockReserve(
 
     private long _readingCount;
     private long _pendingBytes;
-    private long _rejected;
+    private long _rejectedCount;
 
     /// <summary>Gets the number of writes that were rejected at the limit.</summary>
-    public long Rejected => Interlocked.Read(ref _rejected);
+    public long RejectedCount => Interlocked.Read(ref _rejectedCount);
 
     /// <summary>Waits until a write can be sent.</summary>
     /// <returns>An object to dispose when Redis has replied to the write, or null if the limit has no effect on this Redis server.</returns>
     /// <exception cref="ProblemException">The write doesn't fit, or Redis didn't respond.</exception>
-    public async Task<IDisposable?> AdmitAsync(Growth growth, CancellationToken cancellationToken)
+    public async Task<IDisposable?> AdmitAsync(MemoryGrowth growth, CancellationToken cancellationToken)
     {
         var readingsBefore = Interlocked.Read(ref _readingCount);
         using var timeout = new CancellationTokenSource(maxWait, time);
@@ -68,7 +68,7 @@ internal sealed class LockReserve(
 
     public void Dispose() => _semaphore.Dispose();
 
-    private async Task<IDisposable?> AdmitCoreAsync(Growth growth, long readingsBefore, CancellationToken cancellationToken)
+    private async Task<IDisposable?> AdmitCoreAsync(MemoryGrowth growth, long readingsBefore, CancellationToken cancellationToken)
     {
         for (var hasRead = false; ; hasRead = true)
         {
@@ -78,7 +78,7 @@ internal sealed class LockReserve(
             {
                 if (last.Servers.Min(server => GetAvailableBytes(server, growth.IsIndex)) is not { } available)
                     return null;
-                var allowance = _unmeasuredBytes == 0 ? available : Math.Min(available / Shares, MaxShareBytes);
+                var allowance = _unmeasuredBytes == 0 ? available : Math.Min(available / ShareCount, MaxShareBytes);
                 if (_unmeasuredBytes + growth.Bytes <= allowance)
                     return Admit(growth.Bytes);
                 if (isNew && growth.Bytes > available)
@@ -122,7 +122,7 @@ internal sealed class LockReserve(
 
     private ProblemException Reject()
     {
-        Interlocked.Increment(ref _rejected);
+        Interlocked.Increment(ref _rejectedCount);
         return ProblemException.StoreFull($"Redis has reached {MemoryLimit.Name}, which reserves the rest of its memory for locks.");
     }
 

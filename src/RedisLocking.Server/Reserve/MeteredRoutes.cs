@@ -14,7 +14,7 @@ internal static class MeteredRoutes
         var reserve = api.ServiceProvider.GetService<LockReserve>();
         return api.MapGroup("").AddEndpointFilter(async (context, next) =>
         {
-            var calls = reserve is null ? new MeteredCalls() : new MeteredCalls { Admit = reserve.AdmitAsync, MaxReadBytes = MaxReadBytes };
+            var calls = reserve is null ? new CallMeter() : new CallMeter { Admit = reserve.AdmitAsync, MaxReadBytes = MaxReadBytes };
             calls.Begin();
             return await next(context);
         });

@@ -20,7 +20,7 @@ internal sealed class RedisMonitor : BackgroundService
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly Instrument[] _gauges;
-    private volatile Measurement<int>[] _up = [];
+    private volatile Measurement<int>[] _availability = [];
     private volatile IReadOnlyList<ServerMemory> _servers = [];
 
     public RedisMonitor(
@@ -36,7 +36,7 @@ internal sealed class RedisMonitor : BackgroundService
         _gauges =
         [
             meter.CreateObservableGauge<int>(
-                "redislocking.service.redis.up", () => _up, description: "1 if Redis can renew a lease, and otherwise 0."),
+                "redislocking.service.redis.up", () => _availability, description: "1 if Redis can renew a lease, and otherwise 0."),
             meter.CreateObservableGauge(
                 "redislocking.service.redis.memory.used",
                 () => MeasureEachServer(server => server.Used),
@@ -46,7 +46,7 @@ internal sealed class RedisMonitor : BackgroundService
                 "redislocking.service.redis.memory.max", () => MeasureEachServer(server => server.Max), "By", "The maxmemory of a primary."),
         ];
         meter.CreateObservableCounter(
-            "redislocking.service.writes.refused", () => reserve?.Rejected ?? 0, "{request}", "Writes that were rejected at Store:MemoryLimit.");
+            "redislocking.service.writes.refused", () => reserve?.RejectedCount ?? 0, "{request}", "Writes that were rejected at Store:MemoryLimit.");
     }
 
     /// <summary>Gets the reason why the limit reserves no memory for locks, or null if it does or if there is no limit.</summary>
@@ -68,7 +68,7 @@ internal sealed class RedisMonitor : BackgroundService
         var healthCheck = _health.FindFaultAsync();
         _servers = await _memory.ReadAsync(stoppingToken);
         var fault = await healthCheck.WaitAsync(stoppingToken);
-        _up = [new(fault is null ? 1 : 0)];
+        _availability = [new(fault is null ? 1 : 0)];
         if (_limit is null || _servers.Count == 0)
             return;
         var warning = _servers.Select(_limit.FindWarning).FirstOrDefault(reason => reason is not null);

@@ -13,7 +13,7 @@ namespace RedisLocking.Server.Status;
 internal static class StatusEndpoints
 {
     /// <summary>The tag of the health checks that determine whether this service instance is ready for requests.</summary>
-    public const string Ready = "ready";
+    public const string ReadyTag = "ready";
 
     private static readonly string Version =
         typeof(StatusEndpoints).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0] ?? "";
@@ -25,7 +25,7 @@ internal static class StatusEndpoints
     public static void MapProbes(this IEndpointRouteBuilder routes)
     {
         routes.MapHealthChecks("/healthz", new HealthCheckOptions { Predicate = _ => false }).DisableRateLimiting().DisableHttpMetrics();
-        routes.MapHealthChecks("/readyz", new HealthCheckOptions { Predicate = check => check.Tags.Contains(Ready) }).DisableRateLimiting()
+        routes.MapHealthChecks("/readyz", new HealthCheckOptions { Predicate = check => check.Tags.Contains(ReadyTag) }).DisableRateLimiting()
             .DisableHttpMetrics();
     }
 

@@ -20,7 +20,7 @@ internal sealed class RedisMemory(StoreConnection connection)
     private async Task<List<IServer>> GetPrimariesAsync(CancellationToken cancellationToken)
     {
         var redis = await connection.OpenAsync(cancellationToken);
-        return [.. ClientView.GetPrimaries(redis)];
+        return [.. ClientTopology.GetPrimaries(redis)];
     }
 
     private async Task<ServerMemory?> ReadAsync(IServer server, CancellationToken cancellationToken)
@@ -35,7 +35,7 @@ internal sealed class RedisMemory(StoreConnection connection)
         // Redis excludes its replication and AOF buffers when it compares the usage with maxmemory.
         var used = ReadNumber("used_memory") - (ReadNumber("mem_not_counted_for_evict") ?? 0);
         var max = ReadNumber("maxmemory");
-        return new ServerMemory(EndPointText.Format(server.EndPoint), used, max > 0 ? max : null);
+        return new ServerMemory(EndPointFormatter.Format(server.EndPoint), used, max > 0 ? max : null);
 
         long? ReadNumber(string field) => long.TryParse(ServerQuery.GetField(info, field), CultureInfo.InvariantCulture, out var number) ? number : null;
     }

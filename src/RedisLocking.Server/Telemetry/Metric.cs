@@ -86,7 +86,7 @@ internal sealed class Metric
     }
 
     /// <summary>Calls an action for each series. The series don't change during the call.</summary>
-    public void Read(Action<MetricSeries> action)
+    public void ForEachSeries(Action<MetricSeries> action)
     {
         lock (_gate)
         {

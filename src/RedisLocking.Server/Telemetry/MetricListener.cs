@@ -7,7 +7,7 @@ namespace RedisLocking.Server.Telemetry;
 /// <summary>Collects the measurements of the process and of one application.</summary>
 internal sealed class MetricListener : IDisposable
 {
-    private readonly Lock _collecting = new();
+    private readonly Lock _gate = new();
     private readonly MeterListener _listener = new();
     private readonly ConcurrentDictionary<Instrument, Metric> _metrics = new();
 
@@ -16,7 +16,7 @@ internal sealed class MetricListener : IDisposable
         var meterNames = meters.ToHashSet(StringComparer.Ordinal);
         _listener.InstrumentPublished = (instrument, listener) =>
         {
-            var isApplicationOrRuntimeMeter = instrument.Meter.Scope == factory || instrument.Meter.Name == MeteredSources.Runtime;
+            var isApplicationOrRuntimeMeter = instrument.Meter.Scope == factory || instrument.Meter.Name == TelemetrySources.RuntimeMeter;
             var isCollected = meterNames.Contains(instrument.Meter.Name) && isApplicationOrRuntimeMeter;
             if (!isCollected || GetMetricType(instrument) is not { } type)
                 return;
@@ -24,20 +24,20 @@ internal sealed class MetricListener : IDisposable
             var metric = _metrics.GetOrAdd(instrument, new Metric(instrument, type, GetBounds(instrument)));
             listener.EnableMeasurementEvents(instrument, metric);
         };
-        Listen<byte>();
-        Listen<short>();
-        Listen<int>();
-        Listen<long>();
-        Listen<float>();
-        Listen<double>();
-        Listen<decimal>();
+        RegisterCallback<byte>();
+        RegisterCallback<short>();
+        RegisterCallback<int>();
+        RegisterCallback<long>();
+        RegisterCallback<float>();
+        RegisterCallback<double>();
+        RegisterCallback<decimal>();
         _listener.Start();
     }
 
     /// <summary>Returns the current metrics, ordered by name.</summary>
     public IReadOnlyList<Metric> Collect()
     {
-        lock (_collecting)
+        lock (_gate)
         {
             _listener.RecordObservableInstruments();
             foreach (var (_, metric) in _metrics.Where(pair => pair.Key.IsObservable))
@@ -49,7 +49,7 @@ internal sealed class MetricListener : IDisposable
 
     public void Dispose() => _listener.Dispose();
 
-    private void Listen<T>()
+    private void RegisterCallback<T>()
         where T : struct, INumber<T> =>
         _listener.SetMeasurementEventCallback<T>(static (_, measurement, tags, state) => ((Metric)state!).Measure(double.CreateChecked(measurement), tags));
 

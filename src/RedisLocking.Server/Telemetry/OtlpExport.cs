@@ -24,13 +24,13 @@ internal static class OtlpExport
         var telemetry = services.AddOpenTelemetry()
             .ConfigureResource(resource => resource.Clear().AddService(ServiceName).AddTelemetrySdk().AddEnvironmentVariableDetector());
         if (metrics.IsExported)
-            telemetry.WithMetrics(provider => provider.AddMeter(MeteredSources.Meters).AddOtlpExporter(metrics.Configure));
+            telemetry.WithMetrics(provider => provider.AddMeter(TelemetrySources.Meters).AddOtlpExporter(metrics.Configure));
         if (traces.IsExported)
         {
             telemetry.WithTracing(provider => provider
                 .AddAspNetCoreInstrumentation(requests => requests.Filter = IsClientRequest)
-                .AddSource(MeteredSources.Activities)
-                .AddProcessor(new SecretPaths())
+                .AddSource(TelemetrySources.Activities)
+                .AddProcessor(new RedactingSpanProcessor())
                 .AddOtlpExporter(traces.Configure));
         }
     }

@@ -18,10 +18,10 @@ internal static class PrometheusText
             var first = group.First();
             var lines = new StringBuilder();
             foreach (var metric in group.Where(metric => metric.PrometheusType == first.PrometheusType))
-                metric.Read(series => Append(lines, metric, series));
+                metric.ForEachSeries(series => Append(lines, metric, series));
             if (lines.Length == 0)
                 continue;
-            text.Append("# HELP ").Append(first.Name).Append(' ').Append(Escape(first.Description, quotes: false)).Append('\n');
+            text.Append("# HELP ").Append(first.Name).Append(' ').Append(Escape(first.Description, escapeQuotes: false)).Append('\n');
             text.Append("# TYPE ").Append(first.Name).Append(' ').Append(first.PrometheusType).Append('\n').Append(lines);
         }
 
@@ -54,7 +54,7 @@ internal static class PrometheusText
     private static string FormatLabel(KeyValuePair<string, object?> tag)
     {
         var value = Convert.ToString(tag.Value, CultureInfo.InvariantCulture) ?? "";
-        return $"{PrometheusName.Sanitize(tag.Key)}=\"{Escape(value, quotes: true)}\"";
+        return $"{PrometheusName.Sanitize(tag.Key)}=\"{Escape(value, escapeQuotes: true)}\"";
     }
 
     private static void AppendLine(StringBuilder text, string name, List<string> labels, double value)
@@ -72,9 +72,9 @@ internal static class PrometheusText
         _ => value.ToString("R", CultureInfo.InvariantCulture),
     };
 
-    private static string Escape(string text, bool quotes)
+    private static string Escape(string text, bool escapeQuotes)
     {
         var escaped = text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\n", "\\n", StringComparison.Ordinal);
-        return quotes ? escaped.Replace("\"", "\\\"", StringComparison.Ordinal) : escaped;
+        return escapeQuotes ? escaped.Replace("\"", "\\\"", StringComparison.Ordinal) : escaped;
     }
 }

@@ -18,7 +18,7 @@ internal sealed class ServiceMetrics
         var meter = factory.Create(MeterName);
         meter.CreateObservableGauge("redislocking.service.waiting", () => waiting.Count, "{request}", "Requests that currently wait for locks.");
         meter.CreateObservableCounter(
-            "redislocking.service.waiting.refused", () => waiting.Rejected, "{request}", "Requests that were rejected because too many were waiting.");
+            "redislocking.service.waiting.refused", () => waiting.RejectedCount, "{request}", "Requests that were rejected because too many were waiting.");
         meter.CreateObservableCounter(
             "redislocking.service.unavailable",
             () => Volatile.Read(ref _unavailable),

@@ -32,7 +32,7 @@ internal readonly record struct KeyRangeQuery(
         var name = range.GroupName ?? range.KeyPrefix!;
         if (caller.CanAccess(name))
             return range;
-        throw name.Length == 0 ? PrefixRequired(caller) : ProblemException.NameNotAllowed();
+        throw name.Length == 0 ? CreatePrefixRequiredException(caller) : ProblemException.NameNotAllowed();
     }
 
     private KeyRange CreateRange()
@@ -44,7 +44,7 @@ internal readonly record struct KeyRangeQuery(
         return string.IsNullOrEmpty(Prefix) ? KeyRange.All : KeyRange.Prefix(Prefix);
     }
 
-    private static ProblemException PrefixRequired(ClaimsPrincipal caller)
+    private static ProblemException CreatePrefixRequiredException(ClaimsPrincipal caller)
     {
         var prefixes = string.Join(", ", caller.FindAll(CallerClaims.Prefix).Select(claim => $"'{claim.Value}'"));
         return new ProblemException(

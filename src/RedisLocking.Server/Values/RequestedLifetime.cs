@@ -40,7 +40,7 @@ internal static class RequestedLifetime
             if (ttl is not null)
             {
                 if (!TypedDuration.TryParse(ttl, out var duration))
-                    throw ProblemException.BadRequest($"{location}ttl must be {TypedDuration.Form}.");
+                    throw ProblemException.BadRequest($"{location}ttl must be {TypedDuration.FormatDescription}.");
                 return Lifetime.Of(duration);
             }
 

@@ -17,9 +17,9 @@ internal sealed class HoldFault(LockName? name, FaultTable faults) : Fault(name,
 
     public static LockDeadlockException CreateDeadlockException(LockName name)
     {
-        return new([Wait(name, "another lock"), Wait("another lock", name)]);
+        return new([CreateWait(name, "another lock"), CreateWait("another lock", name)]);
 
-        static LockWait Wait(LockName wanted, LockName held) =>
+        static LockWait CreateWait(LockName wanted, LockName held) =>
             new(wanted, [held], Owner: null, Environment.MachineName, Environment.ProcessId, TimeSpan.Zero);
     }
 

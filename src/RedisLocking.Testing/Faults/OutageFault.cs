@@ -4,16 +4,16 @@ namespace RedisLocking.Testing.Faults;
 internal sealed class OutageFault(LockName? name, FaultTable faults) : Fault(name, faults)
 {
     private readonly Lock _gate = new();
-    private List<Action>? _whenOver = [];
+    private List<Action>? _pendingActions = [];
 
     /// <summary>Runs the action when the outage is over, or immediately if it's already over.</summary>
     public void RunWhenOver(Action action)
     {
         lock (_gate)
         {
-            if (_whenOver is not null)
+            if (_pendingActions is not null)
             {
-                _whenOver.Add(action);
+                _pendingActions.Add(action);
                 return;
             }
         }
@@ -23,14 +23,14 @@ internal sealed class OutageFault(LockName? name, FaultTable faults) : Fault(nam
 
     protected override void OnEnded()
     {
-        List<Action> afterwards;
+        List<Action> actions;
         lock (_gate)
         {
-            afterwards = _whenOver!;
-            _whenOver = null;
+            actions = _pendingActions!;
+            _pendingActions = null;
         }
 
-        foreach (var action in afterwards)
+        foreach (var action in actions)
             action();
     }
 }

@@ -13,7 +13,7 @@ internal sealed class LockHistory(TimeProvider time)
             _events.Add(new LockEvent(kind, name, token, at));
     }
 
-    public IReadOnlyList<LockEvent> Snapshot()
+    public IReadOnlyList<LockEvent> GetSnapshot()
     {
         lock (_gate)
             return [.. _events];

@@ -6,7 +6,7 @@ namespace RedisLocking.Testing.Leases;
 /// <summary>Represents a detached lease that hasn't been released, but might have expired.</summary>
 internal sealed class TestDetachedHold(DetachedGrant grant, TestStore store) : ITestHold
 {
-    private readonly IDetachedLease _inner = store.Inner.Attach(HandleText.Write([grant]));
+    private readonly IDetachedLease _inner = store.Inner.Attach(LeaseHandleFormat.Write([grant]));
 
     public LockName Name => grant.Name;
 

@@ -15,7 +15,7 @@ internal class TestDetachedLease(DetachedGrant grant, TestStore store) : IDetach
 
     public FencingToken FencingToken => grant.Token;
 
-    protected IDetachedLease Inner { get; } = store.Inner.Attach(HandleText.Write([grant]));
+    protected IDetachedLease Inner { get; } = store.Inner.Attach(LeaseHandleFormat.Write([grant]));
 
     public async ValueTask<TimeSpan?> CheckAsync(CancellationToken cancellationToken = default)
     {

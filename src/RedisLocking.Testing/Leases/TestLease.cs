@@ -14,7 +14,7 @@ internal class TestLease : LockLease, ITestHold
     private readonly long _grantedAt;
     private Alarm? _alarm;
     private string? _lossReason;
-    private bool _providerDisposed;
+    private bool _isProviderDisposed;
     private bool _isReleased;
 
     public TestLease(ILockLease inner, TimeSpan? maxHold, TestStore store)
@@ -70,7 +70,7 @@ internal class TestLease : LockLease, ITestHold
     /// </summary>
     public void LoseWithProvider()
     {
-        _providerDisposed = IsHeld;
+        _isProviderDisposed = IsHeld;
         Revoke("its provider was disposed");
     }
 
@@ -87,7 +87,7 @@ internal class TestLease : LockLease, ITestHold
     {
         await _store.SimulateCallAndRecordOutageAsync([Name], FencingToken, CancellationToken.None).ConfigureAwait(false);
         var handle = await _inner.DetachAsync(ttl).ConfigureAwait(false);
-        var grant = HandleText.Read(handle)[0];
+        var grant = LeaseHandleFormat.Read(handle)[0];
         _store.AddDetached(grant);
         return new Detachment(grant, new TestDetachedLease(grant, _store));
     }
@@ -103,7 +103,7 @@ internal class TestLease : LockLease, ITestHold
             return;
 
         _store.History.Add(LockEventKind.Lost, Name, FencingToken);
-        if (!_providerDisposed)
+        if (!_isProviderDisposed)
             ReleaseInner(keepsMinHold: false);
     }
 
@@ -126,7 +126,7 @@ internal class TestLease : LockLease, ITestHold
 
     private async Task<bool> ReleaseCoreAsync()
     {
-        if (!_isReleased && !_providerDisposed)
+        if (!_isReleased && !_isProviderDisposed)
             return false; // The lease was lost before, and the lock is already free.
 
         // The alarm can be late, so check the clock to determine whether the lease has already expired.
@@ -137,7 +137,7 @@ internal class TestLease : LockLease, ITestHold
         {
             _store.History.Add(LockEventKind.Unavailable, Name, FencingToken);
             failure.Outage.RunWhenOver(() => ReleaseInner(keepsMinHold));
-            throw TestStore.Unavailable(Name);
+            throw TestStore.CreateUnavailableException(Name);
         }
 
         _store.History.Add(expired ? LockEventKind.Lost : LockEventKind.Released, Name, FencingToken);
@@ -153,7 +153,7 @@ internal class TestLease : LockLease, ITestHold
         else
             _ = ReleaseUnusedAsync(_inner).AsTask();
 
-        if (LeaseId.StartsWith(LeaseIdText.Detached, StringComparison.Ordinal))
+        if (LeaseId.StartsWith(LeaseIdText.DetachedPrefix, StringComparison.Ordinal))
             _store.LoseOthersAttached(LeaseId, except: this);
     }
 }

@@ -41,7 +41,7 @@ internal sealed class TestReadWriteLease(IReadWriteLease granted, TimeSpan? maxH
         _store.AddInnerLeasesToFlow();
         var writer = await granted.TryUpgradeAsync(wait, cancellationToken).ConfigureAwait(false);
         if (writer is not null)
-            return await ExchangeAsync(writer, LockMode.Write).ConfigureAwait(false);
+            return await ReplaceWithAsync(writer, LockMode.Write).ConfigureAwait(false);
 
         _store.History.Add(LockEventKind.Refused, Name);
         return null;
@@ -52,22 +52,22 @@ internal sealed class TestReadWriteLease(IReadWriteLease granted, TimeSpan? maxH
         ThrowIfLost();
         await _store.SimulateCallAndRecordOutageAsync([Name], FencingToken, cancellationToken).ConfigureAwait(false);
         var reader = await granted.DowngradeAsync(cancellationToken).ConfigureAwait(false);
-        return await ExchangeAsync(reader, LockMode.Read).ConfigureAwait(false);
+        return await ReplaceWithAsync(reader, LockMode.Read).ConfigureAwait(false);
     }
 
-    private async ValueTask<ILockLease> ExchangeAsync(ILockLease next, LockMode mode)
+    private async ValueTask<ILockLease> ReplaceWithAsync(ILockLease next, LockMode mode)
     {
-        if (!TryExchange(mode))
+        if (!TryMarkReplaced(mode))
         {
             // This lease was lost or released while its replacement was being acquired.
             await next.DisposeAsync().ConfigureAwait(false);
             throw new LockLostException(Name, $"The lease on lock '{Name}' was released, lost or detached meanwhile.");
         }
 
-        EndExchanged();
+        CompleteReplacement();
         _store.History.Add(LockEventKind.Released, Name, FencingToken);
-        var lease = _store.Grant(next, MaxHold);
-        ContinueAs(lease);
+        var lease = _store.WrapLease(next, MaxHold);
+        RecordReplacement(lease);
         return lease;
     }
 }

@@ -66,7 +66,7 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
     {
         var callResult = await SimulateCallAsync(names, cancellationToken).ConfigureAwait(false);
         if (callResult is { } failure)
-            throw Unavailable(failure.Name);
+            throw CreateUnavailableException(failure.Name);
     }
 
     /// <summary>
@@ -81,14 +81,14 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
             return;
 
         History.Add(LockEventKind.Unavailable, failure.Name, token);
-        throw Unavailable(failure.Name);
+        throw CreateUnavailableException(failure.Name);
     }
 
-    public static LockUnavailableException Unavailable(LockName name) =>
+    public static LockUnavailableException CreateUnavailableException(LockName name) =>
         new(name, $"The store is unavailable for lock '{name}', because the test is simulating an outage.");
 
     /// <summary>Wraps a lease that was acquired from the in-memory provider.</summary>
-    public TestLease Grant(ILockLease granted, TimeSpan? maxHold)
+    public TestLease WrapLease(ILockLease granted, TimeSpan? maxHold)
     {
         var lease = granted switch
         {
@@ -96,7 +96,7 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
             ILeadership leadership => new TestLeadership(leadership, maxHold, this),
             _ => new TestLease(granted, maxHold, this),
         };
-        Start(lease, LockEventKind.Acquired);
+        Track(lease, LockEventKind.Acquired);
         return lease;
     }
 
@@ -104,7 +104,7 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
     public TestLease Attach(ILockLease attached)
     {
         var lease = new TestLease(attached, maxHold: null, this);
-        Start(lease, LockEventKind.Attached);
+        Track(lease, LockEventKind.Attached);
         return lease;
     }
 
@@ -161,7 +161,7 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
         }
     }
 
-    private void Start(TestLease lease, LockEventKind eventKind)
+    private void Track(TestLease lease, LockEventKind eventKind)
     {
         lock (_gate)
             _held.Add(lease);

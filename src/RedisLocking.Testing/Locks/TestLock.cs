@@ -11,9 +11,9 @@ namespace RedisLocking.Testing.Locks;
 /// <param name="maxHold">The maximum hold time of its leases.</param>
 /// <param name="isSemaphore">Whether one caller may hold the lock multiple times.</param>
 /// <param name="store">The shared state of this <see cref="TestLocks"/>.</param>
-/// <param name="session">A delegate that is called for each lease if the lock belongs to a session.</param>
+/// <param name="onSessionLease">A delegate that is called for each lease if the lock belongs to a session.</param>
 internal sealed class TestLock(
-    IDistributedLock inner, IDistributedLock conflictingLock, TimeSpan? maxHold, bool isSemaphore, TestStore store, Action<TestLease>? session = null)
+    IDistributedLock inner, IDistributedLock conflictingLock, TimeSpan? maxHold, bool isSemaphore, TestStore store, Action<TestLease>? onSessionLease = null)
     : DistributedLock(inner.Name)
 {
     public IDistributedLock Inner => inner;
@@ -26,13 +26,13 @@ internal sealed class TestLock(
     public bool BelongsTo(TestStore other) => store == other;
 
     /// <summary>Gets the delegate that is called for each lease if the lock belongs to a session; otherwise, null.</summary>
-    public Action<TestLease>? Session => session;
+    public Action<TestLease>? OnSessionLease => onSessionLease;
 
     /// <summary>Wraps a lease of the in-memory provider.</summary>
-    public TestLease Grant(ILockLease granted)
+    public TestLease WrapLease(ILockLease granted)
     {
-        var lease = store.Grant(granted, maxHold);
-        session?.Invoke(lease);
+        var lease = store.WrapLease(granted, maxHold);
+        onSessionLease?.Invoke(lease);
         return lease;
     }
 
@@ -56,7 +56,7 @@ internal sealed class TestLock(
 
             var granted = await AcquireInnerAsync(GetRemainingWait(wait, startedAt), onConflict, cancellationToken).ConfigureAwait(false);
             if (granted is not null)
-                return Grant(granted);
+                return WrapLease(granted);
 
             store.History.Add(LockEventKind.Refused, Name);
             return null;
@@ -79,7 +79,7 @@ internal sealed class TestLock(
         if (isDeadlockVictim)
             return onConflict == OnConflict.Throw ? throw HoldFault.CreateDeadlockException(Name) : null;
 
-        if (Rules.Searches(wait))
+        if (Rules.MaySearchForDeadlock(wait))
             store.AddInnerLeasesToFlow();
         if (onConflict == OnConflict.Throw)
             return await inner.AcquireAsync(wait, cancellationToken).ConfigureAwait(false);

@@ -30,9 +30,9 @@ internal sealed class TestSession(ILockSession inner, InMemoryLockProvider provi
 
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
-        var parts = JointParts.Flatten<TestLock, TestSession>(locks, this, static (part, session) => ReferenceEquals(part.Session?.Target, session));
+        var parts = MultiLockParts.Flatten<TestLock, TestSession>(locks, this, static (part, session) => ReferenceEquals(part.OnSessionLease?.Target, session));
         var all = inner.AllOf([.. parts.Select(part => part.Inner)]);
-        return parts is [var only] ? only : new TestJointLock(parts, all, store);
+        return parts is [var only] ? only : new TestMultiLock(parts, all, store);
     }
 
     public async ValueTask<bool> CloseAsync()

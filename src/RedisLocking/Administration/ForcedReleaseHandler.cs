@@ -10,22 +10,22 @@ namespace RedisLocking.Administration;
 /// <param name="getStore">Returns the store that can check a lock entry.</param>
 internal sealed class ForcedReleaseHandler(LeaseHost host, Func<LockEntry, LockStore> getStore)
 {
-    public void OnForced(ForcedReleaseMessage forced)
+    public void OnForcedRelease(ForcedReleaseMessage message)
     {
-        if (forced.Database is null)
-            _ = CheckAsync(forced);
+        if (message.Database is null)
+            _ = CheckAsync(message);
         else
-            host.OnForcedRelease(forced.LockKey, forced.Token);
+            host.OnForcedRelease(message.LockKey, message.Token);
     }
 
     /// <summary>
     /// Checks the lock in Redis first, because the message might refer to a lock with the same name in another logical database. The check is
     /// read-only, because a renewal would modify the key and abort a transaction that watches it.
     /// </summary>
-    private async Task CheckAsync(ForcedReleaseMessage forced)
+    private async Task CheckAsync(ForcedReleaseMessage message)
     {
-        var entries = host.FindEntries(forced.LockKey)
-            .Where(entry => entry.Lease is { } lease && lease.FencingToken < forced.Token)
+        var entries = host.FindEntries(message.LockKey)
+            .Where(entry => entry.Lease is { } lease && lease.FencingToken < message.Token)
             .ToList();
         if (entries is not [var first, ..])
             return;

@@ -33,7 +33,7 @@ internal static class HolderReply
 
     private static LockHolder ParseHolder(string leaseId, long expiresAt, long now)
     {
-        var parsed = LeaseIdText.Read(leaseId);
+        var parsed = LeaseIdText.Parse(leaseId);
 
         // An expiration time of 0 means that the lease never expires.
         TimeSpan? expiresIn = expiresAt == 0 ? null : TimeSpan.FromMilliseconds(Math.Max(expiresAt - now, 0));
@@ -43,7 +43,7 @@ internal static class HolderReply
 
     private static QueuedWaiter ParseWaiter(string id)
     {
-        var parsed = LeaseIdText.Read(id);
+        var parsed = LeaseIdText.Parse(id);
         return new QueuedWaiter(parsed.Owner, parsed.Machine, parsed.ProcessId, KindSuffix.GetMode(id), parsed.Since);
     }
 

@@ -28,7 +28,7 @@ internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
     private readonly Lock _gate = new();
     private readonly string _sourceId = RandomNumberGenerator.GetHexString(SourceIdDigits, lowercase: true);
     private Task _nextChange = Task.CompletedTask;
-    private long _connections;
+    private long _connectionChangeCount;
 
     /// <summary>Returns a page with approximately the requested number of matching keys, or fewer.</summary>
     /// <exception cref="StoreFailure">Redis didn't respond, a slot migration took too long, or the servers changed too often.</exception>
@@ -86,10 +86,10 @@ internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
             if (_nextChange.IsCompleted)
             {
                 _nextChange = runner.Connection.NextChangeAsync();
-                _connections++;
+                _connectionChangeCount++;
             }
 
-            return new ServerRun(_sourceId, _connections.ToString(CultureInfo.InvariantCulture));
+            return new ServerRun(_sourceId, _connectionChangeCount.ToString(CultureInfo.InvariantCulture));
         }
     }
 }

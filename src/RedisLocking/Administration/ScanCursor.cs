@@ -25,7 +25,7 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
     public static ScanCursor First { get; } = new(SlotSet.All);
 
     /// <summary>Gets a slot that identifies the server to scan next.</summary>
-    public int NextSlot => (Server?.Slots ?? Pending).Middle;
+    public int NextSlot => (Server?.Slots ?? Pending).Median;
 
     /// <summary>Parses a cursor in the current or the legacy format.</summary>
     /// <exception cref="ArgumentException">The string isn't a cursor from a previous page.</exception>

@@ -12,9 +12,9 @@ internal sealed record ServerState(string Node, SlotSet Slots, ServerRun Run)
     public const string OnlyNode = "-";
 
     // The indexes of the fields in a line of CLUSTER NODES.
-    private const int Address = 1;
-    private const int Flags = 2;
-    private const int FirstSlot = 8;
+    private const int AddressIndex = 1;
+    private const int FlagsIndex = 2;
+    private const int FirstSlotIndex = 8;
 
     /// <summary>Parses a node's reply to CLUSTER NODES. Only the node's information about itself is used, because the rest can be stale.</summary>
     public static ServerState FromClusterNodes(string clusterNodes, ServerRun run)
@@ -22,16 +22,16 @@ internal sealed record ServerState(string Node, SlotSet Slots, ServerRun Run)
         var lines = clusterNodes.Split('\n', StringSplitOptions.TrimEntries);
         var nodes = lines
             .Select(line => line.Split(' '))
-            .Where(node => node.Length >= FirstSlot)
+            .Where(node => node.Length >= FirstSlotIndex)
             .ToList();
 
         // A proxy might not mark any line as "myself", or it might have one line for each shard behind its address.
-        var self = nodes.Find(node => node[Flags].Contains("myself", StringComparison.Ordinal)) ?? FindOnlyNodeWithSlots(nodes);
+        var self = nodes.Find(node => node[FlagsIndex].Contains("myself", StringComparison.Ordinal)) ?? FindOnlyNodeWithSlots(nodes);
         if (self is null)
             return new ServerState(OnlyNode, SlotSet.None, run);
 
-        var shards = nodes.Where(node => node == self || (node[Address] == self[Address] && node[Flags] == "master"));
-        var slotFields = shards.SelectMany(node => node[FirstSlot..]).ToList();
+        var shards = nodes.Where(node => node == self || (node[AddressIndex] == self[AddressIndex] && node[FlagsIndex] == "master"));
+        var slotFields = shards.SelectMany(node => node[FirstSlotIndex..]).ToList();
 
         // [7->-id] is a slot that is migrating from this node. [7-<-id] is a slot that is being imported, and isn't in the node's ranges yet.
         var migrationMarks = slotFields.Where(text => text.StartsWith('['));
@@ -42,7 +42,7 @@ internal sealed record ServerState(string Node, SlotSet Slots, ServerRun Run)
         return new ServerState(self[0], owned.Except(migrating), run);
     }
 
-    private static string[]? FindOnlyNodeWithSlots(List<string[]> nodes) => nodes.FindAll(node => node.Length > FirstSlot) is [var only] ? only : null;
+    private static string[]? FindOnlyNodeWithSlots(List<string[]> nodes) => nodes.FindAll(node => node.Length > FirstSlotIndex) is [var only] ? only : null;
 
     private static IEnumerable<int> ParseRange(string range)
     {

@@ -8,7 +8,7 @@ namespace RedisLocking.Administration;
 /// <summary>Represents an immutable set of hash slots.</summary>
 internal sealed class SlotSet
 {
-    private const int Bytes = HashSlot.Count / 8;
+    private const int ByteCount = HashSlot.Count / 8;
 
     private readonly BitArray _slots;
 
@@ -21,7 +21,7 @@ internal sealed class SlotSet
     public bool IsEmpty => !_slots.HasAnySet();
 
     /// <summary>Gets the median slot. Tools migrate slots from one end of a range, so this slot is rarely the next one to move.</summary>
-    public int Middle
+    public int Median
     {
         get
         {
@@ -44,9 +44,9 @@ internal sealed class SlotSet
         if (!Base64Url.IsValid(text))
             return null;
 
-        var bytes = new byte[Bytes];
+        var bytes = new byte[ByteCount];
         var isDecompressed = BrotliDecoder.TryDecompress(Base64Url.DecodeFromChars(text), bytes, out var length);
-        return isDecompressed && length == Bytes ? new(new BitArray(bytes)) : null;
+        return isDecompressed && length == ByteCount ? new(new BitArray(bytes)) : null;
     }
 
     public SlotSet Intersect(SlotSet other) => new(new BitArray(_slots).And(other._slots));
@@ -58,8 +58,8 @@ internal sealed class SlotSet
     /// </summary>
     public override string ToString()
     {
-        var bytes = new byte[Bytes];
-        var packed = new byte[BrotliEncoder.GetMaxCompressedLength(Bytes)];
+        var bytes = new byte[ByteCount];
+        var packed = new byte[BrotliEncoder.GetMaxCompressedLength(ByteCount)];
         _slots.CopyTo(bytes, 0);
         BrotliEncoder.TryCompress(bytes, packed, out var length, quality: 2, window: 12);
         return Base64Url.EncodeToString(packed.AsSpan(0, length));

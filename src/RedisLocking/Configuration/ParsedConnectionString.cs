@@ -8,7 +8,7 @@ namespace RedisLocking.Configuration;
 internal readonly record struct ParsedConnectionString(ConfigurationOptions Options, bool IsMalformed)
 {
     /// <summary>The warning for <see cref="IsMalformed"/>, which follows the name of the setting.</summary>
-    public const string MalformedPart =
+    public const string MalformedPartWarning =
         "has a part that is neither a valid server address nor an option. The part is ignored, and it isn't shown because it might contain a "
         + $"password. Write {ConnectionString.Formats}, and separate options with commas.";
 }

@@ -8,12 +8,12 @@ namespace RedisLocking.Connections;
 internal sealed class ClientFactory(ConfigurationOptions options, ClientCredentials credentials, MonotonicClock clock)
 {
     // Callers retry many times per second. The application's callback might request an access token from a service, so it must not run that often.
-    private static readonly TimeSpan ReuseTime = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan SetupCacheDuration = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
     private Task<ConfigurationOptions>? _setup;
     private TimeSpan _setupCompletedAt;
-    private volatile string? _failure;
+    private volatile string? _failureReason;
     private volatile bool _needsResp3;
 
     /// <summary>Gets the options before the reloaded login, the password file and the callback are applied.</summary>
@@ -26,7 +26,7 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
     {
         get
         {
-            if (_failure is { } failure)
+            if (_failureReason is { } failure)
                 return failure;
 
             var isSetupPending = Volatile.Read(ref _setup) is { IsCompleted: false };
@@ -38,7 +38,7 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
     public ClientFactory WithOptions(ConfigurationOptions variant) => new(variant, credentials, clock) { _needsResp3 = _needsResp3 };
 
     /// <summary>Clears <see cref="FailureReason"/>. Called when an existing client has reconnected.</summary>
-    public void ClearFailure() => _failure = null;
+    public void ClearFailure() => _failureReason = null;
 
     /// <summary>Creates a client and waits for its first connection attempts. If they fail, the returned client continues to retry.</summary>
     /// <param name="attempts">The number of attempts to wait for, or null to use the number in the options.</param>
@@ -49,8 +49,8 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         if (options.EndPoints.Count == 0)
         {
-            _failure = $"ConnectionString has no valid server address (write {ConnectionString.Formats})";
-            throw new ClientSetupException(_failure);
+            _failureReason = $"ConnectionString has no valid server address (write {ConnectionString.Formats})";
+            throw new ClientSetupException(_failureReason);
         }
 
         var current = options;
@@ -58,14 +58,14 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
             current = await SetUpAsync().ConfigureAwait(false);
 
         var client = await ConnectAsync(current, attempts).ConfigureAwait(false);
-        if (ClientView.MissesCluster(client) && !_needsResp3)
+        if (ClientTopology.HasMissedCluster(client) && !_needsResp3)
         {
             _needsResp3 = true;
             await client.CloseAsync(allowCommandsToComplete: false).ConfigureAwait(false);
             client = await ConnectAsync(current, attempts).ConfigureAwait(false);
         }
 
-        _failure = await LoginFailure.ExplainAsync(client, credentials, current.Password).ConfigureAwait(false);
+        _failureReason = await LoginFailure.ExplainAsync(client, credentials, current.Password).ConfigureAwait(false);
         return client;
     }
 
@@ -82,7 +82,7 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
     {
         lock (_gate)
         {
-            var isExpired = _setup is { IsCompleted: true } && clock.Now - _setupCompletedAt >= ReuseTime;
+            var isExpired = _setup is { IsCompleted: true } && clock.Now - _setupCompletedAt >= SetupCacheDuration;
             if (_setup is null || isExpired)
                 _setup = SetUpOnceAsync();
             return _setup;
@@ -97,7 +97,7 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
         }
         catch (ClientSetupException failure)
         {
-            _failure = failure.Message;
+            _failureReason = failure.Message;
             throw;
         }
         finally

@@ -6,7 +6,7 @@ namespace RedisLocking.Connections;
 /// <summary>Represents the result of probing a client's connections: one to each server, and one for pub/sub messages.</summary>
 internal sealed class ClientHealth
 {
-    private const string Messages = "messages";
+    private const string PubSubConnection = "messages";
 
     private readonly HashSet<string> _responsive = new(StringComparer.Ordinal);
     private bool _allResponded;
@@ -18,21 +18,21 @@ internal sealed class ClientHealth
     public bool HasPrimary { get; private set; }
 
     /// <summary>Gets a value indicating whether at least one server responded, but none as a primary.</summary>
-    public bool HasOnlyReplicas => !HasPrimary && _responsive.Any(static name => name != Messages);
+    public bool HasOnlyReplicas => !HasPrimary && _responsive.Any(static name => name != PubSubConnection);
 
-    /// <inheritdoc cref="ClientView.MissesCluster"/>
-    public bool MissesCluster { get; private set; }
+    /// <inheritdoc cref="ClientTopology.HasMissedCluster"/>
+    public bool HasMissedCluster { get; private set; }
 
     /// <summary>
     /// Gets a value indicating whether the client treats a primary as a replica, and therefore sends it no scripts. The client checks the role of a
     /// Cluster node that isn't in its connection string only once a minute.
     /// </summary>
-    public bool MissesPromotion { get; private set; }
+    public bool HasMissedPromotion { get; private set; }
 
     /// <summary>Gets a value indicating whether the client has no problem that a new client could solve.</summary>
     public bool IsHealthy => _allResponded && HasPrimary && !HasStaleTopology;
 
-    private bool HasStaleTopology => MissesCluster || MissesPromotion;
+    private bool HasStaleTopology => HasMissedCluster || HasMissedPromotion;
 
     /// <summary>Determines whether this client should replace the other one.</summary>
     public bool IsBetterThan(ClientHealth other)
@@ -45,7 +45,7 @@ internal sealed class ClientHealth
     /// <summary>Concurrently pings each connection and queries the role of each server.</summary>
     public static Task<ClientHealth> ProbeAsync(IConnectionMultiplexer client, MonotonicClock clock, CancellationToken cancellationToken)
     {
-        var pubSubPing = RespondsAsync(() => client.GetSubscriber().PingAsync(), clock, cancellationToken);
+        var pubSubPing = IsResponsiveAsync(() => client.GetSubscriber().PingAsync(), clock, cancellationToken);
         return ProbeAsync(client, pubSubPing, clock, cancellationToken);
     }
 
@@ -58,31 +58,31 @@ internal sealed class ClientHealth
     {
         var servers = client.GetServers().Select(server => (
             Server: server,
-            Ping: RespondsAsync(() => server.PingAsync(), clock, cancellationToken),
+            Ping: IsResponsiveAsync(() => server.PingAsync(), clock, cancellationToken),
             Role: ServerQuery.IsPrimaryAsync(server, clock, cancellationToken))).ToList();
         var health = new ClientHealth();
         var pubSubResponded = await pubSubPing.ConfigureAwait(false);
         if (pubSubResponded)
-            health._responsive.Add(Messages);
+            health._responsive.Add(PubSubConnection);
         foreach (var (server, ping, role) in servers)
         {
             var serverResponded = await ping.ConfigureAwait(false);
             if (!serverResponded)
                 continue;
-            health._responsive.Add(EndPointText.Format(server.EndPoint));
+            health._responsive.Add(EndPointFormatter.Format(server.EndPoint));
             var isPrimary = await role.ConfigureAwait(false);
             health.HasPrimary |= isPrimary;
-            health.MissesPromotion |= isPrimary && server.IsReplica;
+            health.HasMissedPromotion |= isPrimary && server.IsReplica;
         }
 
         // The set has one entry for each server that responded, and an additional one for the pub/sub connection.
         health._allResponded = health._responsive.Count > servers.Count;
-        health.MissesCluster = ClientView.MissesCluster(client);
+        health.HasMissedCluster = ClientTopology.HasMissedCluster(client);
         return health;
     }
 
     // An error reply also proves that the connection works. If the client itself rejects the command, a new client would reject it too.
-    private static async Task<bool> RespondsAsync(Func<Task<TimeSpan>> ping, MonotonicClock clock, CancellationToken cancellationToken)
+    private static async Task<bool> IsResponsiveAsync(Func<Task<TimeSpan>> ping, MonotonicClock clock, CancellationToken cancellationToken)
     {
         var (_, failure) = await ServerQuery.SendAsync(ping, clock, cancellationToken).ConfigureAwait(false);
         return failure is null or RedisCommandException or (RedisException and not RedisConnectionException);

@@ -43,42 +43,42 @@ internal sealed class ClientMonitor : IAsyncDisposable
     private readonly List<Task<IConnectionMultiplexer>> _candidates = [];
     private readonly BackgroundCheck _check;
     private readonly ClientFactory _factory;
-    private readonly Func<IConnectionMultiplexer?> _current;
-    private readonly Func<IConnectionMultiplexer, bool> _moveTo;
+    private readonly Func<IConnectionMultiplexer?> _getCurrentClient;
+    private readonly Func<IConnectionMultiplexer, bool> _trySwitchTo;
     private readonly MonotonicClock _clock;
     private readonly ILogger _logger;
     private Task _closingPrevious = Task.CompletedTask;
     private string? _loggedFailure;
 
     public ClientMonitor(
-        ClientFactory factory, Func<IConnectionMultiplexer?> current, Func<IConnectionMultiplexer, bool> moveTo, MonotonicClock clock, ILogger logger)
+        ClientFactory factory, Func<IConnectionMultiplexer?> getCurrentClient, Func<IConnectionMultiplexer, bool> trySwitchTo, MonotonicClock clock, ILogger logger)
     {
         _factory = factory;
-        _current = current;
-        _moveTo = moveTo;
+        _getCurrentClient = getCurrentClient;
+        _trySwitchTo = trySwitchTo;
         _clock = clock;
         _logger = logger;
         _check = new BackgroundCheck(WatchAsync);
     }
 
     /// <summary>Reports a problem with a connection or a call. Every failed call is reported here.</summary>
-    public void Suspect() => _check.Request();
+    public void RequestCheck() => _check.Request();
 
     /// <summary>
     /// Checks a newly opened client. If its first connection attempts failed, it raises no event, and a pub/sub client makes no call that could fail.
     /// </summary>
     public void OnOpened(IConnectionMultiplexer client)
     {
-        if (!client.IsConnected || ClientView.MissesCluster(client))
-            Suspect();
+        if (!client.IsConnected || ClientTopology.HasMissedCluster(client))
+            RequestCheck();
     }
 
     /// <summary>Checks a client that has reconnected. Its calls might succeed even though it doesn't recognize a Cluster.</summary>
     public void OnRestored()
     {
         _factory.ClearFailure();
-        if (_current() is { } client && ClientView.MissesCluster(client))
-            Suspect();
+        if (_getCurrentClient() is { } client && ClientTopology.HasMissedCluster(client))
+            RequestCheck();
     }
 
     public async ValueTask DisposeAsync()
@@ -104,24 +104,24 @@ internal sealed class ClientMonitor : IAsyncDisposable
 
         _loggedFailure = null;
         foreach (var candidate in _candidates)
-            _ = ClientClosing.AbortAsync(candidate);
+            _ = ClientShutdown.AbortAsync(candidate);
         _candidates.Clear();
     }
 
     // A client reconnects immediately after its connection is closed. If it's still disconnected, its credentials might have expired.
     private bool CannotRecover()
     {
-        if (_current() is not { } client)
+        if (_getCurrentClient() is not { } client)
             return false;
         if (!client.IsConnected)
             return _factory.CanCredentialsChange;
-        return ClientView.HasOnlyReplicas(client) || ClientView.MissesCluster(client);
+        return ClientTopology.HasOnlyReplicas(client) || ClientTopology.HasMissedCluster(client);
     }
 
     /// <summary>Runs one round of probing. Returns false if another round is needed.</summary>
     private async Task<bool> RunRoundAsync(CancellationToken closing)
     {
-        if (_current() is not { } client)
+        if (_getCurrentClient() is not { } client)
             return true;
         var health = await ClientHealth.ProbeAsync(client, _clock, closing).ConfigureAwait(false);
         if (health.IsHealthy || closing.IsCancellationRequested)
@@ -148,7 +148,7 @@ internal sealed class ClientMonitor : IAsyncDisposable
                     return true;
             }
 
-            _ = ClientClosing.AbortAsync(candidate);
+            _ = ClientShutdown.AbortAsync(candidate);
             if (candidateHealth.HasPrimary)
                 return true;
         }
@@ -160,17 +160,17 @@ internal sealed class ClientMonitor : IAsyncDisposable
         var reason = health switch
         {
             { HasOnlyReplicas: true } => "it reached no primary",
-            { MissesCluster: true } => "it did not recognize the Cluster",
-            { MissesPromotion: true } => "it treated a promoted server as a replica",
+            { HasMissedCluster: true } => "it did not recognize the Cluster",
+            { HasMissedPromotion: true } => "it treated a promoted server as a replica",
             _ when _factory.CanCredentialsChange => "it did not reconnect; the new one has the current credentials",
             _ => null,
         };
-        if (!_moveTo(candidate))
+        if (!_trySwitchTo(candidate))
             return false;
         if (reason is null && _logger.IsEnabled(LogLevel.Warning))
-            _logger.ClientReplaced(ClientView.FormatEndPoints(candidate));
+            _logger.ClientReplaced(ClientTopology.FormatEndPoints(candidate));
         else if (reason is not null && _logger.IsEnabled(LogLevel.Information))
-            _logger.ClientRenewed(ClientView.FormatEndPoints(candidate), reason);
+            _logger.ClientRenewed(ClientTopology.FormatEndPoints(candidate), reason);
 
         if (_closingPrevious.IsCompleted)
             _closingPrevious = ClosePreviousAsync(previous, closing);

@@ -19,7 +19,7 @@ internal static class ClientOptions
     private const int ClientTimeoutMilliseconds = 90_000;
 
     // A client that isn't allowed to subscribe doesn't open a pub/sub connection.
-    private static readonly CommandMap WithoutMessages = CommandMap.Create(["SUBSCRIBE"], available: false);
+    private static readonly CommandMap WithoutPubSub = CommandMap.Create(["SUBSCRIBE"], available: false);
 
     public static ConfigurationOptions Parse(string connectionString) => ApplyRequiredSettings(ConnectionString.Read(connectionString));
 
@@ -59,19 +59,19 @@ internal static class ClientOptions
     public static ConfigurationOptions ForPrimary(ConfigurationOptions options, EndPoint primary) => CloneFor(options, primary);
 
     /// <summary>Creates the options for a client that receives no pub/sub messages and doesn't depend on the thread pool.</summary>
-    public static ConfigurationOptions WithThreads(ConfigurationOptions options, EndPoint[] endPoints)
+    public static ConfigurationOptions WithDedicatedThreads(ConfigurationOptions options, EndPoint[] endPoints)
     {
         var copy = CloneFor(options, endPoints);
         copy.ConfigurationChannel = "";
         if (copy.CommandMap == CommandMap.Default)
-            copy.CommandMap = WithoutMessages;
+            copy.CommandMap = WithoutPubSub;
 
         // An HTTP proxy in the connection string is also a tunnel, and must not be replaced.
-        copy.Tunnel ??= new ClientThreads();
+        copy.Tunnel ??= new DedicatedThreadTunnel();
         return copy;
     }
 
-    public static IEnumerable<EndPoint> GetSentinels(ConfigurationOptions options) => options.EndPoints.Select(WithPort);
+    public static IEnumerable<EndPoint> GetSentinels(ConfigurationOptions options) => options.EndPoints.Select(WithDefaultSentinelPort);
 
     private static ConfigurationOptions CloneFor(ConfigurationOptions options, params EndPoint[] endPoints)
     {
@@ -84,7 +84,7 @@ internal static class ClientOptions
         return copy;
     }
 
-    private static EndPoint WithPort(EndPoint endPoint) => endPoint switch
+    private static EndPoint WithDefaultSentinelPort(EndPoint endPoint) => endPoint switch
     {
         DnsEndPoint { Port: 0 } named => new DnsEndPoint(named.Host, SentinelPort),
         IPEndPoint { Port: 0 } address => new IPEndPoint(address.Address, SentinelPort),

@@ -7,7 +7,7 @@ namespace RedisLocking.Connections;
 /// <summary>Completes the options of a new client with the reloaded login, the password file, and the application's callback.</summary>
 internal static class ClientSetup
 {
-    private const string Callback = nameof(ClientCredentials.ConfigureClient);
+    private const string CallbackName = nameof(ClientCredentials.ConfigureClient);
 
     /// <summary>Returns a copy of the options with the current credentials. The timeout is the options' <c>connectTimeout</c>.</summary>
     /// <exception cref="ClientSetupException">The file or the callback failed, or took too long.</exception>
@@ -47,7 +47,7 @@ internal static class ClientSetup
         }
         catch (Exception error)
         {
-            throw new ClientSetupException($"{Callback} threw {error.GetType().Name}: {error.Message.TrimEnd('.')}", error);
+            throw new ClientSetupException($"{CallbackName} threw {error.GetType().Name}: {error.Message.TrimEnd('.')}", error);
         }
 
         // Clients that connect to different servers or databases could acquire the same lock concurrently.
@@ -55,7 +55,7 @@ internal static class ClientSetup
             && options.ServiceName == original.ServiceName
             && options.DefaultDatabase == original.DefaultDatabase;
         if (!hasSameTarget)
-            throw new ClientSetupException($"{Callback} changed EndPoints, ServiceName or DefaultDatabase, which only the connection string may set");
+            throw new ClientSetupException($"{CallbackName} changed EndPoints, ServiceName or DefaultDatabase, which only the connection string may set");
         return ClientOptions.ApplyRequiredSettings(options);
     }
 

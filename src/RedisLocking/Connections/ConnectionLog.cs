@@ -12,23 +12,23 @@ internal sealed class ConnectionLog(ILogger logger)
 
     public void OnFailed(ConnectionFailedEventArgs failed)
     {
-        _lost[(EndPointText.Format(failed.EndPoint), failed.ConnectionType)] = true;
+        _lost[(EndPointFormatter.Format(failed.EndPoint), failed.ConnectionType)] = true;
         if (logger.IsEnabled(LogLevel.Warning))
         {
             var failure = failed.Exception is null ? $"{failed.FailureType}" : $"{failed.FailureType}, {failed.Exception.Message}";
-            logger.ConnectionFailed(EndPointText.Format(failed.EndPoint), failure);
+            logger.ConnectionFailed(EndPointFormatter.Format(failed.EndPoint), failure);
         }
     }
 
-    public void OnRestored(ConnectionFailedEventArgs restored) => OnRestored(EndPointText.Format(restored.EndPoint), restored.ConnectionType);
+    public void OnRestored(ConnectionFailedEventArgs restored) => OnRestored(EndPointFormatter.Format(restored.EndPoint), restored.ConnectionType);
 
     /// <summary>Logs the failed connections as restored if the replacement client is connected to their servers.</summary>
     public void OnReplaced(IConnectionMultiplexer client)
     {
         foreach (var server in client.GetServers().Where(static server => server.IsConnected))
         {
-            OnRestored(EndPointText.Format(server.EndPoint), ConnectionType.Interactive);
-            OnRestored(EndPointText.Format(server.EndPoint), ConnectionType.Subscription);
+            OnRestored(EndPointFormatter.Format(server.EndPoint), ConnectionType.Interactive);
+            OnRestored(EndPointFormatter.Format(server.EndPoint), ConnectionType.Subscription);
         }
     }
 

@@ -22,8 +22,8 @@ internal sealed class EvictionCheck : IAsyncDisposable
     private readonly string _evictedData;
     private readonly MonotonicClock _clock;
     private readonly ILogger _logger;
-    private volatile IConnectionMultiplexer? _opened;
-    private volatile Reading? _last;
+    private volatile IConnectionMultiplexer? _client;
+    private volatile CachedResult? _lastResult;
 
     /// <summary>Initializes a new instance of the <see cref="EvictionCheck"/> class.</summary>
     /// <param name="evictedData">The part of the warning that describes the data that the server would evict, and the consequence.</param>
@@ -39,7 +39,7 @@ internal sealed class EvictionCheck : IAsyncDisposable
 
     public void OnOpened(IConnectionMultiplexer client)
     {
-        _opened = client;
+        _client = client;
         _check.Request();
     }
 
@@ -48,22 +48,22 @@ internal sealed class EvictionCheck : IAsyncDisposable
     /// <summary>Returns the warning, or null if there is none. Queries the servers again if the cached result has expired.</summary>
     public async Task<string?> GetWarningAsync(CancellationToken cancellationToken)
     {
-        if (_last is { } last && _clock.Now - last.At < CacheDuration)
+        if (_lastResult is { } last && _clock.Now - last.CheckedAt < CacheDuration)
             return last.Warning;
         _check.Request();
         await _check.WaitUntilIdleAsync().WaitAsync(ServerQuery.ReplyTimeout, _clock.Provider, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return _last?.Warning;
+        return _lastResult?.Warning;
     }
 
     public ValueTask DisposeAsync() => _check.DisposeAsync();
 
     private async Task ReadAsync(CancellationToken closing)
     {
-        if (_opened is not { } client)
+        if (_client is not { } client)
             return;
 
-        var queries = ClientView.GetPrimaries(client).Select(server => ReadAsync(server, closing));
+        var queries = ClientTopology.GetPrimaries(client).Select(server => ReadAsync(server, closing));
         var replies = await Task.WhenAll(queries).ConfigureAwait(false);
         var evicting = replies
             .Where(entry => CanEvict(entry.Info))
@@ -71,7 +71,7 @@ internal sealed class EvictionCheck : IAsyncDisposable
             .Order()
             .ToList();
         if (replies.Length > 0)
-            _last = new Reading(evicting.Count == 0 ? null : Describe(evicting), _clock.Now);
+            _lastResult = new CachedResult(evicting.Count == 0 ? null : Describe(evicting), _clock.Now);
 
         using var critical = TimeCritical.Enter();
         List<(string Server, string Policy)> unlogged = [];
@@ -98,7 +98,7 @@ internal sealed class EvictionCheck : IAsyncDisposable
             info = reply?.ToString();
         }
 
-        return (EndPointText.Format(server.EndPoint), info);
+        return (EndPointFormatter.Format(server.EndPoint), info);
     }
 
     // Some hosted services have a memory limit but don't report it, so only an explicit 0 means that there is no limit.
@@ -115,5 +115,5 @@ internal sealed class EvictionCheck : IAsyncDisposable
             + $"When its memory is full, it can evict {_evictedData}. Set maxmemory-policy to noeviction.";
     }
 
-    private sealed record Reading(string? Warning, TimeSpan At);
+    private sealed record CachedResult(string? Warning, TimeSpan CheckedAt);
 }

@@ -34,7 +34,7 @@ internal sealed class PrimaryCandidate(ClientFactory factory) : IAsyncDisposable
         return _query;
     }
 
-    public ValueTask DisposeAsync() => new(ClientClosing.AbortAsync(_connecting));
+    public ValueTask DisposeAsync() => new(ClientShutdown.AbortAsync(_connecting));
 
     private async Task<bool> QueryRoleAsync()
     {

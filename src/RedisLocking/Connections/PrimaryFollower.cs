@@ -31,7 +31,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
     private readonly ClientFactory _factory;
     private readonly MonotonicClock _clock;
     private readonly ILogger _logger;
-    private TaskCompletionSource _checkRequested = NewSignal();
+    private TaskCompletionSource _checkRequested = CreateSignal();
     private Task _opening = Task.CompletedTask;
     private Task _following = Task.CompletedTask;
     private Task _closingPrevious = Task.CompletedTask;
@@ -82,11 +82,11 @@ internal sealed class PrimaryFollower : IAsyncDisposable
         ObjectDisposedException.ThrowIf(_closing.IsCancellationRequested, typeof(ILockProvider));
         var reply = await _sentinels.FindPrimaryAsync().ConfigureAwait(false);
         var candidate = await GetCandidateAsync(reply.Primary).ConfigureAwait(false);
-        var isPrimary = await ConfirmsPrimaryAsync(candidate, FirstReplyTimeout).ConfigureAwait(false);
+        var isPrimary = await ConfirmPrimaryAsync(candidate, FirstReplyTimeout).ConfigureAwait(false);
         if (!isPrimary)
         {
             var detail = candidate.RejectionReason is { } rejection ? $": {rejection}" : "";
-            var address = EndPointText.Format(reply.Primary);
+            var address = EndPointFormatter.Format(reply.Primary);
             throw new NoPrimaryException(
                 $"{address}, which the Sentinels report as the primary of '{_sentinels.Service}', does not respond as a primary{detail}");
         }
@@ -101,7 +101,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
     {
         while (!_closing.IsCancellationRequested)
         {
-            Volatile.Write(ref _checkRequested, NewSignal());
+            Volatile.Write(ref _checkRequested, CreateSignal());
             var isHealthy = await CheckAsync().ConfigureAwait(false);
             await PauseAsync(RetryInterval).ConfigureAwait(false);
             if (isHealthy)
@@ -117,7 +117,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
             var reply = await _sentinels.FindPrimaryAsync().ConfigureAwait(false);
             if (reply.Primary.Equals(_primary!.EndPoint))
             {
-                var isStillPrimary = await ConfirmsPrimaryAsync(_primary, RetryInterval).ConfigureAwait(false);
+                var isStillPrimary = await ConfirmPrimaryAsync(_primary, RetryInterval).ConfigureAwait(false);
                 if (isStillPrimary)
                 {
                     _unresponsiveSince = null;
@@ -132,10 +132,10 @@ internal sealed class PrimaryFollower : IAsyncDisposable
             }
 
             var next = await GetCandidateAsync(reply.Primary).ConfigureAwait(false);
-            var isNextPrimary = await ConfirmsPrimaryAsync(next, RetryInterval).ConfigureAwait(false);
+            var isNextPrimary = await ConfirmPrimaryAsync(next, RetryInterval).ConfigureAwait(false);
             if (!isNextPrimary)
                 return false;
-            Move(next);
+            SwitchTo(next);
             return !reply.IsChanging;
         }
         catch (NoPrimaryException)
@@ -145,7 +145,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
         }
     }
 
-    private void Move(PrimaryCandidate next)
+    private void SwitchTo(PrimaryCandidate next)
     {
         using var critical = TimeCritical.Enter();
         var previous = _primary!;
@@ -155,9 +155,9 @@ internal sealed class PrimaryFollower : IAsyncDisposable
         _next = null;
         _unresponsiveSince = null;
         if (next.EndPoint.Equals(previous.EndPoint))
-            _logger.ClientReplaced(EndPointText.Format(next.EndPoint));
+            _logger.ClientReplaced(EndPointFormatter.Format(next.EndPoint));
         else if (_logger.IsEnabled(LogLevel.Information))
-            _logger.PrimaryMoved(_sentinels.Service, EndPointText.Format(previous.EndPoint), EndPointText.Format(next.EndPoint));
+            _logger.PrimaryMoved(_sentinels.Service, EndPointFormatter.Format(previous.EndPoint), EndPointFormatter.Format(next.EndPoint));
         _closingPrevious = Task.WhenAll(_closingPrevious, ClosePreviousAsync(previous));
     }
 
@@ -191,7 +191,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
         await dropped.DisposeAsync().ConfigureAwait(false);
     }
 
-    private async Task<bool> ConfirmsPrimaryAsync(PrimaryCandidate candidate, TimeSpan timeout)
+    private async Task<bool> ConfirmPrimaryAsync(PrimaryCandidate candidate, TimeSpan timeout)
     {
         try
         {
@@ -206,5 +206,5 @@ internal sealed class PrimaryFollower : IAsyncDisposable
     private async Task PauseAsync(TimeSpan pause) =>
         await Task.Delay(pause, _clock.Provider, _closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

@@ -24,7 +24,7 @@ internal sealed partial class RedisConnection
             var isFullyConnected = client.GetServers().All(static server => server.IsConnected);
             if (!isFullyConnected && GetFailureReason() is { } setupFailure)
                 return setupFailure;
-            return Follower is null ? ClientView.Diagnose(client, _ownsClient) : null;
+            return Follower is null ? ClientTopology.Diagnose(client, _ownsClient) : null;
         }
     }
 
@@ -49,7 +49,7 @@ internal sealed partial class RedisConnection
     {
         var parsed = ConnectionString.Parse(connectionString);
         if (parsed.IsMalformed)
-            logger.InvalidSetting($"{nameof(RedisLockOptions.ConnectionString)} {ParsedConnectionString.MalformedPart}");
+            logger.InvalidSetting($"{nameof(RedisLockOptions.ConnectionString)} {ParsedConnectionString.MalformedPartWarning}");
 
         var options = ClientOptions.ApplyRequiredSettings(parsed.Options);
         var factory = new ClientFactory(options, credentials.For(connectionString), clock);
@@ -61,7 +61,7 @@ internal sealed partial class RedisConnection
         var hasSentinels = !string.IsNullOrEmpty(factory.Options.ServiceName) && factory.Options.EndPoints.Count > 0;
         var connection = hasSentinels ? CreateWithSentinels(factory, clock, logger) : CreateMonitored(factory, clock, logger);
         connection.WhenOpened(connection.Spare!.Follow);
-        connection.WhenRestored(connection.Spare.Suspect);
+        connection.WhenRestored(connection.Spare.RequestCheck);
         return connection;
     }
 
@@ -95,7 +95,7 @@ internal sealed partial class RedisConnection
             Spare = new SpareClient(factory, clock),
             GetFailureReason = () => follower.FailureReason,
         };
-        follower.OnMoved = connection.MoveTo;
+        follower.OnMoved = connection.TrySwitchTo;
         return connection;
     }
 
@@ -104,7 +104,7 @@ internal sealed partial class RedisConnection
         RedisConnection connection = null!;
         connection = new RedisConnection(() => factory.ConnectAsync(), () => factory.Options.DefaultDatabase ?? 0, ownsClient: true, clock, logger)
         {
-            HealthMonitor = new ClientMonitor(factory, () => connection.Current, multiplexer => connection.MoveTo(multiplexer), clock, logger),
+            HealthMonitor = new ClientMonitor(factory, () => connection.Current, multiplexer => connection.TrySwitchTo(multiplexer), clock, logger),
             Role = new RoleCheck(() => connection.SearchForPrimary(), clock),
             Spare = new SpareClient(factory, clock),
             GetFailureReason = () => factory.FailureReason,

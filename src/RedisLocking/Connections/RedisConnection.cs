@@ -30,7 +30,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     private readonly ILogger _logger;
     private readonly ConnectionLog _log;
     private readonly Func<Task<IConnectionMultiplexer>> _open;
-    private readonly Func<int> _database;
+    private readonly Func<int> _getDatabase;
     private readonly List<Action<IConnectionMultiplexer>> _openedCallbacks = [];
     private readonly List<Action> _restoredCallbacks = [];
     private readonly List<Action> _changedCallbacks = [];
@@ -41,10 +41,10 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     private volatile bool _hasFailed;
     private volatile bool _disposed;
 
-    private RedisConnection(Func<Task<IConnectionMultiplexer>> open, Func<int> database, bool ownsClient, MonotonicClock clock, ILogger logger)
+    private RedisConnection(Func<Task<IConnectionMultiplexer>> open, Func<int> getDatabase, bool ownsClient, MonotonicClock clock, ILogger logger)
     {
         _open = open;
-        _database = database;
+        _getDatabase = getDatabase;
         _ownsClient = ownsClient;
         _search = new PrimarySearch(clock);
         _clock = clock;
@@ -96,7 +96,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     public void OnNoReply()
     {
         Follower?.RequestCheck();
-        HealthMonitor?.Suspect();
+        HealthMonitor?.RequestCheck();
         Spare?.OnNoReply();
     }
 
@@ -124,24 +124,24 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     public EvictionCheck? Eviction { get; private set; }
 
     /// <summary>Gets the logical database for commands. Pub/sub messages reach the clients of all databases.</summary>
-    public int Database => _database();
+    public int Database => _getDatabase();
 
     /// <summary>Gets a value indicating whether the client is library-managed, in which case it's closed together with this object.</summary>
     public bool OwnsClient => _ownsClient;
 
     public void Dispose()
     {
-        var multiplexer = CloseOnce();
-        _ = ClosePartsAsync();
+        var multiplexer = MarkDisposed();
+        _ = DisposeComponentsAsync();
         multiplexer?.Dispose();
     }
 
     public async ValueTask DisposeAsync()
     {
-        var multiplexer = CloseOnce();
-        await ClosePartsAsync().ConfigureAwait(false);
+        var multiplexer = MarkDisposed();
+        await DisposeComponentsAsync().ConfigureAwait(false);
         if (multiplexer is not null)
-            await ClientClosing.DrainAsync(multiplexer, _clock).ConfigureAwait(false);
+            await ClientShutdown.DrainAsync(multiplexer, _clock).ConfigureAwait(false);
     }
 
     private async Task<IConnectionMultiplexer> OpenOnceAsync()
@@ -164,7 +164,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     }
 
     /// <summary>Switches to another client, for the same or a different primary. Returns false if this object is disposed.</summary>
-    private bool MoveTo(IConnectionMultiplexer multiplexer)
+    private bool TrySwitchTo(IConnectionMultiplexer multiplexer)
     {
         IConnectionMultiplexer? previous;
         lock (_gate)
@@ -250,14 +250,14 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
             callback();
     }
 
-    private Task ClosePartsAsync()
+    private Task DisposeComponentsAsync()
     {
         IAsyncDisposable?[] parts = [Follower, HealthMonitor, Spare, Eviction];
         return Task.WhenAll(parts.OfType<IAsyncDisposable>().Select(static part => part.DisposeAsync().AsTask()));
     }
 
     /// <summary>Marks this object as disposed. Returns the client that the caller must close, or null if there is none.</summary>
-    private IConnectionMultiplexer? CloseOnce()
+    private IConnectionMultiplexer? MarkDisposed()
     {
         lock (_gate)
         {

@@ -33,7 +33,7 @@ internal sealed class RoleCheck(Action onReplica, MonotonicClock clock)
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
         // Cluster nodes need no check, because a replica in a Cluster also redirects reads.
-        foreach (var server in ClientView.GetPrimaries(client).Where(static server => server.ServerType == ServerType.Standalone))
+        foreach (var server in ClientTopology.GetPrimaries(client).Where(static server => server.ServerType == ServerType.Standalone))
         {
             var isPrimary = await ServerQuery.IsPrimaryAsync(server, clock, CancellationToken.None).ConfigureAwait(false);
             if (!isPrimary)

@@ -39,7 +39,7 @@ internal sealed class Sentinel(ClientFactory factory, Action onEvent, MonotonicC
         return _query;
     }
 
-    public ValueTask DisposeAsync() => new(ClientClosing.AbortAsync(_connecting));
+    public ValueTask DisposeAsync() => new(ClientShutdown.AbortAsync(_connecting));
 
     private async Task<SentinelReply> QueryOnceAsync(string service)
     {
@@ -91,7 +91,7 @@ internal sealed class Sentinel(ClientFactory factory, Action onEvent, MonotonicC
             && clock.Now - _connectingSince >= ServerQuery.ReplyTimeout;
         if (_connecting is null or { IsFaulted: true } or { IsCanceled: true } || mightBeRejected)
         {
-            _ = ClientClosing.AbortAsync(_connecting);
+            _ = ClientShutdown.AbortAsync(_connecting);
             _connecting = ConnectOnceAsync();
             _connectingSince = clock.Now;
         }

@@ -12,7 +12,7 @@ internal sealed class SentinelGroup : IAsyncDisposable
     private static readonly TimeSpan SettleTimeout = TimeSpan.FromMilliseconds(50);
 
     private readonly Sentinel[] _sentinels;
-    private readonly string _names;
+    private readonly string _addresses;
     private readonly string _service;
     private readonly MonotonicClock _clock;
 
@@ -21,7 +21,7 @@ internal sealed class SentinelGroup : IAsyncDisposable
         var options = factory.Options;
         var endPoints = ClientOptions.GetSentinels(options).ToList();
         _sentinels = [.. endPoints.Select(endPoint => new Sentinel(factory.WithOptions(ClientOptions.ForSentinel(options, endPoint)), onEvent, clock))];
-        _names = string.Join(", ", endPoints.Select(EndPointText.Format));
+        _addresses = string.Join(", ", endPoints.Select(EndPointFormatter.Format));
         _service = options.ServiceName!;
         _clock = clock;
     }
@@ -39,7 +39,7 @@ internal sealed class SentinelGroup : IAsyncDisposable
                 return null;
 
             var failure = _sentinels.Select(sentinel => sentinel.FailureReason).OfType<string>().FirstOrDefault();
-            return failure is null ? null : $"no Sentinel responds at {_names}: {failure}";
+            return failure is null ? null : $"no Sentinel responds at {_addresses}: {failure}";
         }
     }
 
@@ -97,9 +97,9 @@ internal sealed class SentinelGroup : IAsyncDisposable
     private string Explain(string? rejection)
     {
         if (rejection is null)
-            return FailureReason ?? $"no Sentinel responds at {_names}";
+            return FailureReason ?? $"no Sentinel responds at {_addresses}";
         return rejection.Contains("No such master", StringComparison.Ordinal)
-            ? $"the Sentinels at {_names} monitor no service '{_service}', which is the serviceName of the connection string"
-            : $"the Sentinels at {_names} rejected the query for the primary: '{rejection}'";
+            ? $"the Sentinels at {_addresses} monitor no service '{_service}', which is the serviceName of the connection string"
+            : $"the Sentinels at {_addresses} rejected the query for the primary: '{rejection}'";
     }
 }

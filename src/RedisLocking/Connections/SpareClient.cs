@@ -6,7 +6,7 @@ namespace RedisLocking.Connections;
 
 /// <summary>
 /// Manages a second client in addition to the main library-managed client. It sends the calls of a <see cref="BlockedThread"/>, and renewals
-/// while all thread pool threads are blocked. It uses <see cref="ClientThreads"/>. The main client doesn't, because calls are faster on the pool.
+/// while all thread pool threads are blocked. It uses <see cref="DedicatedThreadTunnel"/>. The main client doesn't, because calls are faster on the pool.
 /// </summary>
 /// <remarks>
 /// The spare client might rarely be used, so no failed call would reveal that it's stuck, can't authenticate, or is connected to a previous primary.
@@ -32,7 +32,7 @@ internal sealed class SpareClient : IAsyncDisposable
     }
 
     /// <summary>Gets the spare client, or null while it isn't connected.</summary>
-    public IConnectionMultiplexer? Connected =>
+    public IConnectionMultiplexer? ConnectedClient =>
         Volatile.Read(ref _connecting) is { IsCompletedSuccessfully: true, Result: { IsConnected: true } client } ? client : null;
 
     /// <summary>
@@ -46,7 +46,7 @@ internal sealed class SpareClient : IAsyncDisposable
             _wasRequested = true;
             if (_mightBeOnOtherServer && main.IsConnected)
                 Replace_NeedsGate();
-            return main == _main && !_mightBeOnOtherServer ? Connected : null;
+            return main == _main && !_mightBeOnOtherServer ? ConnectedClient : null;
         }
     }
 
@@ -71,7 +71,7 @@ internal sealed class SpareClient : IAsyncDisposable
     public void OnNoReply()
     {
         if (WasRequested)
-            Suspect();
+            RequestCheck();
     }
 
     /// <summary>Connects a new client to the servers of <paramref name="main"/>.</summary>
@@ -85,14 +85,14 @@ internal sealed class SpareClient : IAsyncDisposable
     }
 
     /// <summary>Schedules a comparison with the main client, which might have reconnected to a different server behind the same DNS name.</summary>
-    public void Suspect() => _check.Request();
+    public void RequestCheck() => _check.Request();
 
     public async ValueTask DisposeAsync()
     {
         lock (_gate)
             _isClosed = true;
         await _check.DisposeAsync().ConfigureAwait(false);
-        await ClientClosing.AbortAsync(_connecting).ConfigureAwait(false);
+        await ClientShutdown.AbortAsync(_connecting).ConfigureAwait(false);
     }
 
     private void Replace_NeedsGate()
@@ -100,8 +100,8 @@ internal sealed class SpareClient : IAsyncDisposable
         if (_isClosed)
             return;
         _mightBeOnOtherServer = false;
-        _ = ClientClosing.AbortAsync(_connecting);
-        var options = ClientOptions.WithThreads(_mainFactory.Options, _main!.GetEndPoints(configuredOnly: true));
+        _ = ClientShutdown.AbortAsync(_connecting);
+        var options = ClientOptions.WithDedicatedThreads(_mainFactory.Options, _main!.GetEndPoints(configuredOnly: true));
         _connecting = ConnectAsync(_mainFactory.WithOptions(options));
     }
 
@@ -111,14 +111,14 @@ internal sealed class SpareClient : IAsyncDisposable
         try
         {
             client = await factory.ConnectAsync().ConfigureAwait(false);
-            client.ConnectionFailed += (_, _) => Suspect();
+            client.ConnectionFailed += (_, _) => RequestCheck();
             return client;
         }
         finally
         {
             // The DNS record or the password might have changed since the main client connected.
-            if (client is null || !ClientView.GetPrimaries(client).Any())
-                Suspect();
+            if (client is null || !ClientTopology.GetPrimaries(client).Any())
+                RequestCheck();
         }
     }
 

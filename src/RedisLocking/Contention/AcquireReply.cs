@@ -15,10 +15,10 @@ internal readonly record struct AcquireReply(AcquireStatus Status, long Number, 
     private const int QueuedCode = 2;
 
     // acquire.lua inverts this bit if another provider uses a different number of permits.
-    private const long OtherPermitCount = 1L << 62;
+    private const long OtherPermitCountBit = 1L << 62;
 
     /// <summary>Gets the number of fencing tokens that <c>ask.lua</c> reserved when it granted the lock.</summary>
-    public int Tokens { get; init; } = 1;
+    public int TokenCount { get; init; } = 1;
 
     /// <summary>Parses the reply of <c>acquire.lua</c>, which is a single number.</summary>
     /// <remarks>
@@ -27,9 +27,9 @@ internal readonly record struct AcquireReply(AcquireStatus Status, long Number, 
     /// </remarks>
     public static AcquireReply From(long reply)
     {
-        var hasOtherPermitCount = (reply < 0) != ((reply & OtherPermitCount) != 0);
+        var hasOtherPermitCount = (reply < 0) != ((reply & OtherPermitCountBit) != 0);
         if (hasOtherPermitCount)
-            reply ^= OtherPermitCount;
+            reply ^= OtherPermitCountBit;
         if (reply > 0)
             return new AcquireReply(AcquireStatus.Granted, reply, WaitersAhead: 0, hasOtherPermitCount);
 
@@ -53,7 +53,7 @@ internal readonly record struct AcquireReply(AcquireStatus Status, long Number, 
         var parts = (RedisResult[])reply!;
         var hasOtherPermitCount = parts.Length > 3 && (int)parts[3] != 0;
         var parsed = new AcquireReply((AcquireStatus)(int)parts[0], (long)parts[1], WaitersAhead: 0, hasOtherPermitCount);
-        return parsed.Status == AcquireStatus.Granted ? parsed with { Tokens = (int)parts[2] } : parsed with { WaitersAhead = (int)parts[2] };
+        return parsed.Status == AcquireStatus.Granted ? parsed with { TokenCount = (int)parts[2] } : parsed with { WaitersAhead = (int)parts[2] };
     }
 }
 

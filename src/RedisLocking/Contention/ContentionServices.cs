@@ -47,7 +47,7 @@ internal sealed class ContentionServices
     public TimeSpan MaxOutage { get; }
 
     /// <summary>Gets the number of stripes in a <see cref="LockTable"/>, each of which has its own gate. The value must be a power of two.</summary>
-    public required int Stripes { get; init; }
+    public required int StripeCount { get; init; }
 
     public required DeadlockDetector Deadlocks { get; init; }
 

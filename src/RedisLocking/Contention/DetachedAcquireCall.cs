@@ -15,7 +15,7 @@ internal sealed class DetachedAcquireCall(LockKeys keys, string idBeforeToken, T
 
     public override string Id => idBeforeToken;
 
-    public override BatchedTerms Terms { get; } = new(LeaseClock.Milliseconds(ttl), Tokens: 1);
+    public override BatchedTerms Terms { get; } = new(LeaseClock.ToMilliseconds(ttl), TokenCount: 1);
 
     /// <summary>Gets the fencing token, or a value of 0 or less if another caller holds the lock.</summary>
     public Task<long> Reply => _reply.Task;

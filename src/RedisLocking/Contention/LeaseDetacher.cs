@@ -26,8 +26,8 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
     public async Task<Detachment> DetachAsync(ScriptedKind kind, LockEntry entry, TimeSpan ttl)
     {
         TtlLimit.ThrowIfExceeded(maxTtl, ttl, "a handle of lock", entry.Keys.Name, nameof(ttl));
-        var secret = DetachedGrant.NewSecret();
-        var minHold = entry.LeaseTerms.MinHoldLeftAfter(host.Clock.Now - entry.Lease!.MinHoldStartedAt);
+        var secret = DetachedGrant.CreateSecret();
+        var minHold = entry.LeaseTerms.GetRemainingMinHold(host.Clock.Now - entry.Lease!.MinHoldStartedAt);
         var idBeforeToken = DetachedGrant.CreateIdPrefix(entry.Keys.Name, entry.LeaseTerms.Owner, ttl, minHold, secret);
         var token = await LeaseReplacement.RunAsync(
             entry,
@@ -50,7 +50,7 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
     /// <exception cref="StoreFailure">Redis didn't respond.</exception>
     public async Task<Detachment?> AcquireAsync(ScriptedKind kind, LockKeys keys, LeaseTerms terms)
     {
-        var secret = DetachedGrant.NewSecret();
+        var secret = DetachedGrant.CreateSecret();
         var call = new DetachedAcquireCall(keys, DetachedGrant.CreateIdPrefix(keys.Name, terms.Owner, terms.Ttl, terms.MinHold, secret), terms.Ttl);
         kind.Store.Acquires.Send(call);
         long token;

@@ -14,7 +14,7 @@ internal partial class LockCoordinator
 
     public void OnLongWait(Waiter waiter, ExecutionContext flow) => _kind.OnLongWait(waiter, flow);
 
-    public BlockedWait? Describe(Waiter waiter)
+    public BlockedWait? DescribeWait(Waiter waiter)
     {
         lock (_stripe.Gate)
         {
@@ -26,7 +26,7 @@ internal partial class LockCoordinator
         }
     }
 
-    public void CountCycle() => Host.Metrics.RecordDeadlock(Kind);
+    public void RecordDeadlock() => Host.Metrics.RecordDeadlock(Kind);
 
     public void Abort(Waiter waiter, LockDeadlockException deadlock)
     {

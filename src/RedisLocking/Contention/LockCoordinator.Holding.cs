@@ -36,7 +36,7 @@ internal partial class LockCoordinator : ILockEntryOwner
             MoveTo_NeedsGate(Stage.Held);
             entry = new LockEntry(this, leaseId, _terms, deadline);
             _entry = entry;
-            lease = NewLease_NeedsGate(entry, token, Now);
+            lease = CreateLease_NeedsGate(entry, token, Now);
         }
 
         entry.AssignTo(lease);
@@ -149,7 +149,7 @@ internal partial class LockCoordinator : ILockEntryOwner
     /// <summary>Creates the lock entry after Redis has granted the lock to a call that was sent at <paramref name="sent"/>.</summary>
     private Step CreateEntry_NeedsGate(string id, TimeSpan sent, long token, int tokens, string? handoffKind)
     {
-        var entry = new LockEntry(this, id, _terms, LeaseClock.Deadline(sent, InitialTtl)) { IsContended = handoffKind is not null };
+        var entry = new LockEntry(this, id, _terms, LeaseClock.GetDeadline(sent, InitialTtl)) { IsContended = handoffKind is not null };
         if (entry.IsOver)
             return FailLateGrant_NeedsGate();
 
@@ -190,18 +190,18 @@ internal partial class LockCoordinator : ILockEntryOwner
     protected Step Give_NeedsGate(LockEntry entry, Waiter waiter, FencingToken token, string? handoffKind, TimeSpan now)
     {
         MoveTo_NeedsGate(Stage.Held);
-        _turn.CountGrant();
-        var lease = NewLease_NeedsGate(entry, token, now);
+        _turn.OnCallerServed();
+        var lease = CreateLease_NeedsGate(entry, token, now);
         var releaseResult = TakePendingRelease_NeedsGate();
         return Step.Give(entry, lease, waiter, handoffKind, releaseResult);
     }
 
-    private RedisLease NewLease_NeedsGate(LockEntry entry, FencingToken token, TimeSpan now)
+    private RedisLease CreateLease_NeedsGate(LockEntry entry, FencingToken token, TimeSpan now)
     {
         var leaseIndex = _tokenEstimator.CountLease();
         var lease = _kind.CreateLease(entry, token, leaseIndex);
         lease.GrantedAt = now;
-        Host.CountUnreleased();
+        Host.IncrementUnreleased();
         return lease;
     }
 

@@ -73,6 +73,6 @@ internal partial class LockCoordinator
             return step;
 
         var tokenCount = BeginTokenRequest_NeedsGate(entry);
-        return step with { Tokens = tokenCount };
+        return step with { TokenCount = tokenCount };
     }
 }

@@ -95,8 +95,8 @@ internal partial class LockCoordinator
     {
         AssertGate(isHeld: false);
         using var standIn = BlockedThread.StandInIf(HadBlockedCaller);
-        if (step.Tokens > 0)
-            _ = FetchTokensAsync(step.Entry!, step.Tokens, step.OtherIds);
+        if (step.TokenCount > 0)
+            _ = FetchTokensAsync(step.Entry!, step.TokenCount, step.OtherIds);
 
         Task? leave = null;
         switch (step.Action)
@@ -132,7 +132,7 @@ internal partial class LockCoordinator
                 step.Entry!.AssignTo(step.Lease!);
                 if (step.HandoffKind is { } handoffKind)
                     Host.Metrics.RecordHandoff(Kind, handoffKind);
-                step.Waiter!.Complete(LockAttempt.Granted(step.Lease!));
+                step.Waiter!.Complete(LockAttempt.Acquired(step.Lease!));
                 break;
             case Step.StepAction.Release:
                 step.Entry!.End();

@@ -13,7 +13,7 @@ internal partial class LockCoordinator
         if (!IsShared)
             return 1;
 
-        var expectedWaiters = Math.Max(_waiters.Count, 1 + (_waiters.First?.Followers ?? 0));
+        var expectedWaiters = Math.Max(_waiters.Count, 1 + (_waiters.First?.ExpectedFollowers ?? 0));
         return _tokenEstimator.Estimate(expectedWaiters);
     }
 

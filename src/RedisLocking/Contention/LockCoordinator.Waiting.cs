@@ -159,7 +159,7 @@ internal partial class LockCoordinator : IWakeable
                 string? handoffKind = null;
                 if (!joins)
                     handoffKind = _queueEntry.HasHandoff ? LockResults.Remote : LockResults.Promoted;
-                return CreateEntry_NeedsGate(id, sent, token, reply.Tokens, handoffKind);
+                return CreateEntry_NeedsGate(id, sent, token, reply.TokenCount, handoffKind);
             case AcquireStatus.Queued or AcquireStatus.QueuedNotSubscribed:
                 _queueEntry.OnQueued(sent, Now, TimeSpan.FromMilliseconds(reply.Number));
                 return ContinueWaiting_NeedsGate(TimeSpan.FromMilliseconds(reply.Number));
@@ -168,7 +168,7 @@ internal partial class LockCoordinator : IWakeable
                 _kind.Wake.Remove(id);
                 Retire_NeedsGate();
                 var rejected = Waiters.RemoveAll(static _ => true);
-                return Step.None with { RejectedWaiters = rejected, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
+                return Step.None with { RejectedWaiters = rejected, ExpiresIn = GetHolderTtl_NeedsGate(Now) };
             default:
                 // The ID is no longer in the queue, so join again with a new ID.
                 _kind.Wake.Remove(id);

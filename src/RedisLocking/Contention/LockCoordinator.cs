@@ -69,7 +69,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     /// <summary>Gets the lease ID, followed by a question mark if <c>acquire.lua</c> should add it to the queue when the lock is held.</summary>
     public override string Argument => _queueEntry is null ? _id : _id + "?";
 
-    public override BatchedTerms Terms => new(LeaseClock.Milliseconds(_terms.Ttl), _reservedTokens);
+    public override BatchedTerms Terms => new(LeaseClock.ToMilliseconds(_terms.Ttl), _reservedTokens);
 
     public LockName Name => Keys.Name;
 
@@ -108,7 +108,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     public bool IsKnownToBeHeld_NeedsGate(TimeSpan now, out TimeSpan? expiresIn)
     {
         AssertGate();
-        expiresIn = HolderExpiresIn_NeedsGate(now);
+        expiresIn = GetHolderTtl_NeedsGate(now);
         return _stage switch
         {
             Stage.Held => _entry is { IsOver: false },
@@ -125,7 +125,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     public void ThrowIfNotFor(LockKind kind)
     {
         if (!IsFor(kind))
-            throw MixedKinds.CreateException(Name, _kind.Description, kind.Description);
+            throw LockTypeMismatch.CreateException(Name, _kind.Description, kind.Description);
     }
 
     /// <summary>Adds a waiter.</summary>
@@ -246,7 +246,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
 
     /// <summary>Adds waiters to a step, which completes them with <paramref name="failure"/>, or with a conflict if it's null.</summary>
     public Step Reject_NeedsGate(Step step, List<Waiter>? rejected, StoreFailure? failure) =>
-        step with { RejectedWaiters = rejected, Failure = failure, ExpiresIn = HolderExpiresIn_NeedsGate(Now) };
+        step with { RejectedWaiters = rejected, Failure = failure, ExpiresIn = GetHolderTtl_NeedsGate(Now) };
 
     public void Cancel(Waiter waiter, CancellationToken cancellation)
     {
@@ -283,7 +283,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         return true;
     }
 
-    private TimeSpan? HolderExpiresIn_NeedsGate(TimeSpan now)
+    private TimeSpan? GetHolderTtl_NeedsGate(TimeSpan now)
     {
         var expiresAt = _entry?.ExpiresAt ?? _holderExpiresAt;
         return expiresAt > now ? expiresAt - now : null;

@@ -19,8 +19,8 @@ internal sealed class LockStore : ILockStore
 
     private readonly ScriptRunner _runner;
     private readonly LockScripts _scripts;
-    private readonly RedisValue _handoffWindow = LeaseClock.Milliseconds(WaitTimes.HandoffWindow);
-    private readonly RedisValue _queueTtl = LeaseClock.Milliseconds(WaitTimes.QueueTtl);
+    private readonly RedisValue _handoffWindow = LeaseClock.ToMilliseconds(WaitTimes.HandoffWindow);
+    private readonly RedisValue _queueTtl = LeaseClock.ToMilliseconds(WaitTimes.QueueTtl);
     private readonly RedisValue _channels;
     private readonly RedisValue _providerStartedAt;
     private readonly RedisKey[] _session;
@@ -88,7 +88,7 @@ internal sealed class LockStore : ILockStore
         var reply = await _runner.RunAsync(
             _scripts.Poll,
             cluster => [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, cluster), .. _session],
-            [leaseId, LeaseClock.Milliseconds(ttl), tokens, joinMode, _handoffWindow, _channels, _queueTtl, _providerStartedAt],
+            [leaseId, LeaseClock.ToMilliseconds(ttl), tokens, joinMode, _handoffWindow, _channels, _queueTtl, _providerStartedAt],
             deadline).ConfigureAwait(false);
         return AcquireReply.From(reply);
     }
@@ -98,7 +98,7 @@ internal sealed class LockStore : ILockStore
         var reply = await _runner.RunAsync(
             _scripts.Extend,
             cluster => [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, cluster)],
-            [leaseId, LeaseClock.Milliseconds(ttl), tokens, .. otherIds ?? []],
+            [leaseId, LeaseClock.ToMilliseconds(ttl), tokens, .. otherIds ?? []],
             deadline).ConfigureAwait(false);
         return ExtendReply.From(reply);
     }
@@ -112,7 +112,7 @@ internal sealed class LockStore : ILockStore
     public async Task<bool> ReleaseWithMinHoldAsync(LockKeys keys, string leaseId, MinHoldEnd end)
     {
         var remaining = end.GetMaxRemainingMilliseconds(_runner.Clock.Now);
-        RedisValue[] arguments = [leaseId, _handoffWindow, _channels, LeaseIdText.Released(leaseId), remaining, end.Token];
+        RedisValue[] arguments = [leaseId, _handoffWindow, _channels, LeaseIdText.ToReleasedId(leaseId), remaining, end.Token];
         var reply = await RunOnLockAsync(_scripts.ReleaseWithMinHold, keys, arguments).ConfigureAwait(false);
         return (long)reply == 1;
     }
@@ -128,7 +128,7 @@ internal sealed class LockStore : ILockStore
             cluster => _scripts.TakesLeader
                 ? [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, cluster), keys.Leader]
                 : [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, cluster)],
-            [leaseId, idBeforeToken, kind, LeaseClock.Milliseconds(ttl), _channels],
+            [leaseId, idBeforeToken, kind, LeaseClock.ToMilliseconds(ttl), _channels],
             deadline).ConfigureAwait(false);
         return (long)reply;
     }
@@ -160,8 +160,8 @@ internal sealed class LockStore : ILockStore
 
     private void FillAcquire(BatchedTerms terms, RedisValue[] arguments)
     {
-        arguments[0] = terms.Milliseconds;
-        arguments[1] = terms.Tokens;
+        arguments[0] = terms.TtlMilliseconds;
+        arguments[1] = terms.TokenCount;
         if (_scripts.AcquireArgumentCount <= ArgumentCountWithoutQueue)
             return;
 

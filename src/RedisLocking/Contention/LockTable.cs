@@ -20,7 +20,7 @@ internal sealed partial class LockTable
     public LockTable(ContentionServices services)
     {
         _services = services;
-        _stripes = [.. Enumerable.Range(0, services.Stripes).Select(_ => new Stripe())];
+        _stripes = [.. Enumerable.Range(0, services.StripeCount).Select(_ => new Stripe())];
     }
 
     /// <summary>Acquires a lock. If <paramref name="addToFlow"/> is specified, the lease is also recorded in the caller's async flow.</summary>
@@ -75,14 +75,14 @@ internal sealed partial class LockTable
     /// Adds a coordinator for a lock that is requested together with others in a single call. Returns null if this process already has a coordinator
     /// for the lock. In that case, <paramref name="conflict"/> is a conflict if the lock is known to be held.
     /// </summary>
-    public LockCoordinator? TryEnter(RedisLock redisLock, out Caller? caller, out LockAttempt? conflict)
+    public LockCoordinator? TryAddCoordinator(RedisLock redisLock, out Caller? caller, out LockAttempt? conflict)
     {
         caller = null;
         conflict = null;
         var stripe = GetStripe(redisLock.Name);
         lock (stripe.Gate)
         {
-            if (TryFind_NeedsGate(stripe, redisLock.Kind, redisLock.Name) is { } coordinator)
+            if (FindAnyKind_NeedsGate(stripe, redisLock.Kind, redisLock.Name) is { } coordinator)
             {
                 if (coordinator.IsFor(redisLock.Kind) && coordinator.IsKnownToBeHeld_NeedsGate(_services.Host.Clock.Now, out var expiresIn))
                     conflict = LockAttempt.Conflict(expiresIn);
@@ -107,7 +107,7 @@ internal sealed partial class LockTable
         var stripe = GetStripe(redisLock.Name);
         lock (stripe.Gate)
         {
-            coordinator = TryFind_NeedsGate(stripe, redisLock.Kind, redisLock.Name);
+            coordinator = FindAnyKind_NeedsGate(stripe, redisLock.Kind, redisLock.Name);
             if (coordinator is not null && coordinator.IsFor(redisLock.Kind))
                 joined = coordinator.Join_NeedsGate(waiter, redisLock.Terms, isLastAttempt: false);
             else if (redisLock.Kind.HasPermitQueue && stripe.FindQueue_NeedsGate(redisLock.Kind, redisLock.Name) is { } queue)
@@ -212,7 +212,7 @@ internal sealed partial class LockTable
     /// <exception cref="LockUnavailableException">The name is in use for a different lock type.</exception>
     private LockCoordinator? Find_NeedsGate(Stripe stripe, LockKind kind, LockName name)
     {
-        var coordinator = TryFind_NeedsGate(stripe, kind, name);
+        var coordinator = FindAnyKind_NeedsGate(stripe, kind, name);
         coordinator?.ThrowIfNotFor(kind);
         return coordinator;
     }
@@ -220,7 +220,7 @@ internal sealed partial class LockTable
     /// <summary>
     /// Returns the coordinator that represents all callers in the process, even if it's for a different lock type, or null if there's none.
     /// </summary>
-    private LockCoordinator? TryFind_NeedsGate(Stripe stripe, LockKind kind, LockName name)
+    private LockCoordinator? FindAnyKind_NeedsGate(Stripe stripe, LockKind kind, LockName name)
     {
         ObjectDisposedException.ThrowIf(_closed, typeof(ILockProvider));
         return kind.IsSharedInProcess ? stripe.Shared.GetValueOrDefault(name) : null;

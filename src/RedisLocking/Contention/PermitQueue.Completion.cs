@@ -22,7 +22,7 @@ internal sealed partial class PermitQueue
         {
             if (!waiter.IsIn_NeedsGate(group))
                 return;
-            coordinator = CoordinatorFor(group);
+            coordinator = GetCoordinator(group);
             if (coordinator.Failure is null && coordinator.NeedsReply_NeedsGate(out step))
             {
                 _hasOverdue = true;
@@ -54,12 +54,12 @@ internal sealed partial class PermitQueue
         return true;
     }
 
-    /// <inheritdoc cref="ILocalQueue.Describe"/>
-    public BlockedWait? Describe(WaiterGroup group, Waiter waiter)
+    /// <inheritdoc cref="ILocalQueue.DescribeWait"/>
+    public BlockedWait? DescribeWait(WaiterGroup group, Waiter waiter)
     {
         lock (stripe.Gate)
         {
-            var isBlocked = waiter.IsIn_NeedsGate(group) && CoordinatorFor(group).IsQueued;
+            var isBlocked = waiter.IsIn_NeedsGate(group) && GetCoordinator(group).IsQueued;
             return isBlocked ? new BlockedWait(group.Kind.Permits, ReaderId: null, waiter.GetAcquired_NeedsGate()) : null;
         }
     }
@@ -73,7 +73,7 @@ internal sealed partial class PermitQueue
         {
             if (_groups.First?.Value is not { } first)
                 return;
-            coordinator = CoordinatorFor(first);
+            coordinator = GetCoordinator(first);
             var rejected = TakeAll_NeedsGate();
             step = coordinator.Reject_NeedsGate(Step.None, rejected, failure);
         }
@@ -152,7 +152,7 @@ internal sealed partial class PermitQueue
     {
         if (_needsReplacementCall && _groups.First?.Value is { } first)
         {
-            var coordinator = CoordinatorFor(first);
+            var coordinator = GetCoordinator(first);
             AddStep_NeedsGate(coordinator, coordinator.EnsurePendingCall_NeedsGate());
         }
 

@@ -13,12 +13,12 @@ internal sealed partial class PermitQueue
     private int _writerQueueEntries;
     private int _otherQueueEntries;
 
-    private ref int QueueEntryCountFor(WaiterGroup group) => ref group.Kind.AllowsMultipleHolders ? ref _otherQueueEntries : ref _writerQueueEntries;
+    private ref int GetEntryCount(WaiterGroup group) => ref group.Kind.AllowsMultipleHolders ? ref _otherQueueEntries : ref _writerQueueEntries;
 
-    private bool HasRoomFor(WaiterGroup group) => QueueEntryCountFor(group) < group.Kind.MaxQueueEntries;
+    private bool HasRoomFor(WaiterGroup group) => GetEntryCount(group) < group.Kind.MaxQueueEntries;
 
     /// <summary>Returns the coordinator that will be the first to find out whether the group's waiters can acquire the lock.</summary>
-    private PermitCoordinator CoordinatorFor(WaiterGroup group)
+    private PermitCoordinator GetCoordinator(WaiterGroup group)
     {
         // A group without a coordinator waits behind the first group that has one.
         for (var other = _groups.First; group.Coordinators.Count == 0; other = other.Next)
@@ -72,7 +72,7 @@ internal sealed partial class PermitQueue
         var coordinator = new PermitCoordinator(this, group, stripe, keys) { LatestArrival = _arrivals, IsFollower = inFront };
         stripe.Add_NeedsGate(coordinator);
         group.Coordinators.AddLast(coordinator.Node);
-        QueueEntryCountFor(group)++;
+        GetEntryCount(group)++;
         join = coordinator.Start_NeedsGate(inFront);
         return coordinator;
     }
@@ -110,6 +110,6 @@ internal sealed partial class PermitQueue
         if (coordinator.IsIdle)
             _idleCount--;
         else
-            QueueEntryCountFor(group)--;
+            GetEntryCount(group)--;
     }
 }

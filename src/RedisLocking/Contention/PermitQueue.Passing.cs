@@ -23,7 +23,7 @@ internal sealed partial class PermitQueue
     private int _idleCount;
 
     /// <summary>Indicates whether an entry that is in use needs a reply from Redis before it can pass to another waiter.</summary>
-    private bool _needsReply;
+    private bool _entryNeedsReply;
 
     /// <summary>Gets whether a token request is in flight.</summary>
     public bool HasPendingTokenRequest => _tokens.HasPendingRequest;
@@ -153,7 +153,7 @@ internal sealed partial class PermitQueue
         var step = coordinator.Give_NeedsGate(waiter, new FencingToken(token), waiters, now);
         if (waiters > 1 && coordinator.NeedsReplyAt(now))
         {
-            _needsReply = true;
+            _entryNeedsReply = true;
             _passing ??= [];
             _passing.Add(coordinator);
         }
@@ -163,8 +163,8 @@ internal sealed partial class PermitQueue
 
     private void FetchIfNeeded_NeedsGate()
     {
-        var isNeeded = _idleCount > 0 || (_needsReply && _waiterCount > 0);
-        _needsReply = false;
+        var isNeeded = _idleCount > 0 || (_entryNeedsReply && _waiterCount > 0);
+        _entryNeedsReply = false;
         if (!isNeeded || _tokens.HasPendingRequest)
             return;
 

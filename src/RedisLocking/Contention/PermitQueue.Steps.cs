@@ -65,7 +65,7 @@ internal sealed partial class PermitQueue : IThreadPoolWorkItem
 
     private void AddStep_NeedsGate(PermitCoordinator coordinator, Step step)
     {
-        if (step is { Action: Step.StepAction.None, Tokens: 0 })
+        if (step is { Action: Step.StepAction.None, TokenCount: 0 })
             return;
 
         _steps ??= [];

@@ -48,7 +48,7 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
         var canAddQueueEntry = _firstUncovered == group.Node && HasRoomFor(group);
         if (!canAddQueueEntry)
         {
-            coordinator = CoordinatorFor(group);
+            coordinator = GetCoordinator(group);
             return Step.CountWaiter(waitersAhead: _waiterCount - 1);
         }
 

@@ -147,7 +147,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
             }
             else if (wait.Total == TimeSpan.Zero)
             {
-                RecordEnded(LockResults.Conflict, startedAt, activity);
+                RecordNotAcquired(LockResults.Conflict, startedAt, activity);
             }
 
             return detachment;
@@ -168,7 +168,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
     private async Task<LeaseHandle> CreateHandleAsync(Detachment detachment, CancellationToken cancellationToken)
     {
         if (!cancellationToken.IsCancellationRequested)
-            return HandleText.Write([detachment.Grant]);
+            return LeaseHandleFormat.Write([detachment.Grant]);
 
         // Remove the ID instead of releasing the lease, because a release would leave the lock held for its MinHold.
         await kind.LeaveAsync(keys, detachment.Lease.LeaseId).ConfigureAwait(false);
@@ -185,7 +185,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
         {
             var lease = await AcquireFromTableAsync(wait, onConflict, cancellationToken).ConfigureAwait(false);
             if (lease is null)
-                RecordEnded(LockResults.Conflict, startedAt, activity);
+                RecordNotAcquired(LockResults.Conflict, startedAt, activity);
             else
                 RecordGranted(lease.LeaseId, lease.FencingToken, startedAt, activity);
             await LinkAsync(activity, holder).ConfigureAwait(false);
@@ -193,7 +193,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
         }
         catch (LockConflictException)
         {
-            RecordEnded(LockResults.Conflict, startedAt, activity);
+            RecordNotAcquired(LockResults.Conflict, startedAt, activity);
             await LinkAsync(activity, holder).ConfigureAwait(false);
             throw;
         }
@@ -204,7 +204,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
         }
         catch (OperationCanceledException)
         {
-            RecordEnded(LockResults.Cancelled, startedAt, activity);
+            RecordNotAcquired(LockResults.Cancelled, startedAt, activity);
             throw;
         }
     }
@@ -222,7 +222,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
         Host.Traces?.Store(keys, activity);
     }
 
-    private void RecordEnded(string result, TimeSpan startedAt, Activity? activity)
+    private void RecordNotAcquired(string result, TimeSpan startedAt, Activity? activity)
     {
         RecordMetrics(result, startedAt);
         activity.SetResult(result);

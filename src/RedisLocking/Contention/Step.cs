@@ -65,7 +65,7 @@ internal readonly record struct Step
     public TimeSpan? Deadline { get; private init; }
 
     /// <summary>Gets the number of fencing tokens to fetch for the lock entry, in addition to the action.</summary>
-    public int Tokens { get; init; }
+    public int TokenCount { get; init; }
 
     /// <summary>Gets the IDs of other permits that the token request also confirms.</summary>
     public string[]? OtherIds { get; init; }
@@ -102,7 +102,7 @@ internal readonly record struct Step
     public static Step Give(LockEntry entry, RedisLease lease, Waiter waiter, string? handoffKind, TaskCompletionSource<bool>? releaseResult) =>
         new() { Action = StepAction.Give, Entry = entry, Lease = lease, Waiter = waiter, HandoffKind = handoffKind, ReleaseResult = releaseResult };
 
-    public static Step FetchTokens(LockEntry entry, int tokens) => new() { Entry = entry, Tokens = tokens };
+    public static Step FetchTokens(LockEntry entry, int tokens) => new() { Entry = entry, TokenCount = tokens };
 
     public static Step Release(LockEntry entry, TaskCompletionSource<bool>? releaseResult) =>
         new() { Action = StepAction.Release, Entry = entry, ReleaseResult = releaseResult };

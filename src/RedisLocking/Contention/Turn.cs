@@ -65,7 +65,7 @@ internal struct Turn
     }
 
     /// <summary>Records that one of the turn's callers has received the entry.</summary>
-    public void CountGrant() => _remainingCallers = Math.Max(_remainingCallers - 1, 0);
+    public void OnCallerServed() => _remainingCallers = Math.Max(_remainingCallers - 1, 0);
 
     public void OnReleased(TimeSpan now) => _releasedAt = now;
 

@@ -69,9 +69,9 @@ internal sealed class WaiterGroup : ILocalQueue
 
     public void OnLongWait(Waiter waiter, ExecutionContext flow) => Kind.OnLongWait(waiter, flow);
 
-    public BlockedWait? Describe(Waiter waiter) => _queue.Describe(this, waiter);
+    public BlockedWait? DescribeWait(Waiter waiter) => _queue.DescribeWait(this, waiter);
 
-    public void CountCycle() => Kind.Host.Metrics.RecordDeadlock(Kind.Name);
+    public void RecordDeadlock() => Kind.Host.Metrics.RecordDeadlock(Kind.Name);
 
     public void Abort(Waiter waiter, LockDeadlockException deadlock)
     {

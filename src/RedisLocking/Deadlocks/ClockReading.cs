@@ -10,11 +10,11 @@ namespace RedisLocking.Deadlocks;
 internal readonly record struct ClockReading(TimeSpan ServerTime, TimeSpan Sent, TimeSpan Received)
 {
     /// <summary>Returns the earliest time on the Redis clock that can correspond to the specified local time.</summary>
-    public TimeSpan Earliest(TimeSpan local) => ServerTime + Rounded(local - Received);
+    public TimeSpan ToEarliestServerTime(TimeSpan local) => ServerTime + TruncateToMicroseconds(local - Received);
 
     /// <summary>Returns the latest time on the Redis clock that can correspond to the specified local time.</summary>
-    public TimeSpan Latest(TimeSpan local) => ServerTime + Rounded(local - Sent);
+    public TimeSpan ToLatestServerTime(TimeSpan local) => ServerTime + TruncateToMicroseconds(local - Sent);
 
     // Reports contain whole microseconds, and a provider must compare the same values as the readers of its report.
-    private static TimeSpan Rounded(TimeSpan time) => TimeSpan.FromMicroseconds(time.Ticks / TimeSpan.TicksPerMicrosecond);
+    private static TimeSpan TruncateToMicroseconds(TimeSpan time) => TimeSpan.FromMicroseconds(time.Ticks / TimeSpan.TicksPerMicrosecond);
 }

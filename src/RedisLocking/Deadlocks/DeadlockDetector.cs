@@ -31,7 +31,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
     private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(500);
 
     // How long a report remains in Redis after the next one is due.
-    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ReportGracePeriod = TimeSpan.FromSeconds(2);
 
     // How long a quorum provider uses a fallback server before it tries the first server again.
     private static readonly TimeSpan FallbackTime = TimeSpan.FromSeconds(5);
@@ -123,7 +123,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         var isDue = now >= _refreshAt || (_hasReport && Recent.IsInHandoff(now));
         lock (_gate)
         {
-            var removedCount = _waits.RemoveAll(static wait => wait.HasEnded);
+            var removedCount = _waits.RemoveAll(static wait => wait.IsCompleted);
             var needsReport = isDue || _hasNewWaits || removedCount > 0;
             waits = needsReport ? [.. _waits] : null;
             _hasNewWaits = false;
@@ -170,15 +170,15 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
                 _clock = firstReply.Clock;
             }
 
-            localWaits = Describe(waits, _clock.Value);
+            localWaits = CreateRecords(waits, _clock.Value);
         }
 
         if (localWaits.Count == 0 && !_hasReport && !MustWatch())
             return;
 
         _watchAt = host.Clock.Now + WatchInterval;
-        var reportTtl = (2 * _interval) + Grace;
-        var reply = await store.ExchangeAsync(provider, [.. localWaits.Keys], reportTtl).ConfigureAwait(false);
+        var reportTtl = (2 * _interval) + ReportGracePeriod;
+        var reply = await store.WriteAndReadAsync(provider, [.. localWaits.Keys], reportTtl).ConfigureAwait(false);
         _hasReport = localWaits.Count > 0;
         _clock = reply.Clock;
         _interval = MinInterval + TimeSpan.FromSeconds(reply.Traffic / MaxBytesPerSecond);
@@ -212,14 +212,14 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
             return _watchAt <= now && now < _watchUntil;
     }
 
-    private Dictionary<WaitRecord, LongWait> Describe(LongWait[] waits, ClockReading clock)
+    private Dictionary<WaitRecord, LongWait> CreateRecords(LongWait[] waits, ClockReading clock)
     {
         Dictionary<WaitRecord, LongWait> localWaits = [];
         var now = host.Clock.Now;
         var leaseCount = 0;
         for (var index = 0; index < waits.Length && leaseCount < MaxHoldsPerReport; index++)
         {
-            var record = waits[index].Describe(clock, now);
+            var record = waits[index].CreateRecord(clock, now);
             if (record is null)
                 continue;
             localWaits.Add(record, waits[index]);

@@ -15,21 +15,21 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
     private TimeSpan? _due;
     private bool _isCounted;
 
-    public bool HasEnded => waiter.IsCompleted;
+    public bool IsCompleted => waiter.IsCompleted;
 
     /// <summary>
     /// Gets a value indicating whether the waiter holds any leases. It's false if the async flow has only leases from other providers, or if
     /// it's waiting for the first of multiple locks.
     /// </summary>
-    public bool HasLeases => held.Length > 0 || waiter.Queue.Describe(waiter) is { Acquired.Length: > 0 };
+    public bool HasLeases => held.Length > 0 || waiter.Queue.DescribeWait(waiter) is { Acquired.Length: > 0 };
 
     /// <summary>Creates the record for the report. Returns null if the waiter holds no locks or isn't known to be blocked by another holder.</summary>
     /// <param name="clock">A reading of the Redis clock.</param>
     /// <param name="now">A time before this call, on the provider's clock.</param>
-    public WaitRecord? Describe(ClockReading clock, TimeSpan now)
+    public WaitRecord? CreateRecord(ClockReading clock, TimeSpan now)
     {
         var queue = waiter.Queue;
-        if (queue.Describe(waiter) is not { } blocked)
+        if (queue.DescribeWait(waiter) is not { } blocked)
             return null;
 
         // A waiter for multiple locks starts a new wait with each acquisition. The times of a wait never change afterward, because two processes
@@ -38,11 +38,11 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
         {
             _queue = queue;
             _isCounted = false;
-            _since = clock.Latest(blocked.Acquired is [.., var last] ? last.GrantedAt : waiter.StartedAt);
-            _due = WaitRecord.DueAfter(waiter.Wait) is { } after ? clock.Earliest(waiter.StartedAt + after) : null;
+            _since = clock.ToLatestServerTime(blocked.Acquired is [.., var last] ? last.GrantedAt : waiter.StartedAt);
+            _due = WaitRecord.GetTimeUntilDue(waiter.Wait) is { } after ? clock.ToEarliestServerTime(waiter.StartedAt + after) : null;
         }
 
-        var heldLocks = WaitRecord.StillHeld([.. held, .. blocked.Acquired], queue.Name, blocked.ReaderId);
+        var heldLocks = WaitRecord.GetHeldLocks([.. held, .. blocked.Acquired], queue.Name, blocked.ReaderId);
         if (heldLocks.Length == 0)
             return null;
 
@@ -54,9 +54,9 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
             IsUpgrade = blocked.ReaderId is not null,
             Holds = heldLocks,
             Since = _since,
-            Confirmed = clock.Earliest(now),
+            Confirmed = clock.ToEarliestServerTime(now),
             Rule = queue.Rules.HasQuickVictims ? VictimRule.Quick : VictimRule.Late,
-            IsTry = waiter.OnConflict == OnConflict.ReturnNull || waiter.IsPreferredVictim,
+            IsPreferredVictim = waiter.OnConflict == OnConflict.ReturnNull || waiter.IsPreferredVictim,
             Due = _due,
             Owner = waiter.Terms.Owner,
         };
@@ -74,7 +74,7 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
         if (!_isCounted)
         {
             _isCounted = true;
-            queue.CountCycle();
+            queue.RecordDeadlock();
             if (!cycle.IsDue(now))
                 cycle.Log(queue.Rules.Logger, now);
         }

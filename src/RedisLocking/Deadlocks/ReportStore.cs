@@ -12,15 +12,15 @@ internal sealed class ReportStore(ScriptRunner runner, TimeSpan operationDeadlin
 
     /// <summary>Reads the waits of all providers.</summary>
     /// <exception cref="StoreFailure">Redis didn't respond.</exception>
-    public Task<Reply> ReadAsync() => ExchangeAsync(provider: "", [], TimeSpan.Zero);
+    public Task<Reply> ReadAsync() => WriteAndReadAsync(provider: "", [], TimeSpan.Zero);
 
     /// <summary>Replaces the report of a provider, and reads the waits of all other providers.</summary>
     /// <exception cref="StoreFailure">Redis didn't respond.</exception>
-    public async Task<Reply> ExchangeAsync(string provider, IReadOnlyList<WaitRecord> waits, TimeSpan ttl)
+    public async Task<Reply> WriteAndReadAsync(string provider, IReadOnlyList<WaitRecord> waits, TimeSpan ttl)
     {
         var report = waits.Count == 0 ? "" : WaitReport.Write(waits);
         var sent = runner.Clock.Now;
-        RedisValue[] arguments = [provider, report, LeaseClock.Milliseconds(ttl)];
+        RedisValue[] arguments = [provider, report, LeaseClock.ToMilliseconds(ttl)];
         var result = await runner.RunAsync(Script, _ => [runner.Keys.Waits], arguments, sent + operationDeadline).ConfigureAwait(false);
 
         // The reply contains the Redis time in seconds and microseconds, followed by the reports of the other providers.

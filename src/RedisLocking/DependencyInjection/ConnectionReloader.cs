@@ -78,7 +78,7 @@ internal sealed class ConnectionReloader(IRedisOptions original, ReloadedLogins 
 
     private void LogReloadedCredentials(ConfigurationOptions server)
     {
-        var endPoints = string.Join(", ", server.EndPoints.Select(EndPointText.Format));
+        var endPoints = string.Join(", ", server.EndPoints.Select(EndPointFormatter.Format));
         logger.CredentialsReloaded(endPoints);
     }
 

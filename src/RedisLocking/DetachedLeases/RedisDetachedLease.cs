@@ -84,7 +84,7 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
                 + "Another caller might hold the lock.");
         }
 
-        var deadline = LeaseClock.Deadline(renewedAt.Value, grant.Ttl);
+        var deadline = LeaseClock.GetDeadline(renewedAt.Value, grant.Ttl);
         return table.Adopt(new AttachedKind(kind, this, services), keys, grant.Terms, LeaseId, deadline, grant.Token);
     }
 
@@ -108,7 +108,7 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
     /// <summary>Renews the lease. Returns the time at which the call was sent, or null if Redis no longer has the lease.</summary>
     private async Task<TimeSpan?> SendRenewalAsync()
     {
-        var call = new DetachedCall(keys, LeaseId, new BatchedTerms(LeaseClock.Milliseconds(grant.Ttl), Tokens: 0), services.Host.Clock);
+        var call = new DetachedCall(keys, LeaseId, new BatchedTerms(LeaseClock.ToMilliseconds(grant.Ttl), TokenCount: 0), services.Host.Clock);
         kind.Store.Renewals.Send(call);
         try
         {

@@ -30,7 +30,7 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
 
     public override async Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl)
     {
-        RedisValue[] arguments = [leaseId, LeaseClock.Milliseconds(ttl)];
+        RedisValue[] arguments = [leaseId, LeaseClock.ToMilliseconds(ttl)];
         var reply = await Scripts.RunAsync(ElectionScripts.Pin, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
         return (long)reply == 1;
     }
@@ -44,7 +44,7 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
     /// <exception cref="StoreFailure">Redis didn't respond.</exception>
     public async Task<bool> ProclaimAsync(LockKeys keys, string leaseId, FencingToken token, TimeSpan ttl, long revision, string value)
     {
-        RedisValue[] arguments = [leaseId, token.Value, revision, value, LeaseClock.Milliseconds(ttl)];
+        RedisValue[] arguments = [leaseId, token.Value, revision, value, LeaseClock.ToMilliseconds(ttl)];
         var reply = await Scripts.RunAsync(ElectionScripts.Proclaim, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
         return (long)reply == 1;
     }
@@ -55,7 +55,7 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
     /// <exception cref="StoreFailure">Redis didn't respond.</exception>
     public async Task<long> ReserveRevisionAsync(LockKeys keys, string leaseId, TimeSpan ttl)
     {
-        RedisValue[] arguments = [leaseId, LeaseClock.Milliseconds(ttl)];
+        RedisValue[] arguments = [leaseId, LeaseClock.ToMilliseconds(ttl)];
         var reply = await Scripts.RunAsync(ElectionScripts.ReserveRevision, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
         return (long)reply;
     }

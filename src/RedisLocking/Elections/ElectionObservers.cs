@@ -40,7 +40,7 @@ internal sealed class ElectionObservers
     }
 
     /// <summary>Makes the observers of a force-released lock read the leader again, if the lock is an election.</summary>
-    public void OnForced(string lockKey)
+    public void OnForcedRelease(string lockKey)
     {
         lock (_gate)
             _readers.GetValueOrDefault(lockKey)?.Wake();

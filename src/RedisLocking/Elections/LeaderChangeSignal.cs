@@ -15,11 +15,11 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly RedisChannel _channel = new(channel, RedisChannel.PatternMode.Literal);
-    private readonly CancellationTokenSource _disposed = new();
+    private readonly CancellationTokenSource _disposalSource = new();
     private TaskCompletionSource _woken = CreateSignal();
-    private IConnectionMultiplexer? _subscribedOn;
-    private IConnectionMultiplexer? _triedOn;
-    private Task? _watched;
+    private IConnectionMultiplexer? _subscribedClient;
+    private IConnectionMultiplexer? _attemptedClient;
+    private Task? _watchedChange;
     private WheelLinks _links;
 
     ref WheelLinks IScheduled.Links => ref _links;
@@ -60,10 +60,10 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
         wheel.Cancel(this);
 
         // Remove the continuation on the connection's change task. Otherwise, it would keep this object alive until the next change.
-        await _disposed.CancelAsync().ConfigureAwait(false);
-        _disposed.Dispose();
+        await _disposalSource.CancelAsync().ConfigureAwait(false);
+        _disposalSource.Dispose();
         Wake();
-        if ((_subscribedOn ?? _triedOn) is { } multiplexer)
+        if ((_subscribedClient ?? _attemptedClient) is { } multiplexer)
             await multiplexer.UnsubscribeAsync(_channel, OnMessage, CommandFlags.FireAndForget).ConfigureAwait(false);
     }
 
@@ -71,11 +71,11 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
     private void WatchConnection()
     {
         var change = connection.NextChangeAsync();
-        if (change == _watched)
+        if (change == _watchedChange)
             return;
 
-        _watched = change;
-        _ = change.ContinueWith(_ => Wake(), _disposed.Token, TaskContinuationOptions.None, TaskScheduler.Default);
+        _watchedChange = change;
+        _ = change.ContinueWith(_ => Wake(), _disposalSource.Token, TaskContinuationOptions.None, TaskScheduler.Default);
     }
 
     private async Task SubscribeAsync()
@@ -83,18 +83,18 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
         try
         {
             var multiplexer = await connection.OpenAsync().WaitAsync(Interval, clock.Provider).ConfigureAwait(false);
-            if (multiplexer == _subscribedOn)
+            if (multiplexer == _subscribedClient)
                 return;
 
             // The client retains the handler of a failed subscription. Remove it first, so that handlers don't accumulate with each attempt.
-            if (_triedOn is { } tried)
+            if (_attemptedClient is { } tried)
                 await tried.UnsubscribeAsync(_channel, OnMessage, CommandFlags.FireAndForget).ConfigureAwait(false);
-            _triedOn = multiplexer;
+            _attemptedClient = multiplexer;
             var isSubscribed = await multiplexer.TrySubscribeAsync(_channel, OnMessage).WaitAsync(Interval, clock.Provider).ConfigureAwait(false);
             if (!isSubscribed)
                 return;
-            _subscribedOn = multiplexer;
-            _triedOn = null;
+            _subscribedClient = multiplexer;
+            _attemptedClient = null;
         }
         catch (Exception)
         {

@@ -22,8 +22,8 @@ internal sealed class HoldOff(TimeSpan duration, ScriptRunner runner, TimeSpan o
     // The minimum time between two passes over the slots, because resharding starts one new hold-off after another.
     private static readonly TimeSpan MinPassInterval = TimeSpan.FromSeconds(1);
 
-    private readonly RedisScript _firstUse = RedisScript.LoadGranting(duration, "HoldOffs/firstuse.lua");
-    private readonly RedisScript _begin = RedisScript.LoadGranting(duration, "HoldOffs/begin.lua");
+    private readonly RedisScript _firstUseScript = RedisScript.LoadGranting(duration, "HoldOffs/firstuse.lua");
+    private readonly RedisScript _startScript = RedisScript.LoadGranting(duration, "HoldOffs/begin.lua");
     private readonly Lock _gate = new();
 
     /// <summary>The time at which this process last finished a pass over the slots, or <see cref="TimeSpan.MaxValue"/> during a pass.</summary>
@@ -64,11 +64,11 @@ internal sealed class HoldOff(TimeSpan duration, ScriptRunner runner, TimeSpan o
     {
         try
         {
-            await RunAsync(_firstUse, slot).ConfigureAwait(false);
+            await RunAsync(_firstUseScript, slot).ConfigureAwait(false);
         }
         catch (StoreFailure failure) when (failure.InnerException is RedisConnectionException { FailureType: ConnectionFailureType.InternalFailure })
         {
-            await RunAsync(_firstUse, slot).ConfigureAwait(false);
+            await RunAsync(_firstUseScript, slot).ConfigureAwait(false);
         }
     }
 
@@ -84,20 +84,20 @@ internal sealed class HoldOff(TimeSpan duration, ScriptRunner runner, TimeSpan o
     {
         var first = block * BlockSize;
         var last = first + BlockSize - 1;
-        var started = await Task.WhenAll(BeginAsync(first), BeginAsync(last)).ConfigureAwait(false);
+        var started = await Task.WhenAll(TryStartInSlotAsync(first), TryStartInSlotAsync(last)).ConfigureAwait(false);
         if (!started.Contains(value: true))
             return;
 
         var innerSlots = Enumerable.Range(first + 1, BlockSize - 2);
-        await Task.WhenAll(innerSlots.Select(BeginAsync)).ConfigureAwait(false);
+        await Task.WhenAll(innerSlots.Select(TryStartInSlotAsync)).ConfigureAwait(false);
     }
 
     /// <summary>Starts the hold-off in a slot if it needs one, and returns whether this call started it.</summary>
-    private async Task<bool> BeginAsync(int slot)
+    private async Task<bool> TryStartInSlotAsync(int slot)
     {
         try
         {
-            var reply = await RunAsync(_begin, slot).ConfigureAwait(false);
+            var reply = await RunAsync(_startScript, slot).ConfigureAwait(false);
             return reply == 1;
         }
         catch (StoreFailure)

@@ -5,7 +5,7 @@ namespace RedisLocking.Idempotency;
 /// <summary>Converts the values of an idempotency record to and from the format of <c>Idempotency/record.lua</c>.</summary>
 internal static class RecordFormat
 {
-    public static long Milliseconds(TimeSpan time) => (long)Math.Ceiling(time.TotalMilliseconds);
+    public static long ToMilliseconds(TimeSpan time) => (long)Math.Ceiling(time.TotalMilliseconds);
 
     /// <summary>Parses a record. Returns null if it doesn't exist.</summary>
     public static AnswerRecord? Read(LockName name, RedisResult record)

@@ -11,18 +11,18 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
 {
     private const int WriterIdBytes = 8;
 
-    private static readonly RedisScript Begin = RedisScript.Load("Idempotency/begin.lua");
-    private static readonly RedisScript Keep = RedisScript.Load("Idempotency/keep.lua");
-    private static readonly RedisScript Find = RedisScript.Load("Idempotency/find.lua");
+    private static readonly RedisScript BeginScript = RedisScript.Load("Idempotency/begin.lua");
+    private static readonly RedisScript StoreScript = RedisScript.Load("Idempotency/keep.lua");
+    private static readonly RedisScript FindScript = RedisScript.Load("Idempotency/find.lua");
 
-    private readonly RedisScript _acquire = LoadAcquire(holdOff);
+    private readonly RedisScript _acquireScript = LoadAcquire(holdOff);
     private readonly ScriptResender _resender = new(runner, mutexes.Store.OperationDeadline);
     private readonly byte[] _writerId = RandomNumberGenerator.GetBytes(WriterIdBytes);
-    private long _calls;
+    private long _callCount;
 
     public async ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, RecordToBegin[] records, TimeSpan wait, CancellationToken cancellationToken)
     {
-        var requestLock = mutex is RedisLock redisMutex && CanUseCombinedScript(redisMutex) ? new RequestLock(redisMutex, records, _acquire, runner) : null;
+        var requestLock = mutex is RedisLock redisMutex && CanUseCombinedScript(redisMutex) ? new RequestLock(redisMutex, records, _acquireScript, runner) : null;
         var lease = await (requestLock ?? mutex).TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
         return new KeyAttempt(lease, requestLock?.FindRecords(lease, wait));
     }
@@ -30,23 +30,23 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
     public async ValueTask<AnswerRecord> BeginAsync(
         LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
     {
-        var record = await RunAsync(Begin, name, [token.Value, request, RecordFormat.Milliseconds(keepFor)], cancellationToken).ConfigureAwait(false);
+        var record = await RunAsync(BeginScript, name, [token.Value, request, RecordFormat.ToMilliseconds(keepFor)], cancellationToken).ConfigureAwait(false);
         return RecordFormat.Read(name, record)!;
     }
 
     public async ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default)
     {
-        var record = await RunAsync(Find, name, [], cancellationToken).ConfigureAwait(false);
+        var record = await RunAsync(FindScript, name, [], cancellationToken).ConfigureAwait(false);
         return RecordFormat.Read(name, record);
     }
 
     public async ValueTask<bool> KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(answer);
-        var keepFor = RecordFormat.Milliseconds(answer.KeepFor);
-        var callNumber = Interlocked.Increment(ref _calls);
+        var keepFor = RecordFormat.ToMilliseconds(answer.KeepFor);
+        var callNumber = Interlocked.Increment(ref _callCount);
         RedisValue[] arguments = [answer.Token.Value, answer.Request, keepFor, answer.Answer, _writerId, callNumber];
-        var reply = await RunAsync(Keep, answer.Name, arguments, cancellationToken).ConfigureAwait(false);
+        var reply = await RunAsync(StoreScript, answer.Name, arguments, cancellationToken).ConfigureAwait(false);
         return (long)reply == 1;
     }
 

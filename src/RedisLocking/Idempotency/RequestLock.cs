@@ -82,13 +82,13 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
     private RedisValue[] CreateArguments(BatchedCall call)
     {
         var arguments = new RedisValue[FixedArgumentCount + (ArgumentsPerRecord * records.Length)];
-        arguments[0] = call.Terms.Milliseconds;
+        arguments[0] = call.Terms.TtlMilliseconds;
         arguments[1] = call.Id;
         for (var index = 0; index < records.Length; index++)
         {
             var offset = FixedArgumentCount + (ArgumentsPerRecord * index);
             arguments[offset] = records[index].Request;
-            arguments[offset + 1] = RecordFormat.Milliseconds(records[index].KeepFor);
+            arguments[offset + 1] = RecordFormat.ToMilliseconds(records[index].KeepFor);
         }
 
         return arguments;

@@ -9,13 +9,13 @@ namespace RedisLocking.Jobs;
 /// <summary>Stores the record of a job in the same hash slot as its lock.</summary>
 internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, TimeSpan operationDeadline) : IJobRecords
 {
-    private static readonly RedisScript Read = RedisScript.Load("Jobs/read.lua");
-    private static readonly RedisScript Schedule = RedisScript.Load("Jobs/schedule.lua");
-    private static readonly RedisScript Begin = RedisScript.Load("Jobs/begin.lua");
-    private static readonly RedisScript Complete = RedisScript.Load("Jobs/complete.lua");
-    private static readonly RedisScript Cancel = RedisScript.Load("Jobs/cancel.lua");
-    private static readonly RedisValue MaxAhead = LeaseClock.Milliseconds(Occurrences.MaxAhead);
-    private static readonly RedisValue Lifetime = LeaseClock.Milliseconds(JobRecords.Lifetime);
+    private static readonly RedisScript ReadScript = RedisScript.Load("Jobs/read.lua");
+    private static readonly RedisScript ScheduleScript = RedisScript.Load("Jobs/schedule.lua");
+    private static readonly RedisScript BeginScript = RedisScript.Load("Jobs/begin.lua");
+    private static readonly RedisScript CompleteScript = RedisScript.Load("Jobs/complete.lua");
+    private static readonly RedisScript CancelScript = RedisScript.Load("Jobs/cancel.lua");
+    private static readonly RedisValue MaxAhead = LeaseClock.ToMilliseconds(Occurrences.MaxAhead);
+    private static readonly RedisValue Lifetime = LeaseClock.ToMilliseconds(JobRecords.Lifetime);
 
     private readonly ScriptResender _resender = new(runner, operationDeadline);
 
@@ -24,25 +24,25 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
     public ValueTask<JobStatus> RegisterAsync(LockName name, CancellationToken cancellationToken) => ReadAsync(name, [Lifetime], cancellationToken);
 
     public async ValueTask RecordSchedulerAsync(LockName name, JobScheduler scheduler, DateTimeOffset since, CancellationToken cancellationToken) =>
-        await RunAsync(Schedule, name, [JobSchedulers.Format(scheduler), since.ToUnixTimeMilliseconds(), Lifetime], cancellationToken).ConfigureAwait(false);
+        await RunAsync(ScheduleScript, name, [JobSchedulers.Format(scheduler), since.ToUnixTimeMilliseconds(), Lifetime], cancellationToken).ConfigureAwait(false);
 
     public async ValueTask<JobStart> BeginAsync(
         JobLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler? scheduler, CancellationToken cancellationToken)
     {
-        var reply = await WriteAsync(Begin, lease, occurrence, [maxAttempts, JobSchedulers.Format(scheduler)], cancellationToken).ConfigureAwait(false);
+        var reply = await WriteAsync(BeginScript, lease, occurrence, [maxAttempts, JobSchedulers.Format(scheduler)], cancellationToken).ConfigureAwait(false);
         return (string?)reply[0] switch
         {
             "run" => JobStart.Started((int)reply[1]),
             "completed" => JobStart.Rejected(JobOutcome.AlreadyCompleted),
             "superseded" => JobStart.Rejected(JobOutcome.Superseded),
             "given-up" => JobStart.Rejected(JobOutcome.GivenUp),
-            _ => throw JobLease.LostBeforeRun(lease.Name),
+            _ => throw JobLease.CreateLostBeforeRunException(lease.Name),
         };
     }
 
     public async ValueTask<bool> CompleteAsync(JobLease lease, DateTimeOffset occurrence, CancellationToken cancellationToken)
     {
-        var reply = await WriteAsync(Complete, lease, occurrence, [], cancellationToken).ConfigureAwait(false);
+        var reply = await WriteAsync(CompleteScript, lease, occurrence, [], cancellationToken).ConfigureAwait(false);
         var status = reply[0];
         if (status == "settled")
             throw Occurrences.CreateAlreadySettledException(occurrence, lease.Name);
@@ -65,7 +65,7 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
     }
 
     public async ValueTask CancelAsync(JobLease lease, int attempt, CancellationToken cancellationToken) =>
-        await RunAsync(Cancel, lease.Name, [GetEntryId(lease), lease.FencingToken.Value, attempt], cancellationToken).ConfigureAwait(false);
+        await RunAsync(CancelScript, lease.Name, [GetEntryId(lease), lease.FencingToken.Value, attempt], cancellationToken).ConfigureAwait(false);
 
     // Redis stores the lease ID without the suffix that counts local passes.
     private static string GetEntryId(JobLease lease)
@@ -80,7 +80,7 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
 
     private async ValueTask<JobStatus> ReadAsync(LockName name, RedisValue[] arguments, CancellationToken cancellationToken)
     {
-        var result = await RunAsync(Read, name, arguments, cancellationToken).ConfigureAwait(false);
+        var result = await RunAsync(ReadScript, name, arguments, cancellationToken).ConfigureAwait(false);
         var fields = (RedisValue[])result!;
 
         // The stored starter is valid only if it was written for the latest attempt.

@@ -14,7 +14,7 @@ internal static class LeaseClock
     /// <summary>
     /// Returns the safety margin, which is 5% of the TTL, at least 10 ms and at most 1 s. For comparison, Redlock allows 1% for clock drift alone.
     /// </summary>
-    public static TimeSpan Margin(TimeSpan ttl)
+    public static TimeSpan GetMargin(TimeSpan ttl)
     {
         var margin = ttl / 20;
         if (margin < MinMargin)
@@ -25,16 +25,16 @@ internal static class LeaseClock
     /// <summary>
     /// Converts a TTL to milliseconds for Redis. The value is rounded up, so that the lease doesn't expire in Redis before its local deadline.
     /// </summary>
-    public static long Milliseconds(TimeSpan ttl) => (ttl.Ticks + TimeSpan.TicksPerMillisecond - 1) / TimeSpan.TicksPerMillisecond;
+    public static long ToMilliseconds(TimeSpan ttl) => (ttl.Ticks + TimeSpan.TicksPerMillisecond - 1) / TimeSpan.TicksPerMillisecond;
 
     /// <summary>Returns the time until which a lease is valid, if the command that set its TTL was sent at <paramref name="sent"/>.</summary>
-    public static TimeSpan Deadline(TimeSpan sent, TimeSpan ttl) => sent + ttl - Margin(ttl);
+    public static TimeSpan GetDeadline(TimeSpan sent, TimeSpan ttl) => sent + ttl - GetMargin(ttl);
 
     /// <summary>
     /// Returns when the next renewal is due: after a third of the TTL, which leaves time for two more attempts before the lease is lost. The time is
     /// rounded down to a multiple of 1/600 of the TTL, so that the renewals of many leases are due together and can be batched.
     /// </summary>
-    public static TimeSpan RenewalDue(TimeSpan sent, TimeSpan ttl)
+    public static TimeSpan GetRenewalTime(TimeSpan sent, TimeSpan ttl)
     {
         var due = sent + (ttl / 3);
         var bucketTicks = ttl.Ticks / RenewalBucketsPerTtl;
@@ -42,7 +42,7 @@ internal static class LeaseClock
     }
 
     /// <summary>Returns the delay before a failed renewal is retried, which is 1/30 of the TTL and at most 1 s.</summary>
-    public static TimeSpan RetryAfter(TimeSpan ttl)
+    public static TimeSpan GetRetryDelay(TimeSpan ttl)
     {
         var delay = ttl / 30;
         return delay > MaxMargin ? MaxMargin : delay;

@@ -24,7 +24,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     /// <summary>Gets the time at which the provider was created, according to this machine's clock.</summary>
     public DateTimeOffset StartedAt { get; } = clock.Provider.GetUtcNow();
 
-    public TimingWheel Wheel { get; } = new(clock) { BeforeCalls = LoseExpired };
+    public TimingWheel Wheel { get; } = new(clock) { BeforeCalls = MarkExpiredEntriesLost };
 
     public LockMetrics Metrics => metrics;
 
@@ -54,7 +54,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
 
     public bool IsClosing => _closing;
 
-    public int Unreleased => Volatile.Read(ref _unreleased);
+    public int UnreleasedCount => Volatile.Read(ref _unreleased);
 
     /// <summary>Returns a task that completes when the pending background releases and abandoned requests for a lock have completed.</summary>
     public Task WaitForCleanupAsync(LockName name)
@@ -67,7 +67,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     /// Counts a new lease. Call this method under the stripe's gate, which the lock table also takes when it closes, so that the provider waits for a
     /// lease that is passed on concurrently with the shutdown.
     /// </summary>
-    public void CountUnreleased() => Interlocked.Increment(ref _unreleased);
+    public void IncrementUnreleased() => Interlocked.Increment(ref _unreleased);
 
     public void OnGranted(RedisLease lease)
     {
@@ -103,21 +103,21 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     {
         metrics.RecordRelease(entry.Kind, wasHeld ? LockResults.Released : LockResults.NotOurs);
         logger.Released(entry.Keys.Name, entry.Id, wasHeld);
-        CountReleased();
+        DecrementUnreleased();
     }
 
     /// <summary>Counts an entry as released after another entry has replaced it, for example in an upgrade.</summary>
     public void OnReplaced(LockEntry entry)
     {
         metrics.RecordRelease(entry.Kind, LockResults.Exchanged);
-        CountReleased();
+        DecrementUnreleased();
     }
 
     public void OnReleaseFailed(LockEntry entry, StoreFailure failure)
     {
         metrics.RecordRelease(entry.Kind, LockResults.Unavailable);
         logger.ReleaseUnavailable(entry.Keys.Name, entry.Id, failure.Message);
-        CountReleased();
+        DecrementUnreleased();
     }
 
     /// <summary>Handles a forced release by marking every lease on the lock whose fencing token is less than <paramref name="token"/> as lost.</summary>
@@ -134,7 +134,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     public IEnumerable<LockEntry> FindEntries(string lockKey)
     {
         var key = Encoding.UTF8.GetBytes(lockKey);
-        return Wheel.Entries().OfType<LockEntry>().Where(entry => entry.Keys.LockBytes.AsSpan().SequenceEqual(key));
+        return Wheel.GetEntries().OfType<LockEntry>().Where(entry => entry.Keys.LockBytes.AsSpan().SequenceEqual(key));
     }
 
     /// <summary>
@@ -144,8 +144,8 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     public Task CloseAsync()
     {
         _closing = true;
-        LostEntries.Signal(Wheel.Entries().OfType<LockEntry>(), LossCause.Shutdown).Report();
-        if (Unreleased == 0)
+        LostEntries.Signal(Wheel.GetEntries().OfType<LockEntry>(), LossCause.Shutdown).Report();
+        if (UnreleasedCount == 0)
             _allReleased.TrySetResult();
         return _allReleased.Task;
     }
@@ -180,14 +180,14 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
 
     private void LogUnreleased()
     {
-        var count = Unreleased;
+        var count = UnreleasedCount;
         if (count > 0)
             logger.LeftUnreleased(count);
     }
 
     public void Dispose() => Wheel.Dispose();
 
-    private static void LoseExpired(List<IScheduled> due, TimeSpan now)
+    private static void MarkExpiredEntriesLost(List<IScheduled> due, TimeSpan now)
     {
         List<LockEntry>? expired = null;
         foreach (var scheduled in due)
@@ -203,7 +203,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
             LostEntries.Signal(expired, cause: null).Report();
     }
 
-    private void CountReleased()
+    private void DecrementUnreleased()
     {
         var remaining = Interlocked.Decrement(ref _unreleased);
         if (remaining == 0 && _closing)

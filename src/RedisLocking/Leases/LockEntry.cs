@@ -56,8 +56,8 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     private TimeSpan _renewalTtl;
     private int _state;
     private volatile bool _isBeingReplaced;
-    private bool _overTtlLogged;
-    private byte _loss;
+    private bool _hasLoggedHeldOverTtl;
+    private byte _lossCauseNumber;
     private RedisLease? _lease;
     private WheelLinks _links;
 
@@ -67,7 +67,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
         _owner = owner;
         _terms = terms;
         _deadline = deadline.Ticks;
-        _usesSessionTtlUntil = Session is { } session ? Host.Clock.Now + session.Ttl + LeaseClock.Margin(session.Ttl) : TimeSpan.Zero;
+        _usesSessionTtlUntil = Session is { } session ? Host.Clock.Now + session.Ttl + LeaseClock.GetMargin(session.Ttl) : TimeSpan.Zero;
         _state = terms.MinHold is null ? 0 : Pinned;
         Id = id;
     }
@@ -79,7 +79,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     /// <summary>Gets the lease ID that is stored in Redis.</summary>
     public override string Id { get; }
 
-    public override BatchedTerms Terms => new(LeaseClock.Milliseconds(_renewalTtl), Tokens: 0);
+    public override BatchedTerms Terms => new(LeaseClock.ToMilliseconds(_renewalTtl), TokenCount: 0);
 
     public override LockKeys Keys => _owner.Keys;
 
@@ -125,7 +125,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     {
         get
         {
-            if (LossCause.FromNumber(_loss) is { } recordedCause)
+            if (LossCause.FromNumber(_lossCauseNumber) is { } recordedCause)
                 return recordedCause;
 
             return HasReachedMaxHold ? LossCause.MaxHold : LossCause.Expired;
@@ -173,7 +173,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     ref WheelLinks IScheduled.Links => ref _links;
 
     /// <summary>Gets whether the deadline has reached the maximum hold time, so that renewals can't extend it any further.</summary>
-    private bool HasReachedMaxHold => LocalDeadline >= MaxHoldEndsAt - LeaseClock.Margin(Ttl);
+    private bool HasReachedMaxHold => LocalDeadline >= MaxHoldEndsAt - LeaseClock.GetMargin(Ttl);
 
     /// <inheritdoc cref="IsOver"/>
     public bool IsOverAt(TimeSpan now) => HasEnded || Session is { HasEnded: true } || now >= ExpiresAt;
@@ -187,14 +187,14 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     public void AssignTo(RedisLease lease)
     {
         var isFirstLease = Interlocked.Exchange(ref _lease, lease) is null;
-        _overTtlLogged = false;
+        _hasLoggedHeldOverTtl = false;
         Host.OnGranted(lease);
 
         // Renewals might have stopped because the previous lease reached its maximum hold time.
         if (isFirstLease || _terms.MaxHold is not null)
         {
-            var ttlStartedAt = LocalDeadline + LeaseClock.Margin(EffectiveTtl) - EffectiveTtl;
-            ScheduleNext(LeaseClock.RenewalDue(ttlStartedAt, EffectiveTtl));
+            var ttlStartedAt = LocalDeadline + LeaseClock.GetMargin(EffectiveTtl) - EffectiveTtl;
+            ScheduleNext(LeaseClock.GetRenewalTime(ttlStartedAt, EffectiveTtl));
         }
 
         if (HasEnded)
@@ -202,7 +202,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     }
 
     /// <summary>Extends the deadline after a call that was sent at <paramref name="sent"/> has reset the TTL in Redis.</summary>
-    public void OnExtended(TimeSpan sent) => ExtendDeadline(LeaseClock.Deadline(sent, GetEffectiveTtl(sent, Ttl)));
+    public void OnExtended(TimeSpan sent) => ExtendDeadline(LeaseClock.GetDeadline(sent, GetEffectiveTtl(sent, Ttl)));
 
     /// <summary>
     /// Prevents the entry from passing to another lease in this process. This method is a full memory barrier, which is required because the caller
@@ -270,8 +270,8 @@ internal sealed class LockEntry : BatchedCall, IScheduled
 
         // If the session was lost because the provider was disposed, report the shutdown as the cause.
         if (cause is null && Session is { IsOver: true } session)
-            cause = LossCause.FromNumber(session._loss) == LossCause.Shutdown ? LossCause.Shutdown : LossCause.Session;
-        _loss = cause?.Number ?? 0;
+            cause = LossCause.FromNumber(session._lossCauseNumber) == LossCause.Shutdown ? LossCause.Shutdown : LossCause.Session;
+        _lossCauseNumber = cause?.Number ?? 0;
         var previousState = Interlocked.Or(ref _state, Ended);
         if ((previousState & Ended) != 0)
             return false;
@@ -293,7 +293,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
         Lose(LossCause.Rejected);
 
         // During a shutdown, the entry is already inactive but still awaits its release, which must report this loss.
-        if (LossCause.FromNumber(_loss) == LossCause.Shutdown)
+        if (LossCause.FromNumber(_lossCauseNumber) == LossCause.Shutdown)
             Interlocked.Or(ref _state, Lost);
     }
 
@@ -311,7 +311,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
             return;
         }
 
-        LogOverTtlOnce(now);
+        LogHeldOverTtlOnce(now);
         ScheduleNext(LocalDeadline);
         if (HasReachedMaxHold)
             return;
@@ -333,7 +333,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
         }
         else if (_isBeingReplaced)
         {
-            ScheduleNext(Host.Clock.Now + LeaseClock.RetryAfter(Ttl));
+            ScheduleNext(Host.Clock.Now + LeaseClock.GetRetryDelay(Ttl));
         }
         else
         {
@@ -356,15 +356,15 @@ internal sealed class LockEntry : BatchedCall, IScheduled
         // A session can have 100,000 leases, so only a failed renewal of the session itself is logged.
         if (Session is null && _lease is { } lease)
             Host.OnRenewalFailed(lease, ExpiresAt - now, failure);
-        ScheduleNext(now + LeaseClock.RetryAfter((Session ?? this).Ttl));
+        ScheduleNext(now + LeaseClock.GetRetryDelay((Session ?? this).Ttl));
         EndRenewal();
     }
 
     private void OnRenewed(TimeSpan sent, TimeSpan ttl)
     {
         var effectiveTtl = GetEffectiveTtl(sent, ttl);
-        ExtendDeadline(LeaseClock.Deadline(sent, effectiveTtl));
-        ScheduleNext(LeaseClock.RenewalDue(sent, effectiveTtl));
+        ExtendDeadline(LeaseClock.GetDeadline(sent, effectiveTtl));
+        ScheduleNext(LeaseClock.GetRenewalTime(sent, effectiveTtl));
     }
 
     /// <summary>
@@ -455,14 +455,14 @@ internal sealed class LockEntry : BatchedCall, IScheduled
             Host.Wheel.Cancel(this);
     }
 
-    private void LogOverTtlOnce(TimeSpan now)
+    private void LogHeldOverTtlOnce(TimeSpan now)
     {
-        if (_overTtlLogged || Session is not null)
+        if (_hasLoggedHeldOverTtl || Session is not null)
             return;
         if (_lease is not { } lease || now - lease.GrantedAt < Ttl)
             return;
 
-        _overTtlLogged = true;
+        _hasLoggedHeldOverTtl = true;
         Host.OnHeldOverTtl(lease, Ttl);
     }
 }

@@ -16,6 +16,6 @@ internal readonly record struct MinHoldEnd(TimeSpan Time, long Token = 0)
     public long GetMaxRemainingMilliseconds(TimeSpan now)
     {
         var remaining = Token == 0 ? Time - now : Time;
-        return Math.Max(LeaseClock.Milliseconds(remaining), 0);
+        return Math.Max(LeaseClock.ToMilliseconds(remaining), 0);
     }
 }

@@ -13,7 +13,7 @@ namespace RedisLocking.Leases;
 internal class RedisLease : LockLease, IBackgroundReleasable
 {
     private readonly LockEntry _entry;
-    private readonly int _pass;
+    private readonly int _leaseIndex;
     private volatile bool _guardsData;
     private TimeSpan _minHoldDelay;
 
@@ -22,7 +22,7 @@ internal class RedisLease : LockLease, IBackgroundReleasable
         : base(token)
     {
         _entry = entry;
-        _pass = pass;
+        _leaseIndex = pass;
     }
 
     public override LockName Name => _entry.Keys.Name;
@@ -48,7 +48,7 @@ internal class RedisLease : LockLease, IBackgroundReleasable
     /// <summary>Gets the time from which <see cref="MinHold"/> is measured.</summary>
     public TimeSpan MinHoldStartedAt => GrantedAt + _minHoldDelay;
 
-    public override string LeaseId => _pass == 0 ? _entry.Id : string.Create(CultureInfo.InvariantCulture, $"{_entry.Id}.{_pass}");
+    public override string LeaseId => _leaseIndex == 0 ? _entry.Id : string.Create(CultureInfo.InvariantCulture, $"{_entry.Id}.{_leaseIndex}");
 
     /// <summary>
     /// Gets an estimate of how many more times the lock entry can pass to another lease in this process. The value is read without the gate.

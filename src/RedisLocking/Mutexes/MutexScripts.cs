@@ -6,18 +6,18 @@ namespace RedisLocking.Mutexes;
 /// <summary>Provides the scripts for mutexes.</summary>
 internal static class MutexScripts
 {
-    public static readonly LockScripts All = Load(holdOff: null);
+    public static readonly LockScripts Default = Load(holdOff: null);
 
     public static readonly RedisScript Pin = RedisScript.Load("Mutexes/pin.lua");
 
     /// <summary>Returns the scripts for the specified restart hold-off.</summary>
     /// <param name="holdOff">How long a server grants no locks after it was started, flushed or promoted, or null for no hold-off.</param>
-    public static LockScripts For(TimeSpan? holdOff) => holdOff is null ? All : Load(holdOff);
+    public static LockScripts For(TimeSpan? holdOff) => holdOff is null ? Default : Load(holdOff);
 
     private static LockScripts Load(TimeSpan? holdOff) => new(
         AcquireArgumentCount: 2,
-        Acquire: RedisScript.LoadWithSingle(holdOff, "Mutexes/acquire.lua", "Mutexes/acquire-single.lua"),
-        Release: RedisScript.LoadWithSingle(holdOff, "Mutexes/release.lua", "Mutexes/release-single.lua").AsDeleteIfEqual(),
+        Acquire: RedisScript.LoadWithFastPath(holdOff, "Mutexes/acquire.lua", "Mutexes/acquire-single.lua"),
+        Release: RedisScript.LoadWithFastPath(holdOff, "Mutexes/release.lua", "Mutexes/release-single.lua").AsDeleteIfEqual(),
         Renew: RedisScript.Load("Mutexes/renew.lua"),
         Extend: RedisScript.Load("Mutexes/extend.lua"),
         Poll: RedisScript.LoadGranting(holdOff, "Mutexes/ask.lua"),

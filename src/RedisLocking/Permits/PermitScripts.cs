@@ -6,21 +6,21 @@ namespace RedisLocking.Permits;
 /// <summary>Provides the scripts for reader-writer locks and semaphores.</summary>
 internal static class PermitScripts
 {
-    public static readonly LockScripts All = Load(holdOff: null);
+    public static readonly LockScripts Default = Load(holdOff: null);
 
     public static readonly RedisScript Downgrade = LoadDowngrade(holdOff: null);
 
     /// <summary>Returns the scripts for the specified restart hold-off.</summary>
     /// <param name="holdOff">How long a server grants no locks after it was started, flushed or promoted, or null for no hold-off.</param>
-    public static LockScripts For(TimeSpan? holdOff) => holdOff is null ? All : Load(holdOff);
+    public static LockScripts For(TimeSpan? holdOff) => holdOff is null ? Default : Load(holdOff);
 
     /// <inheritdoc cref="For"/>
     public static RedisScript DowngradeFor(TimeSpan? holdOff) => holdOff is null ? Downgrade : LoadDowngrade(holdOff);
 
     private static LockScripts Load(TimeSpan? holdOff) => new(
         AcquireArgumentCount: 6,
-        Acquire: RedisScript.LoadWithSingle(holdOff, "Permits/acquire.lua", "Permits/acquire-single.lua"),
-        Release: RedisScript.LoadWithSingle(holdOff, "Permits/release.lua", "Permits/release-single.lua"),
+        Acquire: RedisScript.LoadWithFastPath(holdOff, "Permits/acquire.lua", "Permits/acquire-single.lua"),
+        Release: RedisScript.LoadWithFastPath(holdOff, "Permits/release.lua", "Permits/release-single.lua"),
         Renew: RedisScript.Load("Permits/renew.lua").Unflagged(),
         Extend: RedisScript.Load("Permits/extend.lua"),
         Poll: RedisScript.LoadGranting(holdOff, "Permits/ask.lua"),

@@ -71,14 +71,14 @@ internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, LockEn
     /// </summary>
     private async ValueTask<ILockLease> TakeOverAsync(ILockLease next, LockMode nextMode)
     {
-        if (!TryExchange(nextMode))
+        if (!TryMarkReplaced(nextMode))
         {
             await next.DisposeAsync().ConfigureAwait(false);
             ThrowIfLost();
         }
 
-        ContinueAs((LockLease)next);
-        EndExchanged();
+        RecordReplacement((LockLease)next);
+        CompleteReplacement();
         Entry.Supersede();
         return next;
     }

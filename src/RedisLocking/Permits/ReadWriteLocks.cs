@@ -61,7 +61,7 @@ internal sealed class ReadWriteLocks
             () => _services.Sweep(_store, writer.Keys, id)).ConfigureAwait(false);
         if (token is not { } granted)
             return null;
-        return _table.Adopt(Reader, writer.Keys, writer.LeaseTerms, id, LeaseClock.Deadline(sent, writer.Ttl), granted);
+        return _table.Adopt(Reader, writer.Keys, writer.LeaseTerms, id, LeaseClock.GetDeadline(sent, writer.Ttl), granted);
     }
 
     private async Task<long> DowngradeAsync(LockEntry writer, string readerId, TimeSpan deadline)
@@ -69,7 +69,7 @@ internal sealed class ReadWriteLocks
         var reply = await _store.RunOnLockAsync(
             _downgrade,
             writer.Keys,
-            [writer.Id, readerId, LeaseClock.Milliseconds(writer.Ttl), LeaseClock.Milliseconds(WaitTimes.HandoffWindow), _store.Channels],
+            [writer.Id, readerId, LeaseClock.ToMilliseconds(writer.Ttl), LeaseClock.ToMilliseconds(WaitTimes.HandoffWindow), _store.Channels],
             deadline).ConfigureAwait(false);
         return (long)reply;
     }

@@ -9,7 +9,7 @@ namespace RedisLocking.Permits;
 /// and the others log a warning once.
 /// </summary>
 internal sealed class SemaphoreKind(int permits, PermitCountMismatchLog mismatchLog, LockStore store, ContentionServices services)
-    : PermitKind(LockKinds.Semaphore, KindSuffix.Semaphore(permits), store, services)
+    : PermitKind(LockKinds.Semaphore, KindSuffix.ForSemaphore(permits), store, services)
 {
     public override bool ExcludesItself => false;
 

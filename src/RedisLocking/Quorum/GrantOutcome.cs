@@ -28,13 +28,13 @@ internal readonly record struct GrantOutcome
     public FencingToken Token { get; private init; }
 
     /// <summary>Gets the number of reserved fencing tokens, starting at <see cref="Token"/>.</summary>
-    public int Tokens { get; private init; }
+    public int TokenCount { get; private init; }
 
     /// <summary>Gets a value indicating whether another process is waiting.</summary>
-    public bool OthersWait { get; private init; }
+    public bool HasOtherWaiters { get; private init; }
 
     /// <summary>Gets the maximum time until a majority of the servers is free, unless the holder renews its lease. It's 0 for a split vote.</summary>
-    public long Milliseconds { get; private init; }
+    public long MillisecondsUntilFree { get; private init; }
 
     /// <summary>
     /// Gets the reason why the lock is unavailable. For a split vote, gets the failure to report if the retries fail too, or null
@@ -42,10 +42,10 @@ internal readonly record struct GrantOutcome
     /// </summary>
     public StoreFailure? Failure { get; private init; }
 
-    public static GrantOutcome Granted(long token, int tokens, bool othersWait) =>
-        new() { Status = GrantStatus.Granted, Token = new FencingToken(token), Tokens = tokens, OthersWait = othersWait };
+    public static GrantOutcome Granted(long token, int tokenCount, bool hasOtherWaiters) =>
+        new() { Status = GrantStatus.Granted, Token = new FencingToken(token), TokenCount = tokenCount, HasOtherWaiters = hasOtherWaiters };
 
-    public static GrantOutcome Held(long milliseconds) => new() { Status = GrantStatus.Held, Milliseconds = milliseconds };
+    public static GrantOutcome Held(long milliseconds) => new() { Status = GrantStatus.Held, MillisecondsUntilFree = milliseconds };
 
     public static GrantOutcome Split(StoreFailure? failure = null) => new() { Status = GrantStatus.Split, Failure = failure };
 

@@ -6,31 +6,31 @@ namespace RedisLocking.Quorum;
 /// Counts the votes for a renewal or release, to which each server replies with yes or no. The result is known as soon as a majority agrees, or as
 /// soon as so many servers have failed that no majority is possible.
 /// </summary>
-internal sealed class QuorumCall(BatchedCall call, int servers, Action<bool>? onOthersWait = null) : IVoteCounter
+internal sealed class QuorumCall(BatchedCall call, int serverCount, Action<bool>? onOthersWait = null) : IVoteCounter
 {
     // The reply to a release if the server had the lease and another process is waiting.
-    private const long OthersWait = 2;
+    private const long HasWaitersReply = 2;
 
     private readonly Lock _gate = new();
-    private readonly int _majority = (servers / 2) + 1;
-    private int _yes;
-    private int _no;
+    private readonly int _majority = (serverCount / 2) + 1;
+    private int _yesVotes;
+    private int _noVotes;
     private StoreFailure? _failure;
-    private int _failed;
-    private bool _othersWait;
-    private volatile bool _decided;
+    private int _failureCount;
+    private bool _hasOtherWaiters;
+    private volatile bool _isDecided;
 
-    public bool IsDecided => _decided;
+    public bool IsDecided => _isDecided;
 
     public void OnReply(QuorumRequest vote, long reply)
     {
         lock (_gate)
         {
-            _othersWait |= reply == OthersWait;
+            _hasOtherWaiters |= reply == HasWaitersReply;
             if (reply != 0)
-                _yes++;
+                _yesVotes++;
             else
-                _no++;
+                _noVotes++;
         }
 
         Decide();
@@ -40,8 +40,8 @@ internal sealed class QuorumCall(BatchedCall call, int servers, Action<bool>? on
     {
         lock (_gate)
         {
-            _failed++;
-            var message = $"no {_majority} of the {servers} servers returned the same result; {vote.Server.Name}: {failure.Message}";
+            _failureCount++;
+            var message = $"no {_majority} of the {serverCount} servers returned the same result; {vote.Server.Name}: {failure.Message}";
             _failure = new StoreFailure(message, mayHaveRun: true, failure);
         }
 
@@ -50,20 +50,20 @@ internal sealed class QuorumCall(BatchedCall call, int servers, Action<bool>? on
 
     private void Decide()
     {
-        bool yes;
-        bool othersWait;
+        bool hasYesMajority;
+        bool hasOtherWaiters;
         StoreFailure? failure;
         lock (_gate)
         {
-            yes = _yes >= _majority;
-            var hasNoMajority = !yes && _no < _majority;
-            var pending = servers - _yes - _no - _failed;
-            var canReachMajority = Math.Max(_yes, _no) + pending >= _majority;
-            if (_decided || (hasNoMajority && canReachMajority))
+            hasYesMajority = _yesVotes >= _majority;
+            var hasNoMajority = !hasYesMajority && _noVotes < _majority;
+            var pending = serverCount - _yesVotes - _noVotes - _failureCount;
+            var canReachMajority = Math.Max(_yesVotes, _noVotes) + pending >= _majority;
+            if (_isDecided || (hasNoMajority && canReachMajority))
                 return;
-            _decided = true;
+            _isDecided = true;
             failure = hasNoMajority ? _failure : null;
-            othersWait = _othersWait;
+            hasOtherWaiters = _hasOtherWaiters;
         }
 
         if (failure is not null)
@@ -72,7 +72,7 @@ internal sealed class QuorumCall(BatchedCall call, int servers, Action<bool>? on
             return;
         }
 
-        onOthersWait?.Invoke(othersWait);
-        call.OnReply(yes ? 1 : 0);
+        onOthersWait?.Invoke(hasOtherWaiters);
+        call.OnReply(hasYesMajority ? 1 : 0);
     }
 }

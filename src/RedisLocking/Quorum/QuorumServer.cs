@@ -18,15 +18,15 @@ internal sealed class QuorumServer
         Name = name;
         Connection = connection;
         Runner = new ScriptRunner(connection, keys, host.Clock) { ClusterUnsupportedReason = "it is sharded, and a quorum needs servers without hash slots" };
-        var waiterTtl = (RedisValue)LeaseClock.Milliseconds(WaitTimes.HandoffWindow);
+        var waiterTtl = (RedisValue)LeaseClock.ToMilliseconds(WaitTimes.HandoffWindow);
         var freedChannel = (RedisValue)keys.FreedChannel;
         Acquires = CreateQueue(new BatchedScript(QuorumScripts.Acquire, TakesToken: true, TakesQueue: true, CommonCount: 2, (terms, arguments) =>
         {
-            arguments[0] = terms.Milliseconds;
+            arguments[0] = terms.TtlMilliseconds;
             arguments[1] = waiterTtl;
         }));
         Extensions = CreateQueue(new BatchedScript(
-            QuorumScripts.Extend, TakesToken: true, TakesQueue: true, CommonCount: 1, static (terms, arguments) => arguments[0] = terms.Milliseconds));
+            QuorumScripts.Extend, TakesToken: true, TakesQueue: true, CommonCount: 1, static (terms, arguments) => arguments[0] = terms.TtlMilliseconds));
         WriteBacks = CreateQueue(new BatchedScript(QuorumScripts.WriteBack, TakesToken: true, TakesQueue: false, CommonCount: 0, static (_, _) => { }));
         Renewals = CreateQueue(BatchedScript.ForRenewals(QuorumScripts.Renew));
         Releases = CreateQueue(new BatchedScript(
@@ -83,7 +83,7 @@ internal sealed class QuorumServer
         var result = await Runner.RunAsync(
             QuorumScripts.Admit,
             _ => [Runner.Keys.GetSlotCounter(slot: 0, cluster: false)],
-            [LeaseClock.Milliseconds(holdOff), mark, lastTokenOfOthers, isUnused ? 1 : 0],
+            [LeaseClock.ToMilliseconds(holdOff), mark, lastTokenOfOthers, isUnused ? 1 : 0],
             Runner.Clock.Now + _operationDeadline).ConfigureAwait(false);
 
         var reply = (RedisResult[])result!;
@@ -96,7 +96,7 @@ internal sealed class QuorumServer
 
     /// <summary>Reads all sections of <c>INFO</c>.</summary>
     /// <exception cref="StoreFailure">The server didn't respond.</exception>
-    public async Task<string> InfoAsync()
+    public async Task<string> ReadInfoAsync()
     {
         var deadline = Runner.Clock.Now + _operationDeadline;
         var info = await Runner.RunAsync(

@@ -23,9 +23,9 @@ internal sealed class QuorumStore : ILockStore
 
     private readonly IReadOnlyList<QuorumServer> _servers;
     private readonly MonotonicClock _clock;
-    private readonly FreedChannel _freed;
-    private readonly ServerRejoin _admission;
-    private readonly UnusedServerAdmission _firstUse;
+    private readonly FreedChannel _freedChannel;
+    private readonly ServerRejoin _rejoin;
+    private readonly UnusedServerAdmission _unusedServerAdmission;
 
     // The locks that this process has just released while other processes were waiting. It lets those processes try first.
     private readonly ConcurrentDictionary<string, TimeSpan> _yielding = new(StringComparer.Ordinal);
@@ -34,21 +34,21 @@ internal sealed class QuorumStore : ILockStore
         IReadOnlyList<QuorumServer> servers,
         MonotonicClock clock,
         FreedChannel freed,
-        ServerRejoin admission,
-        UnusedServerAdmission firstUse,
+        ServerRejoin rejoin,
+        UnusedServerAdmission unusedServerAdmission,
         TimeSpan operationDeadline)
     {
         _servers = servers;
         _clock = clock;
-        _freed = freed;
-        _admission = admission;
-        _firstUse = firstUse;
+        _freedChannel = freed;
+        _rejoin = rejoin;
+        _unusedServerAdmission = unusedServerAdmission;
         OperationDeadline = operationDeadline;
         Acquires = new QuorumQueue(clock, operationDeadline, call => _ = AcquireAsync(call));
         Renewals = new QuorumQueue(clock, operationDeadline, call => SendToAll(call, QuorumRequestKind.Renew, new QuorumCall(call, servers.Count)));
         Releases = new QuorumQueue(clock, operationDeadline, call =>
         {
-            var ballot = new QuorumCall(call, servers.Count, othersWait => Yield(call.Keys.Lock, othersWait));
+            var ballot = new QuorumCall(call, servers.Count, othersWait => YieldIfOthersWait(call.Keys.Lock, othersWait));
             SendToAll(call, QuorumRequestKind.Release, ballot);
         });
     }
@@ -78,26 +78,26 @@ internal sealed class QuorumStore : ILockStore
         if (isYielding && until > _clock.Now)
             await Task.Delay(until - _clock.Now, _clock.Provider).ConfigureAwait(false);
 
-        var call = new AwaitableCall(keys, leaseId, new BatchedTerms(LeaseClock.Milliseconds(ttl), tokens), WaiterMark);
-        var outcome = await RequestVotesAsync(call, extends: false, deadline).ConfigureAwait(false);
+        var call = new AwaitableCall(keys, leaseId, new BatchedTerms(LeaseClock.ToMilliseconds(ttl), tokens), WaiterMark);
+        var outcome = await RequestVotesAsync(call, isExtension: false, deadline).ConfigureAwait(false);
         if (outcome.Status == GrantOutcome.GrantStatus.Split)
-            _freed.Notify(keys.Lock, factor: 2);
+            _freedChannel.Notify(keys.Lock, factor: 2);
         return outcome.Status switch
         {
             GrantOutcome.GrantStatus.Granted =>
-                new AcquireReply(AcquireStatus.Granted, outcome.Token.Value, WaitersAhead: 0, HasOtherPermitCount: false) { Tokens = outcome.Tokens },
+                new AcquireReply(AcquireStatus.Granted, outcome.Token.Value, WaitersAhead: 0, HasOtherPermitCount: false) { TokenCount = outcome.TokenCount },
             _ when outcome.Failure is { } failure => throw failure,
-            _ => new AcquireReply(AcquireStatus.Queued, outcome.Milliseconds, WaitersAhead: 0, HasOtherPermitCount: false),
+            _ => new AcquireReply(AcquireStatus.Queued, outcome.MillisecondsUntilFree, WaitersAhead: 0, HasOtherPermitCount: false),
         };
     }
 
     public async Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline, string[]? otherIds = null)
     {
-        var call = new AwaitableCall(keys, leaseId, new BatchedTerms(LeaseClock.Milliseconds(ttl), tokens));
-        var outcome = await RequestVotesAsync(call, extends: true, deadline).ConfigureAwait(false);
+        var call = new AwaitableCall(keys, leaseId, new BatchedTerms(LeaseClock.ToMilliseconds(ttl), tokens));
+        var outcome = await RequestVotesAsync(call, isExtension: true, deadline).ConfigureAwait(false);
         return outcome.Status switch
         {
-            GrantOutcome.GrantStatus.Granted => new ExtendReply(outcome.Token.Value, outcome.Tokens, outcome.OthersWait),
+            GrantOutcome.GrantStatus.Granted => new ExtendReply(outcome.Token.Value, outcome.TokenCount, outcome.HasOtherWaiters),
             GrantOutcome.GrantStatus.Unavailable => throw outcome.Failure!,
             _ => default, // Too few servers have the lease, regardless of the servers that didn't respond.
         };
@@ -119,7 +119,7 @@ internal sealed class QuorumStore : ILockStore
 
         var call = new AwaitableCall(keys, leaseId);
         var ballot = new QuorumCall(call, _servers.Count);
-        var argument = string.Create(CultureInfo.InvariantCulture, $"{leaseId} {LeaseIdText.Released(leaseId)} {remaining}");
+        var argument = string.Create(CultureInfo.InvariantCulture, $"{leaseId} {LeaseIdText.ToReleasedId(leaseId)} {remaining}");
         foreach (var server in _servers)
             server.MinHolds.Send(new QuorumRequest(call, server, ballot, QuorumRequestKind.Release, argument) { NotBefore = completion.Time });
 
@@ -130,20 +130,20 @@ internal sealed class QuorumStore : ILockStore
     // Acquires the lock for a caller that doesn't wait. A split vote is retried, because one of the concurrent callers must succeed.
     private async Task AcquireAsync(BatchedCall call)
     {
-        var mayBeFirstUse = _firstUse.IsExpected;
+        var mayBeFirstUse = _unusedServerAdmission.IsExpected;
         for (var attempt = 1; ; attempt++)
         {
             call.OnSending(_clock.Now);
-            var outcome = await RequestVotesAsync(call, extends: false, call.Deadline).ConfigureAwait(false);
+            var outcome = await RequestVotesAsync(call, isExtension: false, call.Deadline).ConfigureAwait(false);
             switch (outcome.Status)
             {
                 case GrantOutcome.GrantStatus.Granted:
-                    if (outcome.Tokens < call.Terms.Tokens)
-                        call.OnFewerTokens(outcome.Tokens);
+                    if (outcome.TokenCount < call.Terms.TokenCount)
+                        call.OnFewerTokens(outcome.TokenCount);
                     call.OnReply(outcome.Token.Value);
                     return;
                 case GrantOutcome.GrantStatus.Unavailable when mayBeFirstUse && outcome.Failure!.IsPermanent:
-                    var canRetry = await _firstUse.TryAdmitAsync(call.Deadline).ConfigureAwait(false);
+                    var canRetry = await _unusedServerAdmission.TryAdmitAsync(call.Deadline).ConfigureAwait(false);
                     if (!canRetry)
                     {
                         call.OnFailure(outcome.Failure!);
@@ -158,7 +158,7 @@ internal sealed class QuorumStore : ILockStore
                     call.OnFailure(outcome.Failure!);
                     return;
                 case GrantOutcome.GrantStatus.Split when attempt < MaxAttempts:
-                    await Task.Delay(_freed.GetRandomDelay(attempt), _clock.Provider).ConfigureAwait(false);
+                    await Task.Delay(_freedChannel.GetRandomDelay(attempt), _clock.Provider).ConfigureAwait(false);
 
                     // Use a new ID, because a release from the previous attempt might still be in flight and must not remove a vote
                     // of the next attempt.
@@ -168,15 +168,15 @@ internal sealed class QuorumStore : ILockStore
                     if (outcome.Failure is { } failure)
                         call.OnFailure(failure);
                     else
-                        call.OnReply(-Math.Max(outcome.Milliseconds, 1));
+                        call.OnReply(-Math.Max(outcome.MillisecondsUntilFree, 1));
                     return;
             }
         }
     }
 
-    private async Task<GrantOutcome> RequestVotesAsync(BatchedCall call, bool extends, TimeSpan deadline)
+    private async Task<GrantOutcome> RequestVotesAsync(BatchedCall call, bool isExtension, TimeSpan deadline)
     {
-        var ballot = new QuorumAcquire(call, _servers, _clock, extends, _admission);
+        var ballot = new QuorumAcquisition(call, _servers, _clock, isExtension, _rejoin);
         var completion = BlockedThread.Relay(ballot.RunAsync());
         try
         {
@@ -184,7 +184,7 @@ internal sealed class QuorumStore : ILockStore
             var timeout = remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero;
             var outcome = await completion.WaitAsync(timeout, _clock.Provider).ConfigureAwait(false);
             if (outcome.Status != GrantOutcome.GrantStatus.Unavailable)
-                _firstUse.MarkUsed();
+                _unusedServerAdmission.MarkUsed();
             return outcome;
         }
         catch (TimeoutException)
@@ -203,7 +203,7 @@ internal sealed class QuorumStore : ILockStore
         }
     }
 
-    private void Yield(string lockKey, bool othersWait)
+    private void YieldIfOthersWait(string lockKey, bool othersWait)
     {
         if (othersWait)
             _ = YieldAsync(lockKey);
@@ -211,9 +211,9 @@ internal sealed class QuorumStore : ILockStore
 
     private async Task YieldAsync(string lockKey)
     {
-        var until = _clock.Now + WaitTimes.Yield;
+        var until = _clock.Now + WaitTimes.QuorumYieldTime;
         _yielding[lockKey] = until;
-        await Task.Delay(WaitTimes.Yield, _clock.Provider).ConfigureAwait(false);
+        await Task.Delay(WaitTimes.QuorumYieldTime, _clock.Provider).ConfigureAwait(false);
         _yielding.TryRemove(KeyValuePair.Create(lockKey, until));
     }
 }

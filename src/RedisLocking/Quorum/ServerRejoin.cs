@@ -37,7 +37,7 @@ internal sealed class ServerRejoin : IDisposable
     public TimeSpan HoldOff => _holdOff;
 
     /// <summary>Starts readmitting a server that has reported that it isn't a member. Does nothing if that's already in progress.</summary>
-    public void Begin(QuorumServer server)
+    public void Start(QuorumServer server)
     {
         if (_closedToken.IsCancellationRequested)
             return;

@@ -85,7 +85,7 @@ internal sealed class UnusedServerAdmission(IReadOnlyList<QuorumServer> servers,
         var isUnused = !state.IsMember && state.LastToken == 0;
         if (isUnused)
         {
-            var info = await server.InfoAsync().ConfigureAwait(false);
+            var info = await server.ReadInfoAsync().ConfigureAwait(false);
             isUnused = HasLostNothing(info);
         }
 
@@ -97,15 +97,15 @@ internal sealed class UnusedServerAdmission(IReadOnlyList<QuorumServer> servers,
     private bool HasLostNothing(string info)
     {
         // The uptime is a difference of whole seconds, so it can be up to a second too high.
-        var isOldEnough = long.TryParse(Field("uptime_in_seconds"), CultureInfo.InvariantCulture, out var uptime) && uptime - 1 >= holdOff.TotalSeconds;
+        var isOldEnough = long.TryParse(GetField("uptime_in_seconds"), CultureInfo.InvariantCulture, out var uptime) && uptime - 1 >= holdOff.TotalSeconds;
 
         // The server has just run a script, so if the statistics show none, a proxy is hiding them.
-        var hasStatistics = (Field("cmdstat_eval") ?? Field("cmdstat_evalsha")) is not null;
-        var wasNeverFlushed = hasStatistics && FlushStatistics.All(statistic => Field(statistic) is null);
-        var wasNeverPromoted = Field("master_replid2")?.Trim('0') == "";
-        var hasNeverEvicted = Field("evicted_keys") == "0";
+        var hasStatistics = (GetField("cmdstat_eval") ?? GetField("cmdstat_evalsha")) is not null;
+        var wasNeverFlushed = hasStatistics && FlushStatistics.All(statistic => GetField(statistic) is null);
+        var wasNeverPromoted = GetField("master_replid2")?.Trim('0') == "";
+        var hasNeverEvicted = GetField("evicted_keys") == "0";
         return isOldEnough && wasNeverFlushed && hasNeverEvicted && wasNeverPromoted;
 
-        string? Field(string name) => ServerQuery.GetField(info, name);
+        string? GetField(string name) => ServerQuery.GetField(info, name);
     }
 }

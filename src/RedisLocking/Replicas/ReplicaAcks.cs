@@ -14,19 +14,19 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
     private const int MaxGrantsPerRound = 256;
     private const CommandFlags OnThisPrimary = ScriptRunner.OnPrimary | CommandFlags.NoRedirect;
 
-    private static readonly RedisScript Confirm = RedisScript.Load("Replicas/confirm.lua");
-    private static readonly RedisValue KeyTtl = LeaseClock.Milliseconds(TimeSpan.FromMinutes(1));
+    private static readonly RedisScript ConfirmScript = RedisScript.Load("Replicas/confirm.lua");
+    private static readonly RedisValue KeyTtl = LeaseClock.ToMilliseconds(TimeSpan.FromMinutes(1));
 
-    private readonly int _replicas;
-    private readonly long _milliseconds;
+    private readonly int _requiredReplicas;
+    private readonly long _waitMilliseconds;
     private readonly TimeSpan _timeout;
     private readonly ScriptRunner _runner;
-    private readonly Rounds<PendingGrant, Acknowledgment?> _rounds;
+    private readonly RequestCoalescer<PendingGrant, Acknowledgment?> _rounds;
 
     public ReplicaAcks(int replicas, TimeSpan replicaTimeout, ScriptRunner runner, TimeSpan operationDeadline)
     {
-        _replicas = replicas;
-        _milliseconds = LeaseClock.Milliseconds(replicaTimeout);
+        _requiredReplicas = replicas;
+        _waitMilliseconds = LeaseClock.ToMilliseconds(replicaTimeout);
         _runner = runner;
         _rounds = new(MaxGrantsPerRound, Send);
 
@@ -44,10 +44,10 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         var acknowledgment = await GetAcknowledgmentAsync(grant).ConfigureAwait(false);
         if (!acknowledgment.IsHeld)
             throw CreateFailure("the server whose replicas were checked does not have the lease");
-        if (acknowledgment.Replicas < _replicas)
+        if (acknowledgment.Replicas < _requiredReplicas)
         {
             throw CreateFailure(string.Create(
-                CultureInfo.InvariantCulture, $"only {acknowledgment.Replicas} of {_replicas} replicas acknowledged it within {_milliseconds} ms"));
+                CultureInfo.InvariantCulture, $"only {acknowledgment.Replicas} of {_requiredReplicas} replicas acknowledged it within {_waitMilliseconds} ms"));
         }
     }
 
@@ -61,7 +61,7 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         {
             try
             {
-                var acknowledgment = await _runner.RunAsync(grant, JoinAsync, grant.Deadline, Confirm).ConfigureAwait(false);
+                var acknowledgment = await _runner.RunAsync(grant, JoinAsync, grant.Deadline, ConfirmScript).ConfigureAwait(false);
                 if (acknowledgment is not null)
                     return acknowledgment;
             }
@@ -94,7 +94,7 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         var confirmations = new Dictionary<PendingGrant, (Task<string?> Held, int Index)>(ReferenceEqualityComparer.Instance);
         foreach (var slot in round.GroupBy(GetGroupTag, StringComparer.Ordinal))
         {
-            var held = ConfirmAsync(primary, _runner.Keys.Acks(slot.Key), [.. slot]);
+            var held = ConfirmAsync(primary, _runner.Keys.GetAcksKey(slot.Key), [.. slot]);
             foreach (var (index, grant) in slot.Index())
                 confirmations[grant] = (held, index);
         }
@@ -125,8 +125,8 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         RedisValue[] arguments = [KeyTtl, .. grants.Select(grant => (RedisValue)grant.LeaseId)];
         var database = primary.Multiplexer.GetDatabase();
         var held = Array.Exists(grants, grant => grant.SendsScript)
-            ? database.ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(Confirm, keys, arguments), OnThisPrimary)
-            : database.ScriptEvaluateAsync(Confirm.Hash, keys, arguments, OnThisPrimary);
+            ? database.ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(ConfirmScript, keys, arguments), OnThisPrimary)
+            : database.ScriptEvaluateAsync(ConfirmScript.Hash, keys, arguments, OnThisPrimary);
         var reached = PrimaryLookup.FindAsync(primary.Multiplexer, keys[1]);
         await Task.WhenAll(held, reached).ConfigureAwait(false);
         var reachedServer = await reached.ConfigureAwait(false);
@@ -141,7 +141,7 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
     /// </summary>
     private async Task<int?> CountReplicasAsync(IServer primary, long socketsBefore)
     {
-        var replicas = (int)await primary.ExecuteAsync("WAIT", _replicas, _milliseconds).ConfigureAwait(false);
+        var replicas = (int)await primary.ExecuteAsync("WAIT", _requiredReplicas, _waitMilliseconds).ConfigureAwait(false);
         return GetSocketCount(primary) == socketsBefore ? replicas : null;
     }
 

@@ -41,7 +41,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
     private const int MinInFlight = 4;
 
     // The number of calls that is enough to amortize the cost of a dispatch.
-    private const int FullBatch = BatchedScript.MaxForegroundLocks;
+    private const int FullBatchSize = BatchedScript.MaxForegroundLocks;
 
     // The number of consecutive slow replies that indicates network latency rather than a temporary load spike.
     private const int SlowReplyThreshold = 32;
@@ -54,7 +54,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
     private int _dispatchesInFlight;
     private int _callsInFlight;
     private TimeSpan _lastDispatch;
-    private bool _awaitsFlush;
+    private bool _isFlushScheduled;
     private int _slowReplies;
 
     /// <summary>Adds a call. Returns the batches to send now as a linked list, or null if there are none.</summary>
@@ -72,14 +72,14 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
             call.Deadline = now + timeout;
             pending.Add(call, alone);
             if (!_waiting.Contains(pending))
-                _waiting.Insert(pending.GoesFirst ? 0 : _waiting.Count, pending);
+                _waiting.Insert(pending.IsSentFirst ? 0 : _waiting.Count, pending);
             var isCallerBlocked = !pending.InBackground && BlockedThread.Current is not null;
             var next = TakeNext_NeedsGate(now, ref late, takesAll: isCallerBlocked);
             pending.StartTimer(now);
 
             var hasNetworkLatency = _slowReplies == SlowReplyThreshold;
-            needsFlush = next is null && !_awaitsFlush && _dispatchesInFlight < maxInFlight && hasNetworkLatency;
-            _awaitsFlush |= needsFlush;
+            needsFlush = next is null && !_isFlushScheduled && _dispatchesInFlight < maxInFlight && hasNetworkLatency;
+            _isFlushScheduled |= needsFlush;
             return next;
         }
     }
@@ -89,7 +89,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
     {
         lock (_gate)
         {
-            _awaitsFlush = false;
+            _isFlushScheduled = false;
             var now = clock.Now;
             _lastDispatch = now - MaxDelay;
             return TakeNext_NeedsGate(now, ref late);
@@ -197,11 +197,11 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
         if (_callsInFlight < MinInFlight)
             return true;
 
-        var hasEnoughQueuedCalls = WaitingCount_NeedsGate() >= Math.Min(_callsInFlight, FullBatch);
+        var hasEnoughQueuedCalls = CountWaitingCalls_NeedsGate() >= Math.Min(_callsInFlight, FullBatchSize);
         return hasEnoughQueuedCalls || now - _lastDispatch >= MaxDelay;
     }
 
-    private int WaitingCount_NeedsGate()
+    private int CountWaitingCalls_NeedsGate()
     {
         var count = 0;
         foreach (var pending in _waiting)

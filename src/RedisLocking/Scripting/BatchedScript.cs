@@ -35,7 +35,7 @@ internal sealed record BatchedScript(
     private const int MaxBackgroundLocks = 256;
 
     /// <summary>The reply for a lock that failed. The script returns the actual error only if it's called for that lock alone.</summary>
-    public const long Error = -9007199254740992;
+    public const long ErrorReply = -9007199254740992;
 
     /// <summary>Gets the maximum number of locks in one script call.</summary>
     public int MaxLocksPerCall => InBackground ? MaxBackgroundLocks : MaxForegroundLocks;
@@ -54,7 +54,7 @@ internal sealed record BatchedScript(
 
     /// <summary>Creates the description of a script that renews leases.</summary>
     public static BatchedScript ForRenewals(RedisScript renew, bool takesLeader = false) =>
-        new(renew, TakesToken: false, TakesQueue: false, CommonCount: 1, static (terms, arguments) => arguments[0] = terms.Milliseconds)
+        new(renew, TakesToken: false, TakesQueue: false, CommonCount: 1, static (terms, arguments) => arguments[0] = terms.TtlMilliseconds)
         {
             InBackground = true,
             TakesLeader = takesLeader,
@@ -68,5 +68,5 @@ internal sealed record BatchedScript(
         return sharedKeys + (locks * keysPerLock);
     }
 
-    public int ArgumentCount(int locks) => CommonCount + locks;
+    public int GetArgumentCount(int locks) => CommonCount + locks;
 }

@@ -13,14 +13,14 @@ internal static class HashSlot
     // The length of the longest 32-bit integer in decimal notation, including the sign.
     private const int MaxInt32Length = 11;
 
-    private static readonly ushort[] Crc = CreateCrcTable();
+    private static readonly ushort[] CrcTable = CreateCrcTable();
     private static readonly Lazy<string[]> Tags = new(FindTags);
 
     public static int FromTag(ReadOnlySpan<byte> hashTag)
     {
         ushort crc = 0;
         foreach (var value in hashTag)
-            crc = (ushort)((crc << 8) ^ Crc[(crc >> 8) ^ value]);
+            crc = (ushort)((crc << 8) ^ CrcTable[(crc >> 8) ^ value]);
         return crc % Count;
     }
 

@@ -13,15 +13,15 @@ internal sealed class KeySpace(string prefix)
     private readonly byte[] _lockKeyPrefix = Encoding.UTF8.GetBytes(prefix + ":{");
 
     /// <summary>Gets two keys whose hash slots are far apart. They're used, without being accessed, to probe whether the server has hash slots.</summary>
-    public RedisKey[] InTwoSlots => [prefix + ":token:{3}", prefix + ":token:{0}"];
+    public RedisKey[] CrossSlotProbeKeys => [prefix + ":token:{3}", prefix + ":token:{0}"];
 
     /// <summary>
     /// Gets two keys that have different hash tags but the same slot. They're used to probe whether the server hashes keys like Redis Cluster.
     /// </summary>
-    public RedisKey[] InOneSlot => [prefix + ":token:{a}", GetSlotCounter(GetSlot("a"), cluster: true)];
+    public RedisKey[] SameSlotProbeKeys => [prefix + ":token:{a}", GetSlotCounter(GetSlot("a"), cluster: true)];
 
     /// <summary>Gets a key that never exists, which is used to probe whether a command is allowed.</summary>
-    public RedisKey Missing => prefix + ":{a}:none";
+    public RedisKey NonexistentKey => prefix + ":{a}:none";
 
     /// <summary>Gets the key that stores the reports of long waits for deadlock detection.</summary>
     public RedisKey Waits { get; } = prefix + ":waits";
@@ -96,7 +96,7 @@ internal sealed class KeySpace(string prefix)
     }
 
     /// <summary>Returns the key of a lock in UTF-8, which takes half the memory of a string.</summary>
-    public byte[] LockKey(LockName name)
+    public byte[] GetLockKey(LockName name)
     {
         var escaped = Escape(name.Value);
         var key = new byte[_lockKeyPrefix.Length + Encoding.UTF8.GetByteCount(escaped) + 1];
@@ -122,7 +122,7 @@ internal sealed class KeySpace(string prefix)
     public RedisKey GetLockCounter(LockName name) => $"{prefix}:token:{{{Escape(name.Value)}}}:expiring";
 
     /// <summary>Returns the key that is written before waiting for replicas. In a Cluster, it includes the specified hash tag.</summary>
-    public RedisKey Acks(string? tag) => tag is null ? prefix + ":acks" : $"{prefix}:acks:{{{tag}}}";
+    public RedisKey GetAcksKey(string? tag) => tag is null ? prefix + ":acks" : $"{prefix}:acks:{{{tag}}}";
 
     /// <summary>Returns the hash slot of all keys of a lock.</summary>
     public static int GetSlot(LockName name) => HashSlot.FromTag(Encoding.UTF8.GetBytes(Escape(name.Value)));

@@ -27,7 +27,7 @@ internal sealed class LockKeys(KeySpace keySpace, LockName name)
     }
 
     /// <summary>Gets <see cref="Lock"/> as UTF-8 bytes, without allocating a string.</summary>
-    public byte[] LockBytes => _lock ??= keySpace.LockKey(name);
+    public byte[] LockBytes => _lock ??= keySpace.GetLockKey(name);
 
     /// <summary>Gets the key of the waiter queue.</summary>
     public string Queue => Lock + QueueSuffix;

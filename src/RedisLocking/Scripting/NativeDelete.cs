@@ -65,7 +65,7 @@ internal sealed class NativeDelete(KeySpace keys)
 
         try
         {
-            var call = client.GetDatabase().ExecuteAsync(command.Name, command.Arguments(key, value), ScriptRunner.OnPrimary);
+            var call = client.GetDatabase().ExecuteAsync(command.Name, command.GetArguments(key, value), ScriptRunner.OnPrimary);
             var deletedKeys = (long)await BlockedThread.Relay(call).ConfigureAwait(false);
             if (deletedKeys == 1)
                 return true;
@@ -117,13 +117,13 @@ internal sealed class NativeDelete(KeySpace keys)
             return null;
 
         RedisValue[] call = found.Condition is null ? [found.Name, ""] : [found.Name, found.Condition, ""];
-        var reply = await SendAsync(client, "EVAL", ScriptRunner.GetEvalArguments(DeniedScript, [keys.Missing], call)).ConfigureAwait(false);
+        var reply = await SendAsync(client, "EVAL", ScriptRunner.GetEvalArguments(DeniedScript, [keys.NonexistentKey], call)).ConfigureAwait(false);
         var isDenied = (long)reply == 1;
         if (isDenied)
             return null;
 
         // Only an actual call shows whether the client and any proxy allow the command.
-        await SendAsync(client, found.Name, found.Arguments(keys.Missing, "")).ConfigureAwait(false);
+        await SendAsync(client, found.Name, found.GetArguments(keys.NonexistentKey, "")).ConfigureAwait(false);
         return found;
     }
 
@@ -137,6 +137,6 @@ internal sealed class NativeDelete(KeySpace keys)
 
     private sealed record Command(string Name, string? Condition)
     {
-        public object[] Arguments(RedisKey key, string value) => Condition is null ? [key, value] : [key, Condition, value];
+        public object[] GetArguments(RedisKey key, string value) => Condition is null ? [key, value] : [key, Condition, value];
     }
 }

@@ -9,10 +9,10 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
     private const int MaxPooledBatches = 8;
 
     // A call that is waiting for a connection fails at its deadline with a specific reason. The timer is only for calls that hang, so it fires later.
-    private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromMilliseconds(20);
 
     // A call without a connection is failed on the thread pool, which can be slower than the timer.
-    private static readonly TimeSpan UnsentGrace = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan UnsentGracePeriod = TimeSpan.FromSeconds(1);
 
     private readonly WaitingCalls _waiting = new();
     private readonly List<ScriptBatch> _inFlight = [];
@@ -30,7 +30,7 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
     /// Gets a value indicating whether these calls are sent first in a dispatch. That's true for releases, because an acquire call for the same lock
     /// might follow immediately.
     /// </summary>
-    public bool GoesFirst { get; } = script.Script.IsRelease;
+    public bool IsSentFirst { get; } = script.Script.IsRelease;
 
     public void Add(BatchedCall call, bool alone) => _waiting.Add(call, alone);
 
@@ -44,7 +44,7 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
         var batch = _pool.TryPop(out var pooled) ? pooled : new ScriptBatch(queue, this, script);
         batch.Add(first);
         if (!goesAlone && cluster.IsKnownToBeStandalone)
-            _waiting.FillUp(batch);
+            _waiting.FillBatch(batch);
         _inFlight.Add(batch);
         return batch;
     }
@@ -54,7 +54,7 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
     {
         foreach (var batch in _inFlight)
         {
-            if (AbandonedAt(batch) > now)
+            if (GetAbandonTime(batch) > now)
                 continue;
             batch.IsAbandoned = true;
             abandoned ??= [];
@@ -79,11 +79,11 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
     {
         if (_hasTimer)
             return;
-        var next = _waiting.OldestDeadline + Grace;
+        var next = _waiting.OldestDeadline + GracePeriod;
         foreach (var batch in _inFlight)
         {
             // A batch that hasn't been sent yet can still be sent until its deadline.
-            var end = batch.Deadline + Grace > now ? batch.Deadline + Grace : AbandonedAt(batch);
+            var end = batch.Deadline + GracePeriod > now ? batch.Deadline + GracePeriod : GetAbandonTime(batch);
             if (next is null || end < next)
                 next = end;
         }
@@ -99,5 +99,5 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
         StartTimer(now);
     }
 
-    private static TimeSpan AbandonedAt(ScriptBatch batch) => batch.Deadline + (batch.IsSent ? Grace : UnsentGrace);
+    private static TimeSpan GetAbandonTime(ScriptBatch batch) => batch.Deadline + (batch.IsSent ? GracePeriod : UnsentGracePeriod);
 }

@@ -12,7 +12,7 @@ internal static class PrimaryLookup
     /// </summary>
     public static async Task<IServer> FindAsync(IConnectionMultiplexer client, RedisKey key)
     {
-        if (ClientView.GetPrimaries(client).ToArray() is [{ ServerType: not ServerType.Cluster } only])
+        if (ClientTopology.GetPrimaries(client).ToArray() is [{ ServerType: not ServerType.Cluster } only])
             return only;
         var endPoint = await client.GetDatabase().IdentifyEndpointAsync(key, ScriptRunner.OnPrimary).ConfigureAwait(false);
         return client.GetServer(endPoint!);

@@ -17,7 +17,7 @@ internal sealed class RedisScript
 
     // Dragonfly rejects undeclared keys unless a script starts with this line, and then runs nothing concurrently with that script. Other servers
     // treat the line as a comment.
-    private static readonly ScriptFile Flag = new("FLAG", "--!df flags=allow-undeclared-keys");
+    private static readonly ScriptFile UndeclaredKeysFlag = new("FLAG", "--!df flags=allow-undeclared-keys");
 
     private readonly List<ScriptFile> _files;
 
@@ -28,13 +28,13 @@ internal sealed class RedisScript
     private RedisScript(List<ScriptFile> files, RedisScript? flagged = null)
     {
         var needsFlag = flagged is null && files.Exists(file => file.TouchesUndeclaredKeys);
-        _files = needsFlag ? [Flag, .. files] : files;
+        _files = needsFlag ? [UndeclaredKeysFlag, .. files] : files;
         Flagged = flagged;
         Name = files[^1].Name;
         ChecksMembership = files.Exists(file => file.Name == "Scripting/member.lua");
         Operation = Path.GetFileNameWithoutExtension(Name);
         Text = string.Join('\n', _files.Select(file => file.Text));
-        Hash = Digest(Text);
+        Hash = ComputeHash(Text);
         ByHash[Convert.ToHexString(Hash).ToLowerInvariant()] = this;
     }
 
@@ -93,10 +93,10 @@ internal sealed class RedisScript
     /// Returns this script without the flag for undeclared keys, for frequent calls that rarely access one. If the server rejects such a key, the
     /// script must not leave partial changes, because it's sent again as <see cref="Flagged"/>.
     /// </summary>
-    public RedisScript Unflagged() => _unflagged ??= new([.. _files.Where(file => file != Flag)], flagged: this);
+    public RedisScript Unflagged() => _unflagged ??= new([.. _files.Where(file => file != UndeclaredKeysFlag)], flagged: this);
 
     /// <summary>Returns a copy of this script for which <see cref="IsDeleteIfEqual"/> is true.</summary>
-    public RedisScript AsDeleteIfEqual() => _asDeleteIfEqual ??= new([.. _files.Where(file => file != Flag)], Flagged) { IsDeleteIfEqual = true };
+    public RedisScript AsDeleteIfEqual() => _asDeleteIfEqual ??= new([.. _files.Where(file => file != UndeclaredKeysFlag)], Flagged) { IsDeleteIfEqual = true };
 
     /// <summary>Determines whether a call to this script failed only because it lacks the flag for undeclared keys.</summary>
     [MemberNotNullWhen(true, nameof(Flagged))]
@@ -124,8 +124,8 @@ internal sealed class RedisScript
     /// With a hold-off, every script first checks whether the server can grant locks, so the fast path would save nothing. Without a hold-off, the
     /// script accesses an undeclared key only for a lease in a session or for a waiter.
     /// </remarks>
-    public static RedisScript LoadWithSingle(TimeSpan? holdOff, string file, string single) =>
-        holdOff is null ? Load(file, single).Unflagged() : LoadGranting(holdOff, file);
+    public static RedisScript LoadWithFastPath(TimeSpan? holdOff, string file, string fastPathFile) =>
+        holdOff is null ? Load(file, fastPathFile).Unflagged() : LoadGranting(holdOff, file);
 
     private static RedisScript Assemble(TimeSpan? holdOff, string[] files)
     {
@@ -144,5 +144,5 @@ internal sealed class RedisScript
     });
 
     [SuppressMessage("Security", "CA5350", Justification = "Redis identifies cached scripts by their SHA-1 hash.")]
-    private static byte[] Digest(string text) => SHA1.HashData(Encoding.UTF8.GetBytes(text));
+    private static byte[] ComputeHash(string text) => SHA1.HashData(Encoding.UTF8.GetBytes(text));
 }

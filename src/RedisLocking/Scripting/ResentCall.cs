@@ -87,15 +87,15 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         {
             if (_invalidKeys is not null)
                 ExceptionDispatchInfo.Throw(_invalidKeys);
-            var left = until - Now;
+            var remaining = until - Now;
             var isReplyLost = failure.MayHaveRun && _hasReachedClient;
-            var failsAgain = MayHaveRun && isReplyLost;
+            var isReplyLostAgain = MayHaveRun && isReplyLost;
             MayHaveRun |= isReplyLost;
-            IsRejected = failure.IsPermanent || (!isReplyLost && left > ScriptRunner.MinAttemptTime);
+            IsRejected = failure.IsPermanent || (!isReplyLost && remaining > ScriptRunner.MinAttemptTime);
 
             // Pause, so that a client that fails every call immediately doesn't cause a busy loop.
-            if (failsAgain && left > ScriptRunner.MinAttemptTime)
-                await Task.Delay(Min(left, RetryPause), _runner.Clock.Provider).ConfigureAwait(false);
+            if (isReplyLostAgain && remaining > ScriptRunner.MinAttemptTime)
+                await Task.Delay(Min(remaining, RetryPause), _runner.Clock.Provider).ConfigureAwait(false);
             throw;
         }
         finally

@@ -97,7 +97,7 @@ internal sealed class ScriptBatch
     public void Fill(ScriptRunner runner, bool cluster, TimeSpan now)
     {
         var keys = Keys;
-        var firstTtl = _script.ArgumentCount(Count);
+        var firstTtl = _script.GetArgumentCount(Count);
         var arguments = _hasMixedTerms ? new RedisValue[firstTtl + Count] : GetPooledArguments(firstTtl);
         Arguments = arguments;
         var firstLock = _script.TakesToken ? 1 : 0;
@@ -117,7 +117,7 @@ internal sealed class ScriptBatch
                 keys[firstLeader + index] = call.Keys.Leader;
             arguments[_script.CommonCount + index] = call.Argument;
             if (_hasMixedTerms)
-                arguments[firstTtl + index] = call.Terms.Milliseconds;
+                arguments[firstTtl + index] = call.Terms.TtlMilliseconds;
             call.OnSending(now);
         }
     }
@@ -139,7 +139,7 @@ internal sealed class ScriptBatch
     {
         var isSharedReply = replies.Length < 2 * sizeof(long);
         var hasFewerTokens = replies.Length % sizeof(long) != 0;
-        var tokens = hasFewerTokens ? BinaryPrimitives.ReadUInt16BigEndian(replies[^sizeof(ushort)..]) : _calls[0].Terms.Tokens;
+        var tokens = hasFewerTokens ? BinaryPrimitives.ReadUInt16BigEndian(replies[^sizeof(ushort)..]) : _calls[0].Terms.TokenCount;
         for (var index = 0; index < Count; index++)
         {
             if (hasFewerTokens)
@@ -150,7 +150,7 @@ internal sealed class ScriptBatch
             var reply = isSharedReply
                 ? BinaryPrimitives.ReadInt64BigEndian(replies) + (index * tokens)
                 : BinaryPrimitives.ReadInt64BigEndian(replies[(index * sizeof(long))..]);
-            if (reply == BatchedScript.Error)
+            if (reply == BatchedScript.ErrorReply)
                 sendAlone(_calls[index]);
             else
                 _calls[index].OnReply(reply);

@@ -27,9 +27,9 @@ internal sealed partial record ScriptFile(string Name, string Text)
                 return;
             string[] path = [.. neededBy, name];
             if (neededBy.Contains(name, StringComparer.Ordinal))
-                throw Invalid(path, "needs itself");
+                throw CreateException(path, "needs itself");
 
-            var text = read(name) ?? throw Invalid(path, "is not embedded");
+            var text = read(name) ?? throw CreateException(path, "is not embedded");
             var added = new ScriptFile(name, text);
             var overridden = added.GetListedFiles("Overrides");
             foreach (var needed in overridden.Concat(added.GetListedFiles("Needs")))
@@ -38,7 +38,7 @@ internal sealed partial record ScriptFile(string Name, string Text)
             // A Lua function keeps calling the local that was visible where it was defined.
             var dependent = files.Find(file => overridden.Any(file.DependsOn));
             if (dependent is not null)
-                throw Invalid(path, $"comes after {dependent.Name}, which would not see its override");
+                throw CreateException(path, $"comes after {dependent.Name}, which would not see its override");
             files.Add(added);
         }
     }
@@ -51,7 +51,7 @@ internal sealed partial record ScriptFile(string Name, string Text)
         return [.. declarations.SelectMany(line => line.Groups["file"].Captures).Select(file => file.Value)];
     }
 
-    private static InvalidOperationException Invalid(string[] path, string problem) =>
+    private static InvalidOperationException CreateException(string[] path, string problem) =>
         new($"The Lua file {path[^1]} {problem} ({string.Join(" -> ", path)}).");
 
     // After a comma, the list can continue on the next line. There's no timeout, because a paused process would then fail in a static constructor.

@@ -47,7 +47,7 @@ internal static partial class ServerErrors
         + "Alternatively, set ConnectionString so that RedisLocking creates a separate client";
 
     /// <summary>Gets the reason why a call has no reply at its deadline.</summary>
-    public static string TimeoutReason => ThreadPoolProbe.Starvation ?? "Redis did not respond in time";
+    public static string TimeoutReason => ThreadPoolProbe.StarvationMessage ?? "Redis did not respond in time";
 
     public static bool IsUnknownScript(Exception error) => error is RedisServerException && HasPrefix(error, "NOSCRIPT");
 
@@ -156,7 +156,7 @@ internal static partial class ServerErrors
             return "the lock " + problem;
 
         var advice = FindAdvice(error);
-        var reply = ScriptLine().Replace(error, match =>
+        var reply = ScriptLineRegex().Replace(error, match =>
         {
             var lineNumber = int.Parse(match.Groups["line"].ValueSpan, CultureInfo.InvariantCulture);
             return script?.GetSourceLocation(lineNumber) ?? match.Value;
@@ -182,7 +182,7 @@ internal static partial class ServerErrors
             return "the server is a replica and rejects writes: connect to the primary, or to the Sentinels with serviceName=…";
         if (Mentions("NOREPLICAS"))
             return "the primary has fewer replicas than min-replicas-to-write and rejects writes";
-        if (OutOfMemory().IsMatch(error))
+        if (OutOfMemoryRegex().IsMatch(error))
             return "Redis has reached its maxmemory: raise it, or delete data that is no longer needed";
         if (Mentions("non deterministic commands"))
             return "Redis has the setting 'lua-replicate-commands no', which prevents acquiring locks: set it to yes, the default";
@@ -195,7 +195,7 @@ internal static partial class ServerErrors
     private static string DescribeConnectionError(string error)
     {
         if (error.Contains("NOAUTH", StringComparison.Ordinal) || error.Contains("WRONGPASS", StringComparison.Ordinal))
-            return Describe(ClientDetails().Replace(error, ""));
+            return Describe(ClientDetailsRegex().Replace(error, ""));
 
         var text = error[(error.IndexOf(';', StringComparison.Ordinal) + 1)..].Trim();
         if (IsMissingPermission(error))
@@ -207,7 +207,7 @@ internal static partial class ServerErrors
         var advice = mightBeAtClientLimit
             ? "check that Redis is running and hasn't reached its maxclients limit"
             : "check that Redis is running, and that the host, port, and ssl option in the connection string are correct";
-        return $"{ClientDetails().Replace(text, "")}; {advice}";
+        return $"{ClientDetailsRegex().Replace(text, "")}; {advice}";
     }
 
     private static bool IsMissingPermission(string error) => MissingPermission.Any(phrase => error.Contains(phrase, StringComparison.Ordinal));
@@ -235,11 +235,11 @@ internal static partial class ServerErrors
 
     // Lua writes "user_script:12". Redis writes "@user_script:12", and before version 7 also "@user_script: 12".
     [GeneratedRegex(@"@?user_script: ?(?<line>[0-9]{1,6})\b", RegexOptions.ExplicitCapture, Timeout.Infinite)]
-    private static partial Regex ScriptLine();
+    private static partial Regex ScriptLineRegex();
 
     [GeneratedRegex(@"\bOOM\b", RegexOptions.None, Timeout.Infinite)]
-    private static partial Regex OutOfMemory();
+    private static partial Regex OutOfMemoryRegex();
 
     [GeneratedRegex(", (origin|mc): .*", RegexOptions.ExplicitCapture | RegexOptions.Singleline, Timeout.Infinite)]
-    private static partial Regex ClientDetails();
+    private static partial Regex ClientDetailsRegex();
 }

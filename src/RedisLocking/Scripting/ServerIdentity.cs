@@ -12,7 +12,7 @@ internal sealed class ServerIdentity
     private static readonly string[] Fields = ["run_id:", "master_replid:", "master_replid2:"];
 
     private readonly ScriptRunner _runner;
-    private readonly Rounds<TimeSpan, string> _reads;
+    private readonly RequestCoalescer<TimeSpan, string> _reads;
     private volatile bool _isReadByClient;
 
     public ServerIdentity(ScriptRunner runner)

@@ -28,7 +28,7 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
     /// <summary>Probes the server and stores the result, even if the caller has stopped waiting. The probe reads and writes no data.</summary>
     public async Task<IConnectionMultiplexer> ProbeAsync(IConnectionMultiplexer client)
     {
-        if (ClientView.RecognizesCluster(client))
+        if (ClientTopology.RecognizesCluster(client))
         {
             cluster.SetResult(isCluster: true);
             return client;
@@ -36,11 +36,11 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
 
         // A Redis user without permission for the probe keys might still be allowed to make the real calls. If the server has hash slots, it rejects
         // the first of those calls.
-        var twoSlotsResult = await SendProbeAsync(client, keys.InTwoSlots).ConfigureAwait(false);
+        var twoSlotsResult = await SendProbeAsync(client, keys.CrossSlotProbeKeys).ConfigureAwait(false);
         var hasSlots = twoSlotsResult == ProbeResult.Denied ? cluster.IsKnownToBeCluster : twoSlotsResult == ProbeResult.CrossSlot;
         if (hasSlots)
         {
-            var oneSlotResult = await SendProbeAsync(client, keys.InOneSlot).ConfigureAwait(false);
+            var oneSlotResult = await SendProbeAsync(client, keys.SameSlotProbeKeys).ConfigureAwait(false);
             cluster.SetResult(isCluster: true, needsEqualTags: oneSlotResult == ProbeResult.CrossSlot);
         }
         else
@@ -70,7 +70,7 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
         try
         {
             var isRequested = cluster.TakeRefreshRequest();
-            if (isRequested && (cluster.IsKnownToBeCluster || ClientView.RecognizesCluster(client)))
+            if (isRequested && (cluster.IsKnownToBeCluster || ClientTopology.RecognizesCluster(client)))
                 await ProbeAsync(client).ConfigureAwait(false);
         }
         catch (Exception error)

@@ -52,7 +52,7 @@ internal sealed class WaitingCalls
     }
 
     /// <summary>Moves calls to the batch until the batch can't accept the next one.</summary>
-    public void FillUp(ScriptBatch batch)
+    public void FillBatch(ScriptBatch batch)
     {
         while (SkipToNeededCall(_batched))
         {

@@ -32,8 +32,8 @@ internal sealed class RedisSession : ILockSession
     private readonly LockTable _table;
 
     /// <summary>The leases that became invalid with the session and might not have been released yet.</summary>
-    private readonly ConcurrentQueue<RedisLease> _ended = [];
-    private readonly JointCalls _joint;
+    private readonly ConcurrentQueue<RedisLease> _invalidatedLeases = [];
+    private readonly MultiLockAcquirer _multiLockAcquirer;
     private readonly Lazy<Task<bool>> _closing;
     private volatile RedisLease _lease = null!;
     private SessionMutexKind _mutex = null!;
@@ -57,7 +57,7 @@ internal sealed class RedisSession : ILockSession
         _sessions = sessions;
         _kind = new SessionKind(sessionStore, services, OnLost);
         _table = new LockTable(services);
-        _joint = sessions.CreateJointCalls(layout, _table);
+        _multiLockAcquirer = sessions.CreateMultiLockAcquirer(layout, _table);
         _closing = new Lazy<Task<bool>>(CloseOnceAsync);
         Ttl = ttl;
     }
@@ -100,9 +100,9 @@ internal sealed class RedisSession : ILockSession
 
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
-        var parts = JointParts.Flatten<RedisLock, LockTable>(locks, _table, static (part, table) => part.BelongsTo(table));
+        var parts = MultiLockParts.Flatten<RedisLock, LockTable>(locks, _table, static (part, table) => part.BelongsTo(table));
         ThrowIfClosed();
-        return parts is [var only] ? only : new SessionJointLock(this, parts, _joint);
+        return parts is [var only] ? only : new SessionMultiLock(this, parts, _multiLockAcquirer);
     }
 
     public IElection Election(LockName name)
@@ -126,7 +126,7 @@ internal sealed class RedisSession : ILockSession
             Entry.Expire();
         if (lease.Entry.Loss != LossCause.Session && lease.Entry.Loss != LossCause.Shutdown)
             return;
-        _ended.Enqueue(lease);
+        _invalidatedLeases.Enqueue(lease);
 
         // The holder might have closed the session as soon as it detected the loss, before the lease was added to the queue.
         if (_isReleasing)
@@ -160,7 +160,7 @@ internal sealed class RedisSession : ILockSession
         var isOver = Entry.IsOver;
         ThrowIfClosed();
         if (isOver)
-            throw SessionText.Lost(name, Entry.Loss.Description, innerException);
+            throw SessionText.CreateLostException(name, Entry.Loss.Description, innerException);
     }
 
     /// <summary>Handles a failure to acquire a lock, and throws if the cause is that the session is closed or lost.</summary>
@@ -211,7 +211,7 @@ internal sealed class RedisSession : ILockSession
     private void ThrowIfClosed()
     {
         if (_isClosed)
-            throw SessionText.Closed();
+            throw SessionText.CreateClosedException();
         ObjectDisposedException.ThrowIf(IsProviderClosing, typeof(ILockProvider));
     }
 
@@ -250,10 +250,10 @@ internal sealed class RedisSession : ILockSession
         await _lossReported.ConfigureAwait(false);
         var failure = await ReleaseLeasesAsync().ConfigureAwait(false);
         await _services.Host.Background.WaitForAllAsync().ConfigureAwait(false);
-        var wasAlive = await release.ConfigureAwait(false);
+        var wasValid = await release.ConfigureAwait(false);
         if (failure is not null && _layout.HasSlots)
             throw new LockUnavailableException(_lease.Name, $"Not all locks of the session could be released. {failure.Message}", failure);
-        return wasAlive;
+        return wasValid;
     }
 
     private void CloseLeases()
@@ -263,7 +263,7 @@ internal sealed class RedisSession : ILockSession
         foreach (var lease in signaled)
         {
             lease.ReportEnd();
-            _ended.Enqueue(lease);
+            _invalidatedLeases.Enqueue(lease);
         }
     }
 
@@ -271,7 +271,7 @@ internal sealed class RedisSession : ILockSession
     private async Task<LockUnavailableException?> ReleaseLeasesAsync()
     {
         _isReleasing = true;
-        foreach (var chunk in _ended.Chunk(MaxConcurrentReleases))
+        foreach (var chunk in _invalidatedLeases.Chunk(MaxConcurrentReleases))
         {
             try
             {

@@ -8,13 +8,13 @@ namespace RedisLocking.Sessions;
 /// <summary>Opens and tracks the sessions of a provider.</summary>
 internal sealed class RedisSessions
 {
-    private readonly ConcurrentDictionary<RedisSession, bool> _open = [];
+    private readonly ConcurrentDictionary<RedisSession, bool> _openSessions = [];
     private readonly LockScripts _scripts;
     private readonly LockStore _sessionStore;
     private readonly ScriptRunner _runner;
     private readonly ContentionServices _services;
-    private readonly RedisScript _joint;
-    private readonly RedisScript _plainJoint;
+    private readonly RedisScript _sessionMultiLockScript;
+    private readonly RedisScript _plainMultiLockScript;
     private volatile bool _closed;
 
     /// <summary>Initializes a new instance of the <see cref="RedisSessions"/> class.</summary>
@@ -26,8 +26,8 @@ internal sealed class RedisSessions
     {
         _sessionStore = mutexes;
         _scripts = SessionScripts.For(holdOff);
-        _joint = SessionScripts.JointFor(holdOff);
-        _plainJoint = JointScripts.For(holdOff);
+        _sessionMultiLockScript = SessionScripts.GetMultiLockScript(holdOff);
+        _plainMultiLockScript = MultiLockScripts.For(holdOff);
         _runner = runner;
         _services = services;
 
@@ -72,29 +72,29 @@ internal sealed class RedisSessions
         layout.CheckedKey is { } key ? new LockStore(_scripts, _runner, _services.Host, _sessionStore.OperationDeadline, key) : _sessionStore;
 
     /// <summary>Creates the object that acquires multiple locks of a session in one call.</summary>
-    public JointCalls CreateJointCalls(SessionLayout layout, LockTable table) =>
-        new(layout.HasSlots ? _plainJoint : _joint, _runner, table, _services.Host, _sessionStore.OperationDeadline, layout.CheckedKey);
+    public MultiLockAcquirer CreateMultiLockAcquirer(SessionLayout layout, LockTable table) =>
+        new(layout.HasSlots ? _plainMultiLockScript : _sessionMultiLockScript, _runner, table, _services.Host, _sessionStore.OperationDeadline, layout.CheckedKey);
 
     /// <summary>Prevents all sessions from acquiring more locks, because the provider is being disposed.</summary>
     public void Close()
     {
         _closed = true;
-        foreach (var session in _open.Keys)
+        foreach (var session in _openSessions.Keys)
             session.CloseTable();
     }
 
     /// <summary>Returns a task that completes when no session has a pending call. <see cref="Close"/> must be called first.</summary>
-    public Task WaitUntilEmptyAsync() => Task.WhenAll(_open.Keys.Select(session => session.WaitUntilEmptyAsync()));
+    public Task WaitUntilEmptyAsync() => Task.WhenAll(_openSessions.Keys.Select(session => session.WaitUntilEmptyAsync()));
 
     private void RenewSoon()
     {
-        foreach (var session in _open.Keys)
+        foreach (var session in _openSessions.Keys)
             session.RenewSoon();
     }
 
     private void OnSlotsEnabled()
     {
-        foreach (var session in _open.Keys)
+        foreach (var session in _openSessions.Keys)
             session.LoseIfSlotsEnabled();
     }
 
@@ -103,12 +103,12 @@ internal sealed class RedisSessions
     {
         // A provider that is being disposed still has to wait for the session's calls.
         if (!_closed)
-            _open.TryRemove(session, out _);
+            _openSessions.TryRemove(session, out _);
     }
 
     private async Task<RedisSession> OpenAsync(RedisSession session, CancellationToken cancellationToken)
     {
-        _open[session] = true;
+        _openSessions[session] = true;
         try
         {
             if (_closed)

@@ -24,7 +24,7 @@ internal sealed class SessionKind(LockStore store, ContentionServices services, 
         // be lost at the same time.
         private const long TicksPerLease = 5 * TimeSpan.TicksPerMicrosecond;
 
-        public override TimeSpan TimeToSignal => TimeSpan.FromTicks(Math.Min(Entry.Host.Unreleased * TicksPerLease, Entry.Ttl.Ticks / 4));
+        public override TimeSpan TimeToSignal => TimeSpan.FromTicks(Math.Min(Entry.Host.UnreleasedCount * TicksPerLease, Entry.Ttl.Ticks / 4));
 
         protected override void OnEnded(bool lost)
         {

@@ -16,7 +16,7 @@ internal sealed record SessionLayout(string Id, LockKeys Keys, LeaseTerms LeaseT
     private static readonly TimeSpan MinLockTtl = TimeSpan.FromHours(1);
 
     /// <summary>Gets the suffix of the lease IDs.</summary>
-    public string IdSuffix => HasSlots ? "" : SessionText.Suffix(Id);
+    public string IdSuffix => HasSlots ? "" : SessionText.GetLeaseIdSuffix(Id);
 
     /// <summary>Gets the key that scripts check before they grant a lock, or null if they can't access it.</summary>
     public RedisKey? CheckedKey => HasSlots ? default(RedisKey?) : Keys.Lock;

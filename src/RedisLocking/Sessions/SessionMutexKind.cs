@@ -21,7 +21,7 @@ internal sealed class SessionMutexKind(string name, string idSuffix, LockEntry s
     public override RedisLease CreateLease(LockEntry entry, FencingToken token, int pass) => new SessionMutexLease(entry, token, pass, onLost);
 
     public override Task<Detachment> DetachAsync(LockEntry entry, TimeSpan ttl) =>
-        throw SessionText.NotDetachable(entry.Keys.Name);
+        throw SessionText.CreateNotDetachableException(entry.Keys.Name);
 
     private sealed class SessionMutexLease(LockEntry entry, FencingToken token, int pass, Action<RedisLease> onLost) : RedisLease(entry, token, pass)
     {

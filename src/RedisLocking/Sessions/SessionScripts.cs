@@ -7,25 +7,25 @@ namespace RedisLocking.Sessions;
 /// <summary>Provides the mutex scripts for leases in a session. The scripts that grant a lock check the session first.</summary>
 internal static class SessionScripts
 {
-    private const string Alive = "Sessions/alive.lua";
+    private const string SessionCheckFile = "Sessions/alive.lua";
 
     public static readonly LockScripts All = Load(holdOff: null);
 
-    private static readonly RedisScript Joint = LoadJoint(holdOff: null);
+    private static readonly RedisScript DefaultMultiLockScript = LoadMultiLockScript(holdOff: null);
 
     /// <summary>Returns the scripts for the specified restart hold-off.</summary>
     /// <param name="holdOff">How long a server grants no locks after it was started, flushed or promoted, or null for no hold-off.</param>
     public static LockScripts For(TimeSpan? holdOff) => holdOff is null ? All : Load(holdOff);
 
     /// <summary>Returns the script that acquires multiple locks in a session.</summary>
-    public static RedisScript JointFor(TimeSpan? holdOff) => holdOff is null ? Joint : LoadJoint(holdOff);
+    public static RedisScript GetMultiLockScript(TimeSpan? holdOff) => holdOff is null ? DefaultMultiLockScript : LoadMultiLockScript(holdOff);
 
-    private static RedisScript LoadJoint(TimeSpan? holdOff) => RedisScript.LoadGranting(holdOff, "MultiLocks/acquire.lua", Alive);
+    private static RedisScript LoadMultiLockScript(TimeSpan? holdOff) => RedisScript.LoadGranting(holdOff, "MultiLocks/acquire.lua", SessionCheckFile);
 
     private static LockScripts Load(TimeSpan? holdOff) => MutexScripts.For(holdOff) with
     {
-        Acquire = RedisScript.LoadGranting(holdOff, "Mutexes/acquire.lua", Alive),
-        Poll = RedisScript.LoadGranting(holdOff, "Mutexes/ask.lua", Alive),
-        KeepAlive = RedisScript.Load("Mutexes/stay.lua", Alive),
+        Acquire = RedisScript.LoadGranting(holdOff, "Mutexes/acquire.lua", SessionCheckFile),
+        Poll = RedisScript.LoadGranting(holdOff, "Mutexes/ask.lua", SessionCheckFile),
+        KeepAlive = RedisScript.Load("Mutexes/stay.lua", SessionCheckFile),
     };
 }

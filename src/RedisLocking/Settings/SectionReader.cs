@@ -156,7 +156,7 @@ internal sealed class SectionReader
     }
 
     private void ReportInvalidValue(IConfigurationSection setting, string expected, string value) =>
-        Report(SettingProblemKind.InvalidValue, setting, $"must be {expected}; it is {SettingValue.Display(value)}.");
+        Report(SettingProblemKind.InvalidValue, setting, $"must be {expected}; it is {SettingValue.FormatForMessage(value)}.");
 
     private void Report(SettingProblemKind kind, IConfigurationSection setting, string description) => _problems.Add(new(kind, setting.Path, description));
 

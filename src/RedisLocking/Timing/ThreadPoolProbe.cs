@@ -24,14 +24,14 @@ internal sealed class ThreadPoolProbe : IThreadPoolWorkItem
     /// <summary>
     /// Gets a clause for an exception message that reports thread pool starvation, or null if the pool isn't starved and wasn't recently.
     /// </summary>
-    public static string? Starvation => Delay is { } delay
+    public static string? StarvationMessage => StarvationDelay is { } delay
         ? string.Create(
             CultureInfo.InvariantCulture,
             $"the thread pool of this process is starved, so no reply from Redis could be read in time "
             + $"(work waited {delay.TotalSeconds:0.0} s for a thread; block fewer threads, or call ThreadPool.SetMinThreads)")
         : null;
 
-    private static TimeSpan? Delay
+    private static TimeSpan? StarvationDelay
     {
         get
         {

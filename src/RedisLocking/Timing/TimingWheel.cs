@@ -10,7 +10,7 @@ namespace RedisLocking.Timing;
 /// </summary>
 internal sealed class TimingWheel : IDisposable
 {
-    private const int Slots = 512;
+    private const int SlotCount = 512;
     private const int BitsPerWord = 64;
     private const long TicksPerSlot = 5 * TimeSpan.TicksPerMillisecond;
 
@@ -20,8 +20,8 @@ internal sealed class TimingWheel : IDisposable
     private readonly Lock _gate = new();
     private readonly MonotonicClock _clock;
     private readonly ITimer _timer;
-    private readonly IScheduled?[] _heads = new IScheduled?[Slots];
-    private readonly ulong[] _occupied = new ulong[Slots / BitsPerWord];
+    private readonly IScheduled?[] _heads = new IScheduled?[SlotCount];
+    private readonly ulong[] _occupied = new ulong[SlotCount / BitsPerWord];
     private readonly List<IScheduled> _due = [];
     private long _lastTick;
     private long _armedTick = long.MaxValue;
@@ -67,7 +67,7 @@ internal sealed class TimingWheel : IDisposable
     }
 
     /// <summary>Returns a snapshot of all scheduled entries.</summary>
-    public IReadOnlyList<IScheduled> Entries()
+    public IReadOnlyList<IScheduled> GetEntries()
     {
         lock (_gate)
         {
@@ -117,9 +117,9 @@ internal sealed class TimingWheel : IDisposable
 
     private void CollectDue(long nowTick)
     {
-        for (var tick = Math.Max(_lastTick + 1, nowTick - Slots + 1); tick <= nowTick; tick++)
+        for (var tick = Math.Max(_lastTick + 1, nowTick - SlotCount + 1); tick <= nowTick; tick++)
         {
-            for (var entry = _heads[tick % Slots]; entry is not null;)
+            for (var entry = _heads[tick % SlotCount]; entry is not null;)
             {
                 var next = entry.Links.Next;
                 if (entry.Links.DueTick <= nowTick)
@@ -134,7 +134,7 @@ internal sealed class TimingWheel : IDisposable
 
         _lastTick = Math.Max(_lastTick, nowTick);
         _armedTick = long.MaxValue;
-        if (NextOccupied(_lastTick + 1) is { } upcoming)
+        if (FindNextOccupiedTick(_lastTick + 1) is { } upcoming)
             Arm(upcoming);
     }
 
@@ -149,9 +149,9 @@ internal sealed class TimingWheel : IDisposable
     }
 
     /// <summary>Returns the first tick, starting at <paramref name="from"/>, whose slot has an entry, or null if the wheel is empty.</summary>
-    private long? NextOccupied(long from)
+    private long? FindNextOccupiedTick(long from)
     {
-        var start = (int)(from % Slots);
+        var start = (int)(from % SlotCount);
 
         // The word that contains the start is read twice: first the slots from the start on, and after a full rotation, the slots before it.
         for (var word = 0; word <= _occupied.Length; word++)
@@ -166,7 +166,7 @@ internal sealed class TimingWheel : IDisposable
                 continue;
 
             var slot = (index * BitsPerWord) + BitOperations.TrailingZeroCount(bits);
-            return from + ((slot - start + Slots) % Slots);
+            return from + ((slot - start + SlotCount) % SlotCount);
         }
 
         return null;
@@ -174,7 +174,7 @@ internal sealed class TimingWheel : IDisposable
 
     private void Link(IScheduled entry, long tick)
     {
-        var slot = (int)(tick % Slots);
+        var slot = (int)(tick % SlotCount);
         ref var links = ref entry.Links;
         links.DueTick = tick;
         links.Previous = null;
@@ -191,7 +191,7 @@ internal sealed class TimingWheel : IDisposable
         if (links.DueTick == 0)
             return;
 
-        var slot = (int)(links.DueTick % Slots);
+        var slot = (int)(links.DueTick % SlotCount);
         if (links.Next is { } next)
             next.Links.Previous = links.Previous;
         if (links.Previous is { } previous)

@@ -32,7 +32,7 @@ internal sealed class Caller(TimeSpan wait, OnConflict onConflict, CancellationT
 
     public ILockLease? GetResult(short token)
     {
-        Unregister();
+        UnregisterCancellation();
         var attempt = _completion.GetResult(token);
         var lease = attempt.ToLease(Queue.Name, Wait, OnConflict);
         return AddToFlow(lease);

@@ -29,10 +29,10 @@ internal interface ILocalQueue
     void OnLongWait(Waiter waiter, ExecutionContext flow);
 
     /// <summary>Describes the wait, or returns null unless the waiter is in this queue and is known to be blocked by other holders.</summary>
-    BlockedWait? Describe(Waiter waiter);
+    BlockedWait? DescribeWait(Waiter waiter);
 
     /// <summary>Records the metric for a deadlock whose victim waits in this queue.</summary>
-    void CountCycle();
+    void RecordDeadlock();
 
     /// <summary>Completes the wait of a deadlock victim. Does nothing if the waiter has moved to another queue.</summary>
     void Abort(Waiter waiter, LockDeadlockException deadlock);

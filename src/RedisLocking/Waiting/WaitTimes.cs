@@ -20,7 +20,7 @@ internal static class WaitTimes
     public static readonly TimeSpan QueueTtl = TimeSpan.FromSeconds(30);
 
     /// <summary>How long a process that has just released a lock on a quorum lets other processes try first.</summary>
-    public static readonly TimeSpan Yield = TimeSpan.FromMilliseconds(6);
+    public static readonly TimeSpan QuorumYieldTime = TimeSpan.FromMilliseconds(6);
 
     /// <summary>
     /// Returns the maximum interval between keep-alives while messages are known to arrive. A waiter is delayed by this long only if the lock's key

@@ -7,7 +7,7 @@ namespace RedisLocking.Waiting;
 internal abstract partial class Waiter
 {
     // If this wait started a cycle, the victim is aborted up to a second before the timeout, and the cycle must be observed before that.
-    private static readonly TimeSpan WatchTime = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan WatchBeforeTimeout = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan Immediately = TimeSpan.FromTicks(1);
 
@@ -31,7 +31,7 @@ internal abstract partial class Waiter
     }
 
     /// <summary>Gets whether the waiter can hold locks while it waits. If it can't, no other caller can be blocked by it.</summary>
-    protected virtual bool MayHoldLocks => FlowLeases.Any;
+    protected virtual bool MayHoldLocks => FlowLeases.HasLeases;
 
     /// <summary>Gets the time from the start of the wait to its next detection step, or to its timeout.</summary>
     private TimeSpan NextDueAfter
@@ -42,7 +42,7 @@ internal abstract partial class Waiter
                 return IsPreferredVictim ? Immediately : Queue.Rules.SearchAfter!.Value;
             if (!_mustWatch)
                 return Wait;
-            return TimeSpan.FromTicks(Math.Max((Wait - WatchTime).Ticks, Queue.Rules.SearchAfter!.Value.Ticks));
+            return TimeSpan.FromTicks(Math.Max((Wait - WatchBeforeTimeout).Ticks, Queue.Rules.SearchAfter!.Value.Ticks));
         }
     }
 
@@ -65,7 +65,7 @@ internal abstract partial class Waiter
             return null;
 
         var isCurrentQueue = name is null || name == queue.Name;
-        return isCurrentQueue ? search.Recent.ExplainTimeout(queue.Name, queue.Permits, Wait, conflict.RetryAfter, queue.Wheel.Now) : null;
+        return isCurrentQueue ? search.Recent.FindDeadlockException(queue.Name, queue.Permits, Wait, conflict.RetryAfter, queue.Wheel.Now) : null;
     }
 
     private void PrepareDetection()

@@ -54,7 +54,7 @@ internal abstract partial class Waiter : IScheduled
     public long Arrival { get; set; }
 
     /// <summary>Gets an estimate of how many waiters will follow this one but aren't in the queue yet.</summary>
-    public virtual int Followers => 0;
+    public virtual int ExpectedFollowers => 0;
 
     /// <summary>Gets or sets the previous waiter in the queue. Guarded by the queue's gate.</summary>
     public Waiter? Previous { get; set; }
@@ -107,7 +107,7 @@ internal abstract partial class Waiter : IScheduled
         if (_isCompleted) // The wait might have completed before the waiter joined a queue.
             return;
         StartedAt = startedAt;
-        if (Queue.Rules.Searches(Wait))
+        if (Queue.Rules.MaySearchForDeadlock(Wait))
             PrepareDetection();
         Schedule(NextDueAfter);
 
@@ -119,7 +119,7 @@ internal abstract partial class Waiter : IScheduled
     }
 
     /// <summary>Handles a timeout or cancellation that occurred between queues. Called after the waiter has joined its next queue.</summary>
-    public void CheckFlags()
+    public void CheckTimeoutAndCancellation()
     {
         Interlocked.MemoryBarrier();
         if (_hasTimedOut)
@@ -162,7 +162,7 @@ internal abstract partial class Waiter : IScheduled
     protected void MarkTimedOut() => _hasTimedOut = true;
 
     /// <summary>Removes the cancellation registration. Called by the waiting caller when it resumes.</summary>
-    protected void Unregister() => _registration.Unregister();
+    protected void UnregisterCancellation() => _registration.Unregister();
 
     /// <summary>Completes <see cref="Entry"/> with the lease, and returns the lease.</summary>
     public ILockLease? AddToFlow(ILockLease? lease)

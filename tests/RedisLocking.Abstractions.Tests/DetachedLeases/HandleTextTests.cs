@@ -23,7 +23,7 @@ public sealed class HandleTextTests
     {
         var grant = Grant with { Kind = kind, Owner = owner, Ttl = TimeSpan.FromTicks(12_345_678) };
 
-        var read = HandleText.Read(HandleText.Write([grant])).ShouldHaveSingleItem();
+        var read = LeaseHandleFormat.Read(LeaseHandleFormat.Write([grant])).ShouldHaveSingleItem();
 
         (read with { Secret = grant.Secret }).ShouldBe(grant);
         read.Secret.ToArray().ShouldBe(grant.Secret.ToArray());
@@ -33,21 +33,21 @@ public sealed class HandleTextTests
     [Fact]
     public void Handle_preserves_the_MinHold_of_each_lock()
     {
-        var handle = HandleText.Write([Grant, Grant with { MinHold = TimeSpan.FromMinutes(5) }]);
+        var handle = LeaseHandleFormat.Write([Grant, Grant with { MinHold = TimeSpan.FromMinutes(5) }]);
 
-        HandleText.Read(handle).Select(grant => grant.MinHold).ShouldBe([null, TimeSpan.FromMinutes(5)]);
+        LeaseHandleFormat.Read(handle).Select(grant => grant.MinHold).ShouldBe([null, TimeSpan.FromMinutes(5)]);
     }
 
     [Theory]
     [InlineData(-1)]
     [InlineData(long.MaxValue)]
     public void Handle_with_an_invalid_MinHold_is_rejected(long ticks) =>
-        AssertRejected(HandleText.Write([Grant with { MinHold = TimeSpan.FromTicks(ticks) }]).Value);
+        AssertRejected(LeaseHandleFormat.Write([Grant with { MinHold = TimeSpan.FromTicks(ticks) }]).Value);
 
     [Fact]
     public void Handle_without_MinHold_matches_the_released_format()
     {
-        HandleText.Write([Grant]).Value.ShouldBe("AQAwMTIzNDU2Nzg5YWJjZGVmgJiavASAgIGxhOmRAwtkb2N1bWVudDo0MgNhZGFfQQaw");
+        LeaseHandleFormat.Write([Grant]).Value.ShouldBe("AQAwMTIzNDU2Nzg5YWJjZGVmgJiavASAgIGxhOmRAwtkb2N1bWVudDo0MgNhZGFfQQaw");
         Grant.LeaseId.ShouldBe("v1/~detached/0/ada/a5da3fe3e954e9c03f68bb95a778be06/1767225600000000");
     }
 
@@ -65,16 +65,16 @@ public sealed class HandleTextTests
         var grants = Enumerable.Range(0, ILockProvider.MaxLocks)
             .Select(number => Grant with { Name = new LockName($"{number:D4}".PadRight(LockName.MaxBytes, 'x')), Owner = new string('é', 128) });
 
-        var handle = HandleText.Write([.. grants]);
+        var handle = LeaseHandleFormat.Write([.. grants]);
 
         handle.Value.Length.ShouldBeLessThan(LeaseHandle.MaxLength);
-        HandleText.Read(handle).Select(grant => grant.LeaseId).ShouldBe(grants.Select(grant => grant.LeaseId));
+        LeaseHandleFormat.Read(handle).Select(grant => grant.LeaseId).ShouldBe(grants.Select(grant => grant.LeaseId));
     }
 
     [Fact]
     public void Truncated_handle_is_rejected()
     {
-        var text = HandleText.Write([Grant]).Value;
+        var text = LeaseHandleFormat.Write([Grant]).Value;
 
         for (var length = 1; length < text.Length; length++)
             AssertRejected(text[..length]);
@@ -83,7 +83,7 @@ public sealed class HandleTextTests
     [Fact]
     public void Handle_with_any_altered_character_is_rejected()
     {
-        var text = HandleText.Write([Grant]).Value;
+        var text = LeaseHandleFormat.Write([Grant]).Value;
 
         // Skip the last character, which can contain unused bits.
         for (var index = 0; index < text.Length - 1; index++)
@@ -99,7 +99,7 @@ public sealed class HandleTextTests
     [InlineData(1, 1)] // Invalid lock type.
     public void Malformed_handle_with_a_valid_checksum_is_rejected(int index, byte value)
     {
-        var bytes = Base64Url.DecodeFromChars(HandleText.Write([Grant]).Value)[..^ChecksumBytes];
+        var bytes = Base64Url.DecodeFromChars(LeaseHandleFormat.Write([Grant]).Value)[..^ChecksumBytes];
         bytes[index] = value;
 
         AssertRejected(EncodeWithChecksum(bytes));
@@ -113,22 +113,22 @@ public sealed class HandleTextTests
     [InlineData("s+1")]
     [InlineData("s 1")]
     [InlineData("rw")]
-    public void Handle_with_an_unknown_lock_type_is_rejected(string kind) => AssertRejected(HandleText.Write([Grant with { Kind = kind }]).Value);
+    public void Handle_with_an_unknown_lock_type_is_rejected(string kind) => AssertRejected(LeaseHandleFormat.Write([Grant with { Kind = kind }]).Value);
 
     [Theory]
     [InlineData(0)]
     [InlineData(-1)]
     [InlineData(long.MaxValue)]
-    public void Handle_with_an_invalid_TTL_is_rejected(long ticks) => AssertRejected(HandleText.Write([Grant with { Ttl = TimeSpan.FromTicks(ticks) }]).Value);
+    public void Handle_with_an_invalid_TTL_is_rejected(long ticks) => AssertRejected(LeaseHandleFormat.Write([Grant with { Ttl = TimeSpan.FromTicks(ticks) }]).Value);
 
     [Fact]
-    public void Handle_with_an_invalid_owner_is_rejected() => AssertRejected(HandleText.Write([Grant with { Owner = new string('a', 129) }]).Value);
+    public void Handle_with_an_invalid_owner_is_rejected() => AssertRejected(LeaseHandleFormat.Write([Grant with { Owner = new string('a', 129) }]).Value);
 
     [Fact]
-    public void Handle_without_locks_is_rejected() => AssertRejected(HandleText.Write([]).Value);
+    public void Handle_without_locks_is_rejected() => AssertRejected(LeaseHandleFormat.Write([]).Value);
 
     [Fact]
-    public void Handle_with_too_many_locks_is_rejected() => AssertRejected(HandleText.Write([.. Enumerable.Repeat(Grant, ILockProvider.MaxLocks + 1)]).Value);
+    public void Handle_with_too_many_locks_is_rejected() => AssertRejected(LeaseHandleFormat.Write([.. Enumerable.Repeat(Grant, ILockProvider.MaxLocks + 1)]).Value);
 
     [Fact]
     public void LeaseId_changes_when_any_field_of_the_grant_changes()
@@ -148,7 +148,7 @@ public sealed class HandleTextTests
     [Fact]
     public void LeaseId_of_a_detached_lease_exposes_its_metadata_but_not_its_secret()
     {
-        var read = LeaseIdText.Read((Grant with { Kind = "s5" }).LeaseId);
+        var read = LeaseIdText.Parse((Grant with { Kind = "s5" }).LeaseId);
 
         (read.IsDetached, read.Machine, read.ProcessId, read.Owner).ShouldBe((true, null, null, "ada"));
         read.Since.ShouldBe(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
@@ -157,7 +157,7 @@ public sealed class HandleTextTests
 
     private static void AssertRejected(string text)
     {
-        var exception = Should.Throw<ArgumentException>(() => HandleText.Read(new LeaseHandle(text)));
+        var exception = Should.Throw<ArgumentException>(() => LeaseHandleFormat.Read(new LeaseHandle(text)));
         exception.ParamName.ShouldBe("handle");
         exception.Message.ShouldContain("truncated or altered");
     }

@@ -17,7 +17,7 @@ public sealed class LeaseIdsTests
     [InlineData("w", "\U0001F512")]
     public void Lease_ID_contains_the_machine_process_owner_and_time(string kind, string? owner)
     {
-        var read = LeaseIdText.Read(_ids.Next(kind, owner));
+        var read = LeaseIdText.Parse(_ids.Next(kind, owner));
 
         read.ShouldBe(new LeaseIdText(Environment.MachineName, Environment.ProcessId, owner, Now));
         read.IsDetached.ShouldBeFalse();
@@ -35,9 +35,9 @@ public sealed class LeaseIdsTests
     [Fact]
     public void Lease_ID_timestamp_increases_when_the_clock_goes_back()
     {
-        var later = LeaseIdText.Read(_ids.NextAt(2_000)).Since!.Value;
+        var later = LeaseIdText.Parse(_ids.NextAt(2_000)).Since!.Value;
 
-        LeaseIdText.Read(_ids.NextAt(1_000)).Since.ShouldBe(later.AddMicroseconds(1));
+        LeaseIdText.Parse(_ids.NextAt(1_000)).Since.ShouldBe(later.AddMicroseconds(1));
     }
 
     [Theory]
@@ -50,8 +50,8 @@ public sealed class LeaseIdsTests
     [InlineData("v1/host/7/a/b/random/1")]
     public void Lease_ID_in_an_unknown_format_yields_no_metadata(string id)
     {
-        LeaseIdText.Read(id).ShouldBe(default);
-        LeaseIdText.Read(id).IsDetached.ShouldBeFalse();
+        LeaseIdText.Parse(id).ShouldBe(default);
+        LeaseIdText.Parse(id).IsDetached.ShouldBeFalse();
     }
 
     [Theory]
@@ -61,5 +61,5 @@ public sealed class LeaseIdsTests
     [InlineData("99999999999999999999999")]
     [InlineData("9223372036854775807")]
     public void Lease_ID_with_an_invalid_timestamp_yields_the_other_metadata(string sequence) =>
-        LeaseIdText.Read($"v1/host/7/ada/random/{sequence}").ShouldBe(new LeaseIdText("host", 7, "ada", null));
+        LeaseIdText.Parse($"v1/host/7/ada/random/{sequence}").ShouldBe(new LeaseIdText("host", 7, "ada", null));
 }

@@ -11,7 +11,7 @@ public sealed class ActionTests
     [InlineData("""[HttpPost, Route("cancel")] [Locked({|RL0002:"order:{rout:id}"|})] public string Cancel() => "";""")]
     [InlineData("""[AcceptVerbs("POST", Route = "x/{line}")] [Locked("a:{line}", {|RL0002:"order:{route:lines}"|})] public string Cancel() => "";""")]
     [InlineData("""[HttpPost] [Locked({|RL0002:"order:{body:custmer}"|})] public string Cancel([FromBody] Order order) => "";""")]
-    public Task Action_placeholder_without_a_source_is_reported(string action) => Verify.DiagnosticsAsync(Controller(action));
+    public Task Action_placeholder_without_a_source_is_reported(string action) => Verify.DiagnosticsAsync(CreateController(action));
 
     [Theory]
     [InlineData("""[HttpPost("cancel")] [Locked("order:{id}/{route:ID}/{controller}/{action}/{route:area}")] public string Cancel() => "";""")]
@@ -26,7 +26,7 @@ public sealed class ActionTests
         """)]
     [InlineData("""[HttpPost] [{|RL0009:Locked("order:{line}")|}] public static string Cancel() => "";""")]
     [InlineData("""[NonAction] [{|RL0009:Locked("order:{line}")|}] public string Cancel() => "";""")]
-    public Task Action_placeholder_that_a_request_might_fill_is_not_reported(string action) => Verify.DiagnosticsAsync(Controller(action));
+    public Task Action_placeholder_that_a_request_might_fill_is_not_reported(string action) => Verify.DiagnosticsAsync(CreateController(action));
 
     [Fact]
     public Task Placeholders_are_not_reported_if_the_route_of_the_action_is_unknown() => Verify.DiagnosticsAsync(
@@ -90,7 +90,7 @@ public sealed class ActionTests
     [InlineData("""[HttpGet("x")] [Locked("order:{id}", Methods = ["POST"])] public string Get() => "";""")]
     [InlineData("""[HttpGet("x")] public string Get() => "";""")]
     [InlineData("""[HttpPost("x")] [Locked("order:{id}")] public string Post() => "";""")]
-    public Task GET_action_is_reported_only_if_it_acquires_a_lock(string action) => Verify.DiagnosticsAsync(Controller(action));
+    public Task GET_action_is_reported_only_if_it_acquires_a_lock(string action) => Verify.DiagnosticsAsync(CreateController(action));
 
     [Fact]
     public Task Code_fix_adds_DisableLocking_to_a_GET_action_of_a_locked_controller() => Verify.CodeFixAsync(
@@ -118,9 +118,9 @@ public sealed class ActionTests
 
     [Fact]
     public Task No_code_fix_is_offered_for_a_GET_action_with_an_explicit_lock() =>
-        Verify.NoCodeFixAsync(Controller("""[HttpGet("x")] [Locked("order:{id}")] public string {|RL0006:Get|}() => "";"""));
+        Verify.NoCodeFixAsync(CreateController("""[HttpGet("x")] [Locked("order:{id}")] public string {|RL0006:Get|}() => "";"""));
 
-    private static string Controller(string action) =>
+    private static string CreateController(string action) =>
         $$"""
         [Route("orders/{id}")]
         public sealed class OrdersController : ControllerBase

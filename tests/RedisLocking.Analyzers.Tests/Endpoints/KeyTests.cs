@@ -20,7 +20,7 @@ public sealed class KeyTests
     [InlineData($"{Map}.RequireIdempotency(new IdempotentAttribute {{ {Unknown} }});")]
     [InlineData($$"""{{Map}}.RequireIdempotency(new IdempotencyPolicy { {{Unknown}} }).RequireLock("a");""")]
     [InlineData("""app.MapPost("/{id}", [Idempotent(Key = {|RL0002:"{route:key}"|})] () => 1);""")]
-    public Task Invalid_idempotency_key_of_a_mapped_endpoint_is_reported(string statements) => Verify.DiagnosticsAsync(Routes(statements));
+    public Task Invalid_idempotency_key_of_a_mapped_endpoint_is_reported(string statements) => Verify.DiagnosticsAsync(CreateRoutes(statements));
 
     [Theory]
     [InlineData("""app.MapPost("/", [Idempotent(Key = "{body:request_id}:{body:requestId}:{header:x}:{form:y}")] (Payment payment) => 1);""")]
@@ -29,7 +29,7 @@ public sealed class KeyTests
     [InlineData($"""app.MapPost("/", [Idempotent({Unchecked})] (Payment payment) => 1).RequireIdempotency();""")]
     [InlineData($$"""app.MapGroup("/").RequireIdempotency(new IdempotencyPolicy { {{Unchecked}} }).MapPost("/", (Payment payment) => 1);""")]
     [InlineData("""new Payment(default).Key = "{";""")]
-    public Task Idempotency_key_that_might_be_valid_is_not_reported(string statements) => Verify.DiagnosticsAsync(Routes(statements));
+    public Task Idempotency_key_that_might_be_valid_is_not_reported(string statements) => Verify.DiagnosticsAsync(CreateRoutes(statements));
 
     [Fact]
     public Task Action_key_is_checked_against_its_inputs_but_controller_key_is_only_parsed() => Verify.DiagnosticsAsync(
@@ -49,14 +49,14 @@ public sealed class KeyTests
     public async Task Idempotency_key_that_the_handler_does_not_read_is_only_a_suggestion()
     {
         using var workspace = new AdhocWorkspace();
-        var code = Routes($"""app.MapPost("/", [Idempotent({Unchecked})] (Payment payment) => 1);""");
+        var code = CreateRoutes($"""app.MapPost("/", [Idempotent({Unchecked})] (Payment payment) => 1);""");
 
         var found = await AnalyzedCode.FindAsync(AnalyzedCode.CreateProject(workspace, code, nullable: true));
 
         found.ShouldHaveSingleItem().Severity.ShouldBe(DiagnosticSeverity.Info);
     }
 
-    private static string Routes(string statements) =>
+    private static string CreateRoutes(string statements) =>
         $"static class Routes {{ static void Add(WebApplication app) {{ {statements} }} }}"
         + "record Payment(Guid RequestId) { public string? Key { get; set; } }";
 }

@@ -46,7 +46,7 @@ public sealed class MappedEndpointTests
         """,
         "has the parameters id, rest")]
     public async Task Endpoint_placeholder_without_a_source_is_reported(string statements, string expectedMessage) =>
-        (await Verify.DiagnosticsAsync(Application(statements))).ShouldHaveSingleItem().ShouldContain(expectedMessage);
+        (await Verify.DiagnosticsAsync(CreateApplication(statements))).ShouldHaveSingleItem().ShouldContain(expectedMessage);
 
     [Theory]
     [InlineData("""app.MapPost("/orders/{id}", (string id) => id).RequireLock("order:{id}/{ID}/{route:Id}");""")]
@@ -76,7 +76,7 @@ public sealed class MappedEndpointTests
     [InlineData("""app.MapPost("/orders", [Locked("order:{route:id}")] () => 1).RequireLock("orders");""")]
     [InlineData("""app.MapPost("/orders/{id}", handler).RequireLock("order:{customer}");""")]
     [InlineData("""app.MapPost("/orders", (Bound bound) => 1).RequireLock("order:{customer}");""")]
-    public Task Endpoint_placeholder_that_a_request_might_fill_is_not_reported(string statements) => Verify.DiagnosticsAsync(Application(statements));
+    public Task Endpoint_placeholder_that_a_request_might_fill_is_not_reported(string statements) => Verify.DiagnosticsAsync(CreateApplication(statements));
 
     [Fact]
     public Task Handler_method_is_checked_against_each_route_that_maps_it() => Verify.DiagnosticsAsync(
@@ -98,14 +98,14 @@ public sealed class MappedEndpointTests
     [InlineData("""app.MapGet("/orders/{id}", [{|RL0006:Locked("order:{id}")|}] (string id) => id);""")]
     [InlineData("""app.MapGet("/orders/{id}", (string id) => id).WithName("x").{|RL0006:RequireLock|}("order:{id}");""")]
     [InlineData("""app.MapGet("/orders/{id}", (string id) => id).DisableLocking().{|RL0006:RequireLock|}("order:{id}");""")]
-    public Task GET_endpoint_with_a_lock_is_reported(string statements) => Verify.DiagnosticsAsync(Application(statements));
+    public Task GET_endpoint_with_a_lock_is_reported(string statements) => Verify.DiagnosticsAsync(CreateApplication(statements));
 
     [Theory]
     [InlineData("""app.MapGet("/orders/{id}", (string id) => id);""")]
     [InlineData("""app.MapGet("/orders/{id}", [Locked("order:{id}")] (string id) => id).DisableLocking();""")]
     [InlineData("""app.MapGet("/orders/{id}", (string id) => id).RequireLock("order:{id}").DisableLocking();""")]
     [InlineData("""app.MapMethods("/orders/{id}", ["POST"], (string id) => id).RequireLock("order:{id}");""")]
-    public Task GET_endpoint_without_a_lock_is_not_reported(string statements) => Verify.DiagnosticsAsync(Application(statements));
+    public Task GET_endpoint_without_a_lock_is_not_reported(string statements) => Verify.DiagnosticsAsync(CreateApplication(statements));
 
     [Theory]
     [InlineData("\"order:{route:idd}\"", "\"order:{route:id}\"")]
@@ -117,10 +117,10 @@ public sealed class MappedEndpointTests
     public Task Code_fix_corrects_an_endpoint_placeholder(string template, string expected)
     {
         const string map = """app.MapPost("/orders/{id}", (string id, Order order) => id).RequireLock(""";
-        return Verify.CodeFixAsync(Application(map + "{|RL0002:" + template + "|});"), Application(map + expected + ");"));
+        return Verify.CodeFixAsync(CreateApplication(map + "{|RL0002:" + template + "|});"), CreateApplication(map + expected + ");"));
     }
 
-    private static string Application(string statements) =>
+    private static string CreateApplication(string statements) =>
         $$"""
         public static class Application
         {

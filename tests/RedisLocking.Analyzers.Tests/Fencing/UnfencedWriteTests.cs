@@ -12,7 +12,7 @@ public sealed class UnfencedWriteTests
     [InlineData("await using var lease = await one.AcquireAsync(wait, ct); await {|RL0005:context.SaveChangesAsync(ct)|};")]
     [InlineData("await one.RunAsync(async (lease, stop) => await {|RL0005:command.ExecuteNonQueryAsync(stop)|}, ct);")]
     [InlineData("var lease = await one.AcquireAsync(wait, ct); await using (lease.ConfigureAwait(false)) {|RL0005:context.SaveChanges()|};")]
-    public Task Database_write_under_an_unchecked_lease_is_reported(string statements) => Verify.DiagnosticsAsync(Method(statements));
+    public Task Database_write_under_an_unchecked_lease_is_reported(string statements) => Verify.DiagnosticsAsync(CreateSource(statements));
 
     [Theory]
     [InlineData("await using var lease = await one.AcquireAsync(wait, ct); lease.ThrowIfLost(); await command.ExecuteNonQueryAsync(ct);")]
@@ -26,13 +26,13 @@ public sealed class UnfencedWriteTests
         + "await connection.ExecuteAsync($\"{lease?.FencingToken}\");")]
     [InlineData("await command.ExecuteNonQueryAsync(ct); await context.SaveChangesAsync(ct);")]
     [InlineData("await using var lease = await one.AcquireAsync(wait, ct); await command.ExecuteScalarAsync(ct); await connection.QueryAsync(\"select …\");")]
-    public Task Database_write_that_is_fenced_or_has_no_lease_is_not_reported(string statements) => Verify.DiagnosticsAsync(Method(statements));
+    public Task Database_write_that_is_fenced_or_has_no_lease_is_not_reported(string statements) => Verify.DiagnosticsAsync(CreateSource(statements));
 
     [Fact]
     public void Only_RL0005_is_disabled_by_default() =>
         AnalyzedCode.Rules.Where(rule => !rule.IsEnabledByDefault).Select(rule => rule.Id).ShouldBe(["RL0005"]);
 
-    private static string Method(string statements) =>
+    private static string CreateSource(string statements) =>
         $$"""
         using Dapper;
         using System.Data.Common;

@@ -30,14 +30,14 @@ public sealed class NameSpellingTests
     {
         foreach (var declared in new[] { type, $"{type}?" })
         {
-            var message = (await Verify.DiagnosticsAsync(Source(declared, $"{{|RL0011:{{{hole}}}|}}"))).ShouldHaveSingleItem();
-            var advised = Source(declared, message[message.IndexOf('{', StringComparison.Ordinal)..(message.LastIndexOf('}') + 1)]);
+            var message = (await Verify.DiagnosticsAsync(CreateNamesClass(declared, $"{{|RL0011:{{{hole}}}|}}"))).ShouldHaveSingleItem();
+            var advised = CreateNamesClass(declared, message[message.IndexOf('{', StringComparison.Ordinal)..(message.LastIndexOf('}') + 1)]);
 
             await Verify.DiagnosticsAsync(advised);
-            (await RunAsync(advised)).ShouldBe(LockTemplate.Parse("a:{x}").Format(spelling));
+            (await CompileAndRunAsync(advised)).ShouldBe(LockTemplate.Parse("a:{x}").Format(spelling));
         }
 
-        string Source(string declared, string written) =>
+        string CreateNamesClass(string declared, string written) =>
             $$"""
             public static class Names
             {
@@ -53,7 +53,7 @@ public sealed class NameSpellingTests
     [InlineData("""locks.ReadLock($"at:{|RL0011:{time:O}|}");""")]
     [InlineData("""locks.WriteLock(new LockName($"day:{|RL0011:{day}|}"));""")]
     [InlineData("""LockName? name = $"day:{|RL0011:{day}|}";""")]
-    public Task Interpolated_string_that_is_converted_to_a_lock_name_is_reported(string statement) => Verify.DiagnosticsAsync(Code(statement));
+    public Task Interpolated_string_that_is_converted_to_a_lock_name_is_reported(string statement) => Verify.DiagnosticsAsync(CreateSource(statement));
 
     [Theory]
     [InlineData("""LockName.Format($"a:{id}:{Guid.Empty}:{1.5}:{1.5f}:{TimeSpan.Zero}:{DayOfWeek.Monday}:{null as string}");""")]
@@ -62,7 +62,7 @@ public sealed class NameSpellingTests
     [InlineData("""locks.Job($"day:{day}"); locks.Election(LockName.Format($"day:{day}"));""")]
     [InlineData("""Console.WriteLine($"day:{day}"); _ = new Exception($"day:{day}");""")]
     public Task Matching_formats_and_strings_that_are_not_lock_names_are_not_reported(string statement) =>
-        Verify.DiagnosticsAsync(Code($"{Endpoint} {statement}"));
+        Verify.DiagnosticsAsync(CreateSource($"{Endpoint} {statement}"));
 
     [Theory]
     [InlineData($"{ByDay} {Endpoint}", "")]
@@ -74,7 +74,7 @@ public sealed class NameSpellingTests
     [InlineData($$"""LockName.Format($"day:{DateTimeOffset.Now:O}"); {{Endpoint}}""", "")]
     public async Task Format_mismatch_is_a_warning_if_a_template_has_the_same_shape(string statements, string types)
     {
-        var found = await FindWithWarningsAsErrorsAsync(Code(statements) + types);
+        var found = await FindWithWarningsAsErrorsAsync(CreateSource(statements) + types);
 
         found.IsWarningAsError.ShouldBeTrue();
         found.GetMessage(CultureInfo.InvariantCulture).ShouldStartWith("The lock template 'day:{");
@@ -89,9 +89,9 @@ public sealed class NameSpellingTests
     [InlineData($$"""LockName.Format($"day:{day:yyyyMMdd}"); {{Endpoint}}""", "")]
     [InlineData("""LockName.Format($"on:{flag}");""", """[Locked("on:{On}")] record Turn(bool On) : IRequest;""")]
     public async Task Format_mismatch_without_a_matching_template_is_only_a_suggestion(string statements, string types) =>
-        (await FindWithWarningsAsErrorsAsync(Code(statements) + types)).Severity.ShouldBe(DiagnosticSeverity.Info);
+        (await FindWithWarningsAsErrorsAsync(CreateSource(statements) + types)).Severity.ShouldBe(DiagnosticSeverity.Info);
 
-    private static string Code(string statements) =>
+    private static string CreateSource(string statements) =>
         $"static class Work {{ static void Run(WebApplication app, ILockProvider locks, int id, DateOnly day, DateTime time, bool flag) {{ {statements} }} }}";
 
     private static async Task<Diagnostic> FindWithWarningsAsErrorsAsync(string source)
@@ -102,7 +102,7 @@ public sealed class NameSpellingTests
         return (await AnalyzedCode.FindAsync(strict)).ShouldHaveSingleItem();
     }
 
-    private static async Task<LockName> RunAsync(string source)
+    private static async Task<LockName> CompileAndRunAsync(string source)
     {
         using var workspace = new AdhocWorkspace();
         using var image = new MemoryStream();

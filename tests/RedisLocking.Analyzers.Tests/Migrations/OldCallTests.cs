@@ -71,9 +71,9 @@ public sealed class OldCallTests
 
     [Fact]
     public Task Code_fix_uses_the_provider_field_in_an_instance_method() =>
-        Verify.CodeFixAsync(Shop("{|RL0008:old.AcquireLockAsync(\"a\", wait)|}"), Shop("_locks.Mutex(\"a\").AcquireAsync(wait)"));
+        Verify.CodeFixAsync(CreateShopClass("{|RL0008:old.AcquireLockAsync(\"a\", wait)|}"), CreateShopClass("_locks.Mutex(\"a\").AcquireAsync(wait)"));
 
-    private static string Shop(string acquire) =>
+    private static string CreateShopClass(string acquire) =>
         $$"""
         using Medallion.Threading;
 

@@ -23,7 +23,7 @@ public sealed class EndpointCallTests
     [InlineData($"""app.MapPost("/old", () => {Call});""")]
     [InlineData($"""app.MapPost("/old", Outer); string Outer() => {Call};""")]
     [InlineData($"""app.MapPost("/old", () => {Call}); app.MapPost("/other", () => 1).RequireLock("b");""")]
-    public Task Call_to_a_locked_handler_from_an_unlocked_endpoint_is_reported(string statements) => Verify.DiagnosticsAsync(Routes(statements));
+    public Task Call_to_a_locked_handler_from_an_unlocked_endpoint_is_reported(string statements) => Verify.DiagnosticsAsync(CreateRoutes(statements));
 
     [Theory]
     [InlineData("""app.MapPost("/old", [Locked("a")] () => Inner());""")]
@@ -34,7 +34,7 @@ public sealed class EndpointCallTests
     [InlineData("""app.MapPost("/old", () => Inner()).WithMetadata(new LockedAttribute("a"));""")]
     [InlineData("""app.MapPost("/old", async (IDistributedLock one) => { await using var held = await one.AcquireAsync(TimeSpan.Zero); Inner(); });""")]
     [InlineData("Inner();")]
-    public Task Call_to_a_locked_handler_is_not_reported_if_the_caller_might_hold_the_lock(string statements) => Verify.DiagnosticsAsync(Routes(statements));
+    public Task Call_to_a_locked_handler_is_not_reported_if_the_caller_might_hold_the_lock(string statements) => Verify.DiagnosticsAsync(CreateRoutes(statements));
 
     [Theory]
     [InlineData($$"""public class Orders : ControllerBase { {{Inner}} [Locked("b")] public string Outer() => Inner(); }""")]
@@ -53,7 +53,7 @@ public sealed class EndpointCallTests
     public Task Locked_method_that_is_not_an_endpoint_is_reported_only_at_its_attribute() => Verify.DiagnosticsAsync(
         """public class Orders : ControllerBase { [{|RL0009:Locked("a")|}] void Inner() { } public void Outer() => Inner(); }""");
 
-    private static string Routes(string statements) =>
+    private static string CreateRoutes(string statements) =>
         $$"""
         static class Routes
         {

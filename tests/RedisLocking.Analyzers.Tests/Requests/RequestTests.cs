@@ -14,7 +14,7 @@ public sealed class RequestTests
     [InlineData("{Lines}", "is a string[], which is not a single value")]
     [InlineData("{body:Id}", "has the source 'body'; the placeholders of a request are its properties, without a source")]
     public async Task Request_placeholder_that_is_not_a_property_is_reported(string placeholder, string expectedMessage) =>
-        (await Verify.DiagnosticsAsync(Request($$"""[Locked({|RL0002:"pay:{{placeholder}}"|})]""")))
+        (await Verify.DiagnosticsAsync(CreateRequest($$"""[Locked({|RL0002:"pay:{{placeholder}}"|})]""")))
             .ShouldHaveSingleItem().ShouldStartWith($"The placeholder {placeholder} of the lock template 'pay:{placeholder}' {expectedMessage}");
 
     [Theory]
@@ -26,7 +26,7 @@ public sealed class RequestTests
     [InlineData("{Lines.Length}")]
     [InlineData("{Lines.LongLength}/{User.Name.Length}")]
     public Task Valid_property_path_in_a_request_placeholder_is_not_reported(string placeholder) =>
-        Verify.DiagnosticsAsync(Request($"[Locked(\"pay:{placeholder}\")]"));
+        Verify.DiagnosticsAsync(CreateRequest($"[Locked(\"pay:{placeholder}\")]"));
 
     [Fact]
     public Task Placeholders_are_checked_for_every_kind_of_MediatR_request() => Verify.DiagnosticsAsync(
@@ -79,12 +79,12 @@ public sealed class RequestTests
     [InlineData("\"pay:{body:Id}\"", "\"pay:{Id}\"")]
     [InlineData("@\"\"\"pay\"\":{notes}\"", "@\"\"\"pay\"\":{Note}\"")]
     public Task Code_fix_corrects_a_request_placeholder(string template, string expected) =>
-        Verify.CodeFixAsync(Request($"[Locked({{|RL0002:{template}|}})]"), Request($"[Locked({expected})]"));
+        Verify.CodeFixAsync(CreateRequest($"[Locked({{|RL0002:{template}|}})]"), CreateRequest($"[Locked({expected})]"));
 
     [Fact]
-    public Task No_code_fix_is_offered_if_no_property_has_a_similar_name() => Verify.NoCodeFixAsync(Request("[Locked({|RL0002:\"pay:{Amount}\"|})]"));
+    public Task No_code_fix_is_offered_if_no_property_has_a_similar_name() => Verify.NoCodeFixAsync(CreateRequest("[Locked({|RL0002:\"pay:{Amount}\"|})]"));
 
-    private static string Request(string attribute) =>
+    private static string CreateRequest(string attribute) =>
         $$"""
         {{attribute}}
         public sealed record Pay(int Id, User User, Money? Note, string[] Lines) : IRequest;

@@ -43,7 +43,7 @@ public sealed class ControllerTests
 
         using var response = await app.Http.GetAsync("shelves/3");
 
-        await response.ProblemAsync(HttpStatusCode.Conflict);
+        await response.ShouldBeProblemAsync(HttpStatusCode.Conflict);
     }
 
     [Fact]

@@ -28,8 +28,8 @@ public sealed class UseMvcTests
         await using var app = await StartAsync<ShopController>(withMiddleware: withMiddleware);
         await using var held = await app.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero);
 
-        await (await app.Http.PostAsync("shop/pay/07", content: null)).ProblemAsync(HttpStatusCode.Conflict);
-        (await app.Http.PostAsync("shop/pay/8", content: null).TextAsync()).ShouldBe("order:8 /shop/Order");
+        await (await app.Http.PostAsync("shop/pay/07", content: null)).ShouldBeProblemAsync(HttpStatusCode.Conflict);
+        (await app.Http.PostAsync("shop/pay/8", content: null).ReadTextAsync()).ShouldBe("order:8 /shop/Order");
         app.Logs.FromLibrary(LogLevel.Information).ShouldBeEmpty();
     }
 
@@ -43,7 +43,7 @@ public sealed class UseMvcTests
         (await app.Http.PostAsync("shop/order", ["k"])).IsReplay().ShouldBeFalse();
         (await app.Http.PostAsync("shop/order", ["k"])).IsReplay().ShouldBeTrue();
 
-        app.Database().Steps.ShouldBe("begin, guard order, write, keep, commit");
+        app.GetDatabase().Steps.ShouldBe("begin, guard order, write, keep, commit");
     }
 
     [Fact]
@@ -54,23 +54,23 @@ public sealed class UseMvcTests
             app.UseExceptionHandler(errors => errors.Run(context => context.Response.WriteAsync("own error")));
             app.UseMvcWithDefaultRoute();
         });
-        app.Database().FailOnce("write", new FormatException());
+        app.GetDatabase().FailOnce("write", new FormatException());
 
         using var failed = await app.Http.PostAsync("shop/order", ["k"]);
 
-        (await failed.Content.ReadAsStringAsync(), app.Database().Steps).ShouldBe(("own error", "begin, guard order, write, rollback"));
-        (await app.Http.PostAsync("shop/order", ["k"]).StatusAsync()).ShouldBe(200);
+        (await failed.Content.ReadAsStringAsync(), app.GetDatabase().Steps).ShouldBe(("own error", "begin, guard order, write, rollback"));
+        (await app.Http.PostAsync("shop/order", ["k"]).GetStatusAsync()).ShouldBe(200);
     }
 
     [Fact]
     public async Task UseMvc_transaction_rolls_back_if_an_exception_filter_returns_success()
     {
         await using var app = await StartAsync<ShopController>();
-        app.Database().FailOnce("write", new ArithmeticException());
+        app.GetDatabase().FailOnce("write", new ArithmeticException());
 
-        (await app.Http.PostAsync("shop/order", ["k"]).StatusAsync()).ShouldBe(200);
+        (await app.Http.PostAsync("shop/order", ["k"]).GetStatusAsync()).ShouldBe(200);
 
-        app.Database().Steps.ShouldBe("begin, guard order, write, rollback");
+        app.GetDatabase().Steps.ShouldBe("begin, guard order, write, rollback");
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class UseMvcTests
         changes.Raise();
 
         actions.ActionDescriptors.Version.ShouldBeGreaterThan(before);
-        (await app.Http.PostAsync("shop/pay/8", content: null).TextAsync()).ShouldStartWith("order:8");
+        (await app.Http.PostAsync("shop/pay/8", content: null).ReadTextAsync()).ShouldStartWith("order:8");
     }
 
     [Fact]
@@ -112,7 +112,7 @@ public sealed class UseMvcTests
     {
         await using var app = await StartAsync<ShopController>(app => app.MapDefaultControllerRoute().RequireLock("other"));
 
-        await app.Http.PostAsync("shop/pay/7", content: null).TextAsync();
+        await app.Http.PostAsync("shop/pay/7", content: null).ReadTextAsync();
 
         app.Locks.Acquired.ShouldBe(["other"]);
     }
@@ -123,8 +123,8 @@ public sealed class UseMvcTests
         await using var app = await StartAsync<InvalidController>();
 
         app.Logs.FromLibrary(LogLevel.Error).ShouldHaveSingleItem().Text.ShouldContain("InvalidController.Pay");
-        (await app.Http.PostAsync("invalid/pay", content: null).StatusAsync()).ShouldBe(500);
-        (await app.Http.PostAsync("invalid/show", content: null).TextAsync()).ShouldBe("shown");
+        (await app.Http.PostAsync("invalid/pay", content: null).GetStatusAsync()).ShouldBe(500);
+        (await app.Http.PostAsync("invalid/show", content: null).ReadTextAsync()).ShouldBe("shown");
     }
 
     private static Task<TestApp> StartAsync<TController>(Action<WebApplication>? map = null, bool withMiddleware = false) =>

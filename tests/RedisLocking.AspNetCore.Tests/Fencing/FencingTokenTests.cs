@@ -16,9 +16,9 @@ public sealed class FencingTokenTests
         await using var app = await StartAsync();
         (await SendAsync(app, "42", "a")).StatusCode.ShouldBe(HttpStatusCode.OK);
 
-        var problem = await (await SendAsync(app, "41", "a")).ProblemAsync(HttpStatusCode.PreconditionFailed);
+        var problem = await (await SendAsync(app, "41", "a")).ShouldBeProblemAsync(HttpStatusCode.PreconditionFailed);
 
-        problem.Detail().ShouldNotContain("42");
+        problem.GetDetail().ShouldNotContain("42");
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class FencingTokenTests
     public async Task Malformed_fencing_token_returns_400(string token)
     {
         await using var app = await StartAsync();
-        await (await SendAsync(app, token, "a")).ProblemAsync(HttpStatusCode.BadRequest);
+        await (await SendAsync(app, token, "a")).ShouldBeProblemAsync(HttpStatusCode.BadRequest);
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class FencingTokenTests
         using var request = new HttpRequestMessage(HttpMethod.Get, "/orders/1");
         request.Headers.Add(FencingHeaders.Token, ["41", "42"]);
 
-        await (await app.Http.SendAsync(request)).ProblemAsync(HttpStatusCode.BadRequest);
+        await (await app.Http.SendAsync(request)).ShouldBeProblemAsync(HttpStatusCode.BadRequest);
     }
 
     [Fact]
@@ -79,7 +79,7 @@ public sealed class FencingTokenTests
         await using var app = await StartAsync();
 
         (await app.Http.GetStringAsync("/orders/1")).ShouldBe("none");
-        await (await app.Http.GetAsync("/strict")).ProblemAsync(HttpStatusCode.PreconditionRequired);
+        await (await app.Http.GetAsync("/strict")).ShouldBeProblemAsync(HttpStatusCode.PreconditionRequired);
         (await SendAsync(app, "41", "a", "/strict")).StatusCode.ShouldBe(HttpStatusCode.OK);
     }
 
@@ -96,7 +96,7 @@ public sealed class FencingTokenTests
     {
         await using var app = await StartAsync(services => services.AddSingleton<IFencingTokenStore, RejectingTokenStore>());
 
-        await (await SendAsync(app, "42", "a")).ProblemAsync(HttpStatusCode.PreconditionFailed);
+        await (await SendAsync(app, "42", "a")).ShouldBeProblemAsync(HttpStatusCode.PreconditionFailed);
     }
 
     private static Task<TestApp> StartAsync(Action<IServiceCollection>? services = null) => TestApp.StartBareAsync(

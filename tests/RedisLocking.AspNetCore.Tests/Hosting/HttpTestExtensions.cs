@@ -9,7 +9,7 @@ namespace RedisLocking.AspNetCore.Tests.Hosting;
 internal static class HttpTestExtensions
 {
     /// <summary>Asserts that the response contains problem details with the expected status and the standard members, and returns them.</summary>
-    public static async Task<JsonElement> ProblemAsync(this HttpResponseMessage response, HttpStatusCode expected)
+    public static async Task<JsonElement> ShouldBeProblemAsync(this HttpResponseMessage response, HttpStatusCode expected)
     {
         response.StatusCode.ShouldBe(expected, await response.Content.ReadAsStringAsync());
         response.Content.Headers.ContentType!.MediaType.ShouldBe("application/problem+json");
@@ -20,7 +20,7 @@ internal static class HttpTestExtensions
         return problem;
     }
 
-    public static string Detail(this JsonElement problem) => problem.GetProperty("detail").GetString()!;
+    public static string GetDetail(this JsonElement problem) => problem.GetProperty("detail").GetString()!;
 
     public static Task<HttpResponseMessage> PostJsonAsync(this HttpClient http, string path, string json, string mediaType = "application/json") =>
         http.PostAsync(path, new StringContent(json, Encoding.UTF8, MediaTypeHeaderValue.Parse(mediaType)));

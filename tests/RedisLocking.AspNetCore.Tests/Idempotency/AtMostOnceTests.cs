@@ -24,7 +24,7 @@ public sealed class AtMostOnceTests
     {
         await using var app = await StartAsync(() => Results.Text(RecordRun(), statusCode: status));
 
-        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(status);
+        (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(status);
         using var replay = await app.Http.PostAsync("", ["a"]);
 
         ((int)replay.StatusCode, await replay.Content.ReadAsStringAsync()).ShouldBe((status, "Run 1"));
@@ -38,7 +38,7 @@ public sealed class AtMostOnceTests
 
         using var again = await app.Http.PostAsync("", ["a"]);
 
-        (await again.ProblemAsync(HttpStatusCode.Gone)).Detail().ShouldContain("Check whether it had an effect");
+        (await again.ShouldBeProblemAsync(HttpStatusCode.Gone)).GetDetail().ShouldContain("Check whether it had an effect");
         _runs.ShouldBe(1);
     }
 
@@ -53,13 +53,13 @@ public sealed class AtMostOnceTests
                 return gate.Task;
             },
             services => services.AddInMemoryLocking());
-        var first = app.Http.PostAsync("", ["a"]).StatusAsync();
+        var first = app.Http.PostAsync("", ["a"]).GetStatusAsync();
         await Eventually.BecomesTrueAsync(() => _runs == 1, "the first request runs");
 
-        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(409);
+        (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(409);
         var locks = app.Services.GetRequiredService<ILockAdministration>();
         await locks.ForceReleaseAsync((await locks.ListAsync()).Locks.Single().Name);
-        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(410);
+        (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(410);
 
         gate.SetResult();
         await first.WithTestTimeout();
@@ -71,9 +71,9 @@ public sealed class AtMostOnceTests
     {
         await using var app = await StartAsync([Locked("order")] () => RecordRun());
         await using (await app.Locks.Mutex("order").AcquireAsync(TimeSpan.Zero))
-            (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(409);
+            (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(409);
 
-        (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("Run 1");
     }
 
     [Theory]
@@ -85,7 +85,7 @@ public sealed class AtMostOnceTests
         await using var app = await StartAsync(
             () => ++_runs, services => services.AddSingleton<IAnswerStore>(new FailingResponseStore(locks.Answers, isOutage)));
 
-        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(503);
+        (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(503);
 
         _runs.ShouldBe(0);
     }
@@ -99,8 +99,8 @@ public sealed class AtMostOnceTests
             return Results.Problem("The receipt was not sent.");
         });
 
-        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(500);
-        (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("paid");
+        (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(500);
+        (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("paid");
     }
 
     [Fact]

@@ -29,11 +29,11 @@ public sealed class DuplicateRequestTests
         using var different = await app.Http.PostAsync("", ["a"], """{"other":1}""");
         _gate.SetResult();
 
-        await rejected.ProblemAsync(HttpStatusCode.Conflict);
+        await rejected.ShouldBeProblemAsync(HttpStatusCode.Conflict);
         rejected.Headers.RetryAfter!.Delta.ShouldBe(TimeSpan.FromSeconds(3));
-        await different.ProblemAsync(HttpStatusCode.UnprocessableEntity);
-        (await first.TextAsync()).ShouldBe("Run 1");
-        (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("Run 1");
+        await different.ShouldBeProblemAsync(HttpStatusCode.UnprocessableEntity);
+        (await first.ReadTextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("Run 1");
     }
 
     [Fact]
@@ -42,11 +42,11 @@ public sealed class DuplicateRequestTests
         await using var app = await StartAsync(new IdempotencyPolicy { Wait = Timeout.InfiniteTimeSpan });
         var first = app.Http.PostAsync("", ["a"]);
         await _started.Task.WithTestTimeout();
-        var others = Enumerable.Range(0, 5).Select(_ => app.Http.PostAsync("", ["a"]).TextAsync()).ToArray();
+        var others = Enumerable.Range(0, 5).Select(_ => app.Http.PostAsync("", ["a"]).ReadTextAsync()).ToArray();
 
         _gate.SetResult();
 
-        (await first.TextAsync()).ShouldBe("Run 1");
+        (await first.ReadTextAsync()).ShouldBe("Run 1");
         (await Task.WhenAll(others).WithTestTimeout()).ShouldAllBe(text => text == "Run 1");
         _runs.ShouldBe(1);
     }
@@ -61,7 +61,7 @@ public sealed class DuplicateRequestTests
         {
             var responses = await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => app.Http.PostAsync("", [$"{round}"])));
             responses.ShouldAllBe(response => response.StatusCode == HttpStatusCode.OK || response.StatusCode == HttpStatusCode.Conflict);
-            (await app.Http.PostAsync("", [$"{round}"]).TextAsync()).ShouldBe($"Run {round}");
+            (await app.Http.PostAsync("", [$"{round}"]).ReadTextAsync()).ShouldBe($"Run {round}");
         }
     }
 
@@ -75,12 +75,12 @@ public sealed class DuplicateRequestTests
         _gate.SetResult();
 
         // The first request waits until the second one has responded.
-        (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("Run 2");
+        (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("Run 2");
         _secondResponded.SetResult();
 
         using var outdated = await first;
-        await outdated.ProblemAsync(HttpStatusCode.ServiceUnavailable);
-        (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("Run 2");
+        await outdated.ShouldBeProblemAsync(HttpStatusCode.ServiceUnavailable);
+        (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("Run 2");
         app.Logs.Lines.ShouldContain(line => line.Id == LogEventIds.ResponseOutdated && line.Text.Contains("lost its lock", StringComparison.Ordinal));
     }
 
@@ -100,7 +100,7 @@ public sealed class DuplicateRequestTests
         await LoseLockAsync(app);
 
         using var stopped = await first.WithTestTimeout();
-        await stopped.ProblemAsync(HttpStatusCode.ServiceUnavailable);
+        await stopped.ShouldBeProblemAsync(HttpStatusCode.ServiceUnavailable);
     }
 
     [Fact]
@@ -122,7 +122,7 @@ public sealed class DuplicateRequestTests
 
         await disconnect.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => first.WithTestTimeout());
-        var second = app.Http.PostAsync("", ["a"]).TextAsync();
+        var second = app.Http.PostAsync("", ["a"]).ReadTextAsync();
         handlerToken.IsCancellationRequested.ShouldBeFalse();
         _gate.SetResult();
 
@@ -144,8 +144,8 @@ public sealed class DuplicateRequestTests
 
         await Should.ThrowAsync<InvalidOperationException>(() => app.Http.PostAsync("", ["a"]));
 
-        (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("Run 2");
-        (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("Run 2");
+        (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("Run 2");
+        (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("Run 2");
     }
 
     [Fact]
@@ -153,13 +153,13 @@ public sealed class DuplicateRequestTests
     {
         _gate.SetResult();
         await using var app = await StartAsync(new IdempotencyPolicy { KeepFor = TimeSpan.FromMinutes(5) });
-        (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("Run 1");
 
         _time.Advance(TimeSpan.FromMinutes(4));
-        (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("Run 1");
         _time.Advance(TimeSpan.FromMinutes(2));
 
-        (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("Run 2");
+        (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("Run 2");
     }
 
     private Task<TestApp> StartAsync(IdempotencyPolicy policy) => IdempotentApp.StartAsync(

@@ -39,15 +39,15 @@ public sealed class EarlyRejectionTests
             },
             onKestrel: true);
 
-        (await SendAsync("stale", "red").StatusAsync()).ShouldBe(400);
+        (await SendAsync("stale", "red").GetStatusAsync()).ShouldBe(400);
         using var first = await SendAsync(await app.Http.GetStringAsync("token"), "red");
         using var second = await SendAsync(await app.Http.GetStringAsync("token"), "red");
 
         (first.IsSuccessStatusCode, first.IsReplay(), second.IsReplay()).ShouldBe((true, false, true));
         (await second.Content.ReadAsStringAsync()).ShouldContain("red");
-        (await SendAsync(await app.Http.GetStringAsync("token"), "blue").StatusAsync()).ShouldBe(422);
+        (await SendAsync(await app.Http.GetStringAsync("token"), "blue").GetStatusAsync()).ShouldBe(422);
 
-        Task<HttpResponseMessage> SendAsync(string token, string team) => app.Http.PostWithAsync(path, isMultipart
+        Task<HttpResponseMessage> SendAsync(string token, string team) => app.Http.PostWithKeyAsync(path, isMultipart
             ? new MultipartFormDataContent { { new StringContent(team), "team" }, { new StringContent(token), TokenField } }
             : new FormUrlEncodedContent([new("team", team), new(TokenField, token)]));
     }
@@ -80,8 +80,8 @@ public sealed class EarlyRejectionTests
             },
             services: services => services.AddControllers().AddApplicationPart(typeof(FormsController).Assembly));
 
-        (await app.Http.PostWithAsync(path, content: null).StatusAsync()).ShouldBe(status);
-        (await app.Http.PostWithAsync(path, content: null, "Tenant: ada").TextAsync()).ShouldBe("ada");
+        (await app.Http.PostWithKeyAsync(path, content: null).GetStatusAsync()).ShouldBe(status);
+        (await app.Http.PostWithKeyAsync(path, content: null, "Tenant: ada").ReadTextAsync()).ShouldBe("ada");
 
         static bool HasTenant(HttpContext context) => context.Request.Headers.ContainsKey("Tenant");
     }
@@ -115,8 +115,8 @@ public sealed class EarlyRejectionTests
             },
             services => services.AddIdempotency().AddControllers().AddApplicationPart(typeof(FormsController).Assembly));
 
-        using var first = await app.Http.PostWithAsync(path, content: null);
-        using var second = await app.Http.PostWithAsync(path, content: null);
+        using var first = await app.Http.PostWithKeyAsync(path, content: null);
+        using var second = await app.Http.PostWithKeyAsync(path, content: null);
 
         (second.StatusCode, second.IsReplay()).ShouldBe((first.StatusCode, true));
     }
@@ -134,8 +134,8 @@ public sealed class EarlyRejectionTests
             },
             services => services.AddEndpointLocking());
 
-        (await app.Http.PostWithAsync("", content: null).StatusAsync()).ShouldBe(400);
-        (await app.Http.PostWithAsync("", content: null, "Tenant: ada").StatusAsync()).ShouldBe(404);
+        (await app.Http.PostWithKeyAsync("", content: null).GetStatusAsync()).ShouldBe(400);
+        (await app.Http.PostWithKeyAsync("", content: null, "Tenant: ada").GetStatusAsync()).ShouldBe(404);
     }
 }
 

@@ -29,10 +29,10 @@ public sealed class FormTests
         var cookie = page.Headers.GetValues("Set-Cookie").Single().Split(';')[0];
         var token = await page.Content.ReadAsStringAsync();
 
-        (await SendAsync(app, "ada", token, cookie).TextAsync()).ShouldBe("ada 1");
-        (await SendAsync(app, "ada", token, cookie).TextAsync()).ShouldBe("ada 1");
+        (await SendAsync(app, "ada", token, cookie).ReadTextAsync()).ShouldBe("ada 1");
+        (await SendAsync(app, "ada", token, cookie).ReadTextAsync()).ShouldBe("ada 1");
         using var different = await SendAsync(app, "bob", token, cookie);
-        await different.ProblemAsync(HttpStatusCode.UnprocessableEntity);
+        await different.ShouldBeProblemAsync(HttpStatusCode.UnprocessableEntity);
     }
 
     [Fact]

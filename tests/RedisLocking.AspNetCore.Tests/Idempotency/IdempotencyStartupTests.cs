@@ -47,8 +47,8 @@ public sealed class IdempotencyStartupTests
             },
             services => services.AddEndpointLocking());
 
-        await app.Http.PostAsync("orders", ["a"]).TextAsync();
-        await app.Http.PostAsync("orders", ["b"]).TextAsync();
+        await app.Http.PostAsync("orders", ["a"]).ReadTextAsync();
+        await app.Http.PostAsync("orders", ["b"]).ReadTextAsync();
 
         app.Logs.Lines.Count(line => line.Text.Contains("before app.UseLocking()", StringComparison.Ordinal)).ShouldBe(warnings);
     }
@@ -125,10 +125,10 @@ public sealed class IdempotencyStartupTests
             group.MapPost("/attribute", [DisableIdempotency] () => ++runs);
         });
 
-        await app.Http.PostAsync("convention", []).TextAsync();
-        await app.Http.PostAsync("convention", ["a"]).TextAsync();
-        await app.Http.PostAsync("attribute", ["a"]).TextAsync();
-        (await app.Http.PostAsync("attribute", ["a"]).TextAsync()).ShouldBe("4");
+        await app.Http.PostAsync("convention", []).ReadTextAsync();
+        await app.Http.PostAsync("convention", ["a"]).ReadTextAsync();
+        await app.Http.PostAsync("attribute", ["a"]).ReadTextAsync();
+        (await app.Http.PostAsync("attribute", ["a"]).ReadTextAsync()).ShouldBe("4");
     }
 
     private sealed class EmptyHub : Hub;

@@ -37,10 +37,10 @@ public sealed class IdempotencyWithRedisTests(RedisServerFixture redis)
         await Eventually.BecomesTrueAsync(() => GetRecords().Count == 2, "both startup records are read");
         var startupRecords = GetRecords();
 
-        var response = await app.Http.PostAsync("orders/1", ["a"]).TextAsync();
+        var response = await app.Http.PostAsync("orders/1", ["a"]).ReadTextAsync();
         CountRequestCalls().ShouldBe(2);
 
-        (await other.Http.PostAsync("orders/1", ["a"]).TextAsync()).ShouldBe(response);
+        (await other.Http.PostAsync("orders/1", ["a"]).ReadTextAsync()).ShouldBe(response);
         CountRequestCalls().ShouldBe(3);
 
         HashSet<string> GetRecords() => [.. calls.Keys.Select(call => call[..RecordHashLength])];
@@ -65,12 +65,12 @@ public sealed class IdempotencyWithRedisTests(RedisServerFixture redis)
         for (var key = 0; key < keys; key++)
         {
             random.Shuffle(instances);
-            var statuses = await Task.WhenAll(instances.Select(instance => instance.Http.PostAsync($"orders/{key}", [$"{key}"]).StatusAsync()));
+            var statuses = await Task.WhenAll(instances.Select(instance => instance.Http.PostAsync($"orders/{key}", [$"{key}"]).GetStatusAsync()));
 
             statuses.ShouldContain(200);
             statuses.Distinct().ShouldBeSubsetOf(waitSeconds == 0 ? [200, 409] : [200]);
-            (await instances[0].Http.PostAsync($"orders/{key}", [$"{key}"]).TextAsync()).ShouldBe("Run 1");
-            (await instances[1].Http.PostAsync($"orders/{key}", [$"{key}"], """{"other":1}""").StatusAsync()).ShouldBe(422);
+            (await instances[0].Http.PostAsync($"orders/{key}", [$"{key}"]).ReadTextAsync()).ShouldBe("Run 1");
+            (await instances[1].Http.PostAsync($"orders/{key}", [$"{key}"], """{"other":1}""").GetStatusAsync()).ShouldBe(422);
         }
 
         _runs.Values.ShouldBe(Enumerable.Repeat(1, keys));

@@ -43,7 +43,7 @@ internal static class IdempotentApp
     }
 
     /// <summary>Sends a POST with the key "a" and these headers, each written as "name: value".</summary>
-    public static Task<HttpResponseMessage> PostWithAsync(this HttpClient http, string path, HttpContent? content, params string[] headers)
+    public static Task<HttpResponseMessage> PostWithKeyAsync(this HttpClient http, string path, HttpContent? content, params string[] headers)
     {
         var request = new HttpRequestMessage(HttpMethod.Post, path) { Content = content, Headers = { { Header, "a" } } };
         foreach (var header in headers.Select(header => header.Split(": ")))
@@ -51,7 +51,7 @@ internal static class IdempotentApp
         return http.SendAsync(request);
     }
 
-    public static async Task<int> StatusAsync(this Task<HttpResponseMessage> pendingResponse)
+    public static async Task<int> GetStatusAsync(this Task<HttpResponseMessage> pendingResponse)
     {
         using var response = await pendingResponse;
         return (int)response.StatusCode;
@@ -60,7 +60,7 @@ internal static class IdempotentApp
     public static bool IsReplay(this HttpResponseMessage response) =>
         response.Headers.TryGetValues("Idempotent-Replayed", out var values) && values.Single() == "true";
 
-    public static async Task<string> TextAsync(this Task<HttpResponseMessage> pendingResponse)
+    public static async Task<string> ReadTextAsync(this Task<HttpResponseMessage> pendingResponse)
     {
         using var response = await pendingResponse;
         response.IsSuccessStatusCode.ShouldBeTrue(response.ToString());

@@ -46,7 +46,7 @@ public sealed class InnerMiddlewareTests
         using var failed = await app.Http.PostAsync("", ["a"]);
 
         ((int)failed.StatusCode, await failed.Content.ReadAsStringAsync()).ShouldBe((500, ""));
-        (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("[0,1,2]");
+        (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("[0,1,2]");
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class InnerMiddlewareTests
             },
             services => services.AddEndpointLocking().AddCors().AddProblemDetails());
 
-        using var failed = await app.Http.PostWithAsync("", content: null, "Origin: https://shop.test");
+        using var failed = await app.Http.PostWithKeyAsync("", content: null, "Origin: https://shop.test");
 
         ((int)failed.StatusCode, failed.Headers.GetValues("Access-Control-Allow-Origin").Single()).ShouldBe((500, "*"));
     }
@@ -82,8 +82,8 @@ public sealed class InnerMiddlewareTests
             },
             services: services => services.AddResponseCompression());
 
-        using var compressed = await app.Http.PostWithAsync("", content: null, $"Accept-Encoding: {firstAccepted}");
-        using var replay = await app.Http.PostWithAsync("", content: null, replayAccepted is null ? [] : [$"Accept-Encoding: {replayAccepted}"]);
+        using var compressed = await app.Http.PostWithKeyAsync("", content: null, $"Accept-Encoding: {firstAccepted}");
+        using var replay = await app.Http.PostWithKeyAsync("", content: null, replayAccepted is null ? [] : [$"Accept-Encoding: {replayAccepted}"]);
 
         compressed.Content.Headers.ContentEncoding.ShouldBe([firstAccepted]);
         string.Concat(replay.Content.Headers.ContentEncoding).ShouldBe(expectedEncoding);
@@ -101,8 +101,8 @@ public sealed class InnerMiddlewareTests
             return $"Run {++_runs}";
         }));
 
-        (await app.Http.PostWithAsync("", content: null, "Accept-Encoding: zstd").TextAsync()).ShouldBe("Run 1");
-        (await app.Http.PostWithAsync("", content: null, "Accept-Encoding: gzip").StatusAsync()).ShouldBe(406);
-        (await app.Http.PostWithAsync("", content: null, "Accept-Encoding: zstd").TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostWithKeyAsync("", content: null, "Accept-Encoding: zstd").ReadTextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostWithKeyAsync("", content: null, "Accept-Encoding: gzip").GetStatusAsync()).ShouldBe(406);
+        (await app.Http.PostWithKeyAsync("", content: null, "Accept-Encoding: zstd").ReadTextAsync()).ShouldBe("Run 1");
     }
 }

@@ -24,8 +24,8 @@ public sealed class InterruptedRequestTests
 
         using var first = await app.Http.PostAsync("", ["a"]);
 
-        await first.ProblemAsync(HttpStatusCode.ServiceUnavailable);
-        (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("[1,2]");
+        await first.ShouldBeProblemAsync(HttpStatusCode.ServiceUnavailable);
+        (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("[1,2]");
         app.Logs.Lines.ShouldContain(line => line.Id == LogEventIds.ResponseOutdated);
 
         async IAsyncEnumerable<int> CountAsync(HttpContext context)
@@ -52,9 +52,9 @@ public sealed class InterruptedRequestTests
         app.Locks.Lose(app.Locks.Acquired.Last());
 
         using var stopped = await first.WithTestTimeout();
-        await stopped.ProblemAsync(HttpStatusCode.ServiceUnavailable);
+        await stopped.ShouldBeProblemAsync(HttpStatusCode.ServiceUnavailable);
         await order.ReleaseAsync();
-        (await app.Http.PostAsync("", ["a"]).TextAsync().WithTestTimeout()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("", ["a"]).ReadTextAsync().WithTestTimeout()).ShouldBe("Run 1");
     }
 
     [Fact]
@@ -92,7 +92,7 @@ public sealed class InterruptedRequestTests
 
         using var stopped = await app.Http.PostAsync("", ["a"]);
 
-        await stopped.ProblemAsync(HttpStatusCode.ServiceUnavailable);
+        await stopped.ShouldBeProblemAsync(HttpStatusCode.ServiceUnavailable);
         isStored.ShouldBeFalse();
     }
 
@@ -112,7 +112,7 @@ public sealed class InterruptedRequestTests
         await _stopped.Task.WithTestTimeout();
 
         using var second = await app.Http.PostAsync("", ["a"]).WithTestTimeout();
-        await second.ProblemAsync(HttpStatusCode.Gone);
+        await second.ShouldBeProblemAsync(HttpStatusCode.Gone);
 
         async IAsyncEnumerable<string> StreamUntilAbortedAsync(HttpContext context)
         {

@@ -42,8 +42,8 @@ public sealed class KeepAnswerAsyncTests
             return await context.KeepAnswerAsync(Results.Text($"Run {_runs}"), response => StoreAsync(responseStore: null, response));
         });
 
-        (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("Run 1");
-        (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("Run 1");
         _stored.ShouldHaveSingleItem();
     }
 
@@ -60,7 +60,7 @@ public sealed class KeepAnswerAsyncTests
         for (var run = 1; run <= 2; run++)
         {
             using var response = await app.Http.PostAsync("", ["a"]);
-            (await response.ProblemAsync(HttpStatusCode.ServiceUnavailable)).Detail().ShouldBe("The commit failed.");
+            (await response.ShouldBeProblemAsync(HttpStatusCode.ServiceUnavailable)).GetDetail().ShouldBe("The commit failed.");
             response.Headers.Location.ShouldBeNull();
             _runs.ShouldBe(run);
         }
@@ -76,7 +76,7 @@ public sealed class KeepAnswerAsyncTests
             return await context.KeepAnswerAsync(Results.Text($"Run {_runs}", statusCode: status), response => StoreAsync(responseStore, response));
         });
 
-        (await app.Http.PostAsync("", []).TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("", []).ReadTextAsync()).ShouldBe("Run 1");
         using var conflict = await app.Http.PostAsync("?conflict=1", ["a"]);
 
         (conflict.StatusCode, await conflict.Content.ReadAsStringAsync()).ShouldBe((HttpStatusCode.Conflict, "Run 2"));

@@ -33,7 +33,7 @@ public sealed class KeyTemplateTests
 
         var response = await SendAsync(app, "");
 
-        (await response.ProblemAsync(HttpStatusCode.BadRequest)).Detail().ShouldBe("The value of {header:x-requestid} is missing or empty.");
+        (await response.ShouldBeProblemAsync(HttpStatusCode.BadRequest)).GetDetail().ShouldBe("The value of {header:x-requestid} is missing or empty.");
         app.Services.GetRequiredService<IApiDescriptionGroupCollectionProvider>().ApiDescriptionGroups.Items.Single().Items.Single()
             .ParameterDescriptions.Select(parameter => parameter.Name).ShouldBe(["payment", "x-requestid"]);
     }

@@ -38,7 +38,7 @@ public sealed class KeyTests
         using var response = await app.Http.PostAsync("required", keys);
 
         var isMissing = keys is [] or [""];
-        (await response.ProblemAsync(HttpStatusCode.BadRequest)).Detail()
+        (await response.ShouldBeProblemAsync(HttpStatusCode.BadRequest)).GetDetail()
             .ShouldContain(isMissing ? "header is required" : "one value of 1 to 255 visible ASCII characters");
         _runs.ShouldBe(0);
     }
@@ -68,12 +68,12 @@ public sealed class KeyTests
     {
         await using var app = await StartAsync();
 
-        (await app.Http.PostAsync("optional", []).TextAsync()).ShouldBe("Run 1");
-        (await app.Http.PostAsync("optional", []).TextAsync()).ShouldBe("Run 2");
-        (await app.Http.PostAsync("optional", ["a"]).TextAsync()).ShouldBe("Run 3");
-        (await app.Http.PostAsync("optional", ["a"]).TextAsync()).ShouldBe("Run 3");
+        (await app.Http.PostAsync("optional", []).ReadTextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("optional", []).ReadTextAsync()).ShouldBe("Run 2");
+        (await app.Http.PostAsync("optional", ["a"]).ReadTextAsync()).ShouldBe("Run 3");
+        (await app.Http.PostAsync("optional", ["a"]).ReadTextAsync()).ShouldBe("Run 3");
         using var unusable = await app.Http.PostAsync("optional", ["a b"]);
-        await unusable.ProblemAsync(HttpStatusCode.BadRequest);
+        await unusable.ShouldBeProblemAsync(HttpStatusCode.BadRequest);
     }
 
     [Fact]
@@ -82,8 +82,8 @@ public sealed class KeyTests
         await using var app = await StartAsync();
         var maxLengthKey = new string('~', 255);
 
-        (await app.Http.PostAsync("required", [maxLengthKey]).TextAsync()).ShouldBe("Run 1");
-        (await app.Http.PostAsync("required", [$"\"{maxLengthKey}\""]).TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("required", [maxLengthKey]).ReadTextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("required", [$"\"{maxLengthKey}\""]).ReadTextAsync()).ShouldBe("Run 1");
     }
 
     [Theory]
@@ -93,12 +93,12 @@ public sealed class KeyTests
     public async Task Reusing_a_key_for_a_different_request_returns_422(string path, string body, string otherPath, string otherBody)
     {
         await using var app = await StartAsync();
-        (await app.Http.PostAsync(path, ["a"], body).TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync(path, ["a"], body).ReadTextAsync()).ShouldBe("Run 1");
 
         using var other = await app.Http.PostAsync(otherPath, ["a"], otherBody);
 
-        await other.ProblemAsync(HttpStatusCode.UnprocessableEntity);
-        (await app.Http.PostAsync(path, ["a"], body).TextAsync()).ShouldBe("Run 1");
+        await other.ShouldBeProblemAsync(HttpStatusCode.UnprocessableEntity);
+        (await app.Http.PostAsync(path, ["a"], body).ReadTextAsync()).ShouldBe("Run 1");
     }
 
     [Fact]
@@ -119,7 +119,7 @@ public sealed class KeyTests
             var request = new HttpRequestMessage(method, path) { Headers = { { "Idempotency-Key", "a" } } };
             if (user is not null)
                 request.Headers.Add("X-User", user);
-            return app.Http.SendAsync(request).TextAsync();
+            return app.Http.SendAsync(request).ReadTextAsync();
         }
     }
 
@@ -128,8 +128,8 @@ public sealed class KeyTests
     {
         await using var app = await StartAsync();
 
-        (await app.Http.GetAsync("required").TextAsync()).ShouldBe("Run 1");
-        (await app.Http.GetAsync("required").TextAsync()).ShouldBe("Run 2");
+        (await app.Http.GetAsync("required").ReadTextAsync()).ShouldBe("Run 1");
+        (await app.Http.GetAsync("required").ReadTextAsync()).ShouldBe("Run 2");
     }
 
     [Fact]
@@ -147,9 +147,9 @@ public sealed class KeyTests
             Content = new StreamContent(new MemoryStream(new byte[11])),
         });
 
-        await tooLarge.ProblemAsync(HttpStatusCode.RequestEntityTooLarge);
-        await chunked.ProblemAsync(HttpStatusCode.RequestEntityTooLarge);
-        (await app.Http.PostAsync("", ["a"], new string('x', 10)).TextAsync()).ShouldBe("10");
+        await tooLarge.ShouldBeProblemAsync(HttpStatusCode.RequestEntityTooLarge);
+        await chunked.ShouldBeProblemAsync(HttpStatusCode.RequestEntityTooLarge);
+        (await app.Http.PostAsync("", ["a"], new string('x', 10)).ReadTextAsync()).ShouldBe("10");
     }
 
     [Fact]
@@ -162,10 +162,10 @@ public sealed class KeyTests
             return $"{form["name"]} {_runs}";
         }).RequireIdempotency());
 
-        (await SendAsync("ada").TextAsync()).ShouldBe("ada 1");
-        (await SendAsync("ada").TextAsync()).ShouldBe("ada 1");
+        (await SendAsync("ada").ReadTextAsync()).ShouldBe("ada 1");
+        (await SendAsync("ada").ReadTextAsync()).ShouldBe("ada 1");
         using var other = await SendAsync("bob");
-        await other.ProblemAsync(HttpStatusCode.UnprocessableEntity);
+        await other.ShouldBeProblemAsync(HttpStatusCode.UnprocessableEntity);
 
         Task<HttpResponseMessage> SendAsync(string name) => app.Http.SendAsync(new HttpRequestMessage(HttpMethod.Post, "")
         {

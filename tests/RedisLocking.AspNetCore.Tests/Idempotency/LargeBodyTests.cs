@@ -24,7 +24,7 @@ public sealed class LargeBodyTests
         await using var app = await StartAsync();
         var bytes = CreateBytes(size);
 
-        (await app.Http.PostWithAsync("raw", CreateContent(bytes, hasLength)).TextAsync()).ShouldBe($"1 {Hash(bytes)} {location}");
+        (await app.Http.PostWithKeyAsync("raw", CreateContent(bytes, hasLength)).ReadTextAsync()).ShouldBe($"1 {Hash(bytes)} {location}");
     }
 
     [Theory]
@@ -34,7 +34,7 @@ public sealed class LargeBodyTests
     {
         await using var app = await StartAsync();
 
-        (await app.Http.PostWithAsync("raw", CreateContent(new byte[MaxRequestBytes + 1], hasLength)).StatusAsync()).ShouldBe(413);
+        (await app.Http.PostWithKeyAsync("raw", CreateContent(new byte[MaxRequestBytes + 1], hasLength)).GetStatusAsync()).ShouldBe(413);
         _runs.ShouldBe(0);
     }
 
@@ -46,8 +46,8 @@ public sealed class LargeBodyTests
         await using var app = await StartAsync();
         var bytes = CreateBytes(2_000_000);
 
-        (await UploadAsync(app, path, bytes).TextAsync()).ShouldBe($"1 {Hash(bytes)}");
-        (await UploadAsync(app, path, bytes).TextAsync()).ShouldBe($"1 {Hash(bytes)}");
+        (await UploadAsync(app, path, bytes).ReadTextAsync()).ShouldBe($"1 {Hash(bytes)}");
+        (await UploadAsync(app, path, bytes).ReadTextAsync()).ShouldBe($"1 {Hash(bytes)}");
         bytes[^1]++;
         using var changed = await UploadAsync(app, path, bytes);
 
@@ -69,7 +69,7 @@ public sealed class LargeBodyTests
         hasLength ? new ByteArrayContent(bytes) : new StreamContent(PipeReader.Create(new MemoryStream(bytes)).AsStream());
 
     private static Task<HttpResponseMessage> UploadAsync(TestApp app, string path, byte[] bytes) =>
-        app.Http.PostWithAsync(
+        app.Http.PostWithKeyAsync(
             path, new MultipartFormDataContent { { new StringContent("a"), "key" }, { new ByteArrayContent(bytes), "file", "scan.pdf" } });
 
     private Task<TestApp> StartAsync() => IdempotentApp.StartAsync(

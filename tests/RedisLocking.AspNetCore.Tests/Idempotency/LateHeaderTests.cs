@@ -56,7 +56,7 @@ public sealed class LateHeaderTests
             response.StatusCode = _runs == 1 ? 503 : 201;
         }));
 
-        (await app.Http.PostAsync("", ["a"]).StatusAsync(), await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe((503, 201));
+        (await app.Http.PostAsync("", ["a"]).GetStatusAsync(), await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe((503, 201));
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class LateHeaderTests
             app.MapPost("/", [Idempotent] () => $"Run {++_runs}");
         });
 
-        (await app.Http.PostAsync("", ["a"]).StatusAsync(), await app.Http.PostAsync("", ["a"]).StatusAsync(), _runs).ShouldBe((202, 202, 1));
+        (await app.Http.PostAsync("", ["a"]).GetStatusAsync(), await app.Http.PostAsync("", ["a"]).GetStatusAsync(), _runs).ShouldBe((202, 202, 1));
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class LateHeaderTests
             await response.WriteAsync(" and whole");
         }).RequireIdempotency(new IdempotencyPolicy { MaxAnswerBytes = 4 }));
 
-        (await app.Http.PostAsync("", ["a"]).TextAsync()).ShouldBe("large and whole");
+        (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("large and whole");
     }
 
     [Fact]
@@ -95,8 +95,8 @@ public sealed class LateHeaderTests
         await using var app = await IdempotentApp.StartAsync(
             app => app.MapControllers(), services: services => OneController.Add<PartialResponseController>(services), onKestrel: true);
 
-        (await app.Http.PostAsync("half?fails=true", ["a"]).StatusAsync()).ShouldBe(500);
-        (await app.Http.PostAsync("half?fails=false", ["b"]).StatusAsync()).ShouldBe(201);
+        (await app.Http.PostAsync("half?fails=true", ["a"]).GetStatusAsync()).ShouldBe(500);
+        (await app.Http.PostAsync("half?fails=false", ["b"]).GetStatusAsync()).ShouldBe(201);
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed class LateHeaderTests
                 return failure is null ? null : Results.Ok();
             }));
 
-        (await app.Http.PostAsync("", ["a"]).StatusAsync(), app.Database().Steps).ShouldBe((500, "begin, guard key, rollback"));
+        (await app.Http.PostAsync("", ["a"]).GetStatusAsync(), app.GetDatabase().Steps).ShouldBe((500, "begin, guard key, rollback"));
     }
 
     public sealed class PartialResponseController : ControllerBase

@@ -29,7 +29,7 @@ public sealed class LegacyFormatTests
         await using var app = await StartAsync();
         await app.Locks.ResponseStore.KeepAsync(new AnswerToKeep(Name, new FencingToken(1), Request, EncryptedResponse, TimeSpan.FromHours(1)));
 
-        (await app.Http.PostAsync(Path, ["a"], "{}").StatusAsync()).ShouldBe(422);
+        (await app.Http.PostAsync(Path, ["a"], "{}").GetStatusAsync()).ShouldBe(422);
         using var replay = await app.Http.PostAsync(Path, ["a"], Body);
 
         (replay.StatusCode, replay.Headers.Location!.ToString(), replay.IsReplay()).ShouldBe((HttpStatusCode.Created, "/payments/7", true));
@@ -42,14 +42,14 @@ public sealed class LegacyFormatTests
         await using var app = await StartAsync();
         await using var running = await app.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero);
 
-        (await app.Http.PostAsync(Path, ["a"], Body).StatusAsync()).ShouldBe(409);
+        (await app.Http.PostAsync(Path, ["a"], Body).GetStatusAsync()).ShouldBe(409);
     }
 
     [Fact]
     public async Task Stored_response_has_the_name_digest_and_format_that_legacy_versions_read()
     {
         await using var app = await StartAsync();
-        await app.Http.PostAsync(Path, ["a"], Body).TextAsync();
+        await app.Http.PostAsync(Path, ["a"], Body).ReadTextAsync();
 
         var record = (await app.Locks.ResponseStore.FindAsync(Name)).ShouldNotBeNull();
         record.IsOf(Request).ShouldBeTrue();

@@ -20,11 +20,11 @@ public sealed class PendingReleaseTests
         await using var app = await StartAsync(() => Results.Text("done"));
         var first = await RunUntilReleaseAsync(app);
 
-        await Eventually.BecomesTrueAsync(async () => await app.Http.PostAsync("orders", ["a"]).StatusAsync() == 200, "the response is stored");
+        await Eventually.BecomesTrueAsync(async () => await app.Http.PostAsync("orders", ["a"]).GetStatusAsync() == 200, "the response is stored");
 
         first.IsCompleted.ShouldBeFalse();
         _release.SetResult();
-        (await first.TextAsync().WithTestTimeout()).ShouldBe("done");
+        (await first.ReadTextAsync().WithTestTimeout()).ShouldBe("done");
         (await app.Locks.IsHeldAsync("order")).ShouldBeFalse();
     }
 
@@ -44,11 +44,11 @@ public sealed class PendingReleaseTests
         });
         var first = await RunUntilReleaseAsync(app);
 
-        (await app.Http.PostAsync("orders", ["a"]).StatusAsync()).ShouldBe(409);
+        (await app.Http.PostAsync("orders", ["a"]).GetStatusAsync()).ShouldBe(409);
 
         first.IsCompleted.ShouldBeFalse();
         _release.SetResult();
-        (await first.StatusAsync().WithTestTimeout()).ShouldBe(status);
+        (await first.GetStatusAsync().WithTestTimeout()).ShouldBe(status);
     }
 
     [Fact]
@@ -61,28 +61,28 @@ public sealed class PendingReleaseTests
             wasReleased = _release.Task.IsCompleted;
         }));
         var first = await RunUntilReleaseAsync(app);
-        (await app.Http.PostAsync("orders", ["a"]).StatusAsync()).ShouldBe(409);
+        (await app.Http.PostAsync("orders", ["a"]).GetStatusAsync()).ShouldBe(409);
 
         _release.SetResult();
 
-        (await first.StatusAsync().WithTestTimeout(), wasReleased).ShouldBe((200, true));
+        (await first.GetStatusAsync().WithTestTimeout(), wasReleased).ShouldBe((200, true));
     }
 
     [Fact]
     public async Task Reused_key_is_rejected_only_after_its_lock_is_released()
     {
         await using var app = await StartAsync(() => Results.StatusCode(500));
-        (await app.Http.PostAsync("orders", ["a"]).StatusAsync()).ShouldBe(500);
+        (await app.Http.PostAsync("orders", ["a"]).GetStatusAsync()).ShouldBe(500);
         app.Locks.ReleaseGate = _release.Task;
         var reused = app.Http.PostAsync("orders", ["a"], """{"other":1}""");
         await Eventually.BecomesTrueAsync(() => app.Locks.Acquired.Count == 3, "the second request has the key");
-        (await app.Http.PostAsync("orders", ["a"]).StatusAsync()).ShouldBe(409);
+        (await app.Http.PostAsync("orders", ["a"]).GetStatusAsync()).ShouldBe(409);
 
         reused.IsCompleted.ShouldBeFalse();
         _release.SetResult();
 
-        (await reused.StatusAsync().WithTestTimeout()).ShouldBe(422);
-        (await app.Http.PostAsync("orders", ["a"]).StatusAsync()).ShouldBe(500);
+        (await reused.GetStatusAsync().WithTestTimeout()).ShouldBe(422);
+        (await app.Http.PostAsync("orders", ["a"]).GetStatusAsync()).ShouldBe(500);
     }
 
     private static Task<TestApp> StartAsync(Func<IResult> handler, Action<WebApplication>? pipeline = null) => TestApp.StartBareAsync(

@@ -146,7 +146,7 @@ public sealed class ReplayTests
             using var first = await app.Http.PostAsync(path, ["a"]);
             (await first.Content.ReadAsByteArrayAsync()).Length.ShouldBe(length);
             using var second = await app.Http.PostAsync(path, ["a"]);
-            await second.ProblemAsync(HttpStatusCode.Gone);
+            await second.ShouldBeProblemAsync(HttpStatusCode.Gone);
             runs.ShouldBe(1);
         }
 

@@ -24,9 +24,9 @@ public sealed class RequestEqualityTests
     public async Task White_space_escapes_and_member_order_do_not_affect_request_equality(string query, string body)
     {
         await using var app = await StartAsync(Run);
-        (await app.Http.PostAsync("?a=1&b=2", ["a"], Payment).TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("?a=1&b=2", ["a"], Payment).ReadTextAsync()).ShouldBe("Run 1");
 
-        (await app.Http.PostAsync(query, ["a"], body).TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync(query, ["a"], body).ReadTextAsync()).ShouldBe("Run 1");
     }
 
     [Theory]
@@ -45,9 +45,9 @@ public sealed class RequestEqualityTests
     public async Task Request_with_different_content_returns_422(string query, string body, string otherQuery, string otherBody)
     {
         await using var app = await StartAsync(Run);
-        (await app.Http.PostAsync(query, ["a"], body).TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync(query, ["a"], body).ReadTextAsync()).ShouldBe("Run 1");
 
-        (await app.Http.PostAsync(otherQuery, ["a"], otherBody).StatusAsync()).ShouldBe(422);
+        (await app.Http.PostAsync(otherQuery, ["a"], otherBody).GetStatusAsync()).ShouldBe(422);
     }
 
     [Fact]
@@ -56,9 +56,9 @@ public sealed class RequestEqualityTests
         var deep = new string('[', 100_000) + new string(']', 100_000);
         await using var app = await StartAsync(Run);
 
-        (await app.Http.PostAsync("", ["a"], deep).TextAsync()).ShouldBe("Run 1");
-        (await app.Http.PostAsync("", ["a"], deep).TextAsync()).ShouldBe("Run 1");
-        (await app.Http.PostAsync("", ["a"], deep + " ").StatusAsync()).ShouldBe(422);
+        (await app.Http.PostAsync("", ["a"], deep).ReadTextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("", ["a"], deep).ReadTextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("", ["a"], deep + " ").GetStatusAsync()).ShouldBe(422);
     }
 
     [Theory]
@@ -69,8 +69,8 @@ public sealed class RequestEqualityTests
         await using var app = await StartAsync(Run);
         var contentType = MediaTypeHeaderValue.Parse(type + new string('b', boundaryLength));
 
-        (await app.Http.PostWithAsync("", new StringContent(body, contentType)).TextAsync()).ShouldBe("Run 1");
-        (await app.Http.PostWithAsync("", new StringContent(sameBody, contentType)).TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostWithKeyAsync("", new StringContent(body, contentType)).ReadTextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostWithKeyAsync("", new StringContent(sameBody, contentType)).ReadTextAsync()).ShouldBe("Run 1");
     }
 
     [Fact]
@@ -86,10 +86,10 @@ public sealed class RequestEqualityTests
         var first = app.Http.PostAsync("", ["a"], Payment);
         await Eventually.BecomesTrueAsync(() => _runs == 1, "the first request runs");
 
-        (await app.Http.PostAsync("", ["a"], Reordered).StatusAsync()).ShouldBe(409);
+        (await app.Http.PostAsync("", ["a"], Reordered).GetStatusAsync()).ShouldBe(409);
 
         gate.SetResult();
-        (await first.TextAsync()).ShouldBe("Run 1");
+        (await first.ReadTextAsync()).ShouldBe("Run 1");
     }
 
     [Fact]
@@ -105,9 +105,9 @@ public sealed class RequestEqualityTests
         });
         await Should.ThrowAsync<FormatException>(() => app.Http.PostAsync("", ["a"], Payment));
 
-        (await app.Http.PostAsync("", ["a"], """{"amount":6}""").StatusAsync()).ShouldBe(422);
-        (await app.Http.PostAsync("", ["a"], Reordered).TextAsync()).ShouldBe("Run 2");
-        (await app.Http.PostAsync("", ["a"], Payment).TextAsync()).ShouldBe("Run 2");
+        (await app.Http.PostAsync("", ["a"], """{"amount":6}""").GetStatusAsync()).ShouldBe(422);
+        (await app.Http.PostAsync("", ["a"], Reordered).ReadTextAsync()).ShouldBe("Run 2");
+        (await app.Http.PostAsync("", ["a"], Payment).ReadTextAsync()).ShouldBe("Run 2");
     }
 
     private static Task<TestApp> StartAsync(Delegate handler) => IdempotentApp.StartAsync(app => app.MapPost("/", handler).RequireIdempotency());

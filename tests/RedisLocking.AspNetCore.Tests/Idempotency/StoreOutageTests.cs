@@ -18,15 +18,15 @@ public sealed class StoreOutageTests
     {
         await using var redis = await RedisServer.StartAsync();
         await using var app = await StartAsync(redis);
-        (await app.Http.PostAsync("closed", ["a"]).TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("closed", ["a"]).ReadTextAsync()).ShouldBe("Run 1");
 
         redis.Pause();
         using var closed = await app.Http.PostAsync("closed", ["a"]).WithTestTimeout();
-        (await app.Http.PostAsync("open", ["a"]).TextAsync().WithTestTimeout()).ShouldBe("Run 2");
+        (await app.Http.PostAsync("open", ["a"]).ReadTextAsync().WithTestTimeout()).ShouldBe("Run 2");
         redis.Resume();
 
-        await closed.ProblemAsync(HttpStatusCode.ServiceUnavailable);
-        (await app.Http.PostAsync("closed", ["a"]).TextAsync()).ShouldBe("Run 1");
+        await closed.ShouldBeProblemAsync(HttpStatusCode.ServiceUnavailable);
+        (await app.Http.PostAsync("closed", ["a"]).ReadTextAsync()).ShouldBe("Run 1");
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class StoreOutageTests
         await using var redis = await RedisServer.StartAsync();
         await using var app = await StartAsync(redis);
 
-        (await app.Http.PostAsync("stops", ["a"]).TextAsync().WithTestTimeout()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("stops", ["a"]).ReadTextAsync().WithTestTimeout()).ShouldBe("Run 1");
         redis.Resume();
 
         app.Logs.Lines.ShouldContain(line => line.Id == LogEventIds.ResponseNotStored && line.Text.Contains("could not be stored", StringComparison.Ordinal));
@@ -47,7 +47,7 @@ public sealed class StoreOutageTests
         await using var redis = await RedisServer.StartAsync();
         await using var app = await StartAsync(redis);
 
-        (await app.Http.PostAsync("closed", ["s3cret-key"], "s3cret-body").TextAsync()).ShouldBe("Run 1");
+        (await app.Http.PostAsync("closed", ["s3cret-key"], "s3cret-body").ReadTextAsync()).ShouldBe("Run 1");
 
         var keys = (await redis.CliAsync("KEYS", "*:answer")).Texts;
         keys.Count.ShouldBe(2);

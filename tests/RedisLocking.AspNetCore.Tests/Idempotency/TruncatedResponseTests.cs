@@ -23,8 +23,8 @@ public sealed class TruncatedResponseTests
     {
         await using var app = await StartWithTimeoutsAsync(hasInnerTimeout);
 
-        (await app.Http.PostAsync("query", ["a"]).StatusAsync().WithTestTimeout()).ShouldBe(410);
-        (await app.Http.PostAsync("query", ["a"]).StatusAsync().WithTestTimeout()).ShouldBe(410);
+        (await app.Http.PostAsync("query", ["a"]).GetStatusAsync().WithTestTimeout()).ShouldBe(410);
+        (await app.Http.PostAsync("query", ["a"]).GetStatusAsync().WithTestTimeout()).ShouldBe(410);
 
         _runs.ShouldBe(1);
         app.Logs.Lines.ShouldContain(line => line.Id == LogEventIds.ResponseTruncated && line.Text.Contains("cut off", StringComparison.Ordinal));
@@ -38,7 +38,7 @@ public sealed class TruncatedResponseTests
         await using var app = await StartWithTimeoutsAsync(hasInnerTimeout: true);
         await Record.ExceptionAsync(() => app.Http.PostAsync(path, ["a"]).WithTestTimeout());
 
-        (await app.Http.PostAsync(path, ["a"]).StatusAsync().WithTestTimeout()).ShouldBe(410);
+        (await app.Http.PostAsync(path, ["a"]).GetStatusAsync().WithTestTimeout()).ShouldBe(410);
 
         _runs.ShouldBe(1);
     }
@@ -60,8 +60,8 @@ public sealed class TruncatedResponseTests
             },
             services => services.AddEndpointLocking().AddProblemDetails());
 
-        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(500);
-        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(410);
+        (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(500);
+        (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(410);
 
         app.Logs.Lines.ShouldContain(
             line => line.Id == LogEventIds.ResponseWithdrawn && line.Text.Contains("call app.UseIdempotency()", StringComparison.Ordinal));
@@ -78,7 +78,7 @@ public sealed class TruncatedResponseTests
             await timeout.CancelAsync();
         }));
 
-        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(410);
+        (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(410);
     }
 
     [Theory]
@@ -88,8 +88,8 @@ public sealed class TruncatedResponseTests
     {
         await using var app = await StartWithTimeoutsAsync(hasInnerTimeout: true);
 
-        (await app.Http.PostAsync(path, ["a"]).TextAsync().WithTestTimeout()).ShouldBe(expectedBody);
-        (await app.Http.PostAsync(path, ["a"]).TextAsync().WithTestTimeout()).ShouldBe(expectedBody);
+        (await app.Http.PostAsync(path, ["a"]).ReadTextAsync().WithTestTimeout()).ShouldBe(expectedBody);
+        (await app.Http.PostAsync(path, ["a"]).ReadTextAsync().WithTestTimeout()).ShouldBe(expectedBody);
     }
 
     [Theory]
@@ -99,8 +99,8 @@ public sealed class TruncatedResponseTests
     {
         await using var app = await StartWithTimeoutsAsync(hasInnerTimeout);
 
-        (await app.Http.PostAsync("stops", ["a"]).StatusAsync().WithTestTimeout()).ShouldBe(504);
-        (await app.Http.PostAsync("stops", ["a"]).StatusAsync().WithTestTimeout()).ShouldBe(504);
+        (await app.Http.PostAsync("stops", ["a"]).GetStatusAsync().WithTestTimeout()).ShouldBe(504);
+        (await app.Http.PostAsync("stops", ["a"]).GetStatusAsync().WithTestTimeout()).ShouldBe(504);
         _runs.ShouldBe(2);
     }
 
@@ -122,8 +122,8 @@ public sealed class TruncatedResponseTests
             return response.WriteAsync(body);
         }));
 
-        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(status);
-        (await app.Http.PostAsync("", ["a"]).StatusAsync()).ShouldBe(status);
+        (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(status);
+        (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(status);
         _runs.ShouldBe(1);
     }
 

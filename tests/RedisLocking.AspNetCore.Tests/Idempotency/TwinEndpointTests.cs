@@ -24,7 +24,7 @@ public sealed class TwinEndpointTests : IDisposable
         });
 
         foreach (var (host, expectedBody) in new[] { ("billing", "Run 1"), ("shipping", "Run 2"), ("billing-2", "Run 1"), ("shipping", "Run 2") })
-            (await app.Http.PostWithAsync("events", content: null, $"Host: {host}.test").TextAsync()).ShouldBe(expectedBody);
+            (await app.Http.PostWithKeyAsync("events", content: null, $"Host: {host}.test").ReadTextAsync()).ShouldBe(expectedBody);
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class TwinEndpointTests : IDisposable
 
         var requests = new[] { (before, "plain", "Run 1"), (before, "csv", "Run 2"), (after, "plain", "Run 1"), (after, "csv", "Run 2") };
         foreach (var (app, type, expectedBody) in requests)
-            (await app.Http.PostWithAsync("events", new StringContent("7", null, $"text/{type}")).TextAsync()).ShouldBe(expectedBody);
+            (await app.Http.PostWithKeyAsync("events", new StringContent("7", null, $"text/{type}")).ReadTextAsync()).ShouldBe(expectedBody);
 
         void Map(WebApplication app, params string[] types)
         {
@@ -53,7 +53,7 @@ public sealed class TwinEndpointTests : IDisposable
             app.MapPost("/events", [Idempotent] () => "second").WithOrder(2);
         });
 
-        await app.Http.PostAsync("events", ["a"]).TextAsync();
+        await app.Http.PostAsync("events", ["a"]).ReadTextAsync();
 
         app.Logs.Lines.ShouldContain(line => line.Id == LogEventIds.IndistinguishableEndpoints && line.Text.Contains("WithName", StringComparison.Ordinal));
     }
@@ -68,11 +68,11 @@ public sealed class TwinEndpointTests : IDisposable
 
         for (var round = 0; round < 2; round++)
         {
-            (await billing.Http.PostAsync("events", ["a"]).TextAsync()).ShouldBe("Run 1");
-            (await shipping.Http.PostAsync("events", ["a"], body).TextAsync()).ShouldBe("Run 2");
+            (await billing.Http.PostAsync("events", ["a"]).ReadTextAsync()).ShouldBe("Run 1");
+            (await shipping.Http.PostAsync("events", ["a"], body).ReadTextAsync()).ShouldBe("Run 2");
         }
 
-        (await shipping.Http.PostAsync("events", ["a"], "[]").StatusAsync()).ShouldBe(422);
+        (await shipping.Http.PostAsync("events", ["a"], "[]").GetStatusAsync()).ShouldBe(422);
     }
 
     [Fact]
@@ -85,8 +85,8 @@ public sealed class TwinEndpointTests : IDisposable
             app.MapPost("/events", Run).RequireIdempotency().RequireHost("localhost").WithDisplayName("Billing");
         });
 
-        (await before.Http.PostAsync("events", ["a"]).TextAsync()).ShouldBe("Run 1");
-        (await after.Http.PostAsync("events", ["a"]).TextAsync()).ShouldBe("Run 1");
+        (await before.Http.PostAsync("events", ["a"]).ReadTextAsync()).ShouldBe("Run 1");
+        (await after.Http.PostAsync("events", ["a"]).ReadTextAsync()).ShouldBe("Run 1");
     }
 
     // Requests wait for the key, because the previous request's release might still be in progress.

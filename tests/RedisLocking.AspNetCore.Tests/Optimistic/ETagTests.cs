@@ -37,7 +37,7 @@ public sealed class ETagTests
         var stale = await PutAsync(app, "three", read.Headers.ETag!.ToString(), HttpStatusCode.PreconditionFailed);
 
         stale.Headers.ETag.ShouldBe((await app.Http.GetAsync("/pages/a")).Headers.ETag);
-        (await stale.ProblemAsync(HttpStatusCode.PreconditionFailed)).Detail().ShouldNotContain("two");
+        (await stale.ShouldBeProblemAsync(HttpStatusCode.PreconditionFailed)).GetDetail().ShouldNotContain("two");
     }
 
     [Theory]
@@ -65,7 +65,7 @@ public sealed class ETagTests
     public async Task Missing_If_Match_header_returns_428_when_it_is_required()
     {
         await using var app = await StartAsync();
-        await (await app.Http.PutAsJsonAsync("/pages/a", "one")).ProblemAsync(HttpStatusCode.PreconditionRequired);
+        await (await app.Http.PutAsJsonAsync("/pages/a", "one")).ShouldBeProblemAsync(HttpStatusCode.PreconditionRequired);
     }
 
     [Fact]
@@ -86,9 +86,9 @@ public sealed class ETagTests
     {
         await using var app = await StartAsync();
         await app.Http.PostAsJsonAsync("/pages/a", "one");
-        await (await app.Http.PostAsJsonAsync("/pages/a", "two")).ProblemAsync(HttpStatusCode.Conflict);
+        await (await app.Http.PostAsJsonAsync("/pages/a", "two")).ShouldBeProblemAsync(HttpStatusCode.Conflict);
         var down = await app.Http.PostAsJsonAsync("/down", "");
-        await down.ProblemAsync(HttpStatusCode.ServiceUnavailable);
+        await down.ShouldBeProblemAsync(HttpStatusCode.ServiceUnavailable);
         down.Headers.RetryAfter.ShouldNotBeNull();
     }
 

@@ -67,7 +67,7 @@ public sealed class AcceptedContentTests
 
         response.StatusCode.ShouldBe(HttpStatusCode.Conflict);
         (await response.Content.ReadAsStringAsync()).ShouldBe("The shop's page for 409");
-        await jsonResponse.ProblemAsync(HttpStatusCode.Conflict);
+        await jsonResponse.ShouldBeProblemAsync(HttpStatusCode.Conflict);
     }
 
     private static async Task<TestApp> StartAsync(Action<LockingOptions>? locking = null)

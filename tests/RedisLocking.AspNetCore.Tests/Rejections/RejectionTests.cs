@@ -21,7 +21,7 @@ public sealed class RejectionTests
 
         using var response = await app.Http.PostAsync($"orders/{Secret}", content: null);
 
-        await response.ProblemAsync(HttpStatusCode.Conflict);
+        await response.ShouldBeProblemAsync(HttpStatusCode.Conflict);
         response.Headers.RetryAfter!.Delta.ShouldBe(TimeSpan.FromSeconds(1));
         await ShouldNotLeakDetailsAsync(app, response, held);
     }
@@ -34,7 +34,7 @@ public sealed class RejectionTests
 
         using var response = await app.Http.PostAsync($"orders/{Secret}", content: null);
 
-        await response.ProblemAsync(HttpStatusCode.ServiceUnavailable);
+        await response.ShouldBeProblemAsync(HttpStatusCode.ServiceUnavailable);
         response.Headers.RetryAfter!.Delta.ShouldBe(TimeSpan.FromSeconds(1));
         (await response.Content.ReadAsStringAsync()).ShouldNotContain(Secret);
         app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Id.ShouldBe(LogEventIds.RejectedAsUnavailable);
@@ -65,7 +65,7 @@ public sealed class RejectionTests
 
         using var response = await app.Http.GetAsync("");
 
-        await response.ProblemAsync(HttpStatusCode.ServiceUnavailable);
+        await response.ShouldBeProblemAsync(HttpStatusCode.ServiceUnavailable);
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class RejectionTests
 
         using var response = await app.Http.PostAsync("orders/7", content: null);
 
-        (await response.ProblemAsync(HttpStatusCode.Conflict)).GetProperty("node").GetString().ShouldBe("n1");
+        (await response.ShouldBeProblemAsync(HttpStatusCode.Conflict)).GetProperty("node").GetString().ShouldBe("n1");
     }
 
     [Fact]
@@ -119,7 +119,7 @@ public sealed class RejectionTests
         await using (await app.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero))
         {
             using var conflict = await app.Http.PostAsync("orders/7", content: null);
-            (await conflict.ProblemAsync(HttpStatusCode.Conflict)).GetProperty("type").GetString().ShouldBe("urn:mine");
+            (await conflict.ShouldBeProblemAsync(HttpStatusCode.Conflict)).GetProperty("type").GetString().ShouldBe("urn:mine");
             conflict.Headers.GetValues("X-Rejected").ShouldBe(["yes"]);
         }
 
@@ -164,7 +164,7 @@ public sealed class RejectionTests
 
         using var response = await app.Http.GetAsync("");
 
-        await response.ProblemAsync(status);
+        await response.ShouldBeProblemAsync(status);
         (response.Headers.RetryAfter is not null).ShouldBe(status is HttpStatusCode.Conflict or HttpStatusCode.ServiceUnavailable);
         (await response.Content.ReadAsStringAsync()).ShouldNotContain(Secret);
     }

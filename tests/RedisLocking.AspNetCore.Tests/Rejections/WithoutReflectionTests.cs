@@ -27,8 +27,8 @@ public sealed class WithoutReflectionTests
         using var reused = await app.Http.PostAsync("", ["a"], "[]");
         using var withoutKey = await app.Http.PostAsync("", []);
 
-        (await conflict.ProblemAsync(HttpStatusCode.Conflict)).GetProperty("code").GetInt32().ShouldBe(7);
-        await reused.ProblemAsync(HttpStatusCode.UnprocessableEntity);
-        await withoutKey.ProblemAsync(HttpStatusCode.BadRequest);
+        (await conflict.ShouldBeProblemAsync(HttpStatusCode.Conflict)).GetProperty("code").GetInt32().ShouldBe(7);
+        await reused.ShouldBeProblemAsync(HttpStatusCode.UnprocessableEntity);
+        await withoutKey.ShouldBeProblemAsync(HttpStatusCode.BadRequest);
     }
 }

@@ -23,7 +23,7 @@ public sealed class OutageTests
         using var open = await app.Http.GetAsync("open").WithTestTimeout();
         redis.Resume();
 
-        await closed.ProblemAsync(HttpStatusCode.ServiceUnavailable);
+        await closed.ShouldBeProblemAsync(HttpStatusCode.ServiceUnavailable);
         open.StatusCode.ShouldBe(HttpStatusCode.OK);
         app.Logs.FromLibrary(LogLevel.Warning).Select(line => line.Id).ShouldBe([LogEventIds.RejectedAsUnavailable, LogEventIds.ProceedsWithoutLock]);
     }
@@ -37,7 +37,7 @@ public sealed class OutageTests
 
         using var response = await app.Http.GetAsync("closed").WithTestTimeout();
 
-        await response.ProblemAsync(HttpStatusCode.ServiceUnavailable);
+        await response.ShouldBeProblemAsync(HttpStatusCode.ServiceUnavailable);
     }
 
     [Fact]

@@ -115,7 +115,7 @@ public sealed class AddEndpointLockingTests
             },
             services => services.AddRequestTimeouts());
         await using var other = await app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
-        var status = app.Http.PostAsync("", []).StatusAsync();
+        var status = app.Http.PostAsync("", []).GetStatusAsync();
 
         (await waiting.Task).TriggerTimeout();
 

@@ -30,7 +30,7 @@ public sealed class EndpointBuildTests
             app.MapPost("orders/{id}", handler).Add(endpoint => routes.Add(((RouteEndpointBuilder)endpoint).RoutePattern.RawText));
         });
 
-        (await app.Http.PostAsync("orders/7", content: null).TextAsync()).ShouldBe("ran");
+        (await app.Http.PostAsync("orders/7", content: null).ReadTextAsync()).ShouldBe("ran");
 
         routes.ShouldBe(["orders/{id}"]);
     }
@@ -51,8 +51,8 @@ public sealed class EndpointBuildTests
         root.MapPost("late", () => "root");
         group.MapPost("late", () => "group");
 
-        (await app.Http.PostAsync("late", content: null).TextAsync()).ShouldBe("root");
-        (await app.Http.PostAsync("group/late", content: null).TextAsync()).ShouldBe("group");
+        (await app.Http.PostAsync("late", content: null).ReadTextAsync()).ShouldBe("root");
+        (await app.Http.PostAsync("group/late", content: null).ReadTextAsync()).ShouldBe("group");
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class EndpointBuildTests
             app => app.MapPost("own", () => "own"),
             services => services.Insert(0, ServiceDescriptor.Singleton<IStartupFilter, MappingFilter>()));
 
-        (await app.Http.PostAsync("added", content: null).TextAsync()).ShouldBe("added");
+        (await app.Http.PostAsync("added", content: null).ReadTextAsync()).ShouldBe("added");
         app.Services.GetRequiredService<EndpointDataSource>().Endpoints.Count.ShouldBe(2);
     }
 
@@ -70,9 +70,9 @@ public sealed class EndpointBuildTests
     public async Task A_lock_that_is_added_as_metadata_covers_the_bound_value()
     {
         await using var app = await TestApp.StartAcceptingAnyValueAsync(
-            app => app.MapPost("/", (LowerCase user) => "ran").WithMetadata(new LockedAttribute("{body:name}")));
+            app => app.MapPost("/", (LowerCaseModel user) => "ran").WithMetadata(new LockedAttribute("{body:name}")));
 
-        await app.Http.PostJsonAsync("", Ann).TextAsync();
+        await app.Http.PostJsonAsync("", Ann).ReadTextAsync();
 
         app.Locks.Acquired.ShouldBe(["Ann", "ann"]);
     }
@@ -82,7 +82,7 @@ public sealed class EndpointBuildTests
     {
         await using var app = await TestApp.StartAcceptingAnyValueAsync(app => MapBranch(app, "/first"));
 
-        await app.Http.PostJsonAsync("first/users", Ann).TextAsync();
+        await app.Http.PostJsonAsync("first/users", Ann).ReadTextAsync();
 
         app.Locks.Acquired.ShouldBe(["Ann", "ann"]);
     }
@@ -96,12 +96,12 @@ public sealed class EndpointBuildTests
             MapBranch(app, "/second");
         });
 
-        (await app.Http.PostJsonAsync("second/users", Ann).TextAsync()).ShouldBe("/second");
+        (await app.Http.PostJsonAsync("second/users", Ann).ReadTextAsync()).ShouldBe("/second");
         app.Logs.FromLibrary(LogLevel.Information).ShouldHaveSingleItem().Id.ShouldBe(LogEventIds.UncheckedPlaceholders);
     }
 
     private static void MapBranch(IApplicationBuilder app, string path) => app.Map(path, branch =>
-        branch.UseRouting().UseEndpoints(endpoints => endpoints.MapPost("users", [Locked("{body:name}")] (LowerCase user) => path)));
+        branch.UseRouting().UseEndpoints(endpoints => endpoints.MapPost("users", [Locked("{body:name}")] (LowerCaseModel user) => path)));
 
     private sealed class MappingFilter : IStartupFilter
     {

@@ -22,7 +22,7 @@ public sealed class LockedServiceMethodsTests
                 OneController.Add<InvoicesController>(services).AddControllersAsServices();
             });
 
-        (await app.Http.PostAsync("invoices", content: null).TextAsync()).ShouldBe("invoices");
+        (await app.Http.PostAsync("invoices", content: null).ReadTextAsync()).ShouldBe("invoices");
 
         app.Logs.FromLibrary(LogLevel.Error).ShouldBeEmpty();
     }

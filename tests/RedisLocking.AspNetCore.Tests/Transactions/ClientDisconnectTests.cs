@@ -79,7 +79,7 @@ public sealed class ClientDisconnectTests
         await ((Task)app.Http.PostAsync("", content: null, client.Token))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         await app.Locks.ReleaseStarted.WithTestTimeout();
-        return app.Database().Steps;
+        return app.GetDatabase().Steps;
     }
 
     [Locked("a"), Fenced]

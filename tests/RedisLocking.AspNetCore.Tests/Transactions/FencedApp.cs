@@ -34,7 +34,7 @@ internal static class FencedApp
             },
             onKestrel: true);
 
-    public static RecordedDatabase Database(this TestApp app) => app.Services.GetRequiredService<RecordedDatabase>();
+    public static RecordedDatabase GetDatabase(this TestApp app) => app.Services.GetRequiredService<RecordedDatabase>();
 
     /// <summary>A handler that writes and returns 201.</summary>
     public static async Task<IResult> CreateAsync(RecordedDatabase database)

@@ -31,9 +31,9 @@ public sealed class FencedControllerTests
     {
         await using var app = await StartAsync();
 
-        (await app.Http.PostAsync(path, ["k"]).TextAsync()).ShouldBe(Gold);
-        (await app.Http.PostAsync(path, ["k"]).TextAsync()).ShouldBe(Gold);
-        app.Database().Steps.ShouldBe(steps);
+        (await app.Http.PostAsync(path, ["k"]).ReadTextAsync()).ShouldBe(Gold);
+        (await app.Http.PostAsync(path, ["k"]).ReadTextAsync()).ShouldBe(Gold);
+        app.GetDatabase().Steps.ShouldBe(steps);
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class FencedControllerTests
 
         (withKey.Headers.Location!.AbsolutePath, withoutKey.Headers.Location!.AbsolutePath, await withoutKey.Content.ReadAsStringAsync())
             .ShouldBe(("/result", "/result", Gold));
-        app.Database().Steps.ShouldBe("own, store");
+        app.GetDatabase().Steps.ShouldBe("own, store");
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class FencedControllerTests
     {
         await using var app = await StartAsync();
 
-        (await app.Http.PostAsync("both", ["k"]).TextAsync()).ShouldBe("""{"tier":1}""");
+        (await app.Http.PostAsync("both", ["k"]).ReadTextAsync()).ShouldBe("""{"tier":1}""");
     }
 
     [Theory]
@@ -64,8 +64,8 @@ public sealed class FencedControllerTests
     {
         await using var app = await StartAsync();
 
-        (await app.Http.PostAsync(path, ["k"]).TextAsync()).ShouldBe("sorry");
-        app.Database().Steps.ShouldBe("begin, guard key, rollback");
+        (await app.Http.PostAsync(path, ["k"]).ReadTextAsync()).ShouldBe("sorry");
+        app.GetDatabase().Steps.ShouldBe("begin, guard key, rollback");
     }
 
     [Fact]
@@ -73,8 +73,8 @@ public sealed class FencedControllerTests
     {
         await using var app = await FencedApp.StartAsync(app => app.MapRazorPages(), OnlyPages.Add("/Stock"));
 
-        (await app.Http.GetAsync("stock").StatusAsync(), await app.Http.PostAsync("stock", []).StatusAsync()).ShouldBe((200, 200));
-        app.Database().Steps.ShouldBe("begin, guard stock, commit");
+        (await app.Http.GetAsync("stock").GetStatusAsync(), await app.Http.PostAsync("stock", []).GetStatusAsync()).ShouldBe((200, 200));
+        app.GetDatabase().Steps.ShouldBe("begin, guard stock, commit");
     }
 
     private static Task<TestApp> StartAsync() => FencedApp.StartAsync(app => app.MapControllers(), services =>

@@ -32,15 +32,15 @@ public sealed class FencedEndpointTests
             services => services.AddSingleton<IStartupFilter>(new ResponseStartFilter(() => hasStarted = true)),
             withMiddleware);
         (bool, int)? atCommit = null;
-        app.Database().Before["commit"] = () =>
+        app.GetDatabase().Before["commit"] = () =>
         {
             atCommit = (hasStarted, app.Locks.Released);
             return Task.CompletedTask;
         };
 
-        (await app.Http.PostAsync("", []).TextAsync()).Length.ShouldBe(1_000_000);
+        (await app.Http.PostAsync("", []).ReadTextAsync()).Length.ShouldBe(1_000_000);
 
-        app.Database().Steps.ShouldBe($"{Written}, commit");
+        app.GetDatabase().Steps.ShouldBe($"{Written}, commit");
         atCommit.ShouldBe((false, 0));
         (hasStarted, app.Locks.Released).ShouldBe((true, 1));
     }
@@ -55,8 +55,8 @@ public sealed class FencedEndpointTests
     {
         await using var app = await FencedApp.StartAsync(app => app.MapPost("/", [Locked("a"), Fenced] () => Results.StatusCode(status)));
 
-        (await app.Http.PostAsync("", []).StatusAsync()).ShouldBe(status);
-        app.Database().Steps.ShouldBe($"begin, guard a, {outcome}");
+        (await app.Http.PostAsync("", []).GetStatusAsync()).ShouldBe(status);
+        app.GetDatabase().Steps.ShouldBe($"begin, guard a, {outcome}");
     }
 
     [Theory]
@@ -70,7 +70,7 @@ public sealed class FencedEndpointTests
     public async Task Failed_transaction_never_returns_the_success_response_of_the_handler(string step, string failure, int status, string steps)
     {
         await using var app = await StartAsync();
-        app.Database().FailOnce(step, failure switch
+        app.GetDatabase().FailOnce(step, failure switch
         {
             "outage" => new RecordedDatabaseException(),
             "serialization" => new RecordedDatabaseException(sqlState: "40001"),
@@ -81,7 +81,7 @@ public sealed class FencedEndpointTests
         using var response = await app.Http.PostAsync("", []);
 
         ((int)response.StatusCode, response.Headers.Location, response.Headers.RetryAfter is not null).ShouldBe((status, null, status == 503));
-        (app.Database().Steps, app.Locks.Released).ShouldBe((steps, 1));
+        (app.GetDatabase().Steps, app.Locks.Released).ShouldBe((steps, 1));
     }
 
     [Theory]
@@ -90,7 +90,7 @@ public sealed class FencedEndpointTests
     public async Task Lost_lease_commits_nothing_even_if_the_database_has_aborted_the_transaction(bool isAborted)
     {
         await using var app = await StartAsync();
-        app.Database().Before["write"] = () =>
+        app.GetDatabase().Before["write"] = () =>
         {
             app.Locks.Lose("a");
             return isAborted ? Task.FromException(new RecordedDatabaseException()) : Task.CompletedTask;
@@ -98,8 +98,8 @@ public sealed class FencedEndpointTests
 
         using var response = await app.Http.PostAsync("", []);
 
-        await response.ProblemAsync(HttpStatusCode.ServiceUnavailable);
-        app.Database().Steps.ShouldBe($"{Written}, rollback");
+        await response.ShouldBeProblemAsync(HttpStatusCode.ServiceUnavailable);
+        app.GetDatabase().Steps.ShouldBe($"{Written}, rollback");
         app.Logs.FromLibrary(LogLevel.Warning).ShouldContain(line => line.Id == LogEventIds.TransactionFailed);
     }
 
@@ -120,8 +120,8 @@ public sealed class FencedEndpointTests
             },
             services => services.AddRequestTimeouts());
 
-        (await app.Http.PostAsync("", isIdempotent ? ["k"] : []).StatusAsync()).ShouldBe(504);
-        app.Database().Steps.ShouldBe("begin, guard a, rollback");
+        (await app.Http.PostAsync("", isIdempotent ? ["k"] : []).GetStatusAsync()).ShouldBe(504);
+        app.GetDatabase().Steps.ShouldBe("begin, guard a, rollback");
     }
 
     [Theory]
@@ -136,9 +136,9 @@ public sealed class FencedEndpointTests
             rejection = await Should.ThrowAsync<InvalidOperationException>(() => response.Body.WriteAsync(new byte[length]).AsTask());
         }));
 
-        (await app.Http.PostAsync("", []).StatusAsync()).ShouldBe(500);
+        (await app.Http.PostAsync("", []).GetStatusAsync()).ShouldBe(500);
         rejection!.Message.ShouldContain("The response cannot be a stream, or larger than 32 MiB");
-        app.Database().Steps.ShouldBe("begin, guard a, rollback");
+        app.GetDatabase().Steps.ShouldBe("begin, guard a, rollback");
     }
 
     [Fact]
@@ -150,8 +150,8 @@ public sealed class FencedEndpointTests
             return response.WriteAsync("""{"id":""");
         }));
 
-        (await app.Http.PostAsync("", []).StatusAsync()).ShouldBe(500);
-        app.Database().Steps.ShouldBe("begin, guard a, rollback");
+        (await app.Http.PostAsync("", []).GetStatusAsync()).ShouldBe(500);
+        app.GetDatabase().Steps.ShouldBe("begin, guard a, rollback");
     }
 
     [Theory]
@@ -163,8 +163,8 @@ public sealed class FencedEndpointTests
         await using var app = await FencedApp.StartAsync(app =>
             app.MapGroup("").RequireLock(new LockedAttribute("a") { Methods = ["POST"] }).WithMetadata(new FencedAttribute()).Map("/", FencedApp.CreateAsync));
 
-        (await app.Http.SendAsync(new HttpRequestMessage(new HttpMethod(method), "")).StatusAsync()).ShouldBe(201);
-        app.Database().Steps.ShouldBe(steps);
+        (await app.Http.SendAsync(new HttpRequestMessage(new HttpMethod(method), "")).GetStatusAsync()).ShouldBe(201);
+        app.GetDatabase().Steps.ShouldBe(steps);
     }
 
     [Fact]
@@ -173,8 +173,8 @@ public sealed class FencedEndpointTests
         await using var app = await StartAsync();
         await using var other = await app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
 
-        (await app.Http.PostAsync("", []).StatusAsync()).ShouldBe(409);
-        app.Database().Steps.ShouldBeEmpty();
+        (await app.Http.PostAsync("", []).GetStatusAsync()).ShouldBe(409);
+        app.GetDatabase().Steps.ShouldBeEmpty();
     }
 
     private static Task<TestApp> StartAsync() =>

@@ -35,7 +35,7 @@ public sealed class FencedResponseTests
 
         ((int)first.StatusCode, (int)second.StatusCode, second.IsReplay(), $"{second.Headers.Location}").ShouldBe((201, 201, true, "/users/1"));
         (await first.Content.ReadAsStringAsync(), await second.Content.ReadAsStringAsync()).ShouldBe(("""{"id":1}""", """{"id":1}"""));
-        app.Database().Steps.ShouldBe(isLocked ? "begin, guard a, write, keep, commit" : Committed);
+        app.GetDatabase().Steps.ShouldBe(isLocked ? "begin, guard a, write, keep, commit" : Committed);
     }
 
     [Theory]
@@ -45,11 +45,11 @@ public sealed class FencedResponseTests
     public async Task Failed_transaction_stores_no_response_and_the_request_runs_again(string step, bool isTransient, int status, string steps)
     {
         await using var app = await FencedApp.StartAsync(app => Map(app));
-        app.Database().FailOnce(step, new RecordedDatabaseException(isTransient));
+        app.GetDatabase().FailOnce(step, new RecordedDatabaseException(isTransient));
 
-        (await app.Http.PostAsync("", ["k"]).StatusAsync()).ShouldBe(status);
-        (await app.Http.PostAsync("", ["k"]).StatusAsync()).ShouldBe(201);
-        app.Database().Steps.ShouldBe($"{steps}, {Committed}");
+        (await app.Http.PostAsync("", ["k"]).GetStatusAsync()).ShouldBe(status);
+        (await app.Http.PostAsync("", ["k"]).GetStatusAsync()).ShouldBe(201);
+        app.GetDatabase().Steps.ShouldBe($"{steps}, {Committed}");
     }
 
     [Theory]
@@ -60,9 +60,9 @@ public sealed class FencedResponseTests
     public async Task Unwrapped_network_error_in_a_fenced_transaction_returns_503(string step)
     {
         await using var app = await FencedApp.StartAsync(app => Map(app));
-        app.Database().FailOnce(step, new IOException());
+        app.GetDatabase().FailOnce(step, new IOException());
 
-        (await app.Http.PostAsync("", ["k"]).StatusAsync()).ShouldBe(503);
+        (await app.Http.PostAsync("", ["k"]).GetStatusAsync()).ShouldBe(503);
     }
 
     [Theory]
@@ -78,11 +78,11 @@ public sealed class FencedResponseTests
                 Map(app, new IdempotencyPolicy { AtMostOnce = atMostOnce });
             },
             withMiddleware: true);
-        app.Database().FailOnce("reply", new RecordedDatabaseException(isTransient));
+        app.GetDatabase().FailOnce("reply", new RecordedDatabaseException(isTransient));
 
-        (await app.Http.PostAsync("", ["k"]).StatusAsync()).ShouldBe(isTransient ? 503 : 400);
-        (await app.Http.PostAsync("", ["k"]).StatusAsync()).ShouldBe(201);
-        app.Database().Steps.ShouldBe(atMostOnce ? $"store, {Committed}" : Committed);
+        (await app.Http.PostAsync("", ["k"]).GetStatusAsync()).ShouldBe(isTransient ? 503 : 400);
+        (await app.Http.PostAsync("", ["k"]).GetStatusAsync()).ShouldBe(201);
+        app.GetDatabase().Steps.ShouldBe(atMostOnce ? $"store, {Committed}" : Committed);
     }
 
     [Theory]
@@ -92,10 +92,10 @@ public sealed class FencedResponseTests
     public async Task Lost_idempotency_lease_fails_the_request_only_before_its_commit(string step, int status, string steps)
     {
         await using var app = await FencedApp.StartAsync(app => Map(app).RequireLock("a"));
-        app.Database().Before[step] = () => Task.Run(() => app.Locks.Lose(app.Locks.Acquired.First()));
+        app.GetDatabase().Before[step] = () => Task.Run(() => app.Locks.Lose(app.Locks.Acquired.First()));
 
-        (await app.Http.PostAsync("", ["k"]).StatusAsync()).ShouldBe(status);
-        app.Database().Steps.ShouldBe(steps);
+        (await app.Http.PostAsync("", ["k"]).GetStatusAsync()).ShouldBe(status);
+        app.GetDatabase().Steps.ShouldBe(steps);
     }
 
     [Fact]
@@ -112,13 +112,13 @@ public sealed class FencedResponseTests
             });
             Map(app);
         });
-        app.Database().Before["write"] = () => Task.WhenAll(client.CancelAsync(), disconnected.WaitForCancellationAsync());
+        app.GetDatabase().Before["write"] = () => Task.WhenAll(client.CancelAsync(), disconnected.WaitForCancellationAsync());
 
         await Should.ThrowAsync<OperationCanceledException>(() => app.Http.PostAsync("", ["k"], cancellationToken: client.Token));
         await app.Locks.ReleaseStarted.WithTestTimeout();
 
-        (await app.Http.PostAsync("", ["k"]).StatusAsync()).ShouldBe(201);
-        app.Database().Steps.ShouldBe(Committed);
+        (await app.Http.PostAsync("", ["k"]).GetStatusAsync()).ShouldBe(201);
+        app.GetDatabase().Steps.ShouldBe(Committed);
     }
 
     [Theory]
@@ -135,8 +135,8 @@ public sealed class FencedResponseTests
             return Results.Text(new string('x', kind == "large" ? 300_000 : 1), statusCode: first);
         }));
 
-        (await app.Http.PostAsync("", ["k"]).StatusAsync(), await app.Http.PostAsync("", ["k"]).StatusAsync()).ShouldBe((first, second));
-        app.Database().Steps.ShouldBe(steps);
+        (await app.Http.PostAsync("", ["k"]).GetStatusAsync(), await app.Http.PostAsync("", ["k"]).GetStatusAsync()).ShouldBe((first, second));
+        app.GetDatabase().Steps.ShouldBe(steps);
     }
 
     [Theory]
@@ -158,10 +158,10 @@ public sealed class FencedResponseTests
             },
             withMiddleware: true);
 
-        (await app.Http.PostAsync("", ["k"]).StatusAsync()).ShouldBe(fails ? 500 : 201);
+        (await app.Http.PostAsync("", ["k"]).GetStatusAsync()).ShouldBe(fails ? 500 : 201);
         using var second = await app.Http.PostAsync("", ["k"]);
 
-        ((int)second.StatusCode, second.Headers.Contains("Region"), app.Database().Steps).ShouldBe((201, !fails, steps));
+        ((int)second.StatusCode, second.Headers.Contains("Region"), app.GetDatabase().Steps).ShouldBe((201, !fails, steps));
     }
 
     [Theory]
@@ -184,12 +184,12 @@ public sealed class FencedResponseTests
             },
             services => OneController.Add<UsersController>(services),
             withMiddleware: true);
-        app.Database().FailOnce("commit", new RecordedDatabaseException(isTransient: isOutage));
+        app.GetDatabase().FailOnce("commit", new RecordedDatabaseException(isTransient: isOutage));
 
-        (await app.Http.PostAsync("", ["k"]).StatusAsync(), app.Database().Steps).ShouldBe((status, steps));
+        (await app.Http.PostAsync("", ["k"]).GetStatusAsync(), app.GetDatabase().Steps).ShouldBe((status, steps));
         using var second = await app.Http.PostAsync("", ["k"]);
 
-        ((int)second.StatusCode, second.IsReplay(), app.Database().Steps).ShouldBe((201, !isOutage, $"{Committed}, rollback, {Committed}"));
+        ((int)second.StatusCode, second.IsReplay(), app.GetDatabase().Steps).ShouldBe((201, !isOutage, $"{Committed}, rollback, {Committed}"));
     }
 
     [Fact]
@@ -201,11 +201,11 @@ public sealed class FencedResponseTests
             Map(app).RequireHost("127.0.0.1");
         });
 
-        (await app.Http.PostWithAsync("", content: null, "Host: twin").TextAsync()).ShouldBe("twin");
-        (await app.Http.PostWithAsync("", content: null).StatusAsync(), await app.Http.PostWithAsync("", content: null).StatusAsync())
+        (await app.Http.PostWithKeyAsync("", content: null, "Host: twin").ReadTextAsync()).ShouldBe("twin");
+        (await app.Http.PostWithKeyAsync("", content: null).GetStatusAsync(), await app.Http.PostWithKeyAsync("", content: null).GetStatusAsync())
             .ShouldBe((201, 201));
-        (await app.Http.PostWithAsync("", content: null, "Host: twin").TextAsync()).ShouldBe("twin");
-        app.Database().Steps.ShouldBe($"store, {Committed}");
+        (await app.Http.PostWithKeyAsync("", content: null, "Host: twin").ReadTextAsync()).ShouldBe("twin");
+        app.GetDatabase().Steps.ShouldBe($"store, {Committed}");
     }
 
     private static RouteHandlerBuilder Map(WebApplication app, IdempotencyPolicy? policy = null) =>

@@ -48,7 +48,7 @@ public sealed class FencedStartupTests
             .ShouldEndWith("Its stored responses are not read.");
 
         await using var app = await FencedApp.StartAsync(app => app.MapPost("/", [Locked("a"), Fenced] () => ""), AddOtherStore);
-        (await app.Http.PostAsync("", []).StatusAsync()).ShouldBe(200);
+        (await app.Http.PostAsync("", []).GetStatusAsync()).ShouldBe(200);
     }
 
     [Fact]
@@ -61,8 +61,8 @@ public sealed class FencedStartupTests
     {
         await using var app = await FencedApp.StartAsync(app => app.MapPost("/", () => "").WithLockAttributesOf(typeof(Chat)));
 
-        await app.Http.PostAsync("", []).TextAsync();
-        app.Database().Steps.ShouldBe("begin, guard chat, commit");
+        await app.Http.PostAsync("", []).ReadTextAsync();
+        app.GetDatabase().Steps.ShouldBe("begin, guard chat, commit");
     }
 
     [Fact]
@@ -79,7 +79,7 @@ public sealed class FencedStartupTests
             }).UseLocking();
         });
 
-        (await app.Http.PostAsync("", []).StatusAsync()).ShouldBe(500);
+        (await app.Http.PostAsync("", []).GetStatusAsync()).ShouldBe(500);
         app.Locks.Acquired.ShouldBeEmpty();
     }
 

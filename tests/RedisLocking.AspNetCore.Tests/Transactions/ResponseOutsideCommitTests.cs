@@ -24,7 +24,7 @@ public sealed class ResponseOutsideCommitTests
         });
 
         foreach (var (path, key) in new[] { ("one", "a"), ("one", "b"), ("two", "c") })
-            (await app.Http.PostAsync(path, [key]).StatusAsync()).ShouldBe(200);
+            (await app.Http.PostAsync(path, [key]).GetStatusAsync()).ShouldBe(200);
 
         var warnings = app.Logs.FromLibrary(LogLevel.Warning).ToList();
         warnings.Select(line => line.Id).ShouldBe([LogEventIds.ResponseStoredOutsideCommit, LogEventIds.ResponseStoredOutsideCommit]);
@@ -53,7 +53,7 @@ public sealed class ResponseOutsideCommitTests
                 endpoint.WithMetadata(new FencedAttribute());
         });
 
-        (await app.Http.PostAsync("", ["k"]).StatusAsync()).ShouldBe(reason == "the response is not stored" ? 503 : 200);
+        (await app.Http.PostAsync("", ["k"]).GetStatusAsync()).ShouldBe(reason == "the response is not stored" ? 503 : 200);
 
         app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }

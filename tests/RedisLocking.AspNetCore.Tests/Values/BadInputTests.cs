@@ -48,8 +48,8 @@ public sealed class BadInputTests
 
         using var response = await app.Http.PostJsonAsync("body", body);
 
-        var problem = await response.ProblemAsync(HttpStatusCode.BadRequest);
-        problem.Detail().ShouldContain(rule);
+        var problem = await response.ShouldBeProblemAsync(HttpStatusCode.BadRequest);
+        problem.GetDetail().ShouldContain(rule);
         await ShouldNotLeakOrLockAsync(app, response);
     }
 
@@ -64,7 +64,7 @@ public sealed class BadInputTests
 
         using var response = await app.Http.PostJsonAsync("body", """{"user":{"email":"s3cret"}}""", mediaType);
 
-        await response.ProblemAsync(HttpStatusCode.UnsupportedMediaType);
+        await response.ShouldBeProblemAsync(HttpStatusCode.UnsupportedMediaType);
         await ShouldNotLeakOrLockAsync(app, response);
     }
 
@@ -75,7 +75,7 @@ public sealed class BadInputTests
 
         using var response = await app.Http.PostAsync("body", content: null);
 
-        await response.ProblemAsync(HttpStatusCode.UnsupportedMediaType);
+        await response.ShouldBeProblemAsync(HttpStatusCode.UnsupportedMediaType);
     }
 
     [Theory]
@@ -95,7 +95,7 @@ public sealed class BadInputTests
         chunked.StatusCode.ShouldBe(status);
 
         if (status != HttpStatusCode.OK)
-            (await chunked.ProblemAsync(status)).Detail().ShouldBe("The body must not be larger than 200 bytes.");
+            (await chunked.ShouldBeProblemAsync(status)).GetDetail().ShouldBe("The body must not be larger than 200 bytes.");
     }
 
     [Theory]
@@ -116,7 +116,7 @@ public sealed class BadInputTests
 
         using var response = await app.Http.GetAsync(path);
 
-        (await response.ProblemAsync(HttpStatusCode.BadRequest)).Detail().ShouldBe($"The value of {rule}.");
+        (await response.ShouldBeProblemAsync(HttpStatusCode.BadRequest)).GetDetail().ShouldBe($"The value of {rule}.");
         await ShouldNotLeakOrLockAsync(app, response);
     }
 
@@ -152,7 +152,7 @@ public sealed class BadInputTests
 
         using var response = await app.Http.PostJsonAsync("form", body, mediaType);
 
-        await response.ProblemAsync(status);
+        await response.ShouldBeProblemAsync(status);
     }
 
     [Fact]
@@ -170,7 +170,7 @@ public sealed class BadInputTests
 
         using var response = await app.Http.PostAsync("", new FormUrlEncodedContent([new("name", Secret)]));
 
-        (await response.ProblemAsync(HttpStatusCode.BadRequest)).Detail().ShouldContain("anti-forgery");
+        (await response.ShouldBeProblemAsync(HttpStatusCode.BadRequest)).GetDetail().ShouldContain("anti-forgery");
         app.Locks.Acquired.ShouldBeEmpty();
     }
 

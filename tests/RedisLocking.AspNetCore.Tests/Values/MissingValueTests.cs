@@ -38,7 +38,7 @@ public sealed class MissingValueTests
     {
         await using var app = await StartRegistrationAsync();
 
-        await (await app.Http.PostJsonAsync("", body, type)).ProblemAsync((HttpStatusCode)status);
+        await (await app.Http.PostJsonAsync("", body, type)).ShouldBeProblemAsync((HttpStatusCode)status);
     }
 
     [Theory]

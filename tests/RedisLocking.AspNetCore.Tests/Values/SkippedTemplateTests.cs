@@ -19,8 +19,8 @@ public sealed class SkippedTemplateTests
         await using var app = await TestApp.StartAcceptingAnyValueAsync(
             app => app.MapPost("/{id}", [Locked("order:{id}", "wallet:{claim:uid}", "cart:{cookie:cart}")] (int id) => "ran"));
 
-        await app.Http.PostAsync("1", content: null).TextAsync();
-        await app.Http.PostAsync("2", content: null).TextAsync();
+        await app.Http.PostAsync("1", content: null).ReadTextAsync();
+        await app.Http.PostAsync("2", content: null).ReadTextAsync();
 
         var warnings = app.Logs.FromLibrary(LogLevel.Warning).ToList();
         warnings.Select(warning => warning.Id).ShouldBe([LogEventIds.SucceededWithoutValue, LogEventIds.SucceededWithoutValue]);
@@ -36,12 +36,12 @@ public sealed class SkippedTemplateTests
         var locked = new LockedAttribute("order:{id}", "coupon:{query:coupon|lower}") { OptionalValues = ["query:coupon"], WhenValueIsMissing = whenMissing };
         await using var app = await TestApp.StartAcceptingAnyValueAsync(app => app.MapPost("/", (int? id, string? coupon) => "ran").RequireLock(locked));
 
-        await app.Http.PostAsync("?id=1", content: null).TextAsync();
-        await app.Http.PostAsync("?id=2&coupon=free", content: null).TextAsync();
+        await app.Http.PostAsync("?id=1", content: null).ReadTextAsync();
+        await app.Http.PostAsync("?id=2&coupon=free", content: null).ReadTextAsync();
 
         app.Locks.Acquired.Order(StringComparer.Ordinal).ShouldBe(["coupon:free", "order:1", "order:2"]);
         app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
-        (await app.Http.PostAsync("", content: null).StatusAsync()).ShouldBe(withoutId);
+        (await app.Http.PostAsync("", content: null).GetStatusAsync()).ShouldBe(withoutId);
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class SkippedTemplateTests
     {
         await using var app = await StartShopAsync(acceptsAnyValue: true);
 
-        (await app.Http.PostAsync("Shop/Register", new FormUrlEncodedContent([new("email", "")])).TextAsync()).ShouldBe("invalid");
+        (await app.Http.PostAsync("Shop/Register", new FormUrlEncodedContent([new("email", "")])).ReadTextAsync()).ShouldBe("invalid");
 
         app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }
@@ -70,7 +70,7 @@ public sealed class SkippedTemplateTests
             app => app.MapControllers(),
             services => OneController.Add<WalletController>(services).AddMvcOptions(options => options.Filters.Add(new ChallengeFilter())));
 
-        (await app.Http.PostAsync("wallet", content: null).StatusAsync()).ShouldBe(302);
+        (await app.Http.PostAsync("wallet", content: null).GetStatusAsync()).ShouldBe(302);
 
         app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }
@@ -80,7 +80,7 @@ public sealed class SkippedTemplateTests
     {
         await using var app = await StartShopAsync(acceptsAnyValue: true);
 
-        await app.Http.PostAsync("Shop/Misspelled", content: null).TextAsync();
+        await app.Http.PostAsync("Shop/Misspelled", content: null).ReadTextAsync();
 
         app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldStartWith("A request to /Shop/Misspelled had no value for {claim:usb}");
     }
@@ -92,7 +92,7 @@ public sealed class SkippedTemplateTests
     {
         await using var app = await StartShopAsync(acceptsAnyValue);
 
-        await app.Http.PostAsync("Shop/Cart", content: null).TextAsync();
+        await app.Http.PostAsync("Shop/Cart", content: null).ReadTextAsync();
 
         app.Locks.Acquired.Order(StringComparer.Ordinal).ShouldBe(["basket:ada", "cart:ada"]);
         app.Locks.Attempts.Count.ShouldBe(1);

@@ -30,22 +30,22 @@ internal sealed class WatchedCounter : IAsyncDisposable
     }
 
     /// <summary>Increments the counter. Returns false if another client changed it concurrently.</summary>
-    public async Task<bool> TryAddAsync()
+    public async Task<bool> TryIncrementAsync()
     {
         await SendAsync(["WATCH", _key], ["GET", _key]);
-        await ReadAsync("+OK");
+        await ExpectReplyAsync("+OK");
         var lengthLine = await _reader.ReadLineAsync();
         var keyExists = lengthLine != "$-1";
         var valueLine = keyExists ? await _reader.ReadLineAsync() : "0";
         var value = int.Parse(valueLine!, CultureInfo.InvariantCulture);
 
         await SendAsync(["MULTI"], ["SET", _key, (value + 1).ToString(CultureInfo.InvariantCulture)], ["EXEC"]);
-        await ReadAsync("+OK");
-        await ReadAsync("+QUEUED");
+        await ExpectReplyAsync("+OK");
+        await ExpectReplyAsync("+QUEUED");
         var execReply = await _reader.ReadLineAsync();
         if (execReply != "*1")
             return false;
-        await ReadAsync("+OK");
+        await ExpectReplyAsync("+OK");
         return true;
     }
 
@@ -68,7 +68,7 @@ internal sealed class WatchedCounter : IAsyncDisposable
         await _stream.WriteAsync(Encoding.ASCII.GetBytes(text.ToString()));
     }
 
-    private async Task ReadAsync(string expected)
+    private async Task ExpectReplyAsync(string expected)
     {
         var line = await _reader.ReadLineAsync();
         if (line != expected)

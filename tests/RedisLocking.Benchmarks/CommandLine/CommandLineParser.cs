@@ -10,7 +10,7 @@ internal static class CommandLineParser
     private const int MaxRounds = 100;
     private const int MaxWorkers = 4096;
 
-    public static string HelpText(IReadOnlyList<IScenario> scenarios) => $"""
+    public static string GetHelpText(IReadOnlyList<IScenario> scenarios) => $"""
         Compares RedisLocking with other packages and raw Redis commands, in alternating rounds.
 
         Usage: dotnet run -c Release --project tests/RedisLocking.Benchmarks -- SCENARIO… [options]

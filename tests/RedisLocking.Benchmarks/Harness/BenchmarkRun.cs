@@ -20,7 +20,7 @@ internal sealed class BenchmarkRun : IAsyncDisposable
         Options = options;
         _privateServer = privateServer;
         Endpoint = options.Redis ?? privateServer!.Endpoint;
-        Network = Network.TryStart(Endpoint);
+        Network = LatencyProxy.TryStart(Endpoint);
         Stop = stop;
         KeyPrefix = privateServer is null ? $"bench-{RandomNumberGenerator.GetHexString(8, lowercase: true)}" : "locks";
     }
@@ -31,7 +31,7 @@ internal sealed class BenchmarkRun : IAsyncDisposable
     public string Endpoint { get; }
 
     /// <summary>Gets a proxy that adds 1 ms of latency to the server, or null if the server is remote.</summary>
-    public Network? Network { get; }
+    public LatencyProxy? Network { get; }
 
     /// <summary>Gets the key prefix. A private server uses the default prefix, so that keys have a realistic length.</summary>
     public string KeyPrefix { get; }
@@ -46,7 +46,7 @@ internal sealed class BenchmarkRun : IAsyncDisposable
     }
 
     /// <summary>Returns the duration of a turn, which is shorter with <c>--quick</c>.</summary>
-    public TimeSpan Turn(double seconds, double quickSeconds) => TimeSpan.FromSeconds(Options.Quick ? quickSeconds : seconds);
+    public TimeSpan GetTurnDuration(double seconds, double quickSeconds) => TimeSpan.FromSeconds(Options.Quick ? quickSeconds : seconds);
 
     public Task<RedisClient> ConnectAsync() => RedisClient.OpenAsync(Endpoint);
 

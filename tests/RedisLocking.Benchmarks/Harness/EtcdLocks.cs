@@ -12,7 +12,7 @@ internal sealed class EtcdLocks(Uri address) : IDisposable
     private readonly ConcurrentDictionary<int, HttpConnection> _connections = new();
 
     /// <summary>Acquires the lock for a client, waiting if necessary, and then releases it.</summary>
-    public async Task PairAsync(int client, string name)
+    public async Task AcquireAndReleaseAsync(int client, string name)
     {
         // Start at 1, because etcd generates an ID when it receives 0.
         var lease = client + 1;

@@ -10,7 +10,7 @@ internal sealed class FiveServers : IAsyncDisposable
     private FiveServers(RedisServer[] servers)
     {
         _servers = servers;
-        Locks = Open(Endpoints);
+        Locks = CreateProvider(Endpoints);
     }
 
     public RedisQuorumLockProvider Locks { get; }
@@ -26,7 +26,7 @@ internal sealed class FiveServers : IAsyncDisposable
     }
 
     /// <summary>Creates a separate quorum provider for the servers.</summary>
-    public static RedisQuorumLockProvider Open(IReadOnlyList<string> endpoints) =>
+    public static RedisQuorumLockProvider CreateProvider(IReadOnlyList<string> endpoints) =>
         new(new RedisLockOptions { Quorum = [.. endpoints], OperationDeadline = TimeSpan.FromSeconds(10) });
 
     public async Task KillTwoAsync()

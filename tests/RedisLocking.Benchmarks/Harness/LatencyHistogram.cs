@@ -40,7 +40,7 @@ internal sealed class LatencyHistogram
         Enumerable.Range(0, _counts.Length).Where(bucket => _counts[bucket] > 0).ToDictionary(bucket => bucket, bucket => _counts[bucket]);
 
     /// <summary>Returns a percentile in microseconds. The fraction is from 0 to 1.</summary>
-    public double Microseconds(double fraction)
+    public double GetPercentileMicroseconds(double fraction)
     {
         var left = Math.Max(1, (long)Math.Ceiling(fraction * Count));
         for (var bucket = 0; bucket < _counts.Length; bucket++)

@@ -47,7 +47,7 @@ internal sealed class ServiceProcess : IAsyncDisposable
     }
 
     /// <summary>Acquires and releases a lock for a client. If <paramref name="waits"/> is true, the request waits up to one minute.</summary>
-    public async Task PairAsync(int client, string name, bool waits)
+    public async Task AcquireAndReleaseAsync(int client, string name, bool waits)
     {
         var connection = await ConnectAsync(client);
         var acquired = await connection.SendAsync("POST", $"/v1/locks/{name}", waits ? """{"wait":"60s"}""" : "");
@@ -59,7 +59,7 @@ internal sealed class ServiceProcess : IAsyncDisposable
     }
 
     /// <summary>Sends two health check requests, which measure the HTTP overhead alone.</summary>
-    public async Task SendTwoEmptyAsync(int client)
+    public async Task SendTwoHealthChecksAsync(int client)
     {
         var connection = await ConnectAsync(client);
         for (var request = 0; request < 2; request++)

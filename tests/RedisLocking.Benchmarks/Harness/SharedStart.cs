@@ -8,7 +8,7 @@ internal static class SharedStart
     // This is enough time for every process to receive its request.
     private static readonly TimeSpan LeadTime = TimeSpan.FromMilliseconds(100);
 
-    public static long Soon() => Add(Stopwatch.GetTimestamp(), LeadTime);
+    public static long GetStartTimestamp() => Add(Stopwatch.GetTimestamp(), LeadTime);
 
     public static long Add(long timestamp, TimeSpan time) => timestamp + (long)(time.TotalSeconds * Stopwatch.Frequency);
 

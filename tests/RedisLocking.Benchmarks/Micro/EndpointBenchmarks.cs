@@ -6,7 +6,7 @@ namespace RedisLocking.Benchmarks.Micro;
 /// <summary>Measures the overhead of <c>UseLocking</c> for an endpoint without a lock. It should allocate nothing, not even an async state machine.</summary>
 public class UnlockedEndpointBenchmarks
 {
-    private readonly HttpContext _request = Endpoints.WithLocking.Request("some metadata");
+    private readonly HttpContext _request = Endpoints.WithLocking.CreateRequest("some metadata");
 
     [Benchmark]
     public Task Ours() => Endpoints.WithLocking.Pipeline(_request);
@@ -18,7 +18,7 @@ public class UnlockedEndpointBenchmarks
 /// <summary>Compares the locking middleware with acquiring the same in-memory lock directly.</summary>
 public class LockedEndpointBenchmarks
 {
-    private readonly HttpContext _request = Endpoints.WithLocking.Request(new LockedAttribute("order:{id}"));
+    private readonly HttpContext _request = Endpoints.WithLocking.CreateRequest(new LockedAttribute("order:{id}"));
 
     [Benchmark]
     public Task Ours() => Endpoints.WithLocking.Pipeline(_request);

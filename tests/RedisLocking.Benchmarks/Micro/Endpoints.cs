@@ -28,7 +28,7 @@ internal sealed class Endpoints
     public ILockProvider Locks { get; }
 
     /// <summary>Creates a request that has already been routed to an endpoint.</summary>
-    public HttpContext Request(params object[] metadata)
+    public HttpContext CreateRequest(params object[] metadata)
     {
         var context = new DefaultHttpContext { RequestServices = _services };
         context.Request.QueryString = new QueryString("?id=42");

@@ -18,10 +18,10 @@ internal sealed class DistributedLockParticipant(IDatabase database, string keyP
 
     public string Name => hasShortPauses ? ShortPausesTitle : Title;
 
-    public Func<TurnClock, Task<long>> Prepare(string[] names, bool areFree)
+    public Func<TurnClock, Task<long>> CreateWorker(string[] names, bool areFree)
     {
         var keys = Array.ConvertAll(names, GetKey);
-        return clock => TryInTurnAsync(keys, areFree, clock);
+        return clock => RunTurnAsync(keys, areFree, clock);
     }
 
     public async ValueTask<IAsyncDisposable> AcquireAsync(string name, CancellationToken cancellationToken) => kind switch
@@ -41,7 +41,7 @@ internal sealed class DistributedLockParticipant(IDatabase database, string keyP
 
     private RedisDistributedReaderWriterLock ReaderWriter(string key) => new(key, database, _options);
 
-    private async Task<long> TryInTurnAsync(string[] keys, bool areFree, TurnClock clock)
+    private async Task<long> RunTurnAsync(string[] keys, bool areFree, TurnClock clock)
     {
         var tries = 0L;
         for (; clock.IsRunning; tries++)

@@ -12,7 +12,7 @@ internal interface IParticipant
     /// <param name="names">The worker's lock names.</param>
     /// <param name="areFree">Whether the attempts are expected to succeed. The worker throws on any other result.</param>
     /// <remarks>Each participant has its own loop, because a shared loop would allocate for each operation.</remarks>
-    Func<TurnClock, Task<long>> Prepare(string[] names, bool areFree);
+    Func<TurnClock, Task<long>> CreateWorker(string[] names, bool areFree);
 }
 
 /// <summary>Represents a participant that can wait for a lock.</summary>

@@ -13,10 +13,10 @@ internal sealed class RawParticipant(RawLock raw, string keyPrefix) : IWaitingPa
 
     public string Name => Title;
 
-    public Func<TurnClock, Task<long>> Prepare(string[] names, bool areFree)
+    public Func<TurnClock, Task<long>> CreateWorker(string[] names, bool areFree)
     {
         var keys = Array.ConvertAll(names, GetKey);
-        return clock => TryInTurnAsync(keys, areFree, clock);
+        return clock => RunTurnAsync(keys, areFree, clock);
     }
 
     public async ValueTask<IAsyncDisposable> AcquireAsync(string name, CancellationToken cancellationToken)
@@ -30,7 +30,7 @@ internal sealed class RawParticipant(RawLock raw, string keyPrefix) : IWaitingPa
 
     private RedisKey GetKey(string name) => $"{keyPrefix}:raw:{{{name}}}";
 
-    private async Task<long> TryInTurnAsync(RedisKey[] keys, bool areFree, TurnClock clock)
+    private async Task<long> RunTurnAsync(RedisKey[] keys, bool areFree, TurnClock clock)
     {
         var tries = 0L;
         for (; clock.IsRunning; tries++)

@@ -10,9 +10,9 @@ internal sealed class RedLockAdapterParticipant(IDistributedLockFactory factory)
 
     public string Name => "adapter for RedLock.net";
 
-    public Func<TurnClock, Task<long>> Prepare(string[] names, bool areFree) => clock => TryInTurnAsync(names, areFree, clock);
+    public Func<TurnClock, Task<long>> CreateWorker(string[] names, bool areFree) => clock => RunTurnAsync(names, areFree, clock);
 
-    private async Task<long> TryInTurnAsync(string[] names, bool areFree, TurnClock clock)
+    private async Task<long> RunTurnAsync(string[] names, bool areFree, TurnClock clock)
     {
         var tries = 0L;
         for (; clock.IsRunning; tries++)

@@ -25,7 +25,7 @@ internal sealed class RedLockParticipant(ConnectionMultiplexer connection, strin
 
     public string Name => hasShortPauses ? ShortPausesTitle : Title;
 
-    public Func<TurnClock, Task<long>> Prepare(string[] names, bool areFree) => clock => TryInTurnAsync(names, areFree, clock);
+    public Func<TurnClock, Task<long>> CreateWorker(string[] names, bool areFree) => clock => RunTurnAsync(names, areFree, clock);
 
     public async ValueTask<IAsyncDisposable> AcquireAsync(string name, CancellationToken cancellationToken)
     {
@@ -35,7 +35,7 @@ internal sealed class RedLockParticipant(ConnectionMultiplexer connection, strin
 
     public void Dispose() => _factory.Dispose();
 
-    private async Task<long> TryInTurnAsync(string[] names, bool areFree, TurnClock clock)
+    private async Task<long> RunTurnAsync(string[] names, bool areFree, TurnClock clock)
     {
         var tries = 0L;
         for (; clock.IsRunning; tries++)

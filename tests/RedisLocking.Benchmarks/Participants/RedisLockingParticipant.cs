@@ -11,7 +11,7 @@ internal sealed class RedisLockingParticipant(ILockProvider locks, LockKind kind
 
     public string Name { get; init; } = Title;
 
-    public Func<TurnClock, Task<long>> Prepare(string[] names, bool areFree) => clock => TryInTurnAsync(names, areFree, clock);
+    public Func<TurnClock, Task<long>> CreateWorker(string[] names, bool areFree) => clock => RunTurnAsync(names, areFree, clock);
 
     public async ValueTask<IAsyncDisposable> AcquireAsync(string name, CancellationToken cancellationToken) =>
         await GetLock(name).AcquireAsync(Worker.MaxWait, cancellationToken);
@@ -25,7 +25,7 @@ internal sealed class RedisLockingParticipant(ILockProvider locks, LockKind kind
         _ => throw new NotSupportedException($"{Name} has no {kind}."),
     };
 
-    private async Task<long> TryInTurnAsync(string[] names, bool areFree, TurnClock clock)
+    private async Task<long> RunTurnAsync(string[] names, bool areFree, TurnClock clock)
     {
         var tries = 0L;
         for (; clock.IsRunning; tries++)

@@ -11,13 +11,13 @@ internal sealed class UnawaitedReleaseParticipant(IDatabase database, string key
 {
     public string Name => $"{DistributedLockParticipant.Title}, not awaited";
 
-    public Func<TurnClock, Task<long>> Prepare(string[] names, bool areFree)
+    public Func<TurnClock, Task<long>> CreateWorker(string[] names, bool areFree)
     {
         var keys = Array.ConvertAll(names, name => (RedisKey)$"{keyPrefix}:distributedlock:{{{name}}}");
-        return clock => TryInTurnAsync(keys, areFree, clock);
+        return clock => RunTurnAsync(keys, areFree, clock);
     }
 
-    private async Task<long> TryInTurnAsync(RedisKey[] keys, bool areFree, TurnClock clock)
+    private async Task<long> RunTurnAsync(RedisKey[] keys, bool areFree, TurnClock clock)
     {
         var releases = new List<Task>();
         var tries = 0L;

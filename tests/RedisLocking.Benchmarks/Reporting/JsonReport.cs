@@ -40,7 +40,7 @@ internal sealed class JsonReport(TextWriter output) : IReport
             Write(json, "ratio", ratio.OfMedians);
             Write(json, "ratioLow", ratio.Lowest);
             Write(json, "ratioHigh", ratio.Highest);
-            foreach (var (name, value) in result.More)
+            foreach (var (name, value) in result.Details)
                 Write(json, name, value);
             json.WriteEndObject();
         }

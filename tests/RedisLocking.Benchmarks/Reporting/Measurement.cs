@@ -13,15 +13,15 @@ internal sealed record Measurement(string Scenario, string Case, string Unit)
     public IReadOnlyList<Result> Results => _results;
 
     /// <summary>Adds a participant's value for each round, and additional named values.</summary>
-    public Measurement Add(string participant, IEnumerable<double> rounds, params (string Name, double Value)[] more)
+    public Measurement Add(string participant, IEnumerable<double> rounds, params (string Name, double Value)[] details)
     {
-        _results.Add(new Result(participant, [.. rounds], more));
+        _results.Add(new Result(participant, [.. rounds], details));
         return this;
     }
 
     /// <summary>Adds a participant's throughput for each round, and its allocations per operation.</summary>
-    public Measurement Add(string participant, IReadOnlyList<LoadResult> rounds, params (string Name, double Value)[] more) =>
-        Add(participant, rounds.Select(round => round.PerSecond), [("bytes", rounds.Median(round => round.BytesEach)), .. more]);
+    public Measurement Add(string participant, IReadOnlyList<LoadResult> rounds, params (string Name, double Value)[] details) =>
+        Add(participant, rounds.Select(round => round.PerSecond), [("bytes", rounds.Median(round => round.BytesEach)), .. details]);
 
     /// <summary>Returns the first participant's value divided by another participant's value.</summary>
     public Ratio CompareTo(Result other)
@@ -33,7 +33,7 @@ internal sealed record Measurement(string Scenario, string Case, string Unit)
 }
 
 /// <summary>Represents the values of one participant.</summary>
-internal sealed record Result(string Participant, IReadOnlyList<double> Rounds, IReadOnlyList<(string Name, double Value)> More)
+internal sealed record Result(string Participant, IReadOnlyList<double> Rounds, IReadOnlyList<(string Name, double Value)> Details)
 {
     /// <summary>Gets the median across rounds.</summary>
     public double Value { get; } = Rounds.Median();

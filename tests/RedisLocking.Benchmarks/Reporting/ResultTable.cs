@@ -17,7 +17,7 @@ internal static class ResultTable
     private static List<string[]> BuildTable(string unit, Measurement[] measurements)
     {
         var results = measurements.SelectMany(measurement => measurement.Results).ToArray();
-        string[] detailNames = [.. results.SelectMany(result => result.More).Select(figure => figure.Name).Distinct()];
+        string[] detailNames = [.. results.SelectMany(result => result.Details).Select(figure => figure.Name).Distinct()];
         var hasRounds = results.Any(result => result.Rounds.Count > 1);
         return
         [
@@ -30,23 +30,23 @@ internal static class ResultTable
     {
         var isFirst = ReferenceEquals(result, measurement.Results[0]);
         var ratio = measurement.CompareTo(result);
-        var rangeText = isFirst ? Missing : $"{Text(ratio.Lowest)} to {Text(ratio.Highest)}";
+        var rangeText = isFirst ? Missing : $"{FormatNumber(ratio.Lowest)} to {FormatNumber(ratio.Highest)}";
         string[] range = hasRounds ? [rangeText] : [];
         return
         [
             isFirst ? measurement.Case : Missing,
             result.Participant,
-            Text(result.Value),
-            isFirst ? Missing : Text(ratio.OfMedians),
+            FormatNumber(result.Value),
+            isFirst ? Missing : FormatNumber(ratio.OfMedians),
             .. range,
-            .. detailNames.Select(name => result.More
+            .. detailNames.Select(name => result.Details
                 .Where(figure => figure.Name == name)
-                .Select(figure => Text(figure.Value))
+                .Select(figure => FormatNumber(figure.Value))
                 .FirstOrDefault(Missing)),
         ];
     }
 
-    private static string Text(double value) => Math.Abs(value) switch
+    private static string FormatNumber(double value) => Math.Abs(value) switch
     {
         double.NaN or double.PositiveInfinity => "–",
         var size when size >= 100 || double.IsInteger(size) => value.ToString("N0", CultureInfo.InvariantCulture),

@@ -17,16 +17,16 @@ namespace RedisLocking.Benchmarks.Requests;
 internal static class RequestApp
 {
     /// <summary>The title of the endpoint that doesn't call Redis.</summary>
-    public const string Without = "without";
+    public const string BaselineTitle = "without";
 
-    public static readonly (string Path, string Title)[] Minimal =
+    public static readonly (string Path, string Title)[] MinimalApis =
     [
         ("locked", "[Locked]"), ("once", "[Idempotent]"), ("both", "both"),
-        ("freely", Without), ("pinged", "with two PINGs"), ("by-raw", "with the raw commands"),
+        ("freely", BaselineTitle), ("pinged", "with two PINGs"), ("by-raw", "with the raw commands"),
     ];
 
     public static readonly (string Path, string Title)[] Actions =
-        [(nameof(ActionsController.Ours), "[Idempotent]"), (nameof(ActionsController.Peer), "IdempotentAPI"), (nameof(ActionsController.Bare), Without)];
+        [(nameof(ActionsController.Ours), "[Idempotent]"), (nameof(ActionsController.Peer), "IdempotentAPI"), (nameof(ActionsController.Bare), BaselineTitle)];
 
     private static readonly IResult DoneResult = Results.Json("done");
 

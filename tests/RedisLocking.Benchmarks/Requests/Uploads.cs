@@ -21,7 +21,7 @@ internal static class Uploads
         var maxAdded = idempotent.Zip(plain, (with, without) => with - without).Max();
         return new Measurement(scenario, clients == 1 ? "20 MB upload, 1 client" : $"20 MB upload, {clients} clients", "MB allocated per upload")
             .Add("[Idempotent]", idempotent, ("added MB", maxAdded))
-            .Add(RequestApp.Without, plain);
+            .Add(RequestApp.BaselineTitle, plain);
     }
 
     private static async Task<List<double>> MeasureRoundsAsync(int clients, Func<Task> upload)

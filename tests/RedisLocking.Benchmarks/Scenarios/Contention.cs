@@ -8,13 +8,13 @@ namespace RedisLocking.Benchmarks.Scenarios;
 /// <summary>Represents the result of one turn of waiters that compete for a lock.</summary>
 /// <param name="PerSecond">The acquisitions per second.</param>
 /// <param name="Waits">The wait times, from the call until it returns or the turn is over.</param>
-/// <param name="LongestWait">The longest wait.</param>
-/// <param name="LongestWriterWait">The longest wait for a write lock.</param>
-/// <param name="LongestWaitOfLast">The longest wait in the last process.</param>
+/// <param name="MaxWait">The longest wait.</param>
+/// <param name="MaxWriterWait">The longest wait for a write lock.</param>
+/// <param name="MaxWaitInLastProcess">The longest wait in the last process.</param>
 /// <param name="Commands">The Redis commands per acquisition, including those in scripts.</param>
 /// <param name="Holds">The intervals in which the lock was held. Empty if no work runs under the lock.</param>
 internal sealed record ContentionResult(
-    double PerSecond, LatencyHistogram Waits, TimeSpan LongestWait, TimeSpan LongestWriterWait, TimeSpan LongestWaitOfLast, double Commands,
+    double PerSecond, LatencyHistogram Waits, TimeSpan MaxWait, TimeSpan MaxWriterWait, TimeSpan MaxWaitInLastProcess, double Commands,
     IReadOnlyList<RecordedHold> Holds);
 
 /// <summary>Runs turns in which waiters in one or more processes acquire the same lock as often as possible.</summary>
@@ -35,7 +35,7 @@ internal sealed class Contention(WorkerPool workers, RedisClient redis, TimeSpan
         var before = await ServerCommands.ReadAsync(redis);
         var lockName = $"contended:{_sequence}";
         _sequence++;
-        var request = new ContendRequest(lockName, participant, kinds, Waiters: 0, work, SharedStart.Soon(), turn);
+        var request = new ContendRequest(lockName, participant, kinds, Waiters: 0, work, SharedStart.GetStartTimestamp(), turn);
         var replies = await workers.SendToAllAsync<ContendReply>(process => request with { Waiters = waiters[process] }, waiters.Count, turn);
         var commands = (await ServerCommands.ReadAsync(redis)).Since(before);
 

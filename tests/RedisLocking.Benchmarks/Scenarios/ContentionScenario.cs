@@ -36,7 +36,7 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
         await using var redis = await run.ConnectAsync();
-        var turn = run.Turn(seconds: 1, quickSeconds: 0.3);
+        var turn = run.GetTurnDuration(seconds: 1, quickSeconds: 0.3);
         var local = new Contention(await run.ConnectSharedWorkersAsync(run.Endpoint), redis, turn);
         string[] all = [participants[0], RedisLockingParticipant.ShortTurnsTitle, .. participants.Skip(1)];
         int[] spread = [.. Enumerable.Repeat(Waiters / Processes, Processes)];
@@ -70,12 +70,12 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
 
     private IEnumerable<(string Name, double Value)> GetDetails(IReadOnlyList<ContentionResult> results, int[] waiters)
     {
-        yield return ("p50 ms", results.Median(result => result.Waits.Microseconds(0.5)) / 1000);
-        yield return ("longest ms", results.Max(result => result.LongestWait).TotalMilliseconds);
+        yield return ("p50 ms", results.Median(result => result.Waits.GetPercentileMicroseconds(0.5)) / 1000);
+        yield return ("longest ms", results.Max(result => result.MaxWait).TotalMilliseconds);
         if (kinds.Contains(LockKind.Write))
-            yield return ("of a writer", results.Max(result => result.LongestWriterWait).TotalMilliseconds);
+            yield return ("of a writer", results.Max(result => result.MaxWriterWait).TotalMilliseconds);
         if (waiters is [> 1, 1])
-            yield return ("of the one", results.Max(result => result.LongestWaitOfLast).TotalMilliseconds);
+            yield return ("of the one", results.Max(result => result.MaxWaitInLastProcess).TotalMilliseconds);
         yield return ("commands", results.Median(result => result.Commands));
         var holds = results.SelectMany(result => result.Holds).ToArray();
         if (holds.Length > 0)

@@ -24,8 +24,8 @@ internal sealed class DeadlockScenario : IScenario
         var early = new DeadlockOptions { SearchAfter = TimeSpan.FromMilliseconds(100) };
         (string, DeadlockOptions)[] compared =
             [("QuickVictim = true", new() { QuickVictim = true }), ("SearchAfter = 100 ms", early), ("Detect = false", new() { Detect = false })];
-        var length = run.Turn(seconds: 60, quickSeconds: 3);
-        var limit = run.Turn(seconds: 30, quickSeconds: 3);
+        var length = run.GetTurnDuration(seconds: 60, quickSeconds: 3);
+        var limit = run.GetTurnDuration(seconds: 30, quickSeconds: 3);
         await using var workers = await run.StartWorkersAsync(Processes);
         await TakeTurnAsync(workers, early, WarmUp, WarmUp);
 
@@ -40,8 +40,8 @@ internal sealed class DeadlockScenario : IScenario
                 [replies.Sum(reply => reply.InTime) / length.TotalSeconds],
                 ("cycles", cycles.Durations.Count),
                 ("longest cycle ms", cycles.Durations.DefaultIfEmpty().Max().TotalMilliseconds),
-                ("cycles without exactly one victim", cycles.NotOneVictim),
-                ("victims outside cycles", cycles.VictimsOutside),
+                ("cycles without exactly one victim", cycles.CyclesWithoutOneVictim),
+                ("victims outside cycles", cycles.VictimsOutsideCycles),
                 ("timeouts", waits.Count(wait => wait.Outcome == WaitOutcome.TimedOut)));
         }
 
@@ -50,7 +50,7 @@ internal sealed class DeadlockScenario : IScenario
 
     private static Task<DeadlockReply[]> TakeTurnAsync(WorkerPool workers, DeadlockOptions options, TimeSpan length, TimeSpan wait)
     {
-        var startAt = SharedStart.Soon();
+        var startAt = SharedStart.GetStartTimestamp();
         return workers.SendToAllAsync<DeadlockReply>(
             _ => new DeadlockRequest(options, Locks, TasksEach, wait, startAt, length), expectedDuration: length + wait);
     }

@@ -38,7 +38,7 @@ internal sealed class HandoffScenario : IScenario
     {
         var workers = await run.ConnectSharedWorkersAsync(endpoint);
         var turns = ParticipantSet.WithMutexes.Select(participant => new HandoffRunner(workers, $"handoff:{title}", participant)).ToArray();
-        var length = run.Turn(seconds: 1, quickSeconds: 0.2);
+        var length = run.GetTurnDuration(seconds: 1, quickSeconds: 0.2);
         var rounds = await run.AlternateAsync([.. turns.Select(turn => (Func<Task<Round>>)(() => turn.RunAsync(length)))]);
 
         var measurement = new Measurement(Name, title, "µs");

@@ -8,7 +8,7 @@ namespace RedisLocking.Benchmarks.Scenarios;
 /// <summary>Measures the write overhead of value history, and compares the latency of a watch with etcd.</summary>
 internal sealed class HistoryScenario : IScenario
 {
-    public const int KeptVersions = 100;
+    public const int RetainedVersions = 100;
 
     private const int Workers = 64;
     private const int Keys = 100;
@@ -32,32 +32,32 @@ internal sealed class HistoryScenario : IScenario
 
         if (run.Network is null)
             yield break;
-        using var toEtcd = etcd is null ? null : Network.TryStart(etcd.Address.Authority);
+        using var toEtcd = etcd is null ? null : LatencyProxy.TryStart(etcd.Address.Authority);
         yield return await WatchDelays.MeasureAsync(
             run, new Measurement(Name, "2 processes, network", "µs"), run.Network.Endpoint, toEtcd is null ? null : new Uri($"http://{toEtcd.Endpoint}"));
     }
 
     private async Task<Measurement> MeasureWritesAsync(BenchmarkRun run, RedisClient redis)
     {
-        await using var kept = redis.OpenStore(run.KeyPrefix + "-kept");
+        await using var withHistory = redis.OpenStore(run.KeyPrefix + "-kept");
         await using var plain = redis.OpenStore(run.KeyPrefix + "-plain");
-        await kept.History.EnableAsync(new HistoryLimits { MaxVersions = KeptVersions }, run.Stop);
-        for (var version = 0; version <= KeptVersions; version++)
-            await kept.ChangeAllAsync([.. Enumerable.Range(0, Keys).Select(key => EntryChange.Put($"{key}", version))], run.Stop);
+        await withHistory.History.EnableAsync(new HistoryLimits { MaxVersions = RetainedVersions }, run.Stop);
+        for (var version = 0; version <= RetainedVersions; version++)
+            await withHistory.ChangeAllAsync([.. Enumerable.Range(0, Keys).Select(key => EntryChange.Put($"{key}", version))], run.Stop);
 
-        var turn = run.Turn(seconds: 1, quickSeconds: 0.1);
+        var turn = run.GetTurnDuration(seconds: 1, quickSeconds: 0.1);
         var rounds = await run.AlternateAsync(
             async () =>
             {
                 // Advance the revision so that the previous turn's versions are old, and this turn removes as many versions as it adds.
-                var last = (await kept.PutAsync("0", 0)).ModifyRevision;
+                var last = (await withHistory.PutAsync("0", 0)).ModifyRevision;
                 await redis.Database.StringSetAsync($"{run.KeyPrefix}-kept:revision", $"h{last + TwoMinutesInMicroseconds}");
-                return await MeasureAsync(kept);
+                return await MeasureAsync(withHistory);
             },
             () => MeasureAsync(plain));
-        await kept.History.DisableAsync(run.Stop);
+        await withHistory.History.DisableAsync(run.Stop);
         return new Measurement(Name, $"{Workers} workers, {Keys} entries", "writes/s")
-            .Add($"with {KeptVersions} kept versions", [.. rounds[0].Select(round => round.Load)], ("µs of Redis", rounds[0].Median(round => round.Server)))
+            .Add($"with {RetainedVersions} kept versions", [.. rounds[0].Select(round => round.Load)], ("µs of Redis", rounds[0].Median(round => round.Server)))
             .Add("without a history", [.. rounds[1].Select(round => round.Load)], ("µs of Redis", rounds[1].Median(round => round.Server)));
 
         // Record the server's CPU time, which doesn't depend on other load on the machine.

@@ -28,8 +28,8 @@ internal sealed class IdleScenario : IScenario
             await idleCase.StartAsync();
 
         // Let the waiters settle, because a new waiter polls more often. The window is a multiple of the renewal and polling intervals.
-        await Task.Delay(run.Turn(seconds: 20, quickSeconds: 1), run.Stop);
-        var window = run.Turn(seconds: 30, quickSeconds: 2);
+        await Task.Delay(run.GetTurnDuration(seconds: 20, quickSeconds: 1), run.Stop);
+        var window = run.GetTurnDuration(seconds: 30, quickSeconds: 2);
         var costs = await Task.WhenAll(
             cases.Select(idleCase => Task.WhenAll(idleCase.WithWaiters.CountAsync(window), idleCase.WithoutWaiters.CountAsync(window))));
         var freeLocks = await CompareFreeLocksAsync(run, [distinct, semaphore]);
@@ -58,7 +58,7 @@ internal sealed class IdleScenario : IScenario
     // The turns together last about as long as a waiter's longest polling interval, so they include polls even if those come in bursts.
     private async Task<IEnumerable<Measurement>> CompareFreeLocksAsync(BenchmarkRun run, IdleCase[] cases)
     {
-        var turn = run.Turn(seconds: 0.12, quickSeconds: 0.01);
+        var turn = run.GetTurnDuration(seconds: 0.12, quickSeconds: 0.01);
         var sites = cases.SelectMany(idleCase => new[] { idleCase.WithWaiters, idleCase.WithoutWaiters });
         var turns = await run.AlternateAsync(FreeLocks.TurnsInRound, [.. sites.Select(site => (Func<Task<double>>)(() => site.MeasureFreeLocksAsync(turn)))]);
         var times = turns.Select(rates => rates.Chunk(FreeLocks.TurnsInRound).Select(round => 1e6 / round.Average()));

@@ -28,7 +28,7 @@ internal sealed class IdleSite(BenchmarkRun run, Awaited awaited) : IAsyncDispos
         _workers = await run.StartWorkersAsync(1, _server.Endpoint);
         _held = await Task.WhenAll(
             Enumerable.Range(0, holders).Select(index => IdleWork.AcquireAsync(_locks, awaited, IdleWork.GetName(awaited, index), run.Stop)));
-        await Worker.SendAsync<DoneReply>(new BeginWaitingRequest(awaited, waiters));
+        await Worker.SendAsync<DoneReply>(new StartWaitersRequest(awaited, waiters));
     }
 
     public async Task<IdleCost> CountAsync(TimeSpan window)
@@ -38,7 +38,7 @@ internal sealed class IdleSite(BenchmarkRun run, Awaited awaited) : IAsyncDispos
         await Task.Delay(window, run.Stop);
         var commands = (await ServerCommands.ReadAsync(_redis!)).Since(before);
         var seconds = Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
-        var heapGrowth = await Worker.SendAsync<NumberReply>(new WeighWaitersRequest());
+        var heapGrowth = await Worker.SendAsync<NumberReply>(new HeapGrowthRequest());
         var memory = await _redis!.ReadInfoAsync("memory");
         var serverBytes = double.Parse(memory["used_memory"], CultureInfo.InvariantCulture);
         return new IdleCost(commands.All / seconds, commands.Scripts / seconds, heapGrowth.Value, serverBytes);

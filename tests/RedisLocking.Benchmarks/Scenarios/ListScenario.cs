@@ -57,8 +57,8 @@ internal sealed class ListScenario : IScenario
         foreach (var (fraction, name) in new[] { (0.5, "p50"), (0.99, "p99") })
         {
             yield return new Measurement(Name, $"a page of {PageSize} of {count:N0} locks, {name}", "ms")
-                .Add("ListAsync", [ours.Microseconds(fraction) / 1000], ("slow log entries", slow))
-                .Add("SCAN", [raw.Microseconds(fraction) / 1000]);
+                .Add("ListAsync", [ours.GetPercentileMicroseconds(fraction) / 1000], ("slow log entries", slow))
+                .Add("SCAN", [raw.GetPercentileMicroseconds(fraction) / 1000]);
         }
 
         yield return await EntryListings.MeasureAsync(run, Name, count);

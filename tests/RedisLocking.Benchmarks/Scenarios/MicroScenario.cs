@@ -18,7 +18,7 @@ internal sealed class MicroScenario : IScenario
 {
     private static readonly (string Title, string Baseline, Type Benchmarks)[] Cases =
     [
-        ("failed acquire, held in the same process", "SemaphoreSlim", typeof(RefusalBenchmarks)),
+        ("failed acquire, held in the same process", "SemaphoreSlim", typeof(FailedAcquireBenchmarks)),
         ("acquire and release in memory", "SemaphoreSlim", typeof(InMemoryBenchmarks)),
         ("a request to an endpoint without a lock", "a pipeline without UseLocking", typeof(UnlockedEndpointBenchmarks)),
         ("a request to an endpoint under its lock in memory", "both without UseLocking", typeof(LockedEndpointBenchmarks)),
@@ -34,8 +34,8 @@ internal sealed class MicroScenario : IScenario
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
-        RefusalBenchmarks.Endpoint = run.Endpoint;
-        RefusalBenchmarks.KeyPrefix = run.KeyPrefix;
+        FailedAcquireBenchmarks.Endpoint = run.Endpoint;
+        FailedAcquireBenchmarks.KeyPrefix = run.KeyPrefix;
         var artifacts = Directory.CreateTempSubdirectory("redis-locking-");
         try
         {

@@ -34,12 +34,12 @@ internal sealed class OptimisticScenario : IScenario
             redis.Connection, new RedisStoreOptions { KeyPrefix = run.KeyPrefix + "-store", OperationDeadline = TimeSpan.FromSeconds(10) });
         var raw = await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker => WatchedCounter.ConnectAsync(run.Endpoint, $"{run.KeyPrefix}:raw:{worker}")));
         var sequence = store.Sequence("bench");
-        var turn = run.Turn(seconds: 0.5, quickSeconds: 0.1);
+        var turn = run.GetTurnDuration(seconds: 0.5, quickSeconds: 0.1);
         long attempts = 0, conflicts = 0;
 
         var uncontended = await run.AlternateAsync(
             () => Load.RunAsync(Workers, turn, (worker, clock) => RepeatAsync(clock, () => IncrementAsync(store, $"own:{worker}")), run.Stop),
-            () => Load.RunAsync(Workers, turn, (worker, clock) => RepeatAsync(clock, async () => await raw[worker].TryAddAsync()), run.Stop));
+            () => Load.RunAsync(Workers, turn, (worker, clock) => RepeatAsync(clock, async () => await raw[worker].TryIncrementAsync()), run.Stop));
         yield return Compare("entries of their own", "additions/s", "transactions of the store", "WATCH, MULTI, EXEC", uncontended);
 
         var shared = await run.AlternateAsync(

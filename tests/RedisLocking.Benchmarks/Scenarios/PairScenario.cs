@@ -43,7 +43,7 @@ internal sealed class PairScenario : IScenario
         }
     }
 
-    private async IAsyncEnumerable<Measurement> RunWithLatencyAsync(BenchmarkRun run, Network network)
+    private async IAsyncEnumerable<Measurement> RunWithLatencyAsync(BenchmarkRun run, LatencyProxy network)
     {
         await using var redis = await RedisClient.OpenAsync(network.Endpoint);
         await using var locks = redis.CreateProvider(run.KeyPrefix);

@@ -35,7 +35,7 @@ internal sealed class QuorumScenario : IScenario
 
         await using var processes = await run.StartWorkersAsync(Processes, quorum: healthy.Endpoints);
         int[] waiters = [.. Enumerable.Repeat(64 / Processes, Processes)];
-        var contention = new Contention(processes, redis, run.Turn(seconds: 0.8, quickSeconds: 0.3));
+        var contention = new Contention(processes, redis, run.GetTurnDuration(seconds: 0.8, quickSeconds: 0.3));
         var rounds = await run.AlternateAsync(
             () => contention.RunAsync(RedisLockingParticipant.Title, [LockKind.Mutex], waiters),
             () => contention.RunAsync(RawParticipant.Title, [LockKind.Mutex], waiters));
@@ -45,7 +45,7 @@ internal sealed class QuorumScenario : IScenario
     }
 
     private static (string Name, double Value)[] GetWaitPercentiles(IReadOnlyList<ContentionResult> turns) =>
-        [("p50 µs", turns.Median(turn => turn.Waits.Microseconds(0.5))), ("p99 µs", turns.Median(turn => turn.Waits.Microseconds(0.99)))];
+        [("p50 µs", turns.Median(turn => turn.Waits.GetPercentileMicroseconds(0.5))), ("p99 µs", turns.Median(turn => turn.Waits.GetPercentileMicroseconds(0.99)))];
 
     // Measures the latency of one acquire and release pair at the specified concurrency.
     private async Task<Measurement> CompareAsync(
@@ -59,7 +59,7 @@ internal sealed class QuorumScenario : IScenario
 
     private static Task<LoadResult> RunTurnAsync(BenchmarkRun run, int workers, ILockProvider locks) => Load.RunAsync(
         workers,
-        run.Turn(seconds: 0.4, quickSeconds: 0.1),
+        run.GetTurnDuration(seconds: 0.4, quickSeconds: 0.1),
         (worker, clock) => UncontendedPairs.RunWorkerAsync(name => locks.Mutex(name), $"quorum:{worker}", clock),
         run.Stop);
 

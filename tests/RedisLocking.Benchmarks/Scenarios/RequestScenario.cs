@@ -36,7 +36,7 @@ internal sealed class RequestScenario : IScenario
         using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
 
         foreach (var workers in run.Options.Workers ?? DefaultWorkers)
-            yield return await MeasureAsync(run, http, titlePrefix, workers, RequestApp.Minimal);
+            yield return await MeasureAsync(run, http, titlePrefix, workers, RequestApp.MinimalApis);
 
         // IdempotentAPI blocks a thread for each release. Add threads, so that the results don't reflect thread pool starvation.
         ThreadPool.GetMinThreads(out var minWorkerThreads, out var minIoThreads);
@@ -58,7 +58,7 @@ internal sealed class RequestScenario : IScenario
 
     private async Task<Measurement> MeasureAsync(BenchmarkRun run, HttpClient http, string title, int workers, (string Path, string Title)[] endpoints)
     {
-        var turn = run.Turn(seconds: 0.2, quickSeconds: 0.05);
+        var turn = run.GetTurnDuration(seconds: 0.2, quickSeconds: 0.05);
         var rounds = await run.AlternateAsync(TurnsInRound, [.. endpoints.Select(endpoint => CreateTurn(endpoint.Path))]);
         return Compare(title + (workers == 1 ? "1 client" : $"{workers} clients"), [.. endpoints.Select(endpoint => endpoint.Title)], rounds);
 
@@ -75,7 +75,7 @@ internal sealed class RequestScenario : IScenario
     private Measurement Compare(string title, string[] endpoints, IReadOnlyList<TurnResult>[] rounds)
     {
         var measurement = new Measurement(Name, title, "µs");
-        var baseline = rounds[Array.IndexOf(endpoints, RequestApp.Without)];
+        var baseline = rounds[Array.IndexOf(endpoints, RequestApp.BaselineTitle)];
         foreach (var (endpoint, turns) in endpoints.Zip(rounds))
         {
             measurement.Add(
@@ -98,7 +98,7 @@ internal sealed class RequestScenario : IScenario
         var cpuBefore = Environment.CpuUsage.TotalTime;
         var load = await Load.RunAsync(workers, length, WorkAsync, stop);
         var cpu = Environment.CpuUsage.TotalTime - cpuBefore;
-        return new TurnResult(latencies.Microseconds(0.5), cpu.TotalMicroseconds / latencies.Count, load.BytesEach);
+        return new TurnResult(latencies.GetPercentileMicroseconds(0.5), cpu.TotalMicroseconds / latencies.Count, load.BytesEach);
 
         async Task<long> WorkAsync(int worker, TurnClock clock)
         {

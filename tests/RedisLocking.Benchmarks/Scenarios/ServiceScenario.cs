@@ -30,17 +30,17 @@ internal sealed class ServiceScenario : IScenario
         {
             yield return await CompareAsync(
                 run, workers == 1 ? "1 client" : $"{workers} clients", workers,
-                ("lock service", worker => service.PairAsync(worker, $"service:{worker}", waits: false)),
-                ("etcd", etcd is null ? null : worker => etcd.PairAsync(worker, $"etcd:{worker}")),
-                ("two empty requests", service.SendTwoEmptyAsync),
-                ("library", worker => PairAsync(locks, $"library:{worker}", TimeSpan.Zero)));
+                ("lock service", worker => service.AcquireAndReleaseAsync(worker, $"service:{worker}", waits: false)),
+                ("etcd", etcd is null ? null : worker => etcd.AcquireAndReleaseAsync(worker, $"etcd:{worker}")),
+                ("two empty requests", service.SendTwoHealthChecksAsync),
+                ("library", worker => AcquireAndReleaseAsync(locks, $"library:{worker}", TimeSpan.Zero)));
         }
 
         yield return await CompareAsync(
             run, $"{WaitingClients} clients, one lock", WaitingClients,
-            ("lock service", worker => service.PairAsync(worker, "service:one", waits: true)),
-            ("etcd", etcd is null ? null : worker => etcd.PairAsync(worker, "etcd:one")),
-            ("library", _ => PairAsync(locks, "library:one", TimeSpan.FromMinutes(1))));
+            ("lock service", worker => service.AcquireAndReleaseAsync(worker, "service:one", waits: true)),
+            ("etcd", etcd is null ? null : worker => etcd.AcquireAndReleaseAsync(worker, "etcd:one")),
+            ("library", _ => AcquireAndReleaseAsync(locks, "library:one", TimeSpan.FromMinutes(1))));
     }
 
     private async Task<Measurement> CompareAsync(BenchmarkRun run, string title, int workers, params (string Name, Func<int, Task>? Pair)[] candidates)
@@ -55,7 +55,7 @@ internal sealed class ServiceScenario : IScenario
 
     private static Task<LoadResult> RunTurnAsync(BenchmarkRun run, int workers, Func<int, Task> pair) => Load.RunAsync(
         workers,
-        run.Turn(seconds: 0.8, quickSeconds: 0.2),
+        run.GetTurnDuration(seconds: 0.8, quickSeconds: 0.2),
         async (worker, clock) =>
         {
             long pairs = 0;
@@ -69,7 +69,7 @@ internal sealed class ServiceScenario : IScenario
         },
         run.Stop);
 
-    private static async Task PairAsync(RedisLockProvider locks, string name, TimeSpan wait)
+    private static async Task AcquireAndReleaseAsync(RedisLockProvider locks, string name, TimeSpan wait)
     {
         var handle = await locks.Mutex(name).TryAcquireDetachedAsync(wait);
         await locks.Attach(handle!).ReleaseAsync();

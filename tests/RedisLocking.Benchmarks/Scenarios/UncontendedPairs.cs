@@ -18,7 +18,7 @@ internal sealed class UncontendedPairs(BenchmarkRun run, RedisLockProvider locks
     /// <param name="rawPairs">The number of raw acquire and release pairs that correspond to one operation.</param>
     public async Task<Measurement> MeasureAsync(string title, int workers, Func<RedisLockProvider, int, string, IDistributedLock> createLock, int rawPairs = 1)
     {
-        var turn = run.Turn(seconds: 0.4, quickSeconds: 0.1);
+        var turn = run.GetTurnDuration(seconds: 0.4, quickSeconds: 0.1);
         var rounds = await run.AlternateAsync(
             () => Load.RunAsync(
                 workers, turn, (worker, clock) => RunWorkerAsync(name => createLock(locks, worker, name), $"{scenario}:{worker}", clock), run.Stop),

@@ -5,9 +5,9 @@ namespace RedisLocking.Benchmarks.Scenarios;
 
 /// <summary>Represents the deadlocks in a turn, found by replaying the waits that the workers recorded.</summary>
 /// <param name="Durations">For each cycle, the time from the start of its last wait until one of its waits completed.</param>
-/// <param name="NotOneVictim">The number of cycles that didn't have exactly one victim.</param>
-/// <param name="VictimsOutside">The number of interrupted waits that were never part of a cycle.</param>
-internal sealed record WaitCycles(IReadOnlyList<TimeSpan> Durations, int NotOneVictim, int VictimsOutside)
+/// <param name="CyclesWithoutOneVictim">The number of cycles that didn't have exactly one victim.</param>
+/// <param name="VictimsOutsideCycles">The number of interrupted waits that were never part of a cycle.</param>
+internal sealed record WaitCycles(IReadOnlyList<TimeSpan> Durations, int CyclesWithoutOneVictim, int VictimsOutsideCycles)
 {
     public static WaitCycles Find(IReadOnlyList<RecordedWait> waits)
     {

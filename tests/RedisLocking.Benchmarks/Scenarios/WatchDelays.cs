@@ -22,7 +22,7 @@ internal static class WatchDelays
         using var etcd = etcdAddress is null ? null : new EtcdClient(etcdAddress);
         await using var watchers = await run.StartWorkersAsync(etcd is null ? 1 : 2, redisEndpoint);
 
-        await store.History.EnableAsync(new HistoryLimits { MaxVersions = HistoryScenario.KeptVersions }, run.Stop);
+        await store.History.EnableAsync(new HistoryLimits { MaxVersions = HistoryScenario.RetainedVersions }, run.Stop);
         var first = await store.PutAsync(Key, 0, run.Stop);
         await watchers[0].SendAsync<DoneReply>(new WatchStoreRequest(prefix, Key, first.ModifyRevision));
         List<(string Name, Func<Task<TimeSpan>> Sample)> compared =
@@ -35,7 +35,7 @@ internal static class WatchDelays
 
         compared.Add(("idle PING", async () => Stopwatch.GetElapsedTime(0, (await watchers[0].SendAsync<PingReply>(new PingRequest(Idle))).Ticks)));
 
-        var turn = run.Turn(seconds: 1, quickSeconds: 0.1);
+        var turn = run.GetTurnDuration(seconds: 1, quickSeconds: 0.1);
         var rounds = await run.AlternateAsync([.. compared.Select(candidate => (Func<Task<List<double>>>)(() => SampleAsync(candidate.Sample, turn)))]);
         await store.History.DisableAsync(run.Stop);
 

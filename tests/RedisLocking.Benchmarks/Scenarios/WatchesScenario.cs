@@ -55,7 +55,7 @@ internal sealed class WatchesScenario : IScenario
         await using var counted = await RedisClient.OpenAsync(proxy.Endpoint);
         await using var writer = direct.OpenStore(run.KeyPrefix);
         await using var watcher = counted.OpenStore(run.KeyPrefix);
-        await writer.History.EnableAsync(new HistoryLimits { MaxVersions = HistoryScenario.KeptVersions }, run.Stop);
+        await writer.History.EnableAsync(new HistoryLimits { MaxVersions = HistoryScenario.RetainedVersions }, run.Stop);
         var revision = (await writer.PutAsync("first", 0, run.Stop)).ModifyRevision;
 
         using var end = CancellationTokenSource.CreateLinkedTokenSource(run.Stop);

@@ -23,10 +23,10 @@ internal sealed class ContendWork(ParticipantSet participants, ContendRequest re
         await Task.WhenAll(records.Select(record => Task.Run(() => RunWaiterAsync(record, work, turnOver.Token), cancellationToken)));
 
         return new ContendReply(
-            records.Sum(record => record.Grants),
+            records.Sum(record => record.Acquisitions),
             new LatencyHistogram(records.Select(record => record.Waits.ToSparse())).ToSparse(),
-            records.Max(record => record.LongestWait),
-            records.Max(record => record.LongestWriterWait),
+            records.Max(record => record.MaxWait),
+            records.Max(record => record.MaxWriterWait),
             [.. records.SelectMany(record => record.Holds)]);
     }
 
@@ -52,7 +52,7 @@ internal sealed class ContendWork(ParticipantSet participants, ContendRequest re
                 var acquiredAt = Stopwatch.GetTimestamp();
                 record.AddWait(request.Kinds[kind], Math.Min(acquiredAt, _end) - requestedAt);
                 if (acquiredAt < _end)
-                    record.Grants++;
+                    record.Acquisitions++;
                 if (work is null)
                     continue;
 
@@ -66,22 +66,22 @@ internal sealed class ContendWork(ParticipantSet participants, ContendRequest re
 
     private sealed class WaiterStatistics
     {
-        public long Grants { get; set; }
+        public long Acquisitions { get; set; }
 
         public LatencyHistogram Waits { get; } = new();
 
-        public long LongestWait { get; private set; }
+        public long MaxWait { get; private set; }
 
-        public long LongestWriterWait { get; private set; }
+        public long MaxWriterWait { get; private set; }
 
         public List<RecordedHold> Holds { get; } = [];
 
         public void AddWait(LockKind kind, long ticks)
         {
             Waits.Add(ticks);
-            LongestWait = Math.Max(LongestWait, ticks);
+            MaxWait = Math.Max(MaxWait, ticks);
             if (kind == LockKind.Write)
-                LongestWriterWait = Math.Max(LongestWriterWait, ticks);
+                MaxWriterWait = Math.Max(MaxWriterWait, ticks);
         }
     }
 }

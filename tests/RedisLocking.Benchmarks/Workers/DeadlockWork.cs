@@ -52,7 +52,7 @@ internal sealed class DeadlockWork(RedisClient redis, string keyPrefix, Deadlock
             wanted = second;
             requestedAt = Stopwatch.GetTimestamp();
             await using var secondLease = await locks.Mutex($"deadlock:{second}").AcquireAsync(request.Wait, cancellationToken);
-            Record(WaitOutcome.Granted);
+            Record(WaitOutcome.Acquired);
             await Task.Delay(Work, cancellationToken);
             if (IsRunning)
                 Interlocked.Increment(ref _pairs);

@@ -9,7 +9,7 @@ internal sealed class IdleWork(ILockProvider locks)
     private static readonly TimeSpan Wait = TimeSpan.FromMinutes(30);
 
     private readonly Func<TurnClock, Task<long>> _acquireFreeLocks =
-        new RedisLockingParticipant(locks).Prepare([.. Enumerable.Range(0, 1024).Select(index => $"free:{index}")], areFree: true);
+        new RedisLockingParticipant(locks).CreateWorker([.. Enumerable.Range(0, 1024).Select(index => $"free:{index}")], areFree: true);
 
     private string[] _names = [];
     private Task<IAsyncDisposable>[] _waiters = [];
@@ -27,7 +27,7 @@ internal sealed class IdleWork(ILockProvider locks)
         _ => throw new InvalidDataException($"{awaited} is not a supported lock kind."),
     };
 
-    public async Task<WorkerReply> BeginAsync(BeginWaitingRequest request, CancellationToken cancellationToken)
+    public async Task<WorkerReply> StartAsync(StartWaitersRequest request, CancellationToken cancellationToken)
     {
         // Warm up first, so that one-time allocations aren't attributed to the waiters.
         await MeasureFreeLocksAsync(TimeSpan.FromMilliseconds(10), cancellationToken);

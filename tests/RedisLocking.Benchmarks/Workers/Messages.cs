@@ -14,8 +14,8 @@ namespace RedisLocking.Benchmarks.Workers;
 [JsonDerivedType(typeof(CompilationTimeRequest), "compilation-time")]
 [JsonDerivedType(typeof(ContendRequest), "contend")]
 [JsonDerivedType(typeof(HoldRequest), "hold")]
-[JsonDerivedType(typeof(BeginWaitingRequest), "begin-waiting")]
-[JsonDerivedType(typeof(WeighWaitersRequest), "weigh-waiters")]
+[JsonDerivedType(typeof(StartWaitersRequest), "begin-waiting")]
+[JsonDerivedType(typeof(HeapGrowthRequest), "weigh-waiters")]
 [JsonDerivedType(typeof(FreeLocksRequest), "free-locks")]
 [JsonDerivedType(typeof(ServeWaitersRequest), "serve-waiters")]
 [JsonDerivedType(typeof(WatchStoreRequest), "watch-store")]
@@ -131,7 +131,7 @@ internal sealed record HoldReply(
     : WorkerReply;
 
 /// <summary>Starts waiters, and replies while they're still waiting.</summary>
-internal sealed record BeginWaitingRequest(Awaited Awaited, int Waiters) : WorkerRequest;
+internal sealed record StartWaitersRequest(Awaited Awaited, int Waiters) : WorkerRequest;
 
 /// <summary>Specifies what the idle waiters wait for.</summary>
 internal enum Awaited
@@ -144,7 +144,7 @@ internal enum Awaited
 }
 
 /// <summary>Requests the heap growth in bytes since the waiters started.</summary>
-internal sealed record WeighWaitersRequest : WorkerRequest;
+internal sealed record HeapGrowthRequest : WorkerRequest;
 
 /// <summary>Acquires and releases free locks sequentially for a duration, and returns the pairs per second.</summary>
 internal sealed record FreeLocksRequest(TimeSpan Length) : WorkerRequest;
@@ -189,7 +189,7 @@ internal sealed record RecordedWait(int? Held, int Wanted, long From, long Until
 
 internal enum WaitOutcome
 {
-    Granted,
+    Acquired,
 
     /// <summary>The wait failed before its timeout.</summary>
     Interrupted,

@@ -31,8 +31,8 @@ internal sealed class Worker : IAsyncDisposable
         PingRequest ping => PingAsync(ping.After, cancellationToken),
         CompilationTimeRequest => Task.FromResult<WorkerReply>(new NumberReply(JitInfo.GetCompilationTime().TotalSeconds)),
         ContendRequest contend => new ContendWork(_participants!, contend).RunAsync(cancellationToken),
-        BeginWaitingRequest start => StartWaitersAsync(start, cancellationToken),
-        WeighWaitersRequest => Task.FromResult(_idle!.MeasureHeapGrowth()),
+        StartWaitersRequest start => StartWaitersAsync(start, cancellationToken),
+        HeapGrowthRequest => Task.FromResult(_idle!.MeasureHeapGrowth()),
         FreeLocksRequest free => _idle!.MeasureFreeLocksAsync(free.Length, cancellationToken),
         ServeWaitersRequest => _idle!.ServeAsync(cancellationToken),
         HoldRequest hold => new HoldWork(Redis, _locks!, _raw!, _keyPrefix, _time).RunAsync(hold, cancellationToken),
@@ -68,15 +68,15 @@ internal sealed class Worker : IAsyncDisposable
         _keyPrefix = request.KeyPrefix;
         _redis = await RedisClient.OpenAsync(request.Endpoint);
         _raw = await RawLock.LoadAsync(_redis);
-        _locks = request.Quorum is { } servers ? FiveServers.Open(servers) : _redis.CreateProvider(request.KeyPrefix, _time);
+        _locks = request.Quorum is { } servers ? FiveServers.CreateProvider(servers) : _redis.CreateProvider(request.KeyPrefix, _time);
         _participants = await ParticipantSet.OpenAsync(_redis, _locks, request.KeyPrefix);
         return new DoneReply();
     }
 
-    private Task<WorkerReply> StartWaitersAsync(BeginWaitingRequest request, CancellationToken cancellationToken)
+    private Task<WorkerReply> StartWaitersAsync(StartWaitersRequest request, CancellationToken cancellationToken)
     {
         _idle = new IdleWork(_locks!);
-        return _idle.BeginAsync(request, cancellationToken);
+        return _idle.StartAsync(request, cancellationToken);
     }
 
     private async Task<WorkerReply> AcquireAsync(AcquireRequest request, CancellationToken cancellationToken)

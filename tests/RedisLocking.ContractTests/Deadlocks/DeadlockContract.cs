@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.ContractTests.Deadlocks;
 
 /// <summary>Verifies that a cycle of mutexes has exactly one victim, and that no other wait fails.</summary>
-public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockSteps(fixture), IClassFixture<TFixture>
+public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockContractBase(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {
     [TimedTheory]

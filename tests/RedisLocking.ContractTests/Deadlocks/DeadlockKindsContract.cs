@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.ContractTests.Deadlocks;
 
 /// <summary>Verifies which wait becomes the deadlock victim for each kind of lock, and what an administrator sees beforehand.</summary>
-public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : DeadlockSteps(fixture), IClassFixture<TFixture>
+public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : DeadlockContractBase(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {
     [TimedTheory]

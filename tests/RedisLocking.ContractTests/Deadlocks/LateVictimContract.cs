@@ -3,7 +3,7 @@ using RedisLocking.ContractTests.Providers;
 namespace RedisLocking.ContractTests.Deadlocks;
 
 /// <summary>Verifies that with the default options, a cycle is given time to resolve without a victim.</summary>
-public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockSteps(fixture, new DeadlockOptions()), IClassFixture<TFixture>
+public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockContractBase(fixture, new DeadlockOptions()), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {
     [TimedFact]

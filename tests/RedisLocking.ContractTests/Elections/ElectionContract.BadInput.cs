@@ -84,7 +84,7 @@ public abstract partial class ElectionContract<TFixture>
             {
                 () => election.GetLeaderAsync().WithTestTimeout(),
                 () => election.CampaignAsync("a").WithTestTimeout(),
-                () => new Observer(election).Completion.WithTestTimeout(),
+                () => new RecordingObserver(election).Completion.WithTestTimeout(),
             })
             {
                 (await Should.ThrowAsync<LockUnavailableException>(use))

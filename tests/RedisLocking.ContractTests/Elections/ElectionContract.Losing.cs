@@ -70,12 +70,12 @@ public abstract partial class ElectionContract<TFixture>
     {
         var leadership = await Locks.Election("billing").CampaignAsync("server-1").WithTestTimeout();
         await leadership.DetachAsync(TimeSpan.FromSeconds(3)).WithTestTimeout();
-        await using var observer = new Observer(OtherLocks.Election("billing"));
-        await observer.UntilObservedAsync("server-1");
+        await using var observer = new RecordingObserver(OtherLocks.Election("billing"));
+        await observer.WaitUntilObservedAsync("server-1");
 
         await Provider.PassAsync(TimeSpan.FromSeconds(3.1));
 
         (await OtherLocks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
-        await observer.UntilObservedAsync(null);
+        await observer.WaitUntilObservedAsync(null);
     }
 }

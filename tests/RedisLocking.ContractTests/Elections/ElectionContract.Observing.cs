@@ -7,13 +7,13 @@ public abstract partial class ElectionContract<TFixture>
     [Fact]
     public async Task Observer_first_receives_the_current_leader()
     {
-        await using var early = new Observer(OtherLocks.Election("billing"));
-        await early.UntilObservedAsync(null);
+        await using var early = new RecordingObserver(OtherLocks.Election("billing"));
+        await early.WaitUntilObservedAsync(null);
 
         await using var leadership = await Locks.Election("billing").CampaignAsync("server-1").WithTestTimeout();
-        await using var late = new Observer(OtherLocks.Election("billing"));
-        await late.UntilObservedAsync("server-1");
-        await early.UntilObservedAsync("server-1");
+        await using var late = new RecordingObserver(OtherLocks.Election("billing"));
+        await late.WaitUntilObservedAsync("server-1");
+        await early.WaitUntilObservedAsync("server-1");
 
         late.Changes.ShouldHaveSingleItem().Previous.ShouldBeNull();
         early.Values.ShouldBe("- server-1");
@@ -22,10 +22,10 @@ public abstract partial class ElectionContract<TFixture>
     [Fact]
     public async Task Observers_are_notified_of_new_leaders_new_values_and_resignations()
     {
-        await using var localObserver = new Observer(Locks.Election("billing"));
-        await using var otherObserver = new Observer(OtherLocks.Election("billing"));
-        await localObserver.UntilObservedAsync(null);
-        await otherObserver.UntilObservedAsync(null);
+        await using var localObserver = new RecordingObserver(Locks.Election("billing"));
+        await using var otherObserver = new RecordingObserver(OtherLocks.Election("billing"));
+        await localObserver.WaitUntilObservedAsync(null);
+        await otherObserver.WaitUntilObservedAsync(null);
 
         var first = await Locks.Election("billing").CampaignAsync("a").WithTestTimeout();
         await WaitForBothObserversAsync("a");
@@ -42,15 +42,15 @@ public abstract partial class ElectionContract<TFixture>
 
         async Task WaitForBothObserversAsync(string? value)
         {
-            await localObserver.UntilObservedAsync(value);
-            await otherObserver.UntilObservedAsync(value);
+            await localObserver.WaitUntilObservedAsync(value);
+            await otherObserver.WaitUntilObservedAsync(value);
         }
     }
 
     [Fact]
     public async Task Observed_changes_are_in_order_and_end_with_the_latest_state()
     {
-        await using var observer = new Observer(OtherLocks.Election("billing"));
+        await using var observer = new RecordingObserver(OtherLocks.Election("billing"));
         var actual = new List<string>();
 
         // Change the state as fast as possible, so that some states are replaced before they can be reported.
@@ -70,7 +70,7 @@ public abstract partial class ElectionContract<TFixture>
 
         await using var last = await Locks.Election("billing").CampaignAsync("last").WithTestTimeout();
         actual.Add("last");
-        await observer.UntilObservedAsync("last");
+        await observer.WaitUntilObservedAsync("last");
 
         var tokens = observer.Changes.Select(change => change.Leader?.FencingToken).OfType<FencingToken>().ToList();
         tokens.ShouldBe(tokens.Order());
@@ -82,19 +82,19 @@ public abstract partial class ElectionContract<TFixture>
     [Fact]
     public async Task Observer_is_notified_when_the_leadership_is_force_released()
     {
-        await using var observer = new Observer(OtherLocks.Election("billing"));
+        await using var observer = new RecordingObserver(OtherLocks.Election("billing"));
         await using var leadership = await Locks.Election("billing").CampaignAsync("a").WithTestTimeout();
-        await observer.UntilObservedAsync("a");
+        await observer.WaitUntilObservedAsync("a");
 
         await Administration.ForceReleaseAsync("billing").WithTestTimeout();
-        await observer.UntilObservedAsync(null);
+        await observer.WaitUntilObservedAsync(null);
     }
 
     [Fact]
     public async Task Canceled_observer_receives_no_more_changes()
     {
-        var observer = new Observer(Locks.Election("billing"));
-        await observer.UntilObservedAsync(null);
+        var observer = new RecordingObserver(Locks.Election("billing"));
+        await observer.WaitUntilObservedAsync(null);
         await observer.DisposeAsync();
 
         await using var leadership = await Locks.Election("billing").CampaignAsync("a").WithTestTimeout();
@@ -105,8 +105,8 @@ public abstract partial class ElectionContract<TFixture>
     [Fact]
     public async Task Observer_fails_when_its_provider_is_disposed()
     {
-        var observer = new Observer(Locks.Election("billing"));
-        await observer.UntilObservedAsync(null);
+        var observer = new RecordingObserver(Locks.Election("billing"));
+        await observer.WaitUntilObservedAsync(null);
 
         await Provider.DisposeLocksAsync();
 

@@ -9,10 +9,10 @@ public enum HeldAs
     Permit,
 }
 
-public static class HeldAsLocks
+public static class HeldAsExtensions
 {
     /// <summary>Gets pairs of held and requested kinds, with the expected text of the error message.</summary>
-    public static TheoryData<HeldAs, HeldAs, string> Mixed => new()
+    public static TheoryData<HeldAs, HeldAs, string> MismatchedKinds => new()
     {
         { HeldAs.Mutex, HeldAs.Reader, "is held as a mutex and was asked for as a readers-writer lock" },
         { HeldAs.Mutex, HeldAs.Writer, "is held as a mutex and was asked for as a readers-writer lock" },

@@ -10,7 +10,7 @@ public abstract class OneNameOneKindContract<TFixture>(TFixture fixture) : Provi
     where TFixture : ProviderFixture
 {
     [Theory]
-    [MemberData(nameof(HeldAsLocks.Mixed), MemberType = typeof(HeldAsLocks))]
+    [MemberData(nameof(HeldAsExtensions.MismatchedKinds), MemberType = typeof(HeldAsExtensions))]
     public async Task A_name_that_is_held_as_another_kind_is_unavailable(HeldAs held, HeldAs requested, string expectedMessage)
     {
         await using var holder = await Locks.Lock(held, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();

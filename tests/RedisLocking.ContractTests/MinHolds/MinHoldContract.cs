@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.ContractTests.MinHolds;
 
 /// <summary>Verifies that a released lock stays held until its MinHold has elapsed since the acquisition.</summary>
-public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldSteps(fixture), IClassFixture<TFixture>
+public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldContractBase(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {
     [Theory]

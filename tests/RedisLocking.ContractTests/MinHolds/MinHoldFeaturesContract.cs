@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.ContractTests.MinHolds;
 
 /// <summary>Tests MinHold with the features that a quorum provider doesn't support.</summary>
-public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinHoldSteps(fixture), IClassFixture<TFixture>
+public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinHoldContractBase(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture
 {
     [Fact]

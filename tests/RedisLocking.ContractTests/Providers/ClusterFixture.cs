@@ -8,5 +8,5 @@ public sealed class ClusterFixture : RedisFixture
 {
     protected override VendorProfile Profile => VendorProfile.Cluster;
 
-    public override bool Offers(Type contract) => contract == typeof(SessionContract<>);
+    public override bool Supports(Type contract) => contract == typeof(SessionContract<>);
 }

@@ -7,14 +7,14 @@ public sealed class InMemoryFixture : ProviderFixture
 {
     public override Type ProviderType => typeof(InMemoryLockProvider);
 
-    public override TestedProvider Create(DeadlockOptions deadlocks) => new Tested(deadlocks);
+    public override TestedProvider Create(DeadlockOptions deadlocks) => new TestedInMemoryProvider(deadlocks);
 
-    private sealed class Tested : TestedProvider
+    private sealed class TestedInMemoryProvider : TestedProvider
     {
         private readonly ManualTime _time = new();
         private readonly InMemoryLockProvider _locks;
 
-        public Tested(DeadlockOptions deadlocks) => _locks = new InMemoryLockProvider(new() { Ttl = Ttl, Deadlocks = deadlocks }, _time);
+        public TestedInMemoryProvider(DeadlockOptions deadlocks) => _locks = new InMemoryLockProvider(new() { Ttl = Ttl, Deadlocks = deadlocks }, _time);
 
         public override ILockProvider Locks => _locks;
 

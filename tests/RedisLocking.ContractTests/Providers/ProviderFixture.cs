@@ -12,7 +12,7 @@ public abstract class ProviderFixture : IAsyncLifetime
     public abstract Type ProviderType { get; }
 
     /// <summary>Determines whether the provider supports the feature that the contract covers.</summary>
-    public virtual bool Offers(Type contract) => true;
+    public virtual bool Supports(Type contract) => true;
 
     /// <summary>Gets the kinds of locks that the provider supports.</summary>
     public virtual IReadOnlyList<HeldAs> Kinds => Enum.GetValues<HeldAs>();

@@ -19,11 +19,11 @@ public sealed class QuorumFixture : ProviderFixture
     ];
 
     private readonly List<VendorRedis> _servers = [];
-    private int _tests;
+    private int _testCount;
 
     public override Type ProviderType => typeof(RedisQuorumLockProvider);
 
-    public override bool Offers(Type contract) => SupportedContracts.Contains(contract);
+    public override bool Supports(Type contract) => SupportedContracts.Contains(contract);
 
     public override IReadOnlyList<HeldAs> Kinds => [HeldAs.Mutex];
 
@@ -41,15 +41,15 @@ public sealed class QuorumFixture : ProviderFixture
         await base.DisposeAsync();
     }
 
-    public override TestedProvider Create(DeadlockOptions deadlocks) => new Tested(new RedisLockOptions
+    public override TestedProvider Create(DeadlockOptions deadlocks) => new TestedQuorumProvider(new RedisLockOptions
     {
         Quorum = [.. _servers.Select(server => server.ConnectionString)],
-        KeyPrefix = "test-" + Interlocked.Increment(ref _tests).ToString(CultureInfo.InvariantCulture),
+        KeyPrefix = "test-" + Interlocked.Increment(ref _testCount).ToString(CultureInfo.InvariantCulture),
         Deadlocks = deadlocks,
         OperationDeadline = TimeSpan.FromSeconds(30),
     });
 
-    private sealed class Tested(RedisLockOptions options) : TestedProvider
+    private sealed class TestedQuorumProvider(RedisLockOptions options) : TestedProvider
     {
         private readonly RedisQuorumLockProvider _locks = new(options);
         private readonly RedisQuorumLockProvider _otherLocks = new(options);

@@ -10,7 +10,7 @@ namespace RedisLocking.ContractTests.Providers;
 public class RedisFixture : ProviderFixture
 {
     private VendorRedis? _server;
-    private int _tests;
+    private int _testCount;
 
     public override Type ProviderType => typeof(RedisLockProvider);
 
@@ -26,16 +26,16 @@ public class RedisFixture : ProviderFixture
         GC.SuppressFinalize(this);
     }
 
-    public override TestedProvider Create(DeadlockOptions deadlocks) => new Tested(_server!, new RedisLockOptions
+    public override TestedProvider Create(DeadlockOptions deadlocks) => new TestedRedisProvider(_server!, new RedisLockOptions
     {
         ConnectionString = _server!.ConnectionString,
-        KeyPrefix = "test-" + Interlocked.Increment(ref _tests).ToString(CultureInfo.InvariantCulture),
+        KeyPrefix = "test-" + Interlocked.Increment(ref _testCount).ToString(CultureInfo.InvariantCulture),
         Deadlocks = deadlocks,
         OperationDeadline = TimeSpan.FromSeconds(30),
         Ttl = TimeSpan.FromSeconds(37),
     });
 
-    private sealed class Tested(VendorRedis server, RedisLockOptions options) : TestedProvider
+    private sealed class TestedRedisProvider(VendorRedis server, RedisLockOptions options) : TestedProvider
     {
         private readonly RedisLockProvider _locks = new(options);
         private readonly RedisLockProvider _otherLocks = new(options);

@@ -8,14 +8,14 @@ public sealed class TestLocksFixture : ProviderFixture
 {
     public override Type ProviderType => typeof(TestLocks);
 
-    public override TestedProvider Create(DeadlockOptions deadlocks) => new Tested(deadlocks);
+    public override TestedProvider Create(DeadlockOptions deadlocks) => new TestedFakeProvider(deadlocks);
 
-    private sealed class Tested : TestedProvider
+    private sealed class TestedFakeProvider : TestedProvider
     {
         private readonly ManualTime _time = new();
         private readonly TestLocks _locks;
 
-        public Tested(DeadlockOptions deadlocks) => _locks = new TestLocks(_time, deadlocks);
+        public TestedFakeProvider(DeadlockOptions deadlocks) => _locks = new TestLocks(_time, deadlocks);
 
         public override ILockProvider Locks => _locks;
 

@@ -7,9 +7,9 @@ public sealed class WrappedFixture : ProviderFixture
 {
     public override Type ProviderType => typeof(InMemoryLockProvider);
 
-    public override TestedProvider Create(DeadlockOptions deadlocks) => new Tested(new InMemoryFixture().Create(deadlocks));
+    public override TestedProvider Create(DeadlockOptions deadlocks) => new TestedWrappedProvider(new InMemoryFixture().Create(deadlocks));
 
-    private sealed class Tested(TestedProvider inner) : TestedProvider
+    private sealed class TestedWrappedProvider(TestedProvider inner) : TestedProvider
     {
         public override ILockProvider Locks { get; } = new WatchedLocks(inner.Locks, static _ => { });
 

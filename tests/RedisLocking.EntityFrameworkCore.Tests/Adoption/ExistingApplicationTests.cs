@@ -12,7 +12,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Adoption;
 [Tier.Unit]
 public sealed class ExistingApplicationTests : IDisposable
 {
-    private static readonly (string, string) Key = ("Idempotency-Key", "k");
+    private static readonly (string, string) IdempotencyKey = ("Idempotency-Key", "k");
 
     private readonly SqliteConnection _connection = new("Data Source=:memory:");
 
@@ -34,13 +34,13 @@ public sealed class ExistingApplicationTests : IDisposable
                     builder.AddFence<Blog>(options => options.StoreAnswers = true);
                 else
                     builder.Services.AddFencing<Blog>(options => options.GuardOwnTransactions = true);
-                Add(builder.Services, database);
+                AddBlog(builder.Services, database);
             },
             Map);
 
         (await site.PostAsync("/authors/ada")).ShouldBe("200 1");
-        (await site.PostAsync("/fenced/bob", body: null, Key)).ShouldBe("200 2");
-        (await site.PostAsync("/fenced/bob", body: null, Key)).ShouldBe("200 2");
+        (await site.PostAsync("/fenced/bob", body: null, IdempotencyKey)).ShouldBe("200 2");
+        (await site.PostAsync("/fenced/bob", body: null, IdempotencyKey)).ShouldBe("200 2");
         site.Log.Count("Blog runs without its fence").ShouldBe(database is Database.Sqlite ? 0 : 1);
     }
 
@@ -51,7 +51,7 @@ public sealed class ExistingApplicationTests : IDisposable
     public async Task Test_that_acquires_no_lock_does_not_need_AddTestLocking(Database database)
     {
         await using var site = new Site { HasTestLocks = false };
-        await site.StartAsync(builder => Add(builder.AddFence<Blog>(options => options.StoreAnswers = true).Services, database), Map);
+        await site.StartAsync(builder => AddBlog(builder.AddFence<Blog>(options => options.StoreAnswers = true).Services, database), Map);
 
         (await site.PostAsync("/plain/ada")).ShouldBe("200 1");
         (await Should.ThrowAsync<InvalidOperationException>(() => site.PostAsync("/authors/ada"))).Message.ShouldContain("call services.AddTestLocking()");
@@ -60,7 +60,7 @@ public sealed class ExistingApplicationTests : IDisposable
     [Fact]
     public async Task WebApplicationFactory_starts_a_fenced_application_without_AddTestLocking()
     {
-        await using var factory = new Factory(services => Add(services, Database.InMemory));
+        await using var factory = new Factory(services => AddBlog(services, Database.InMemory));
         using var client = factory.CreateClient();
 
         (await client.GetStringAsync("/")).ShouldBe("0");
@@ -71,7 +71,7 @@ public sealed class ExistingApplicationTests : IDisposable
     {
         using var locks = new TestLocks();
         var services = new ServiceCollection().AddTransient<IRequestHandler<Sign, int>, SignHandler>().AddTransient<ISender>(scope => new Mediator(scope));
-        Add(services, Database.InMemory);
+        AddBlog(services, Database.InMemory);
         await using var provider = services.AddTestLocking(locks).BuildServiceProvider();
         await using var scope = provider.CreateAsyncScope();
         var sender = scope.ServiceProvider.GetRequiredService<ISender>();
@@ -88,7 +88,7 @@ public sealed class ExistingApplicationTests : IDisposable
     public async Task Unsupported_database_fails_startup_outside_of_tests(Database database, string reason)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
-        Add(builder.AddFence<Blog>().Services.AddInMemoryLocking(), database);
+        AddBlog(builder.AddFence<Blog>().Services.AddInMemoryLocking(), database);
         using var host = builder.Build();
 
         (await Should.ThrowAsync<InvalidOperationException>(() => host.StartAsync())).Message.ShouldContain(reason);
@@ -110,19 +110,19 @@ public sealed class ExistingApplicationTests : IDisposable
         using (var scope = app.Services.CreateScope())
             scope.ServiceProvider.GetRequiredService<Blog>().Database.EnsureCreated();
 
-        app.MapPost("/plain/{name}", AddAsync);
-        app.MapPost("/authors/{name}", AddAsync).RequireLock("author:{name}");
-        app.MapPost("/fenced/{name}", AddAsync).RequireLock("author:{name}").RequireIdempotency().WithMetadata(new FencedAttribute<Blog>());
+        app.MapPost("/plain/{name}", AddAuthorAsync);
+        app.MapPost("/authors/{name}", AddAuthorAsync).RequireLock("author:{name}");
+        app.MapPost("/fenced/{name}", AddAuthorAsync).RequireLock("author:{name}").RequireIdempotency().WithMetadata(new FencedAttribute<Blog>());
     }
 
-    private static async Task<int> AddAsync(string name, Blog db)
+    private static async Task<int> AddAuthorAsync(string name, Blog db)
     {
         db.Add(new Author { Name = name });
         await db.SaveChangesAsync();
         return await db.Authors.CountAsync();
     }
 
-    private void Add(IServiceCollection services, Database database)
+    private void AddBlog(IServiceCollection services, Database database)
     {
         var name = Guid.NewGuid().ToString();
         _connection.Open();
@@ -138,13 +138,13 @@ public sealed class ExistingApplicationTests : IDisposable
 
     private sealed class SignHandler(Blog db) : IRequestHandler<Sign, int>
     {
-        public Task<int> Handle(Sign request, CancellationToken cancellationToken) => AddAsync(request.Name, db);
+        public Task<int> Handle(Sign request, CancellationToken cancellationToken) => AddAuthorAsync(request.Name, db);
     }
 
-    private sealed class Factory(Action<IServiceCollection> add) : WebApplicationFactory<Blog>
+    private sealed class Factory(Action<IServiceCollection> configureServices) : WebApplicationFactory<Blog>
     {
         protected override IHostBuilder CreateHostBuilder() => new HostBuilder().AddRedisLocks().AddFence<Blog>().ConfigureWebHost(web => web
-            .ConfigureServices(services => add(services.AddRouting()))
+            .ConfigureServices(services => configureServices(services.AddRouting()))
             .Configure(app => app.UseRouting().UseEndpoints(routes => routes.MapGet("/", (Blog db) => db.Authors.CountAsync()))));
 
         protected override void ConfigureWebHost(IWebHostBuilder builder) => builder.UseContentRoot(AppContext.BaseDirectory);

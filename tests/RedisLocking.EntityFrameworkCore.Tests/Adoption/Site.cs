@@ -25,18 +25,18 @@ internal sealed class Site : IAsyncDisposable
 
     public HttpClient Client => field ??= _app!.GetTestClient();
 
-    public async Task StartAsync(Action<WebApplicationBuilder> add, Action<WebApplication> map)
+    public async Task StartAsync(Action<WebApplicationBuilder> configureBuilder, Action<WebApplication> configureApp)
     {
         var builder = WebApplication.CreateEmptyBuilder(new() { EnvironmentName = Environment });
         builder.WebHost.UseTestServer();
         builder.Services.AddRouting().AddSingleton<ILoggerFactory>(Log);
-        add(builder);
+        configureBuilder(builder);
         builder.AddRedisLocks();
         if (HasTestLocks)
             builder.Services.AddTestLocking(Locks);
 
         _app = builder.Build();
-        map(_app);
+        configureApp(_app);
         await _app.StartAsync();
     }
 

@@ -21,7 +21,7 @@ public sealed class AfterCommitTests(Databases databases) : LockedShopTest(datab
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddSingleton<ILoggerFactory>(Log).AddDbContext<ShopDb>(Database.Configure);
         builder.Services.AddInMemoryLocking().AddEndpointLocking().AddFencing<ShopDb>(options => options.GuardOwnTransactions = true);
-        var app = Own(builder.Build());
+        var app = DisposeAfterTest(builder.Build());
         app.Use((context, next) =>
             InTransactionIfAsync(
                 context.Request.Query["ownTransaction"] == "around", context.RequestServices.GetRequiredService<ShopDb>(), () => next(context)));

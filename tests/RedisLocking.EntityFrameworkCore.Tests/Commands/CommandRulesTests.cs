@@ -12,10 +12,10 @@ public sealed class CommandRulesTests
     private const int BooleanFactCount = 8;
     private const FenceSteps GuardSteps =
         FenceSteps.CheckGuard | FenceSteps.RejectOutsideFencedTransaction | FenceSteps.WarnOfSqlOutsideFencedTransaction | FenceSteps.CheckWrite;
-    private const FenceSteps OpenTransactionSteps = FenceSteps.Depend | FenceSteps.Reopen | FenceSteps.LockRow | FenceSteps.ForgetHeld;
+    private const FenceSteps OpenTransactionSteps = FenceSteps.DependOnLocks | FenceSteps.RestartTransaction | FenceSteps.LockRow | FenceSteps.ForgetRowLocks;
     private const FenceSteps HiddenTransactionSteps = FenceSteps.BeginTransaction | FenceSteps.LimitIdleTime | FenceSteps.WatchForCommit;
 
-    private static readonly (CommandFacts Facts, FenceSteps Steps)[] All =
+    private static readonly (CommandFacts Facts, FenceSteps Steps)[] AllCommands =
     [
         .. from source in Enum.GetValues<CommandSource>().Distinct()
            from effect in Enum.GetValues<SqlEffect>()
@@ -25,7 +25,7 @@ public sealed class CommandRulesTests
            {
                IsGuarded = (bits & 2) != 0,
                IsOutsideFencedTransaction = (bits & 4) != 0,
-               IsCovered = (bits & 8) != 0,
+               IsInFencedDatabase = (bits & 8) != 0,
                HasLease = (bits & 16) != 0,
                HasLocks = (bits & 32) != 0,
                TransactionHasLocks = (bits & 64) != 0,
@@ -38,107 +38,107 @@ public sealed class CommandRulesTests
 
     [Fact]
     public void Every_fence_step_applies_to_at_least_one_command() =>
-        Enum.GetValues<FenceSteps>().Where(step => !All.Any(command => command.Steps.HasFlag(step))).ShouldBeEmpty();
+        Enum.GetValues<FenceSteps>().Where(step => !AllCommands.Any(command => command.Steps.HasFlag(step))).ShouldBeEmpty();
 
     [Fact]
-    public void Command_without_a_lease_or_a_guard_is_not_fenced() => Check(
+    public void Command_without_a_lease_or_a_guard_is_not_fenced() => AssertRule(
         facts => facts is { IsGuarded: false, IsOutsideFencedTransaction: false, HasLease: false, HasLocks: false, TransactionHasLocks: false },
-        steps => (steps & ~FenceSteps.ForgetSchema) == FenceSteps.None);
+        steps => (steps & ~FenceSteps.ClearKnownRows) == FenceSteps.None);
 
     [Fact]
     public void Every_command_in_a_guarded_transaction_checks_for_its_failure() =>
-        Check(facts => facts.IsGuarded, steps => steps.HasFlag(FenceSteps.CheckGuard));
+        AssertRule(facts => facts.IsGuarded, steps => steps.HasFlag(FenceSteps.CheckGuard));
 
     [Fact]
     public void Command_that_might_write_in_a_guarded_transaction_is_checked() =>
-        Check(
+        AssertRule(
             facts => facts is { IsGuarded: true, IsOutsideFencedTransaction: false } && (facts.HasRawSql || !IsQuery(facts)),
             steps => steps.HasFlag(FenceSteps.CheckWrite));
 
     [Fact]
     public void Second_context_outside_of_the_fenced_transaction_can_only_query()
     {
-        Check(facts => facts.IsOutsideFencedTransaction && !IsQuery(facts), steps => steps.HasFlag(FenceSteps.RejectOutsideFencedTransaction));
-        Check(facts => !facts.IsOutsideFencedTransaction || IsQuery(facts), steps => !steps.HasFlag(FenceSteps.RejectOutsideFencedTransaction));
-        Check(
+        AssertRule(facts => facts.IsOutsideFencedTransaction && !IsQuery(facts), steps => steps.HasFlag(FenceSteps.RejectOutsideFencedTransaction));
+        AssertRule(facts => !facts.IsOutsideFencedTransaction || IsQuery(facts), steps => !steps.HasFlag(FenceSteps.RejectOutsideFencedTransaction));
+        AssertRule(
             facts => facts is { IsOutsideFencedTransaction: true, IsGuarded: false, HasRawSql: true } && IsQuery(facts),
             steps => steps.HasFlag(FenceSteps.WarnOfSqlOutsideFencedTransaction));
     }
 
     [Fact]
     public void No_token_is_recorded_for_a_setting_or_in_the_database_of_a_fenced_handler() =>
-        Check(facts => facts.IsCovered || facts.Effect is SqlEffect.Setting, steps => (steps & ~GuardSteps & ~FenceSteps.ForgetSchema) == FenceSteps.None);
+        AssertRule(facts => facts.IsInFencedDatabase || facts.Effect is SqlEffect.Setting, steps => (steps & ~GuardSteps & ~FenceSteps.ClearKnownRows) == FenceSteps.None);
 
     [Fact]
     public void Token_is_recorded_before_every_locked_read_and_write()
     {
-        Check(facts => IsLocked(facts) && MayWrite(facts), RecordsToken);
-        Check(facts => IsLocked(facts) && facts.Effect is SqlEffect.Read, steps => RecordsToken(steps) != steps.HasFlag(FenceSteps.LeaveToWriter));
-        Check(facts => !facts.HasOtherWriter, steps => !steps.HasFlag(FenceSteps.LeaveToWriter));
+        AssertRule(facts => IsLocked(facts) && MayWrite(facts), RecordsToken);
+        AssertRule(facts => IsLocked(facts) && facts.Effect is SqlEffect.Read, steps => RecordsToken(steps) != steps.HasFlag(FenceSteps.DeferToOtherWriter));
+        AssertRule(facts => !facts.HasOtherWriter, steps => !steps.HasFlag(FenceSteps.DeferToOtherWriter));
     }
 
     [Fact]
-    public void Locked_write_commits_only_in_a_transaction_that_checks_the_fence_rows() => Check(
+    public void Locked_write_commits_only_in_a_transaction_that_checks_the_fence_rows() => AssertRule(
         facts => IsLocked(facts) && MayWrite(facts),
-        steps => steps.HasFlag(FenceSteps.Depend) != steps.HasFlag(FenceSteps.BeginTransaction));
+        steps => steps.HasFlag(FenceSteps.DependOnLocks) != steps.HasFlag(FenceSteps.BeginTransaction));
 
     [Fact]
-    public void Fence_rows_are_locked_before_a_write_whose_commit_might_bypass_EF_Core() => Check(
-        facts => IsLocked(facts) && facts is { Transaction: TransactionKind.HandedOut or TransactionKind.OfScope, Effect: >= SqlEffect.Write }
-            or { Transaction: TransactionKind.OfContext, Effect: > SqlEffect.Write and not SqlEffect.First },
+    public void Fence_rows_are_locked_before_a_write_whose_commit_might_bypass_EF_Core() => AssertRule(
+        facts => IsLocked(facts) && facts is { Transaction: TransactionKind.Exposed or TransactionKind.OfScope, Effect: >= SqlEffect.Write }
+            or { Transaction: TransactionKind.OfContext, Effect: > SqlEffect.Write and not SqlEffect.MustRunFirst },
         steps => steps.HasFlag(FenceSteps.LockRow));
 
     [Fact]
     public void Fence_rows_are_not_locked_before_a_commit_that_EF_Core_sends() =>
-        Check(facts => facts is { Transaction: TransactionKind.OfContext, Effect: <= SqlEffect.Write }, steps => !steps.HasFlag(FenceSteps.LockRow));
+        AssertRule(facts => facts is { Transaction: TransactionKind.OfContext, Effect: <= SqlEffect.Write }, steps => !steps.HasFlag(FenceSteps.LockRow));
 
     [Fact]
     public void Transaction_steps_apply_only_to_the_matching_transaction_kind()
     {
-        Check(facts => facts.Transaction is TransactionKind.None, steps => (steps & OpenTransactionSteps) == FenceSteps.None);
-        Check(
+        AssertRule(facts => facts.Transaction is TransactionKind.None, steps => (steps & OpenTransactionSteps) == FenceSteps.None);
+        AssertRule(
             facts => facts.Transaction is not TransactionKind.None,
             steps => (steps & (HiddenTransactionSteps | FenceSteps.RecheckToken)) == FenceSteps.None);
-        Check(_ => true, steps => steps.HasFlag(FenceSteps.Depend) || (steps & OpenTransactionSteps) == FenceSteps.None);
+        AssertRule(_ => true, steps => steps.HasFlag(FenceSteps.DependOnLocks) || (steps & OpenTransactionSteps) == FenceSteps.None);
     }
 
     [Fact]
     public void Only_a_write_gets_a_hidden_transaction_and_a_streamed_write_has_no_idle_limit()
     {
-        Check(facts => !MayWrite(facts), steps => (steps & HiddenTransactionSteps) == FenceSteps.None);
-        Check(facts => facts.Source is CommandSource.LinqQuery or CommandSource.FromSqlQuery, steps => !steps.HasFlag(FenceSteps.LimitIdleTime));
+        AssertRule(facts => !MayWrite(facts), steps => (steps & HiddenTransactionSteps) == FenceSteps.None);
+        AssertRule(facts => facts.Source is CommandSource.LinqQuery or CommandSource.FromSqlQuery, steps => !steps.HasFlag(FenceSteps.LimitIdleTime));
     }
 
     [Fact]
     public void Write_that_cannot_be_fenced_logs_a_warning()
     {
-        Check(facts => IsLocked(facts) && facts.Effect is SqlEffect.Unguardable or SqlEffect.First, steps => steps.HasFlag(FenceSteps.WarnOfUnguardedSql));
-        Check(
+        AssertRule(facts => IsLocked(facts) && facts.Effect is SqlEffect.Unguardable or SqlEffect.MustRunFirst, steps => steps.HasFlag(FenceSteps.WarnOfUnguardedSql));
+        AssertRule(
             facts => IsLocked(facts) && facts.Effect.Writes(),
-            steps => (steps & (FenceSteps.Depend | FenceSteps.BeginTransaction | FenceSteps.WarnOfUnguardedSql)) != FenceSteps.None);
-        Check(
-            facts => facts is { IsCovered: false, HasLease: true, HasLocks: false } && facts.Effect.Writes(),
-            steps => steps.HasFlag(FenceSteps.WarnOfManyHolders));
+            steps => (steps & (FenceSteps.DependOnLocks | FenceSteps.BeginTransaction | FenceSteps.WarnOfUnguardedSql)) != FenceSteps.None);
+        AssertRule(
+            facts => facts is { IsInFencedDatabase: false, HasLease: true, HasLocks: false } && facts.Effect.Writes(),
+            steps => steps.HasFlag(FenceSteps.WarnOfSharedLock));
     }
 
     [Fact]
     public void Only_reads_under_an_unfenced_lease_are_tracked()
     {
-        Check(facts => facts is { IsCovered: false, HasLease: true, HasLocks: false, Effect: SqlEffect.Read }, TracksRead);
-        Check(facts => facts.HasLocks || facts.Effect.Writes(), steps => !TracksRead(steps));
+        AssertRule(facts => facts is { IsInFencedDatabase: false, HasLease: true, HasLocks: false, Effect: SqlEffect.Read }, TracksRead);
+        AssertRule(facts => facts.HasLocks || facts.Effect.Writes(), steps => !TracksRead(steps));
 
         static bool TracksRead(FenceSteps steps) => steps.HasFlag(FenceSteps.TrackRead);
     }
 
     [Fact]
-    public void No_fence_statement_precedes_a_statement_that_must_be_first_in_its_transaction() => Check(
-        facts => facts is { Effect: SqlEffect.Setting } or { Effect: SqlEffect.First, Transaction: TransactionKind.OfContext },
-        steps => !RecordsToken(steps) && !steps.HasFlag(FenceSteps.Reopen));
+    public void No_fence_statement_precedes_a_statement_that_must_be_first_in_its_transaction() => AssertRule(
+        facts => facts is { Effect: SqlEffect.Setting } or { Effect: SqlEffect.MustRunFirst, Transaction: TransactionKind.OfContext },
+        steps => !RecordsToken(steps) && !steps.HasFlag(FenceSteps.RestartTransaction));
 
     [Fact]
-    public void Raw_SQL_that_can_switch_tenants_makes_the_next_command_check_the_token_again() => Check(
+    public void Raw_SQL_that_can_switch_tenants_makes_the_next_command_check_the_token_again() => AssertRule(
         facts => facts is { Source: CommandSource.ExecuteSqlRaw or CommandSource.FromSqlQuery, Effect: not (SqlEffect.Read or SqlEffect.Write) },
-        steps => steps.HasFlag(FenceSteps.ForgetSchema));
+        steps => steps.HasFlag(FenceSteps.ClearKnownRows));
 
     private static bool RecordsToken(FenceSteps steps) => (steps & (FenceSteps.RecordToken | FenceSteps.LockRow)) != FenceSteps.None;
 
@@ -146,12 +146,12 @@ public sealed class CommandRulesTests
 
     private static bool IsQuery(CommandFacts facts) => facts.Source is CommandSource.LinqQuery or CommandSource.ValueGenerator;
 
-    private static bool IsLocked(CommandFacts facts) => facts is { HasLocks: true, IsCovered: false };
+    private static bool IsLocked(CommandFacts facts) => facts is { HasLocks: true, IsInFencedDatabase: false };
 
-    private static void Check(Func<CommandFacts, bool> applies, Func<FenceSteps, bool> holds)
+    private static void AssertRule(Func<CommandFacts, bool> applies, Func<FenceSteps, bool> isSatisfied)
     {
-        var commands = All.Where(command => applies(command.Facts)).ToList();
+        var commands = AllCommands.Where(command => applies(command.Facts)).ToList();
         commands.ShouldNotBeEmpty();
-        commands.Where(command => !holds(command.Steps)).Take(3).ShouldBeEmpty();
+        commands.Where(command => !isSatisfied(command.Steps)).Take(3).ShouldBeEmpty();
     }
 }

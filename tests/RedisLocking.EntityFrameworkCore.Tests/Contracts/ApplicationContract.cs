@@ -50,7 +50,7 @@ public abstract class ApplicationContract(Databases databases, Provider provider
     private async Task<HttpClient> StartAsync()
     {
         var app = await Shop.StartAsync(Database with { Retries = true });
-        Own(app);
+        DisposeAfterTest(app);
         return new HttpClient { BaseAddress = new(app.Urls.Single()) };
     }
 

@@ -73,7 +73,7 @@ public abstract class DbContextResponseStoreContract(Databases databases, Provid
 
     private async Task<int> CountAsync(string table)
     {
-        var count = await TestDatabase.ScalarAsync(Db, $"SELECT count(*) FROM {table}");
+        var count = await TestDatabase.ExecuteScalarAsync(Db, $"SELECT count(*) FROM {table}");
         return Convert.ToInt32(count);
     }
 

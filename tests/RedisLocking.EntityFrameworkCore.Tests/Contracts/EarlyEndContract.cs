@@ -25,7 +25,7 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
             if (commitMethod == "driver")
                 await db.Database.CurrentTransaction!.GetDbTransaction().CommitAsync();
             else
-                await db.Database.ExecuteSqlRawAsync(commitMethod.Replace("BEGIN", Database.Begin));
+                await db.Database.ExecuteSqlRawAsync(commitMethod.Replace("BEGIN", Database.BeginTransactionSql));
             await BuyInBulkAsync(db);
             return Results.Ok();
         });
@@ -132,7 +132,7 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddSingleton<ILoggerFactory>(_log).AddDbContext<ShopDb>(Database.Configure);
         builder.Services.AddInMemoryLocking().AddEndpointLocking().AddFencing<ShopDb>();
-        var app = Own(builder.Build());
+        var app = DisposeAfterTest(builder.Build());
         app.Use((context, next) =>
         {
             if (tenant is not null)
@@ -161,7 +161,7 @@ public sealed class MySqlConnectorEarlyEndTests(Databases databases) : EarlyEndC
     {
         await ShouldRejectAsync(() => RunAsync(async _ =>
         {
-            await TestDatabase.ScalarAsync(Db, "ROLLBACK");
+            await TestDatabase.ExecuteScalarAsync(Db, "ROLLBACK");
             await BuyAsync(Db);
         }), "has ended early");
 

@@ -8,7 +8,7 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
     [Fact]
     public async Task GuardAsync_reloads_entities_so_that_two_purchases_lose_no_update()
     {
-        ShopDb[] buyers = [Own(Database.NewShop()), Own(Database.NewShop())];
+        ShopDb[] buyers = [DisposeAfterTest(Database.NewShop()), DisposeAfterTest(Database.NewShop())];
         foreach (var db in buyers)
             await db.Products.FindAsync(Id);
 
@@ -31,7 +31,7 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
     [MemberData(nameof(FromContainer))]
     public async Task GuardAsync_rejects_changes_made_before_the_lock(bool fromContainer)
     {
-        var db = Context(fromContainer);
+        var db = GetContext(fromContainer);
         (await db.Products.FindAsync(Id))!.Stock--;
         await using var transaction = await db.Database.BeginTransactionAsync();
 
@@ -58,7 +58,7 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
     [MemberData(nameof(FromContainer))]
     public async Task Rejected_context_writes_nothing_until_its_transaction_is_disposed(bool fromContainer)
     {
-        var db = Context(fromContainer);
+        var db = GetContext(fromContainer);
         await BuyElsewhereAsync(Lease.Next);
 
         await using (var transaction = await db.Database.BeginTransactionAsync())
@@ -76,11 +76,11 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
     [MemberData(nameof(FromContainer))]
     public async Task Context_that_has_lost_its_connection_does_not_continue_without_the_transaction(bool fromContainer)
     {
-        var db = Context(fromContainer);
+        var db = GetContext(fromContainer);
         var transaction = await db.Database.BeginTransactionAsync();
         await db.GuardAsync(Lease);
 
-        await Database.BreakAsync(db);
+        await Database.BreakConnectionAsync(db);
 
         await ShouldRejectWritesAsync(db);
         await Should.ThrowAsync<Exception>(() => transaction.CommitAsync());
@@ -100,7 +100,7 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
             await BuyAsync(Db);
             attempts++;
             if (attempts == 1)
-                await Database.BreakAsync(Db);
+                await Database.BreakConnectionAsync(Db);
             await transaction.CommitAsync();
         });
 
@@ -108,7 +108,7 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
         await StockShouldBeAsync(99);
     }
 
-    protected ShopDb Context(bool fromContainer) => fromContainer ? Db : Own(Database.NewShop());
+    protected ShopDb GetContext(bool fromContainer) => fromContainer ? Db : DisposeAfterTest(Database.NewShop());
 }
 
 [Tier.Unit]

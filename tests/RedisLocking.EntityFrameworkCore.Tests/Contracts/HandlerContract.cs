@@ -131,9 +131,9 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         await Should.ThrowAsync<LockUnavailableException>(() => RunAsync(async _ =>
         {
             await BuyAsync(Db);
-            await Database.BreakAsync(Db);
+            await Database.BreakConnectionAsync(Db);
             await ShouldRejectWritesAsync(Db);
-            await Should.ThrowAsync<Exception>(() => TestDatabase.ScalarAsync(Db, "UPDATE products SET stock = 0"));
+            await Should.ThrowAsync<Exception>(() => TestDatabase.ExecuteScalarAsync(Db, "UPDATE products SET stock = 0"));
         }));
 
         await StockShouldBeAsync(100);
@@ -149,7 +149,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         await Should.ThrowAsync<LockUnavailableException>(() => RunAsync(async _ =>
         {
             await BuyAsync(Db);
-            await Database.BreakAsync(Db);
+            await Database.BreakConnectionAsync(Db);
             Db.Add(new Product { Id = -Id });
             if (next == "query")
                 await Db.Products.AnyAsync();
@@ -168,7 +168,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         var failure = await Record.ExceptionAsync(() => RunAsync(async _ =>
         {
             await BuyAsync(Db);
-            await Database.BreakAsync(Db);
+            await Database.BreakConnectionAsync(Db);
         }));
 
         failure.ShouldBeOfType<LockUnavailableException>();
@@ -181,7 +181,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     {
         await Should.ThrowAsync<FormatException>(() => RunAsync(async _ =>
         {
-            await Database.BreakAsync(Db);
+            await Database.BreakConnectionAsync(Db);
             throw new FormatException();
         }));
 
@@ -206,7 +206,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         await Should.ThrowAsync<InvalidOperationException>(() => RunAsync(async _ =>
         {
             await BuyAsync(Db);
-            await Should.ThrowAsync<DbException>(throughEf ? Db.Database.ExecuteSqlRawAsync(failingSql) : TestDatabase.ScalarAsync(Db, failingSql));
+            await Should.ThrowAsync<DbException>(throughEf ? Db.Database.ExecuteSqlRawAsync(failingSql) : TestDatabase.ExecuteScalarAsync(Db, failingSql));
             if (throughEf)
                 await Should.ThrowAsync<Exception>(() => BuyInBulkAsync(Db));
         }));
@@ -280,7 +280,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         }
 
         (await services.GetRequiredService<IAnswerStore>().FindAsync(Lease.Name)).ShouldBeNull();
-        Scope = Own(services.CreateAsyncScope()).ServiceProvider;
+        Scope = DisposeAfterTest(services.CreateAsyncScope()).ServiceProvider;
 
         Db.ShouldBeSameAs(first);
         await RunAsync(_ => BuyAsync(Db));

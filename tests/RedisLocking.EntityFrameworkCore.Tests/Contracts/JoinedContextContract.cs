@@ -5,7 +5,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
 /// <summary>Verifies that a second context that joins the fenced transaction either has current entities or fails.</summary>
 public abstract class JoinedContextContract(Databases databases, Provider provider) : ShopTest(databases, provider)
 {
-    private ShopDb Second => field ??= Own(Scope.GetRequiredService<IDbContextFactory<ShopDb>>().CreateDbContext());
+    private ShopDb Second => field ??= DisposeAfterTest(Scope.GetRequiredService<IDbContextFactory<ShopDb>>().CreateDbContext());
 
     [Fact]
     public async Task Joined_context_is_reloaded_when_it_joins_and_at_each_nested_guard()

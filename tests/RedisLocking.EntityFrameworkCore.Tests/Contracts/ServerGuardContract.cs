@@ -53,7 +53,7 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
     [MemberData(nameof(FromContainer))]
     public async Task GuardAsync_guards_a_TransactionScope(bool fromContainer)
     {
-        var db = Context(fromContainer);
+        var db = GetContext(fromContainer);
         using (var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
         {
             await db.GuardAsync(Lease.Next);
@@ -126,7 +126,7 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
             var query = Database.IsMySql
                 ? "SELECT @@session.wait_timeout"
                 : "SELECT setting::int / 1000 FROM pg_settings WHERE name = 'idle_in_transaction_session_timeout'";
-            var limit = await TestDatabase.ScalarAsync(Db, query);
+            var limit = await TestDatabase.ExecuteScalarAsync(Db, query);
             return Convert.ToInt32(limit);
         }
     }

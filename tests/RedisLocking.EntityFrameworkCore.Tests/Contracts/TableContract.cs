@@ -49,7 +49,7 @@ public abstract class TableContract(Databases databases, Provider provider)
         var model = migrated.GetService<IDesignTimeModel>().Model;
         var operations = migrated.GetService<IMigrationsModelDiffer>().GetDifferences(source: null, model.GetRelationalModel());
         foreach (var command in migrated.GetService<IMigrationsSqlGenerator>().Generate(operations, model))
-            await TestDatabase.ScalarAsync(migrated, command.CommandText);
+            await TestDatabase.ExecuteScalarAsync(migrated, command.CommandText);
         await using var scripted = await CreateWithScriptsAsync();
 
         (await ReadCatalogAsync(migrated)).ShouldBe(await ReadCatalogAsync(scripted));
@@ -87,8 +87,8 @@ public abstract class TableContract(Databases databases, Provider provider)
         var db = new ScriptedDb(database.Options<ScriptedDb>().Options);
         await db.Database.EnsureCreatedAsync();
         await using var source = DbProviderFactories.GetFactory(db.Database.GetDbConnection())!.CreateDataSource(database.ConnectionString);
-        await TestDatabase.ScalarAsync(db, new SqlFence(dialect: Dialect).CreateTableScript);
-        await TestDatabase.ScalarAsync(db, new SqlAnswerStore(source, Dialect).CreateTableScript);
+        await TestDatabase.ExecuteScalarAsync(db, new SqlFence(dialect: Dialect).CreateTableScript);
+        await TestDatabase.ExecuteScalarAsync(db, new SqlAnswerStore(source, Dialect).CreateTableScript);
         return db;
     }
 

@@ -30,7 +30,7 @@ internal sealed class AllowedDifferences(Run fenced, bool skipsFailedHandler) : 
     private bool IsInHandler => _guards.Count > 0;
 
     /// <summary>Returns a description of a difference that isn't allowed, or null if there is none.</summary>
-    public static async Task<string?> FindOtherAsync(Runner runner, Handler handler, Run fenced, Run plain)
+    public static async Task<string?> FindUnexpectedAsync(Runner runner, Handler handler, Run fenced, Run plain)
     {
         // Difference 6.
         if (fenced.Request.RowsOfEarlyCommit is { } committed)
@@ -118,7 +118,7 @@ internal sealed class AllowedDifferences(Run fenced, bool skipsFailedHandler) : 
     }
 
     // Difference 1. After an error in a transaction, PostgreSQL rejects each command with 25P02. The driver itself can fail to enlist in a TransactionScope.
-    private static bool IsRejection(Exception? failure) => Outcome.Causes(failure).Any(cause =>
+    private static bool IsRejection(Exception? failure) => Outcome.GetCauses(failure).Any(cause =>
         cause is DbException { SqlState: "25P02" } or System.Transactions.TransactionInDoubtException
         || cause.StackTrace?.Contains("Connection.EnlistTransaction", StringComparison.Ordinal) == true
         || (cause is InvalidOperationException && IsThrownByLibrary(cause.TargetSite?.DeclaringType)));

@@ -10,7 +10,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 /// <param name="now">The fixed time of the process. A process with a later time gets higher fencing tokens.</param>
 internal sealed class Applications(TestDatabase database, DateTimeOffset now) : IAsyncDisposable
 {
-    private readonly Dictionary<(Fencing, Mapping, Settings), ServiceProvider> _built = [];
+    private readonly Dictionary<(Fencing, Mapping, Settings), ServiceProvider> _providers = [];
 
     public TestLocks Locks { get; } = new(new ManualTime(now));
 
@@ -18,7 +18,7 @@ internal sealed class Applications(TestDatabase database, DateTimeOffset now) : 
     {
         database.Configure(options);
         options.UseSnakeCaseNamingConvention()
-            .ReplaceService<IModelCacheKeyFactory, OracleDb.ModelKeys>()
+            .ReplaceService<IModelCacheKeyFactory, OracleDb.OracleCacheKeyFactory>()
             .AddInterceptors(new CommandWatcher(model));
         if (model.Mapping == Mapping.LazyLoadingProxies)
             options.UseLazyLoadingProxies();
@@ -27,7 +27,7 @@ internal sealed class Applications(TestDatabase database, DateTimeOffset now) : 
         if (retries)
         {
             var relational = RelationalOptionsExtension.Extract(options.Options)
-                .WithExecutionStrategyFactory(dependencies => new RetryFaults(dependencies));
+                .WithExecutionStrategyFactory(dependencies => new FaultRetryingStrategy(dependencies));
             ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension((dynamic)relational);
         }
     }
@@ -35,10 +35,10 @@ internal sealed class Applications(TestDatabase database, DateTimeOffset now) : 
     public IServiceProvider Get(Fencing fencing, Mapping mapping, Settings settings)
     {
         var key = (fencing, mapping, settings & (Settings.RetryingStrategy | Settings.PooledContexts));
-        if (!_built.TryGetValue(key, out var services))
+        if (!_providers.TryGetValue(key, out var services))
         {
             services = Build(fencing, mapping, settings);
-            _built[key] = services;
+            _providers[key] = services;
         }
 
         return services;
@@ -46,7 +46,7 @@ internal sealed class Applications(TestDatabase database, DateTimeOffset now) : 
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var services in _built.Values)
+        foreach (var services in _providers.Values)
             await services.DisposeAsync();
         await Locks.DisposeAsync();
     }
@@ -55,19 +55,19 @@ internal sealed class Applications(TestDatabase database, DateTimeOffset now) : 
     {
         var services = new ServiceCollection().AddLogging().AddTestLocking(Locks);
         if (settings.HasFlag(Settings.PooledContexts))
-            services.AddDbContextPool<OracleDb>(Options);
+            services.AddDbContextPool<OracleDb>(ConfigureOptions);
         else
-            services.AddDbContext<OracleDb>(Options, optionsLifetime: ServiceLifetime.Singleton);
+            services.AddDbContext<OracleDb>(ConfigureOptions, optionsLifetime: ServiceLifetime.Singleton);
 
         if (fencing != Fencing.None)
             services.AddFencing<OracleDb>(options => options.GuardOwnTransactions = fencing == Fencing.OwnTransactions);
         return services.BuildServiceProvider(validateScopes: true);
 
-        void Options(DbContextOptionsBuilder options) =>
+        void ConfigureOptions(DbContextOptionsBuilder options) =>
             Configure(options, database, new ShopModel(mapping, HasLockingTables: fencing != Fencing.None), settings.HasFlag(Settings.RetryingStrategy));
     }
 
-    private sealed class RetryFaults(ExecutionStrategyDependencies dependencies) : ExecutionStrategy(dependencies, maxRetryCount: 5, TimeSpan.Zero)
+    private sealed class FaultRetryingStrategy(ExecutionStrategyDependencies dependencies) : ExecutionStrategy(dependencies, maxRetryCount: 5, TimeSpan.Zero)
     {
         protected override bool ShouldRetryOn(Exception exception) => exception is InjectedFault { IsRetried: true };
     }

@@ -33,12 +33,12 @@ internal static class Blocks
 
     public static Operation CommitWithoutEf { get; } = Transaction("} transaction.GetDbTransaction().Commit~();", async (call, transaction) =>
     {
-        await call.DoAsync(transaction.GetDbTransaction().Commit, transaction.GetDbTransaction().CommitAsync);
+        await call.InvokeAsync(transaction.GetDbTransaction().Commit, transaction.GetDbTransaction().CommitAsync);
         call.Request.OnCommitWithoutEf();
     });
 
     public static Operation Rollback { get; } =
-        Transaction("} transaction.Rollback~();", (call, transaction) => call.DoAsync(transaction.Rollback, transaction.RollbackAsync));
+        Transaction("} transaction.Rollback~();", (call, transaction) => call.InvokeAsync(transaction.Rollback, transaction.RollbackAsync));
 
     public static Operation NoCommit { get; } = Transaction("} // no commit", (_, _) => Task.CompletedTask);
 
@@ -48,7 +48,7 @@ internal static class Blocks
         CommitWithoutEf,
         Transaction("} db.Database.CommitTransaction~();", (call, transaction) => transaction is ReferenceSavepoint
             ? CommitAsync(call, transaction)
-            : call.DoAsync(call.Db.Database.CommitTransaction, call.Db.Database.CommitTransactionAsync)),
+            : call.InvokeAsync(call.Db.Database.CommitTransaction, call.Db.Database.CommitTransactionAsync)),
         RepeatableRead,
         Rollback,
         NoCommit,
@@ -61,14 +61,14 @@ internal static class Blocks
 
     public static bool RollsBack(Step step) => step.Operation == Rollback || step.Operation == NoCommit || step.Operation == Savepoints[1];
 
-    private static Task CommitAsync(Call call, IDbContextTransaction transaction) => call.DoAsync(transaction.Commit, transaction.CommitAsync);
+    private static Task CommitAsync(Call call, IDbContextTransaction transaction) => call.InvokeAsync(transaction.Commit, transaction.CommitAsync);
 
     private static Operation Transaction(string end, Func<Call, IDbContextTransaction, Task> endAsync, IsolationLevel level = IsolationLevel.Unspecified) =>
         InStrategy($"using (var transaction = db.Database.BeginTransaction~({(level == IsolationLevel.Unspecified ? "" : level)}))", end, async call =>
         {
             var request = call.Request;
             var outer = request.Transaction;
-            var transaction = await request.Way.BeginAsync(call, level);
+            var transaction = await request.Mode.BeginAsync(call, level);
             request.Transaction = transaction;
             try
             {
@@ -78,7 +78,7 @@ internal static class Blocks
             finally
             {
                 request.Transaction = outer;
-                await call.DoAsync(transaction.Dispose, _ => transaction.DisposeAsync().AsTask());
+                await call.InvokeAsync(transaction.Dispose, _ => transaction.DisposeAsync().AsTask());
             }
         });
 
@@ -104,16 +104,16 @@ internal static class Blocks
             var transaction = call.Request.Transaction;
             var name = call.Request.NewSavepointName();
             if (transaction is not null)
-                await call.DoAsync(() => transaction.CreateSavepoint(name), token => transaction.CreateSavepointAsync(name, token));
+                await call.InvokeAsync(() => transaction.CreateSavepoint(name), token => transaction.CreateSavepointAsync(name, token));
 
             await call.RunBodyAsync();
             if (transaction is null)
                 return Skipped;
 
             if (releases)
-                await call.DoAsync(() => transaction.ReleaseSavepoint(name), token => transaction.ReleaseSavepointAsync(name, token));
+                await call.InvokeAsync(() => transaction.ReleaseSavepoint(name), token => transaction.ReleaseSavepointAsync(name, token));
             else
-                await call.DoAsync(() => transaction.RollbackToSavepoint(name), token => transaction.RollbackToSavepointAsync(name, token));
+                await call.InvokeAsync(() => transaction.RollbackToSavepoint(name), token => transaction.RollbackToSavepointAsync(name, token));
             return null;
         },
         releases ? "} transaction?.ReleaseSavepoint~(name);" : "} transaction?.RollbackToSavepoint~(name);");

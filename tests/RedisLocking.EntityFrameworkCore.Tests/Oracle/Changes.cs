@@ -41,7 +41,7 @@ internal static class Changes
         Clear,
         OnItem("item#.Tags = [\"other\"]", (_, item) => item.Tags = ["other"]),
         OnItem("item#.Box.Width++", (_, item) => item.Box.Width++),
-        OnItem("item#.Label = new Label(item#.Label?.Text + \"x\")", (db, item) => item.Label = db.New<Label>(label => label.Text = item.Label?.Text + "x")),
+        OnItem("item#.Label = new Label(item#.Label?.Text + \"x\")", (db, item) => item.Label = db.CreateEntity<Label>(label => label.Text = item.Label?.Text + "x")),
         OnItem("item#.DeletedAt = item#.DeletedAt is null ? now : null", (_, item) => item.DeletedAt = item.DeletedAt is null ? Now : null),
         OnItem("db.Remove(item#)", (db, item) => db.Remove(item)),
         OnItem("db.Entry(item#).State = Detached", (db, item) => db.Entry(item).State = EntityState.Detached),
@@ -50,15 +50,15 @@ internal static class Changes
         OnContext("db.ChangeTracker.DetectChanges()", call => call.Db.ChangeTracker.DetectChanges()),
     ];
 
-    private static Item NewItem(OracleDb db, int id) => db.New<Item>(item =>
+    private static Item NewItem(OracleDb db, int id) => db.CreateEntity<Item>(item =>
     {
         item.Id = id;
         item.Stock = 50;
         item.SellerId = 1;
-        item.Box = db.New<Box>(box => box.Width = 1);
+        item.Box = db.CreateEntity<Box>(box => box.Width = 1);
     });
 
-    private static Sale NewSale(OracleDb db, Item item) => db.New<Sale>(sale =>
+    private static Sale NewSale(OracleDb db, Item item) => db.CreateEntity<Sale>(sale =>
     {
         sale.ItemId = item.Id;
         sale.Amount = item.Stock;
@@ -66,7 +66,7 @@ internal static class Changes
 
     private static Operation OnItem(string code, Action<OracleDb, Item> change) => new(code, async call =>
     {
-        var item = await call.ItemAsync();
+        var item = await call.GetOrLoadItemAsync();
         if (item is null)
             return "no item";
 

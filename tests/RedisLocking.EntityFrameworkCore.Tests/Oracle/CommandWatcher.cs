@@ -26,19 +26,19 @@ internal sealed class CommandWatcher(ShopModel model) : IDbCommandInterceptor, I
 
     public InterceptionResult<DbTransaction> TransactionStarting(
         DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result) =>
-        Reach(eventData, "a begin", result);
+        ReachPausePoint(eventData, "a begin", result);
 
     public ValueTask<InterceptionResult<DbTransaction>> TransactionStartingAsync(
         DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result,
         CancellationToken cancellationToken = default) =>
-        new(Reach(eventData, "a begin", result));
+        new(ReachPausePoint(eventData, "a begin", result));
 
     public InterceptionResult TransactionCommitting(DbTransaction transaction, TransactionEventData eventData, InterceptionResult result) =>
-        Reach(eventData, "a commit", result);
+        ReachPausePoint(eventData, "a commit", result);
 
     public ValueTask<InterceptionResult> TransactionCommittingAsync(
         DbTransaction transaction, TransactionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default) =>
-        new(Reach(eventData, "a commit", result));
+        new(ReachPausePoint(eventData, "a commit", result));
 
     // SQLite has no connection string option that stops a commit from waiting for the disk.
     public void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData)
@@ -60,9 +60,9 @@ internal sealed class CommandWatcher(ShopModel model) : IDbCommandInterceptor, I
         return result;
     }
 
-    private static T Reach<T>(DbContextEventData eventData, string action, T result)
+    private static T ReachPausePoint<T>(DbContextEventData eventData, string action, T result)
     {
-        (eventData.Context as OracleDb)?.Request?.Pause.Reach($"before {action}");
+        (eventData.Context as OracleDb)?.Request?.Pause.ReachPausePoint($"before {action}");
         return result;
     }
 }

@@ -25,7 +25,7 @@ internal static class Drivers
         or SqliteException { SqliteErrorCode: SqliteGenericError }
         or SqlException { Number: SqlServerInvalidObjectName };
 
-    public static DbConnection Connect(Provider provider, string connectionString) => provider switch
+    public static DbConnection CreateConnection(Provider provider, string connectionString) => provider switch
     {
         Provider.Sqlite => new SqliteConnection(connectionString),
         Provider.PostgreSql => new NpgsqlConnection(connectionString),
@@ -34,7 +34,7 @@ internal static class Drivers
     };
 
     /// <summary>Returns the statement that makes a connection fail instead of waiting for a database lock.</summary>
-    public static string NeverWait(Provider provider) => provider switch
+    public static string GetNoWaitSql(Provider provider) => provider switch
     {
         Provider.PostgreSql => "SET lock_timeout = 1",
         Provider.SqlServer => "SET LOCK_TIMEOUT 0",

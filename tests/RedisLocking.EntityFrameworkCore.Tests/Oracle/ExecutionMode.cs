@@ -54,7 +54,7 @@ internal class ExecutionMode(Fencing fencing)
 /// Models plain EF Core plus the only difference that <c>GuardOwnTransactions</c> makes without a second holder: change detection runs when a locked request
 /// completes. That matters if the application undoes a change later.
 /// </summary>
-internal sealed class DetectsAtEndOfLock() : ExecutionMode(Fencing.None)
+internal sealed class DetectChangesAfterLockMode() : ExecutionMode(Fencing.None)
 {
     public override async Task LockAsync(Call call, bool isNested)
     {

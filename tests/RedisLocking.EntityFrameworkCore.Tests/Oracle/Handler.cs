@@ -36,7 +36,7 @@ internal sealed record Handler(Mapping Mapping, Settings Settings, IReadOnlyList
                 text.Append(indent).AppendLine(step.Operation.End is null ? $"{step};" : $"{step} {{");
                 Print(step.Body, indent + "    ");
                 if (step.Operation.End is { } end)
-                    text.Append(indent).AppendLine(step.Fill(end));
+                    text.Append(indent).AppendLine(step.FillPlaceholders(end));
             }
         }
     }
@@ -49,10 +49,10 @@ internal sealed record Handler(Mapping Mapping, Settings Settings, IReadOnlyList
 /// <param name="Body">The steps inside it, if it is a block.</param>
 internal sealed record Step(Operation Operation, int Number, bool IsAsync, IReadOnlyList<Step> Body)
 {
-    public string Fill(string code) =>
+    public string FillPlaceholders(string code) =>
         code.Replace("#", $"{Number}", StringComparison.Ordinal).Replace("~", IsAsync ? "Async" : "", StringComparison.Ordinal);
 
-    public override string ToString() => Fill(Operation.Code);
+    public override string ToString() => FillPlaceholders(Operation.Code);
 }
 
 /// <summary>Represents an operation that a step can perform.</summary>

@@ -17,9 +17,9 @@ internal enum Mapping
 
 internal sealed class OracleDb(DbContextOptions<OracleDb> options) : DbContext(options)
 {
-    private readonly ShopModel _shop = options.FindExtension<CoreOptionsExtension>()!.Interceptors!.OfType<CommandWatcher>().Single().Model;
+    private readonly ShopModel _model = options.FindExtension<CoreOptionsExtension>()!.Interceptors!.OfType<CommandWatcher>().Single().Model;
 
-    public Mapping Mapping => _shop.Mapping;
+    public Mapping Mapping => _model.Mapping;
 
     public DbSet<Item> Items => Set<Item>();
 
@@ -30,21 +30,21 @@ internal sealed class OracleDb(DbContextOptions<OracleDb> options) : DbContext(o
     /// <summary>Gets or sets the running request. It's null for the second holder, and while the tables are created.</summary>
     public Request? Request { get; set; }
 
-    public T New<T>(Action<T> fill)
+    public T CreateEntity<T>(Action<T> initialize)
         where T : class, new()
     {
-        var entity = _shop.Mapping == Mapping.ChangeTrackingProxies ? this.CreateProxy<T>() : new T();
-        fill(entity);
+        var entity = _model.Mapping == Mapping.ChangeTrackingProxies ? this.CreateProxy<T>() : new T();
+        initialize(entity);
         return entity;
     }
 
     protected override void OnModelCreating(ModelBuilder modelBuilder)
     {
-        if (_shop.HasLockingTables)
+        if (_model.HasLockingTables)
             modelBuilder.AddLockingTables();
         modelBuilder.Entity<Seller>().Property(seller => seller.Id).ValueGeneratedNever();
         modelBuilder.Entity<StockLine>().ToTable((string?)null);
-        Map(modelBuilder.Entity<Item>(), _shop.Mapping);
+        Map(modelBuilder.Entity<Item>(), _model.Mapping);
     }
 
     private void Map(EntityTypeBuilder<Item> items, Mapping mapping)
@@ -72,9 +72,9 @@ internal sealed class OracleDb(DbContextOptions<OracleDb> options) : DbContext(o
     }
 
     /// <summary>Gives each <see cref="ShopModel"/> a separate entry in the model cache.</summary>
-    public sealed class ModelKeys : IModelCacheKeyFactory
+    public sealed class OracleCacheKeyFactory : IModelCacheKeyFactory
     {
-        public object Create(DbContext context, bool designTime) => (((OracleDb)context)._shop, designTime);
+        public object Create(DbContext context, bool designTime) => (((OracleDb)context)._model, designTime);
     }
 }
 

@@ -8,11 +8,11 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 /// A lock protects the writes until its request, or the transaction around it, completes. At that point, the rows must equal those that the second holder has
 /// read.
 /// </remarks>
-/// <param name="at">
+/// <param name="pauseAt">
 /// The index of the pause point to use. Each moment has one point for each lock that protects it. If null, the points are only counted.
 /// </param>
 /// <param name="secondHolder">The holder in the other process.</param>
-internal sealed class Pause(int? at, SecondHolder secondHolder)
+internal sealed class Pause(int? pauseAt, SecondHolder secondHolder)
 {
     private readonly List<LockUse> _locks = [];
     private int _transactions;
@@ -43,7 +43,7 @@ internal sealed class Pause(int? at, SecondHolder secondHolder)
         lockUse.Requests++;
         try
         {
-            Reach($"when lock{number} is granted");
+            ReachPausePoint($"when lock{number} is granted");
             await (ownsTransaction ? InTransactionAsync(run) : run());
         }
         catch when (ownsTransaction && _transactions > 0)
@@ -82,18 +82,18 @@ internal sealed class Pause(int? at, SecondHolder secondHolder)
 
     public void AfterStep(Step step)
     {
-        if (at is not null)
+        if (pauseAt is not null)
             LastStep = $"`{step}`{(step.Operation.End is null ? "" : " and its body")}";
         if (_contestedLock is not null && _rowsSeenBySecondHolder is null)
             ReadAsSecondHolder(mayWait: false);
-        Reach("between two steps");
+        ReachPausePoint("between two steps");
     }
 
-    public void Reach(string moment)
+    public void ReachPausePoint(string moment)
     {
         foreach (var lockUse in _locks)
         {
-            var isSelected = PausePoints == at;
+            var isSelected = PausePoints == pauseAt;
             PausePoints++;
             if (!isSelected)
                 continue;

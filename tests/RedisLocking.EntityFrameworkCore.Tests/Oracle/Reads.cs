@@ -6,12 +6,12 @@ internal static class Reads
     public static Operation Load { get; } = new("item# = db.Items.SingleOrDefault~(#)", async call => await call.LoadAsync(call.Db.Items));
 
     public static Operation Find { get; } =
-        new("db.Items.Find~(#)", call => call.EitherAsync(() => call.Db.Items.Find(call.Number), () => call.Db.Items.FindAsync(call.Number).AsTask()));
+        new("db.Items.Find~(#)", call => call.EvaluateAsync(() => call.Db.Items.Find(call.Number), () => call.Db.Items.FindAsync(call.Number).AsTask()));
 
     public static Operation InSecondContext { get; } = new("second.Items.AsNoTracking().SingleOrDefault~(#)", async call =>
     {
         await using var second = call.Request.NewContext();
-        var items = await call.ListAsync(call.Row(second.Items.AsNoTracking()));
+        var items = await call.ListAsync(call.FilterToItem(second.Items.AsNoTracking()));
         return items.SingleOrDefault();
     });
 
@@ -36,7 +36,7 @@ internal static class Reads
         }),
         new("_ = (item#.Sales.Count, item#.Seller?.IsBlocked)", async call =>
         {
-            var item = await call.ItemAsync();
+            var item = await call.GetOrLoadItemAsync();
             return item is null ? null : (item.Sales.Count, item.Seller?.IsBlocked);
         }),
         new("foreach (var seller in db.Sellers.AsNoTracking()) db.Sales.Count~()", CountInLoopAsync),

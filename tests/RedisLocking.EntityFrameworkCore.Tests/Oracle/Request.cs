@@ -10,7 +10,7 @@ internal sealed class Request(Handler handler, ExecutionMode mode, IServiceProvi
     private int _savepoints;
     private int _lockDepth;
 
-    public ExecutionMode Way => mode;
+    public ExecutionMode Mode => mode;
 
     public IServiceProvider Scope => scope;
 
@@ -85,7 +85,7 @@ internal sealed class Request(Handler handler, ExecutionMode mode, IServiceProvi
 
     public void BeforeCommand(bool isQuery)
     {
-        pause.Reach("before a command");
+        pause.ReachPausePoint("before a command");
         pause.OnCommand();
         if (isQuery || FailingStep is not { } step)
             return;

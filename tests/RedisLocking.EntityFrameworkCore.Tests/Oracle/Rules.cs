@@ -50,7 +50,7 @@ internal sealed class Rules(Runner runner)
 
     // A snapshot that is older than the second holder fails with SQLSTATE 40001. See "Isolation levels" in docs/fencing/fencing-tokens.md.
     private static bool ReportsLoss(Exception? failure) =>
-        failure is LockLostException || Outcome.Causes(failure).Any(cause => cause is DbException { SqlState: "40001" });
+        failure is LockLostException || Outcome.GetCauses(failure).Any(cause => cause is DbException { SqlState: "40001" });
 
     // A snapshot also fails if the request's own second context has recorded the token since. If that context has locked the row, the failure is a timeout.
     private static bool FailsByOldSnapshot(Run alone)
@@ -58,18 +58,18 @@ internal sealed class Rules(Runner runner)
         var usesSnapshot = alone.Outcomes.Exists(outcome => outcome.Step.Operation == Blocks.RepeatableRead);
         return usesSnapshot && alone.Outcomes
             .SkipWhile(outcome => outcome.Step.Operation != Reads.InSecondContext)
-            .SelectMany(outcome => Outcome.Causes(outcome.Failure))
+            .SelectMany(outcome => Outcome.GetCauses(outcome.Failure))
             .Any(cause => cause is DbException { SqlState: "40001" or "55P03" });
     }
 
     private async Task<string?> FindDifferenceAsync(Run alone, Run plain, Handler handler, Fencing fencing)
     {
         if (fencing == Fencing.FencedAttribute)
-            return await AllowedDifferences.FindOtherAsync(runner, handler, alone, plain);
+            return await AllowedDifferences.FindUnexpectedAsync(runner, handler, alone, plain);
         if (alone.Compare(plain) is null)
             return null;
 
-        var expected = await runner.RunAsync(handler, new DetectsAtEndOfLock());
+        var expected = await runner.RunAsync(handler, new DetectChangesAfterLockMode());
         return alone.Compare(expected);
     }
 

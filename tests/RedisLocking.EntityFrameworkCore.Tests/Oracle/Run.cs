@@ -10,15 +10,15 @@ internal sealed record Run(Request Request, Exception? Failure, string Rows, IRe
     public List<Outcome> Outcomes => Request.Outcomes;
 
     /// <summary>Returns the first outcome that differs from the expected run. Returns null if there is none, or if one run is a prefix of the other.</summary>
-    public (Outcome Actual, Outcome Expected)? FirstDifference(Run expected, Func<Step, bool>? mayDiffer = null) => Outcomes.Zip(expected.Outcomes)
-        .Where(pair => !pair.First.IsLike(pair.Second, comparesValues: mayDiffer?.Invoke(pair.First.Step) != true))
+    public (Outcome Actual, Outcome Expected)? FindFirstDifference(Run expected, Func<Step, bool>? mayDiffer = null) => Outcomes.Zip(expected.Outcomes)
+        .Where(pair => !pair.First.Matches(pair.Second, comparesValues: mayDiffer?.Invoke(pair.First.Step) != true))
         .Select(pair => ((Outcome, Outcome)?)pair)
         .FirstOrDefault();
 
     /// <summary>Describes the first difference in the outcomes or the rows. Returns null if there is none.</summary>
     public string? Compare(Run expected, Func<Step, bool>? mayDiffer = null)
     {
-        if (FirstDifference(expected, mayDiffer) is var (actual, wanted))
+        if (FindFirstDifference(expected, mayDiffer) is var (actual, wanted))
             return $"expected: {wanted}\nactual:   {actual}";
         if (Outcomes.Count != expected.Outcomes.Count)
             return $"It has run {Outcomes.Count} steps, and not {expected.Outcomes.Count}: {Outcome.Describe(Failure)}";
@@ -34,15 +34,15 @@ internal sealed record Outcome(Step Step, string? Value, Exception? Failure)
     /// <summary>Gets the IDs of the items that a run with <c>[Fenced]</c> tracked before the step.</summary>
     public int[] Tracked { get; init; } = [];
 
-    public static IEnumerable<Exception> Causes(Exception? failure)
+    public static IEnumerable<Exception> GetCauses(Exception? failure)
     {
         for (; failure is not null; failure = failure.InnerException)
             yield return failure;
     }
 
-    public static string Describe(Exception? failure) => string.Join(" <- ", Causes(failure).Select(cause => $"{cause.GetType().Name}: {cause.Message}"));
+    public static string Describe(Exception? failure) => string.Join(" <- ", GetCauses(failure).Select(cause => $"{cause.GetType().Name}: {cause.Message}"));
 
-    public bool IsLike(Outcome other, bool comparesValues) =>
+    public bool Matches(Outcome other, bool comparesValues) =>
         ReferenceEquals(Step, other.Step) && Failure?.GetType() == other.Failure?.GetType() && (!comparesValues || Value == other.Value);
 
     public override string ToString() => $"{Step} {(Failure is null ? $"gives {Value ?? "nothing"}" : $"throws {Describe(Failure)}")}";

@@ -30,7 +30,7 @@ internal sealed class SecondHolder(Func<IServiceProvider> application, Fencing f
         if (!mayWait && shop.Database.Provider != Provider.Sqlite)
         {
             await db.Database.OpenConnectionAsync();
-            await TestDatabase.ScalarAsync(db, Drivers.NeverWait(shop.Database.Provider));
+            await TestDatabase.ExecuteScalarAsync(db, Drivers.GetNoWaitSql(shop.Database.Provider));
         }
 
         string? rows = null;
@@ -43,7 +43,7 @@ internal sealed class SecondHolder(Func<IServiceProvider> application, Fencing f
             });
             return rows;
         }
-        catch (Exception failure) when (!mayWait && Outcome.Causes(failure).Any(Drivers.IsLockTimeout))
+        catch (Exception failure) when (!mayWait && Outcome.GetCauses(failure).Any(Drivers.IsLockTimeout))
         {
             return null;
         }

@@ -31,10 +31,10 @@ internal sealed class Shop : IAsyncDisposable
     private Shop(TestDatabase database)
     {
         Database = database;
-        _connection = Drivers.Connect(database.Provider, database.ConnectionString);
-        _resetCommand = Command($"{database.Begin}; {ResetSql} COMMIT");
-        _resetWithFencesCommand = Command($"{database.Begin}; {ResetSql} {InsertOldFencesSql} COMMIT");
-        _readRowsCommand = Command(ReadRowsSql);
+        _connection = Drivers.CreateConnection(database.Provider, database.ConnectionString);
+        _resetCommand = CreateCommand($"{database.BeginTransactionSql}; {ResetSql} COMMIT");
+        _resetWithFencesCommand = CreateCommand($"{database.BeginTransactionSql}; {ResetSql} {InsertOldFencesSql} COMMIT");
+        _readRowsCommand = CreateCommand(ReadRowsSql);
     }
 
     public TestDatabase Database { get; }
@@ -94,7 +94,7 @@ internal sealed class Shop : IAsyncDisposable
             await owned.DisposeAsync();
     }
 
-    private DbCommand Command(string sql)
+    private DbCommand CreateCommand(string sql)
     {
         var command = _connection.CreateCommand();
         command.CommandText = sql;

@@ -12,7 +12,7 @@ internal static class Writes
 
     public static Operation Buy { get; } =
         new("db.Items.Where(#).ExecuteUpdate~(Stock - 1)", call =>
-            SetAsync(call, call.Row(call.Db.Items), item => item.Stock, item => item.Stock - 1));
+            SetAsync(call, call.FilterToItem(call.Db.Items), item => item.Stock, item => item.Stock - 1));
 
     public static Operation BuyInSecondContext { get; } =
         new("if (not in own transaction) { second.Items.Single~(#).Stock--; second.SaveChanges~() }", BuyInSecondContextAsync);
@@ -22,7 +22,7 @@ internal static class Writes
     [
         Buy,
         new("db.Items.Where(#).ExecuteDelete~()", call =>
-            call.EitherAsync(call.Row(call.Db.Items).ExecuteDelete, () => call.Row(call.Db.Items).ExecuteDeleteAsync())),
+            call.EvaluateAsync(call.FilterToItem(call.Db.Items).ExecuteDelete, () => call.FilterToItem(call.Db.Items).ExecuteDeleteAsync())),
         new("db.Sellers.ExecuteUpdate~(IsBlocked = !IsBlocked)", call =>
             SetAsync(call, call.Db.Sellers, seller => seller.IsBlocked, seller => !seller.IsBlocked)),
         Sql(BuySql + "#"),
@@ -50,9 +50,9 @@ internal static class Writes
     ];
 
     private static Operation Sql(string sql) => new($"db.Database.ExecuteSqlRaw~(\"{sql}\")", call =>
-        call.EitherAsync(
-            () => call.Db.Database.ExecuteSqlRaw(call.Step.Fill(sql)),
-            () => call.Db.Database.ExecuteSqlRawAsync(call.Step.Fill(sql))));
+        call.EvaluateAsync(
+            () => call.Db.Database.ExecuteSqlRaw(call.Step.FillPlaceholders(sql)),
+            () => call.Db.Database.ExecuteSqlRawAsync(call.Step.FillPlaceholders(sql))));
 
     private static Operation WithFault(Operation write) => new($"{write.Code} /* its first command fails once, with a transient error */", async call =>
     {
@@ -68,7 +68,7 @@ internal static class Writes
     });
 
     private static Task<object?> SetAsync<T, TValue>(Call call, IQueryable<T> rows, Expression<Func<T, TValue>> property, Expression<Func<T, TValue>> value) =>
-        call.EitherAsync(() => rows.ExecuteUpdate(set => set.SetProperty(property, value)),
+        call.EvaluateAsync(() => rows.ExecuteUpdate(set => set.SetProperty(property, value)),
             () => rows.ExecuteUpdateAsync(set => set.SetProperty(property, value)));
 
     // Outside of a transaction, no fence sees a command that bypasses EF Core.
@@ -80,7 +80,7 @@ internal static class Writes
         await using var command = call.Db.Database.GetDbConnection().CreateCommand();
         command.Transaction = transaction.GetDbTransaction();
         command.CommandText = BuySql + call.Number;
-        return await call.EitherAsync(command.ExecuteNonQuery, command.ExecuteNonQueryAsync);
+        return await call.EvaluateAsync(command.ExecuteNonQuery, command.ExecuteNonQueryAsync);
     }
 
     private static async Task<object?> JoinAsync(Call call)
@@ -91,7 +91,7 @@ internal static class Writes
         await using var second = call.Request.NewContext();
         second.Database.SetDbConnection(call.Db.Database.GetDbConnection());
         var shared = transaction.GetDbTransaction();
-        await call.DoAsync(() => second.Database.UseTransaction(shared), token => second.Database.UseTransactionAsync(shared, token));
+        await call.InvokeAsync(() => second.Database.UseTransaction(shared), token => second.Database.UseTransactionAsync(shared, token));
         return await BuyAsync(call, second);
     }
 
@@ -107,7 +107,7 @@ internal static class Writes
 
     private static async Task<object?> BuyAsync(Call call, OracleDb second)
     {
-        foreach (var item in await call.ListAsync(call.Row(second.Items)))
+        foreach (var item in await call.ListAsync(call.FilterToItem(second.Items)))
             item.Stock--;
         return await call.SaveAsync(second);
     }

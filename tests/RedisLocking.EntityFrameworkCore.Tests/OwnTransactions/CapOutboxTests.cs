@@ -18,16 +18,16 @@ public sealed class CapOutboxTests(Databases databases) : LockedShopTest(databas
     {
         using var host = await StartAsync();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await SellAsync();
             await _broker.HasSent.Task.WaitAsync(TestContext.Current.CancellationToken);
-            await BuyElsewhereAsync(Later);
+            await BuyElsewhereAsync(NewerLease);
             await Should.ThrowAsync<LockLostException>(SellAsync);
         });
 
         await StockShouldBeAsync(98);
-        (await TestDatabase.ScalarAsync(Db, $"SELECT count(*) FROM cap.published WHERE \"Name\" = 'sold.{Id}'")).ShouldBe(1L);
+        (await TestDatabase.ExecuteScalarAsync(Db, $"SELECT count(*) FROM cap.published WHERE \"Name\" = 'sold.{Id}'")).ShouldBe(1L);
         await host.StopAsync();
     }
 
@@ -36,8 +36,8 @@ public sealed class CapOutboxTests(Databases databases) : LockedShopTest(databas
     {
         using var host = await StartAsync();
 
-        await LockedAsync(SellAsync, new FencedSell(Id));
-        await LockedAsync(SellAsync, new FencedSell(Id));
+        await RunLockedAsync(SellAsync, new FencedSell(Id));
+        await RunLockedAsync(SellAsync, new FencedSell(Id));
 
         Log.Count("That commit only releases a savepoint").ShouldBe(1);
         await host.StopAsync();
@@ -65,7 +65,7 @@ public sealed class CapOutboxTests(Databases databases) : LockedShopTest(databas
         await host.Services.GetRequiredService<IStorageInitializer>().InitializeAsync(CancellationToken.None);
         await host.Services.GetRequiredService<IBootstrapper>().BootstrapAsync();
         await host.StartAsync();
-        Scope = Own(host.Services.CreateAsyncScope()).ServiceProvider;
+        Scope = DisposeAfterTest(host.Services.CreateAsyncScope()).ServiceProvider;
         return host;
     }
 

@@ -29,7 +29,7 @@ public sealed class EndpointTests(Databases databases) : LockedShopTest(database
         var status = await PostAsync(async db =>
         {
             var product = await db.Products.SingleAsync(row => row.Id == Id);
-            await BuyElsewhereAsync(Later);
+            await BuyElsewhereAsync(NewerLease);
             product.Stock -= 10;
             await db.SaveChangesAsync();
             return Results.Ok();
@@ -77,7 +77,7 @@ public sealed class EndpointTests(Databases databases) : LockedShopTest(database
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddSingleton<ILoggerFactory>(Log).AddProblemDetails().AddDbContext<ShopDb>(Database.Configure);
         builder.Services.AddInMemoryLocking().AddEndpointLocking().AddFencing<ShopDb>(options => options.GuardOwnTransactions = true);
-        var app = Own(builder.Build());
+        var app = DisposeAfterTest(builder.Build());
         app.UseExceptionHandler();
         app.Use(middleware ?? ((context, next) => next(context)));
         app.MapPost("/buy/{id}", [Locked("product:{id}")] (ShopDb db) => handler(db));

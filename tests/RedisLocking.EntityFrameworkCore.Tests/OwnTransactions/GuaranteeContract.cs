@@ -9,7 +9,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
 {
     private ModuleDb Module => Scope.GetRequiredService<ModuleDb>();
 
-    private FakeLease Previous => new(Held.Name, Held.FencingToken.Value - 1);
+    private FakeLease Previous => new(HeldLease.Name, HeldLease.FencingToken.Value - 1);
 
     [Theory]
     [InlineData("second context")]
@@ -19,10 +19,10 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
     {
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await BuyAsync(Db);
-            await BuyElsewhereAsync(Later);
+            await BuyElsewhereAsync(NewerLease);
 
             (await ReadStockAsync(reader)).ShouldBe(98);
             await Should.ThrowAsync<LockLostException>(() => BuyInBulkAsync(Db));
@@ -36,9 +36,9 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
     {
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
-            await BuyElsewhereAsync(Later);
+            await BuyElsewhereAsync(NewerLease);
             await Should.ThrowAsync<LockLostException>(() => Db.Products.CountAsync());
         });
     }
@@ -48,7 +48,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
     {
         Start();
 
-        await LockedAsync(() => Task.FromResult(Db.Update(new Product { Id = Id, Stock = 7 })));
+        await RunLockedAsync(() => Task.FromResult(Db.Update(new Product { Id = Id, Stock = 7 })));
 
         (await IsFreeAsync()).ShouldBeFalse();
         await Db.SaveChangesAsync();
@@ -61,7 +61,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
     {
         Start();
 
-        await LockedAsync(() =>
+        await RunLockedAsync(() =>
         {
             var product = Db.Attach(new Product { Id = Id, Stock = 100 }).Entity;
             product.Stock--;
@@ -80,7 +80,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
         Start();
         Db.Add(new Product { Id = -Id });
 
-        await LockedAsync(() => Task.CompletedTask);
+        await RunLockedAsync(() => Task.CompletedTask);
 
         (await IsFreeAsync()).ShouldBeTrue();
     }
@@ -90,7 +90,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
     {
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             Db.Add(new Product { Id = Id });
             await Should.ThrowAsync<DbUpdateException>(() => Db.SaveChangesAsync());
@@ -108,7 +108,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
     {
         StartModules(recordsOnAcquire);
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             var failure = await Record.ExceptionAsync(() => BuyElsewhereAsync(Previous));
             (failure is LockLostException).ShouldBe(recordsOnAcquire);
@@ -122,7 +122,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
     {
         StartModules(recordsOnAcquire: true);
 
-        await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => LockedAsync(() => Task.CompletedTask, new Sell(NewId()))));
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => RunLockedAsync(() => Task.CompletedTask, new Sell(NewId()))));
 
         Log.Lines.ShouldBeEmpty();
     }
@@ -142,7 +142,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
         Log.Lines.ShouldBeEmpty();
 
         // Follows the example in docs/fencing/ef-core.md.
-        Task SignAsync(Action? pause) => LockedAsync(
+        Task SignAsync(Action? pause) => RunLockedAsync(
             async () =>
             {
                 Module.Database.SetDbConnection(Db.Database.GetDbConnection());
@@ -161,7 +161,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
         StartModules(recordsOnAcquire: false);
 
         await ShouldRejectAsync(
-            () => LockedAsync(() => Module.Add(new Product { Id = -Id }).Context.SaveChangesAsync(), new FencedSell(Id)),
+            () => RunLockedAsync(() => Module.Add(new Product { Id = -Id }).Context.SaveChangesAsync(), new FencedSell(Id)),
             "ModuleDb cannot write or begin a transaction inside a handler that is fenced with ShopDb");
     }
 
@@ -172,11 +172,11 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
     {
         StartModules(recordsOnAcquire: false);
         FakeLease later = null!;
-        await LockedAsync(
+        await RunLockedAsync(
             async () =>
             {
                 (await Module.Products.SingleAsync(product => product.Id == Id)).Stock -= 10;
-                later = Later;
+                later = NewerLease;
             },
             new FencedSell(Id));
         if (hasNewerHolder)
@@ -217,7 +217,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
     private async Task<int> ReadAsDapperAsync(DbConnection connection)
     {
         await connection.OpenAsync();
-        await using var command = TestDatabase.Command(Db, $"SELECT stock FROM products WHERE id = {Id}");
+        await using var command = TestDatabase.CreateCommand(Db, $"SELECT stock FROM products WHERE id = {Id}");
         var stock = await command.ExecuteScalarAsync();
         await connection.CloseAsync();
         return Convert.ToInt32(stock);
@@ -237,15 +237,15 @@ public sealed class PostgreSqlGuaranteeTests(Databases databases) : GuaranteeCon
     public async Task Two_modules_store_nothing_if_the_idle_limit_lets_the_next_holder_in_between_their_saves()
     {
         Start(idleLimit: TimeSpan.FromSeconds(2));
-        var module = Own(new ModuleDb(Database.Options<ModuleDb>().UseFencing().Options));
+        var module = DisposeAfterTest(new ModuleDb(Database.Options<ModuleDb>().UseFencing().Options));
 
-        await Should.ThrowAsync<Exception>(() => LockedAsync(
+        await Should.ThrowAsync<Exception>(() => RunLockedAsync(
             async () =>
             {
                 module.Database.SetDbConnection(Db.Database.GetDbConnection());
                 await using var joined = await module.Database.UseTransactionAsync(Db.Database.CurrentTransaction!.GetDbTransaction());
                 await BuyAsync(Db);
-                await BuyElsewhereAsync(Later);
+                await BuyElsewhereAsync(NewerLease);
                 module.Add(new Product { Id = -Id });
                 await module.SaveChangesAsync();
             },
@@ -258,11 +258,11 @@ public sealed class PostgreSqlGuaranteeTests(Databases databases) : GuaranteeCon
     [Fact]
     public async Task Save_after_a_failed_deferred_constraint_is_not_reported_as_a_second_commit()
     {
-        await TestDatabase.ScalarAsync(Db, $"ALTER TABLE products ADD CONSTRAINT sole{Id} EXCLUDE (stock WITH =) WHERE (stock < 0) INITIALLY DEFERRED");
+        await TestDatabase.ExecuteScalarAsync(Db, $"ALTER TABLE products ADD CONSTRAINT sole{Id} EXCLUDE (stock WITH =) WHERE (stock < 0) INITIALLY DEFERRED");
         Start();
         await Db.Add(new Product { Id = -Id, Stock = -1 }).Context.SaveChangesAsync();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             Db.Add(new Product { Id = -NewId(), Stock = -1 });
             await Should.ThrowAsync<Exception>(() => Db.SaveChangesAsync());
@@ -276,14 +276,14 @@ public sealed class PostgreSqlGuaranteeTests(Databases databases) : GuaranteeCon
     [Fact]
     public async Task Function_that_writes_in_a_query_after_the_commit_is_rejected_after_a_newer_holder()
     {
-        await TestDatabase.ScalarAsync(
+        await TestDatabase.ExecuteScalarAsync(
             Db, "CREATE OR REPLACE FUNCTION buy(int) RETURNS int LANGUAGE sql AS 'UPDATE products SET stock = stock - 1 WHERE id = $1 RETURNING 1'");
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await BuyAsync(Db);
-            await BuyElsewhereAsync(Later);
+            await BuyElsewhereAsync(NewerLease);
             await Should.ThrowAsync<LockLostException>(() => Db.Database.SqlQuery<int>($"SELECT buy({Id}) AS \"Value\"").SingleAsync());
         });
 
@@ -293,7 +293,7 @@ public sealed class PostgreSqlGuaranteeTests(Databases databases) : GuaranteeCon
     [Fact]
     public async Task HiLo_value_generator_is_not_reported_as_direct_use_of_the_connection()
     {
-        await TestDatabase.ScalarAsync(Db, "CREATE SEQUENCE IF NOT EXISTS ids INCREMENT 10");
+        await TestDatabase.ExecuteScalarAsync(Db, "CREATE SEQUENCE IF NOT EXISTS ids INCREMENT 10");
         var services = new ServiceCollection()
             .AddSingleton<ILoggerFactory>(Log)
             .AddInMemoryLocking()
@@ -302,7 +302,7 @@ public sealed class PostgreSqlGuaranteeTests(Databases databases) : GuaranteeCon
         Scope = CreateScope(services);
         var product = new Product();
 
-        await LockedAsync(() => Scope.GetRequiredService<HiLoDb>().AddAsync(product).AsTask());
+        await RunLockedAsync(() => Scope.GetRequiredService<HiLoDb>().AddAsync(product).AsTask());
 
         product.Id.ShouldBePositive();
         Log.CountEvent(LogEventIds.ConnectionOpened).ShouldBe(0);

@@ -11,7 +11,7 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
     {
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await BuyAsync(Db);
             Locks.Lose();
@@ -27,12 +27,12 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
     {
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await ChangeAsync();
             Locks.Lose();
             Time.Advance(TimeSpan.FromDays(2));
-            await TestDatabase.ScalarAsync(Own(Database.NewShop()), "DELETE FROM lock_fence");
+            await TestDatabase.ExecuteScalarAsync(DisposeAfterTest(Database.NewShop()), "DELETE FROM lock_fence");
             await Should.ThrowAsync<LockLostException>(() => Db.SaveChangesAsync());
         });
 
@@ -44,9 +44,9 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
     {
         Start();
         FakeLease later = null!;
-        await LockedAsync(() =>
+        await RunLockedAsync(() =>
         {
-            later = Later;
+            later = NewerLease;
             return ChangeAsync();
         });
         await Db.SaveChangesAsync();
@@ -61,8 +61,8 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
     public async Task Unsaved_changes_hold_the_lock_until_they_are_committed(bool hasTransaction)
     {
         Start();
-        await LockedAsync(ChangeAsync);
-        await LockedAsync(ChangeAsync);
+        await RunLockedAsync(ChangeAsync);
+        await RunLockedAsync(ChangeAsync);
         (await IsFreeAsync()).ShouldBeFalse();
 
         await using var transaction = hasTransaction ? await Db.Database.BeginTransactionAsync() : null;
@@ -80,7 +80,7 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
     {
         Start();
         var locks = Locks;
-        await LockedAsync(ChangeAsync);
+        await RunLockedAsync(ChangeAsync);
 
         await ((IAsyncDisposable)Scope).DisposeAsync();
 
@@ -92,9 +92,9 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
     {
         Start();
         FakeLease later = null!;
-        await LockedAsync(() =>
+        await RunLockedAsync(() =>
         {
-            later = Later;
+            later = NewerLease;
             return ChangeAsync();
         });
 
@@ -111,7 +111,7 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
     public async Task Failed_handler_releases_its_lock_and_its_retry_saves_unless_another_holder_has_written(bool hasOtherHolder)
     {
         Start();
-        await Should.ThrowAsync<FormatException>(() => LockedAsync(async () =>
+        await Should.ThrowAsync<FormatException>(() => RunLockedAsync(async () =>
         {
             await ChangeAsync();
             throw new FormatException();
@@ -123,7 +123,7 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
                 await BuyElsewhereAsync(otherHolder);
         }
 
-        var failure = await Record.ExceptionAsync(() => LockedAsync(() => BuyAsync(Db)));
+        var failure = await Record.ExceptionAsync(() => RunLockedAsync(() => BuyAsync(Db)));
 
         (failure is LockLostException).ShouldBe(hasOtherHolder);
         await StockShouldBeAsync(hasOtherHolder ? 99 : 98);
@@ -135,10 +135,10 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
         Start();
         var background = NewContext();
         FakeLease later = null!;
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             background.Add(new Product { Id = -Id, Stock = await background.Products.CountAsync() });
-            later = Later;
+            later = NewerLease;
         });
 
         (await IsFreeAsync()).ShouldBeTrue();
@@ -160,7 +160,7 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
         {
             for (var mail = 0; mail < 5; mail++)
             {
-                var rejection = await Record.ExceptionAsync(() => LockedAsync(SendAsync, new Mail(Id)));
+                var rejection = await Record.ExceptionAsync(() => RunLockedAsync(SendAsync, new Mail(Id)));
                 rejection?.ShouldBeOfType<LockConflictException>();
             }
         });
@@ -183,8 +183,8 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
 
         await InTransactionAsync(isFenced, async () =>
         {
-            await LockedAsync(() => Db.Products.CountAsync(), new Inspect(Id));
-            await LockedAsync(() => BuyAsync(Db), new Rewrite(Id));
+            await RunLockedAsync(() => Db.Products.CountAsync(), new Inspect(Id));
+            await RunLockedAsync(() => BuyAsync(Db), new Rewrite(Id));
         });
 
         await StockShouldBeAsync(99);
@@ -198,9 +198,9 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
         {
             Time = new ManualTime(start);
             Start();
-            await LockedAsync(() => BuyAsync(Db));
+            await RunLockedAsync(() => BuyAsync(Db));
             Time.Advance(TimeSpan.FromHours(1));
-            await LockedAsync(() => BuyAsync(Db));
+            await RunLockedAsync(() => BuyAsync(Db));
         }
 
         await StockShouldBeAsync(94);
@@ -216,7 +216,7 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
     {
         if (isFenced)
         {
-            await LockedAsync(work, new FencedSell(-Id));
+            await RunLockedAsync(work, new FencedSell(-Id));
             return;
         }
 

@@ -11,12 +11,12 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     [Fact]
     public async Task Missing_permission_on_the_fence_table_is_logged_with_its_remedy()
     {
-        await TestDatabase.ScalarAsync(Db, $"CREATE ROLE reader{Id}; GRANT SELECT ON products TO reader{Id}");
+        await TestDatabase.ExecuteScalarAsync(Db, $"CREATE ROLE reader{Id}; GRANT SELECT ON products TO reader{Id}");
         Start(database: Database with { ConnectionString = $"{Database.ConnectionString};Options=-c role=reader{Id}" });
 
         for (var request = 0; request < 2; request++)
         {
-            var failure = await Should.ThrowAsync<PostgresException>(() => LockedAsync(() => Db.Products.CountAsync()));
+            var failure = await Should.ThrowAsync<PostgresException>(() => RunLockedAsync(() => Db.Products.CountAsync()));
             failure.SqlState.ShouldBe(PostgresErrorCodes.InsufficientPrivilege);
         }
 
@@ -28,11 +28,11 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     {
         var western = await Databases.NewAsync(Provider.PostgreSql);
         var name = new NpgsqlConnectionStringBuilder(western.ConnectionString).Database;
-        await TestDatabase.ScalarAsync(Db, $"CREATE DATABASE {name} ENCODING 'WIN1252' LOCALE 'C' TEMPLATE template0");
-        await Own(western.NewShop()).Database.EnsureCreatedAsync();
+        await TestDatabase.ExecuteScalarAsync(Db, $"CREATE DATABASE {name} ENCODING 'WIN1252' LOCALE 'C' TEMPLATE template0");
+        await DisposeAfterTest(western.NewShop()).Database.EnsureCreatedAsync();
         Start(database: western);
 
-        await Should.ThrowAsync<PostgresException>(() => LockedAsync(() => Db.Products.CountAsync(), new Rename("Иван")));
+        await Should.ThrowAsync<PostgresException>(() => RunLockedAsync(() => Db.Products.CountAsync(), new Rename("Иван")));
 
         ShouldLogRemedyOnce("|hash");
     }
@@ -42,11 +42,11 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     {
         Start();
         Db.Database.SetCommandTimeout(1);
-        var previousHolder = Own(Database.NewShop());
+        var previousHolder = DisposeAfterTest(Database.NewShop());
         await previousHolder.Database.BeginTransactionAsync();
         await previousHolder.GuardAsync(new FakeLease(new LockName($"product:{Id}"), Ttl: LeaseOptions.MaxTtl));
 
-        await Should.ThrowAsync<Exception>(() => LockedAsync(() => Db.Products.CountAsync()));
+        await Should.ThrowAsync<Exception>(() => RunLockedAsync(() => Db.Products.CountAsync()));
 
         ShouldLogRemedyOnce("IdleLimit");
     }
@@ -56,11 +56,11 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     {
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await using var transaction = await Db.Database.BeginTransactionAsync(IsolationLevel.RepeatableRead);
             await Db.Products.CountAsync();
-            await BuyElsewhereAsync(Later);
+            await BuyElsewhereAsync(NewerLease);
             (await Should.ThrowAsync<PostgresException>(() => transaction.CommitAsync())).SqlState.ShouldBe(PostgresErrorCodes.SerializationFailure);
         });
 
@@ -72,7 +72,7 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     {
         Start();
 
-        await Should.ThrowAsync<PostgresException>(() => LockedAsync(() => Db.Database.ExecuteSqlAsync($"UPDATE products SET stock = stock / 0")));
+        await Should.ThrowAsync<PostgresException>(() => RunLockedAsync(() => Db.Database.ExecuteSqlAsync($"UPDATE products SET stock = stock / 0")));
 
         Log.Count("fence").ShouldBe(0);
     }
@@ -81,9 +81,9 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     public async Task Conflict_between_two_serializable_transactions_logs_no_fence_warning()
     {
         Start();
-        var other = Own(Database.NewShop());
+        var other = DisposeAfterTest(Database.NewShop());
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await using var transaction = await Db.Database.BeginTransactionAsync(IsolationLevel.Serializable);
             await other.Database.BeginTransactionAsync(IsolationLevel.Serializable);
@@ -105,7 +105,7 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     {
         Start();
 
-        await LockedAsync(() => Task.WhenAll(ReadAsync(Db), ReadAsync(NewContext())), new Inspect(Id));
+        await RunLockedAsync(() => Task.WhenAll(ReadAsync(Db), ReadAsync(NewContext())), new Inspect(Id));
 
         Log.CountEvent(LogEventIds.SecondRead).ShouldBe(1);
 
@@ -126,7 +126,7 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
         Start();
 
         for (var request = 0; request < 2; request++)
-            await LockedAsync(ReadAsync, new Inspect(Id));
+            await RunLockedAsync(ReadAsync, new Inspect(Id));
 
         Log.CountEvent(LogEventIds.SecondRead).ShouldBe(warnings);
 
@@ -143,9 +143,9 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     {
         Start();
 
-        await LockedAsync(ReadTwiceAsync, new Mail(Id));
+        await RunLockedAsync(ReadTwiceAsync, new Mail(Id));
         using (new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
-            await LockedAsync(ReadTwiceAsync, new Inspect(Id));
+            await RunLockedAsync(ReadTwiceAsync, new Inspect(Id));
 
         Log.CountEvent(LogEventIds.SecondRead).ShouldBe(0);
 

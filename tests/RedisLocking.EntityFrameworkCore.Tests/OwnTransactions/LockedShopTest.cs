@@ -15,10 +15,10 @@ public abstract class LockedShopTest(Databases databases, Provider provider) : S
 
     protected TestLocks Locks => Scope.GetRequiredService<TestLocks>();
 
-    protected ILockLease Held => _leaseAccessor.Lease!;
+    protected ILockLease HeldLease => _leaseAccessor.Lease!;
 
     /// <summary>Gets the lease of a newer holder that acquires the lock while this process is paused.</summary>
-    protected FakeLease Later => new(Held.Name, Held.FencingToken.Value + 1);
+    protected FakeLease NewerLease => new(HeldLease.Name, HeldLease.FencingToken.Value + 1);
 
     protected void Start(bool guards = true, TestDatabase? database = null, TimeSpan? idleLimit = null)
     {
@@ -35,10 +35,10 @@ public abstract class LockedShopTest(Databases databases, Provider provider) : S
         Scope = CreateScope(services);
     }
 
-    protected Task LockedAsync(Func<Task> handler, object? message = null) =>
+    protected Task RunLockedAsync(Func<Task> handler, object? message = null) =>
         Scope.GetRequiredService<IMessageLocks>().RunAsync(message ?? new Sell(Id), Scope, _ => handler());
 
-    protected ShopDb NewContext() => Own(Scope.GetRequiredService<IDbContextFactory<ShopDb>>().CreateDbContext());
+    protected ShopDb NewContext() => DisposeAfterTest(Scope.GetRequiredService<IDbContextFactory<ShopDb>>().CreateDbContext());
 
     protected async Task<bool> IsFreeAsync(ILockProvider? locks = null)
     {

@@ -15,11 +15,11 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     {
         Start(database: Database with { Retries = retries });
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await WriteAsync(writeKind);
             await StockShouldBeAsync(99);
-            await BuyElsewhereAsync(Later);
+            await BuyElsewhereAsync(NewerLease);
 
             var rejection = await Should.ThrowAsync<Exception>(() => WriteAsync(writeKind));
             (rejection is RetryLimitExceededException ? rejection.GetBaseException() : rejection).ShouldBeOfType<LockLostException>();
@@ -34,12 +34,12 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     {
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await using (await Db.Database.BeginTransactionAsync())
                 await Db.Products.CountAsync();
 
-            await Should.ThrowAsync<LockLostException>(() => BuyElsewhereAsync(new FakeLease(Held.Name, Held.FencingToken.Value - 1)));
+            await Should.ThrowAsync<LockLostException>(() => BuyElsewhereAsync(new FakeLease(HeldLease.Name, HeldLease.FencingToken.Value - 1)));
         });
     }
 
@@ -48,9 +48,9 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     {
         Start();
 
-        await LockedAsync(() => Task.CompletedTask);
+        await RunLockedAsync(() => Task.CompletedTask);
 
-        (await TestDatabase.ScalarAsync(Db, $"SELECT token FROM lock_fence WHERE resource = 'product:{Id}'")).ShouldBeNull();
+        (await TestDatabase.ExecuteScalarAsync(Db, $"SELECT token FROM lock_fence WHERE resource = 'product:{Id}'")).ShouldBeNull();
     }
 
     [Theory]
@@ -61,9 +61,9 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
         Start();
         await using (var transaction = await Db.Database.BeginTransactionAsync())
         {
-            await LockedAsync(() => BuyAsync(Db));
+            await RunLockedAsync(() => BuyAsync(Db));
             (await IsFreeAsync()).ShouldBeFalse();
-            await LockedAsync(() => BuyAsync(Db));
+            await RunLockedAsync(() => BuyAsync(Db));
             (await IsFreeAsync()).ShouldBeFalse();
             if (commits)
                 await transaction.CommitAsync();
@@ -80,7 +80,7 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
         var db = NewContext();
         await db.Database.BeginTransactionAsync();
 
-        await LockedAsync(() => db.AddAsync(new Product { Id = -Id }).AsTask());
+        await RunLockedAsync(() => db.AddAsync(new Product { Id = -Id }).AsTask());
 
         (await IsFreeAsync()).ShouldBeFalse();
         await db.DisposeAsync();
@@ -96,10 +96,10 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
         FakeLease? later = null;
         for (var round = 0; round < 2; round++)
         {
-            await LockedAsync(async () =>
+            await RunLockedAsync(async () =>
             {
                 (await Db.Products.SingleAsync(product => product.Id == Id)).Stock -= 10;
-                later = Later;
+                later = NewerLease;
             });
         }
 
@@ -118,11 +118,11 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     {
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
-            await LockedAsync(() => BuyAsync(Db), new FencedSell(-Id));
-            await BuyElsewhereAsync(Later);
-            await Should.ThrowAsync<LockLostException>(() => LockedAsync(() => BuyAsync(Db), new FencedSell(-Id)));
+            await RunLockedAsync(() => BuyAsync(Db), new FencedSell(-Id));
+            await BuyElsewhereAsync(NewerLease);
+            await Should.ThrowAsync<LockLostException>(() => RunLockedAsync(() => BuyAsync(Db), new FencedSell(-Id)));
         });
 
         await StockShouldBeAsync(98);
@@ -133,7 +133,7 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     {
         Start(database: await Databases.NewAsync(Database.Provider));
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await Db.Database.EnsureCreatedAsync();
             await Db.Database.ExecuteSqlRawAsync("CREATE INDEX by_stock ON products (stock)");
@@ -151,7 +151,7 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
         for (var round = 0; round < 2; round++)
         {
             await using var transaction = await Db.Database.BeginTransactionAsync();
-            await LockedAsync(() => isGuarded ? Db.GuardAsync(Held) : BuyAsync(Db));
+            await RunLockedAsync(() => isGuarded ? Db.GuardAsync(HeldLease) : BuyAsync(Db));
             (await IsFreeAsync()).ShouldBeTrue();
         }
 
@@ -164,10 +164,10 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
         Start();
 
         await Db.Products.FindAsync(Id);
-        await LockedAsync(() => BuyAsync(Db));
-        await LockedAsync(() => BuyAsync(Db), new Inspect(Id));
-        await LockedAsync(() => Db.Database.ExecuteSqlAsync(FormattableStringFactory.Create(
-            Database.Begin + "; UPDATE products SET stock = stock - 1 WHERE id = {0}; COMMIT", Id)));
+        await RunLockedAsync(() => BuyAsync(Db));
+        await RunLockedAsync(() => BuyAsync(Db), new Inspect(Id));
+        await RunLockedAsync(() => Db.Database.ExecuteSqlAsync(FormattableStringFactory.Create(
+            Database.BeginTransactionSql + "; UPDATE products SET stock = stock - 1 WHERE id = {0}; COMMIT", Id)));
 
         await StockShouldBeAsync(97);
         Log.Count("saves a Product that was loaded before its lock").ShouldBe(1);
@@ -199,7 +199,7 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     {
         await using var transaction = await Db.Database.BeginTransactionAsync();
         if (writeKind == "Dapper")
-            await TestDatabase.ScalarAsync(Db, $"UPDATE products SET stock = stock - 1 WHERE id = {Id}");
+            await TestDatabase.ExecuteScalarAsync(Db, $"UPDATE products SET stock = stock - 1 WHERE id = {Id}");
         else
             await BuyAsync(Db);
 

@@ -16,7 +16,7 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
     {
         Start(database: Database with { ConnectionString = $"{Database.ConnectionString};Options=-c default_transaction_isolation=serializable" });
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
             (await Db.Database.SqlQuery<string>($"SELECT current_setting('transaction_isolation') AS \"Value\"").SingleAsync()).ShouldBe("serializable"));
     }
 
@@ -27,7 +27,7 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
     {
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await using var transaction = await Db.Database.BeginTransactionAsync();
             await Db.Database.ExecuteSqlRawAsync(sql);
@@ -43,10 +43,10 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
     {
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await Db.Products.CountAsync();
-            await BuyElsewhereAsync(Later);
+            await BuyElsewhereAsync(NewerLease);
             using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
             await Should.ThrowAsync<LockLostException>(() => Db.Database.ExecuteSqlRawAsync("LOCK TABLE products; UPDATE products SET stock = 0"));
         });
@@ -55,14 +55,14 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
     [Fact]
     public async Task Procedure_can_commit_and_is_checked_beforehand()
     {
-        await TestDatabase.ScalarAsync(
+        await TestDatabase.ExecuteScalarAsync(
             Db, "CREATE OR REPLACE PROCEDURE sell(int) LANGUAGE plpgsql AS 'BEGIN UPDATE products SET stock = stock - 1 WHERE id = $1; COMMIT; END'");
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await Db.Database.ExecuteSqlAsync($"CALL sell({Id})");
-            await BuyElsewhereAsync(Later);
+            await BuyElsewhereAsync(NewerLease);
             await Should.ThrowAsync<LockLostException>(() => Db.Database.ExecuteSqlAsync($"CALL sell({Id})"));
         });
 
@@ -75,7 +75,7 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
     {
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             var sold = Db.Products.FromSql($"UPDATE products SET stock = stock - 1 WHERE id = {Id} RETURNING *").AsNoTracking();
             await foreach (var product in sold.AsAsyncEnumerable())
@@ -92,11 +92,11 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
     {
         Start(database: Database with { ConnectionString = $"{Database.ConnectionString};Command Timeout=0" });
         Db.Database.SetCommandTimeout(1);
-        var previousHolder = Own(Database.NewShop());
+        var previousHolder = DisposeAfterTest(Database.NewShop());
         await previousHolder.Database.BeginTransactionAsync();
         await previousHolder.GuardAsync(new FakeLease(new LockName($"product:{Id}"), Ttl: LeaseOptions.MaxTtl));
 
-        var failure = await Record.ExceptionAsync(() => LockedAsync(() => BuyAsync(Db), isFenced ? new FencedSell(Id) : null).WithTestTimeout());
+        var failure = await Record.ExceptionAsync(() => RunLockedAsync(() => BuyAsync(Db), isFenced ? new FencedSell(Id) : null).WithTestTimeout());
 
         failure.ShouldNotBeNull().ToString().ShouldContain(nameof(NpgsqlException));
     }
@@ -107,11 +107,11 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
         Start();
         await Db.Database.BeginTransactionAsync();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await Db.Products.CountAsync();
-            await Database.BreakAsync(Db);
-            await BuyElsewhereAsync(Later);
+            await Database.BreakConnectionAsync(Db);
+            await BuyElsewhereAsync(NewerLease);
             await Should.ThrowAsync<LockLostException>(() => BuyInBulkAsync(NewContext()));
         });
 
@@ -126,19 +126,19 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
         Start();
         await Db.Database.BeginTransactionAsync();
         var fence = new SqlFence(dialect: SqlFenceDialect.PostgreSql);
-        var newerHolder = Own(Database.NewShop());
-        var second = Own(Database.NewShop());
+        var newerHolder = DisposeAfterTest(Database.NewShop());
+        var second = DisposeAfterTest(Database.NewShop());
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await Db.Products.CountAsync();
-            await Database.BreakAsync(Db);
+            await Database.BreakConnectionAsync(Db);
             var newerTransaction = await newerHolder.Database.BeginTransactionAsync();
-            await fence.GuardAsync(newerTransaction.GetDbTransaction(), Later);
+            await fence.GuardAsync(newerTransaction.GetDbTransaction(), NewerLease);
             var other = (await second.Database.BeginTransactionAsync()).GetDbTransaction();
 
             var rejection = await Should.ThrowAsync<LockLostException>(
-                async () => await (usesSqlFence ? fence.GuardAsync(other, Held) : BuyInBulkAsync(NewContext())));
+                async () => await (usesSqlFence ? fence.GuardAsync(other, HeldLease) : BuyInBulkAsync(NewContext())));
             rejection.Message.ShouldContain("the database terminated the connection");
         });
 
@@ -149,15 +149,15 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
     public async Task Second_context_does_not_rely_on_a_fence_row_locked_in_another_schema()
     {
         Start();
-        await TestDatabase.ScalarAsync(Db, $"CREATE SCHEMA other{Id}; CREATE TABLE other{Id}.lock_fence (LIKE lock_fence INCLUDING ALL)");
+        await TestDatabase.ExecuteScalarAsync(Db, $"CREATE SCHEMA other{Id}; CREATE TABLE other{Id}.lock_fence (LIKE lock_fence INCLUDING ALL)");
         await Db.Database.BeginTransactionAsync();
-        await TestDatabase.ScalarAsync(Db, $"SET LOCAL search_path TO other{Id}, public");
+        await TestDatabase.ExecuteScalarAsync(Db, $"SET LOCAL search_path TO other{Id}, public");
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await Db.Products.CountAsync();
             await NewContext().Products.CountAsync();
-            await Should.ThrowAsync<LockLostException>(() => BuyElsewhereAsync(new FakeLease(Held.Name, Held.FencingToken.Value - 1)));
+            await Should.ThrowAsync<LockLostException>(() => BuyElsewhereAsync(new FakeLease(HeldLease.Name, HeldLease.FencingToken.Value - 1)));
         });
 
         await StockShouldBeAsync(100);
@@ -171,13 +171,13 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
         var raw = transaction.GetDbTransaction();
         await raw.SaveAsync("before");
         FakeLease later = null!;
-        await LockedAsync(() =>
+        await RunLockedAsync(() =>
         {
-            later = Later;
+            later = NewerLease;
             return Task.CompletedTask;
         });
         await raw.RollbackAsync("before");
-        await LockedAsync(() => Db.Database.ExecuteSqlAsync($"SET LOCAL lock_timeout = 0"));
+        await RunLockedAsync(() => Db.Database.ExecuteSqlAsync($"SET LOCAL lock_timeout = 0"));
 
         await BuyElsewhereAsync(later);
 
@@ -191,12 +191,12 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
     {
         var tenant = new TenantInterceptor($"tenant{Id}", forTransaction);
         var inTenant = Database with { ConnectionString = $"{Database.ConnectionString};Search Path={tenant.Schema}" };
-        await TestDatabase.ScalarAsync(Own(inTenant.NewShop()), $"CREATE SCHEMA {tenant.Schema}; {Db.Database.GenerateCreateScript()}");
+        await TestDatabase.ExecuteScalarAsync(DisposeAfterTest(inTenant.NewShop()), $"CREATE SCHEMA {tenant.Schema}; {Db.Database.GenerateCreateScript()}");
         Start();
         var options = new DbContextOptionsBuilder<ShopDb>(Scope.GetRequiredService<DbContextOptions<ShopDb>>());
-        var db = Own(new ShopDb(options.AddInterceptors(tenant).Options));
+        var db = DisposeAfterTest(new ShopDb(options.AddInterceptors(tenant).Options));
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await db.Products.CountAsync();
             tenant.IsChosen = true;
@@ -204,8 +204,8 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
             (await db.Products.CountAsync()).ShouldBe(0);
             await transaction.CommitAsync();
 
-            var token = await TestDatabase.ScalarAsync(Own(inTenant.NewShop()), "SELECT token FROM lock_fence");
-            token.ShouldBe(Held.FencingToken.Value);
+            var token = await TestDatabase.ExecuteScalarAsync(DisposeAfterTest(inTenant.NewShop()), "SELECT token FROM lock_fence");
+            token.ShouldBe(HeldLease.FencingToken.Value);
         });
 
         Log.CountEvent(LogEventIds.ReadWithoutToken).ShouldBe(0);

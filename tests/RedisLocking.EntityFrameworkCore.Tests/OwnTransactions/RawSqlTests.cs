@@ -25,7 +25,7 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
             .LogTo((id, _) => id == RelationalEventId.CommandExecuted, sent => hadTransaction = ((CommandEventData)sent).Command.Transaction is not null);
         await using var db = new ShopDb(options.Options);
 
-        await LockedAsync(() => db.Database.ExecuteSqlRawAsync(sql));
+        await RunLockedAsync(() => db.Database.ExecuteSqlRawAsync(sql));
 
         hadTransaction.ShouldBe(expectsTransaction);
     }
@@ -60,10 +60,10 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
     {
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await Db.Products.CountAsync();
-            await BuyElsewhereAsync(Later);
+            await BuyElsewhereAsync(NewerLease);
             await Should.ThrowAsync<LockLostException>(() => Db.Database.ExecuteSqlRawAsync(sql));
         });
 
@@ -76,8 +76,8 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
         Start();
 
         await using (await Db.Database.BeginTransactionAsync())
-            await LockedAsync(() => Db.Database.ExecuteSqlRawAsync("SAVEPOINT one; ROLLBACK TO SAVEPOINT one"));
-        await LockedAsync(() => BuyInSqlAsync(Db), new Inspect(Id));
+            await RunLockedAsync(() => Db.Database.ExecuteSqlRawAsync("SAVEPOINT one; ROLLBACK TO SAVEPOINT one"));
+        await RunLockedAsync(() => BuyInSqlAsync(Db), new Inspect(Id));
 
         Log.CountEvent(LogEventIds.UnguardedSql).ShouldBe(0);
         Log.CountEvent(LogEventIds.ManyHolders).ShouldBe(1);
@@ -89,7 +89,7 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
         Start(database: await Databases.NewAsync(Provider.Sqlite));
         await Db.Database.ExecuteSqlRawAsync("CREATE TABLE products (id INTEGER PRIMARY KEY, stock INTEGER)");
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await Db.Database.ExecuteSqlAsync($"INSERT INTO products VALUES ({Id}, 1)");
             (await Should.ThrowAsync<Exception>(() => BuyAsync(Db))).ToString().ShouldContain("is not a fence table");
@@ -103,9 +103,9 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
     {
         Start(guards: false);
 
-        await LockedAsync(() => NewContext().Products.CountAsync(), new FencedSell(Id));
+        await RunLockedAsync(() => NewContext().Products.CountAsync(), new FencedSell(Id));
         Log.Count("sends raw SQL through a second ShopDb").ShouldBe(0);
-        await LockedAsync(() => NewContext().Database.SqlQuery<int>($"SELECT 1 AS Value").SingleAsync(), new FencedSell(Id));
+        await RunLockedAsync(() => NewContext().Database.SqlQuery<int>($"SELECT 1 AS Value").SingleAsync(), new FencedSell(Id));
         Log.Count("sends raw SQL through a second ShopDb").ShouldBe(1);
     }
 }

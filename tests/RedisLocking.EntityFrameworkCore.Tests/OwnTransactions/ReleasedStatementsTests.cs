@@ -10,9 +10,9 @@ public abstract class ReleasedStatementsTests(Databases databases, Provider prov
     {
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
-            var older = Held.FencingToken.Value - 1;
+            var older = HeldLease.FencingToken.Value - 1;
             (await RunReleasedAsync(record, older)).ShouldBeTrue();
             (await RunReleasedAsync(check, older)).ShouldBeTrue();
 
@@ -28,14 +28,14 @@ public abstract class ReleasedStatementsTests(Databases databases, Provider prov
     {
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await BuyAsync(Db);
-            (await RunReleasedAsync(record, Later.Token)).ShouldBeTrue();
+            (await RunReleasedAsync(record, NewerLease.Token)).ShouldBeTrue();
 
             await Should.ThrowAsync<LockLostException>(() => BuyAsync(Db));
 
-            (await RunReleasedAsync(check, Later.Token)).ShouldBeTrue();
+            (await RunReleasedAsync(check, NewerLease.Token)).ShouldBeTrue();
         });
 
         await StockShouldBeAsync(99);
@@ -46,7 +46,7 @@ public abstract class ReleasedStatementsTests(Databases databases, Provider prov
     {
         await using var db = Database.NewShop();
         var sql = statements.Replace("@resource", $"'product:{Id}'").Replace("@token", $"{token}").Replace("@lease_id", "'released'");
-        var result = await TestDatabase.ScalarAsync(db, sql);
+        var result = await TestDatabase.ExecuteScalarAsync(db, sql);
         return result is not null;
     }
 }

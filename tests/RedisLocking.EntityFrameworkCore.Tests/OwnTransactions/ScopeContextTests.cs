@@ -16,7 +16,7 @@ public sealed class ScopeContextTests(Databases databases) : LockedShopTest(data
             return scope.GetRequiredService<IDbContextFactory<ShopDb>>().CreateDbContext();
         }));
 
-        await LockedAsync(() => NewContext().Products.CountAsync());
+        await RunLockedAsync(() => NewContext().Products.CountAsync());
 
         created.ShouldBe(0);
     }
@@ -29,7 +29,7 @@ public sealed class ScopeContextTests(Databases databases) : LockedShopTest(data
         StartWith(services => services.AddDbContext<ShopDb>(Database.Configure).AddDbContext<OtherDb>(Database.Configure)
             .AddFencing<OtherDb>(options => options.GuardOwnTransactions = true));
         DbContext[] contexts = [Db, Scope.GetRequiredService<OtherDb>()];
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             foreach (var db in contexts)
                 db.Add(new Product { Id = -NewId(), Stock = await db.Set<Product>().CountAsync() });
@@ -48,10 +48,10 @@ public sealed class ScopeContextTests(Databases databases) : LockedShopTest(data
         Start();
         var db = NewContext();
 
-        await LockedAsync(
+        await RunLockedAsync(
             async () =>
             {
-                await LockedAsync(async () => (await db.Products.SingleAsync(product => product.Id == Id)).Stock--);
+                await RunLockedAsync(async () => (await db.Products.SingleAsync(product => product.Id == Id)).Stock--);
                 await db.SaveChangesAsync();
             },
             new Sell(-Id));

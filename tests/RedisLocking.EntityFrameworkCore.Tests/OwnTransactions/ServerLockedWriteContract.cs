@@ -10,11 +10,11 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
     {
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await using var transaction = await Db.Database.BeginTransactionAsync();
             await BuyAsync(Db);
-            await RecordTokenElsewhereAsync(Later);
+            await RecordTokenElsewhereAsync(NewerLease);
 
             await Should.ThrowAsync<LockLostException>(() => transaction.CommitAsync());
             await Should.ThrowAsync<LockLostException>(() => transaction.CommitAsync());
@@ -32,7 +32,7 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
         if (beginsBeforeLock)
             await Db.Database.BeginTransactionAsync();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             if (!beginsBeforeLock)
                 await Db.Database.BeginTransactionAsync(System.Data.IsolationLevel.RepeatableRead);
@@ -53,7 +53,7 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
         Start(guards);
         using (var scope = NewTransactionScope())
         {
-            await LockedAsync(() => BuyAsync(Db));
+            await RunLockedAsync(() => BuyAsync(Db));
             (await IsFreeAsync()).ShouldBe(!guards);
             scope.Complete();
         }
@@ -68,12 +68,12 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
     {
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             using (NewTransactionScope())
                 await Db.Products.CountAsync();
-            await Should.ThrowAsync<LockLostException>(() => RecordTokenElsewhereAsync(new FakeLease(Held.Name, Held.FencingToken.Value - 1)));
-            await RecordTokenElsewhereAsync(Later);
+            await Should.ThrowAsync<LockLostException>(() => RecordTokenElsewhereAsync(new FakeLease(HeldLease.Name, HeldLease.FencingToken.Value - 1)));
+            await RecordTokenElsewhereAsync(NewerLease);
 
             using (NewTransactionScope())
                 await Should.ThrowAsync<LockLostException>(() => BuyAsync(Db));
@@ -87,7 +87,7 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
     {
         Start(database: Database with { Retries = true });
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await foreach (var product in Db.Products.FromSql($"SELECT * FROM products WHERE id = {Id}").AsAsyncEnumerable())
             {
@@ -120,15 +120,15 @@ public sealed class PostgreSqlServerLockedWriteTests(Databases databases) : Serv
     [InlineData(false)]
     public async Task Function_that_writes_inside_a_query_is_fenced(bool retries)
     {
-        await TestDatabase.ScalarAsync(
+        await TestDatabase.ExecuteScalarAsync(
             Db, "CREATE OR REPLACE FUNCTION buy(int) RETURNS int LANGUAGE sql AS 'UPDATE products SET stock = stock - 1 WHERE id = $1 RETURNING 1'");
         Start(database: Database with { Retries = retries });
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await BuyInQueryAsync();
             await StockShouldBeAsync(99);
-            await RecordTokenElsewhereAsync(Later);
+            await RecordTokenElsewhereAsync(NewerLease);
             (await Should.ThrowAsync<Exception>(BuyInQueryAsync)).GetBaseException().ShouldBeOfType<LockLostException>();
         });
 
@@ -142,7 +142,7 @@ public sealed class PostgreSqlServerLockedWriteTests(Databases databases) : Serv
     {
         Start(database: Database with { ConnectionString = $"{Database.ConnectionString};Options=-c default_transaction_read_only=on" });
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await using var transaction = await Db.Database.BeginTransactionAsync();
             (await Db.Products.FindAsync(Id))!.Stock.ShouldBe(100);
@@ -152,7 +152,7 @@ public sealed class PostgreSqlServerLockedWriteTests(Databases databases) : Serv
         });
 
         await using var older = await Db.Database.BeginTransactionAsync();
-        await LockedAsync(() => Db.Products.CountAsync());
+        await RunLockedAsync(() => Db.Products.CountAsync());
         await older.CommitAsync();
     }
 
@@ -163,7 +163,7 @@ public sealed class PostgreSqlServerLockedWriteTests(Databases databases) : Serv
         await Db.Database.OpenConnectionAsync();
         await using var transaction = await Db.Database.GetDbConnection().BeginTransactionAsync();
 
-        await LockedAsync(() => BuyInBulkAsync(Db));
+        await RunLockedAsync(() => BuyInBulkAsync(Db));
         await transaction.RollbackAsync();
 
         await StockShouldBeAsync(100);
@@ -179,11 +179,11 @@ public sealed class MySqlConnectorServerLockedWriteTests(Databases databases) : 
     {
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await using var transaction = await Db.Database.BeginTransactionAsync();
             await Db.Database.ExecuteSqlRawAsync("CREATE TABLE IF NOT EXISTS scratch (id int)");
-            await RecordTokenElsewhereAsync(Later);
+            await RecordTokenElsewhereAsync(NewerLease);
             await Should.ThrowAsync<LockLostException>(async () =>
             {
                 await BuyInBulkAsync(Db);

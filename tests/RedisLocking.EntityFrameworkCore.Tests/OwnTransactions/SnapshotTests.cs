@@ -17,7 +17,7 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
     {
         Start();
         var waiting = NewContext();
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await using var transaction = hasTransaction ? await Db.Database.BeginTransactionAsync() : null;
             await Db.Products.CountAsync();
@@ -34,7 +34,7 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
                 await transaction.CommitAsync();
         });
 
-        var failure = await Should.ThrowAsync<Exception>(() => LockedAsync(() => BuyAsync(waiting)));
+        var failure = await Should.ThrowAsync<Exception>(() => RunLockedAsync(() => BuyAsync(waiting)));
 
         failure.GetBaseException().ShouldBeAssignableTo<DbException>().ShouldNotBeNull().SqlState.ShouldBe("40001");
         Log.CountEvent(LogEventIds.SnapshotBeforeLock).ShouldBe(1);
@@ -51,8 +51,8 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
         if (readsBeforeLock)
             await Db.Products.CountAsync();
 
-        await LockedAsync(() => BuyAsync(Db));
-        await LockedAsync(() => BuyAsync(Db));
+        await RunLockedAsync(() => BuyAsync(Db));
+        await RunLockedAsync(() => BuyAsync(Db));
         await transaction.CommitAsync();
 
         Log.CountEvent(LogEventIds.SnapshotBeforeLock).ShouldBe(warnings);
@@ -63,7 +63,7 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
     {
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await using var transaction = await Db.Database.BeginTransactionAsync(IsolationLevel.RepeatableRead);
             await BuyAsync(Db);
@@ -80,9 +80,9 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
         Start();
         var audit = new BeforeCommitInterceptor(() => NewContext().Add(new Product { Id = -Id }).Context.SaveChangesAsync());
         var builder = new DbContextOptionsBuilder<ShopDb>(Scope.GetRequiredService<DbContextOptions<ShopDb>>());
-        var db = Own(new ShopDb(builder.AddInterceptors(audit).Options));
+        var db = DisposeAfterTest(new ShopDb(builder.AddInterceptors(audit).Options));
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await using var transaction = await db.Database.BeginTransactionAsync();
             await BuyAsync(db);
@@ -119,9 +119,9 @@ public sealed class MySqlConnectorSnapshotTests(Databases databases) : SnapshotT
         var options = new TransactionOptions { IsolationLevel = System.Transactions.IsolationLevel.ReadCommitted };
         using var scope = new TransactionScope(TransactionScopeOption.Required, options, TransactionScopeAsyncFlowOption.Enabled);
         await Db.Products.CountAsync();
-        await SeparateAsyncFlow.RunAsync(() => Own(Database.NewShop()).Add(new Product { Id = -Id }).Context.SaveChangesAsync());
+        await SeparateAsyncFlow.RunAsync(() => DisposeAfterTest(Database.NewShop()).Add(new Product { Id = -Id }).Context.SaveChangesAsync());
 
-        await LockedAsync(async () => (await Db.Products.AnyAsync(product => product.Id == -Id)).ShouldBe(!usesXa));
+        await RunLockedAsync(async () => (await Db.Products.AnyAsync(product => product.Id == -Id)).ShouldBe(!usesXa));
 
         Log.CountEvent(LogEventIds.SnapshotBeforeLock).ShouldBe(usesXa ? 1 : 0);
     }

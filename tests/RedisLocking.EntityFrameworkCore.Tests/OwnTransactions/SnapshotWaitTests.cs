@@ -38,13 +38,13 @@ public sealed class SnapshotWaitTests(Databases databases) : LockedShopTest(data
     {
         Start();
         Task<bool> nextHolder = null!;
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             // A TransactionScope commits without EF Core, so it only locks the fence row.
             using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
             Db.Add(new Product { Id = -Id });
             await Db.SaveChangesAsync();
-            await Held.DisposeAsync();
+            await HeldLease.DisposeAsync();
 
             nextHolder = SeparateAsyncFlow.RunAsync(() => ReadAsNextHolderAsync(level, beginsBeforeLock, isFenced));
             await Eventually.BecomesTrueAsync(() => SeparateAsyncFlow.RunAsync(IsAnySessionBlockedAsync), "the next holder waits for the fence row");
@@ -79,6 +79,6 @@ public sealed class SnapshotWaitTests(Databases databases) : LockedShopTest(data
     {
         const string Query = "SELECT EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock')";
         await using var observer = Database.NewShop();
-        return await TestDatabase.ScalarAsync(observer, Query) is true;
+        return await TestDatabase.ExecuteScalarAsync(observer, Query) is true;
     }
 }

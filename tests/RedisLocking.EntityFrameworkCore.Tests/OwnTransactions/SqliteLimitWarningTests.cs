@@ -12,9 +12,9 @@ public sealed class SqliteLimitWarningTests(Databases databases) : LockedShopTes
     {
         Start();
         Db.Database.SetCommandTimeout(1);
-        await Own(Database.NewShop()).Database.BeginTransactionAsync();
+        await DisposeAfterTest(Database.NewShop()).Database.BeginTransactionAsync();
 
-        await Should.ThrowAsync<DbException>(() => LockedAsync(() => Db.Products.CountAsync()));
+        await Should.ThrowAsync<DbException>(() => RunLockedAsync(() => Db.Products.CountAsync()));
 
         Log.CountEvent(LogEventIds.StatementFailed).ShouldBe(1);
     }
@@ -27,9 +27,9 @@ public sealed class SqliteLimitWarningTests(Databases databases) : LockedShopTes
         Start();
         await using var otherHolder = await Locks.Mutex($"order:{Id}").AcquireAsync(TimeSpan.Zero);
         await using var transaction = hasTransaction ? await Db.Database.BeginTransactionAsync() : null;
-        await LockedAsync(() => BuyAsync(Db));
+        await RunLockedAsync(() => BuyAsync(Db));
 
-        var waiting = LockedAsync(() => Task.CompletedTask, new Ship(Id));
+        var waiting = RunLockedAsync(() => Task.CompletedTask, new Ship(Id));
         Time.Advance(TimeSpan.FromSeconds(2));
 
         await Should.ThrowAsync<LockConflictException>(waiting.WithTestTimeout());

@@ -20,8 +20,8 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
         await using var transaction = await Db.Database.BeginTransactionAsync();
         var raw = transaction.GetDbTransaction();
 
-        await LockedAsync(async () =>
-            (await ScalarAsync(raw, $"SELECT token FROM lock_fence WHERE resource = '{Held.Name}'")).ShouldBe(Held.FencingToken.Value));
+        await RunLockedAsync(async () =>
+            (await ScalarAsync(raw, $"SELECT token FROM lock_fence WHERE resource = '{HeldLease.Name}'")).ShouldBe(HeldLease.FencingToken.Value));
 
         (await IsFreeAsync()).ShouldBeFalse();
         await transaction.CommitAsync();
@@ -33,7 +33,7 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
     {
         StartWith("AddDbContext");
 
-        await LockedAsync(() => Task.CompletedTask);
+        await RunLockedAsync(() => Task.CompletedTask);
 
         _created.ShouldBe(0);
     }
@@ -58,9 +58,9 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
         Start();
         await Db.Database.OpenConnectionAsync();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
-            await BuyElsewhereAsync(Later);
+            await BuyElsewhereAsync(NewerLease);
             await using var raw = await Db.Database.GetDbConnection().BeginTransactionAsync();
             await Should.ThrowAsync<LockLostException>(() => Db.Database.UseTransactionAsync(raw));
         });
@@ -71,10 +71,10 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
     {
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await Db.Products.CountAsync();
-            await BuyElsewhereAsync(Later);
+            await BuyElsewhereAsync(NewerLease);
             using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
             await Should.ThrowAsync<LockLostException>(() => Db.Products.CountAsync());
         });
@@ -85,10 +85,10 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
     {
         Start();
         FakeLease later = null!;
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             (await Db.Products.SingleAsync(product => product.Id == Id)).Stock = 0;
-            later = Later;
+            later = NewerLease;
         });
         Db.ChangeTracker.Clear();
 

@@ -107,13 +107,13 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
         var provider = Build(NewServices().AddDbContext<ShopDb>(Database.Configure, ServiceLifetime.Transient)
             .AddFencing<ShopDb>(options => options.GuardOwnTransactions = true));
         Fenced.CheckSetUp(provider);
-        Scope = Own(provider.CreateAsyncScope()).ServiceProvider;
+        Scope = DisposeAfterTest(provider.CreateAsyncScope()).ServiceProvider;
 
-        await LockedAsync(
+        await RunLockedAsync(
             async () =>
             {
                 await BuyAsync(Db);
-                await BuyElsewhereAsync(Later);
+                await BuyElsewhereAsync(NewerLease);
                 await Should.ThrowAsync<LockLostException>(() => BuyAsync(Db));
             },
             new FencedSell(Id));

@@ -15,8 +15,8 @@ public sealed class OpenReaderTests(Databases databases) : SqlServerShopTest(dat
     {
         StartWithMultipleResultSets();
 
-        await LockedAsync(() => ForEachProductAsync(product => WriteAsync(writeKind, product)));
-        await LockedAsync(() => ForEachProductAsync(product => WriteAsync(writeKind, product)));
+        await RunLockedAsync(() => ForEachProductAsync(product => WriteAsync(writeKind, product)));
+        await RunLockedAsync(() => ForEachProductAsync(product => WriteAsync(writeKind, product)));
 
         await StockShouldBeAsync(98);
         UnguardedSqlWarnings.ShouldBe(1);
@@ -28,9 +28,9 @@ public sealed class OpenReaderTests(Databases databases) : SqlServerShopTest(dat
     {
         StartWithMultipleResultSets();
 
-        await Should.ThrowAsync<LockLostException>(() => LockedAsync(() => ForEachProductAsync(async product =>
+        await Should.ThrowAsync<LockLostException>(() => RunLockedAsync(() => ForEachProductAsync(async product =>
         {
-            await OvertakeAsync(Later);
+            await RecordNewerTokenAsync(NewerLease);
             await WriteAsync(writeKind, product);
         })));
 
@@ -43,7 +43,7 @@ public sealed class OpenReaderTests(Databases databases) : SqlServerShopTest(dat
     {
         StartWithMultipleResultSets();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await ForEachProductAsync(_ => Task.CompletedTask);
             await WriteAsync(writeKind, Db.Products.Local.Single());

@@ -25,10 +25,10 @@ public sealed class RollbackTests(Databases databases) : SqlServerShopTest(datab
     {
         Start();
 
-        await Should.ThrowAsync<LockLostException>(() => LockedAsync(() => InTransactionAsync(isAsync, async () =>
+        await Should.ThrowAsync<LockLostException>(() => RunLockedAsync(() => InTransactionAsync(isAsync, async () =>
         {
             await BuyAsync(Db);
-            await OvertakeAsync(Later);
+            await RecordNewerTokenAsync(NewerLease);
         })));
 
         await StockShouldBeAsync(100);
@@ -39,9 +39,9 @@ public sealed class RollbackTests(Databases databases) : SqlServerShopTest(datab
     public async Task Rollback_does_not_hide_a_rejected_request_inside_the_transaction(bool isAsync)
     {
         Start();
-        await OvertakeAsync(new FakeLease($"product:{Id}", long.MaxValue));
+        await RecordNewerTokenAsync(new FakeLease($"product:{Id}", long.MaxValue));
 
-        await Should.ThrowAsync<LockLostException>(() => InTransactionAsync(isAsync, () => LockedAsync(() => BuyAsync(Db))));
+        await Should.ThrowAsync<LockLostException>(() => InTransactionAsync(isAsync, () => RunLockedAsync(() => BuyAsync(Db))));
 
         await StockShouldBeAsync(100);
     }
@@ -50,18 +50,18 @@ public sealed class RollbackTests(Databases databases) : SqlServerShopTest(datab
     [MemberData(nameof(AroundLockAndIsAsync))]
     public async Task Rollback_does_not_hide_a_deadlock(bool isAroundLock, bool isAsync)
     {
-        var other = Own(Database.NewShop());
+        var other = DisposeAfterTest(Database.NewShop());
         other.Add(new Product { Id = -Id });
         await other.SaveChangesAsync();
         await using var otherTransaction = await other.Database.BeginTransactionAsync();
-        await TestDatabase.ScalarAsync(other, WinDeadlocks);
+        await TestDatabase.ExecuteScalarAsync(other, WinDeadlocks);
         await ChangeOtherProductAsync(other);
         var otherPurchase = Task.CompletedTask;
         Start();
 
         var failure = await Should.ThrowAsync<Exception>(() => isAroundLock
-            ? InTransactionAsync(isAsync, () => LockedAsync(DeadlockAsync))
-            : LockedAsync(() => InTransactionAsync(isAsync, DeadlockAsync)));
+            ? InTransactionAsync(isAsync, () => RunLockedAsync(DeadlockAsync))
+            : RunLockedAsync(() => InTransactionAsync(isAsync, DeadlockAsync)));
 
         await otherPurchase.WithTestTimeout();
         await otherTransaction.CommitAsync();

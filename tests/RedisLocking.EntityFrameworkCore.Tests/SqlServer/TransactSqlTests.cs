@@ -28,14 +28,14 @@ public sealed class TransactSqlTests(Databases databases) : SqlServerShopTest(da
     [InlineData(1, 99)]
     public async Task Procedure_can_end_its_own_transaction(int count, int stock)
     {
-        await TestDatabase.ScalarAsync(Db, Procedure);
+        await TestDatabase.ExecuteScalarAsync(Db, Procedure);
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await CallAsync(count);
             await StockShouldBeAsync(stock);
-            await OvertakeAsync(Later);
+            await RecordNewerTokenAsync(NewerLease);
             await Should.ThrowAsync<LockLostException>(() => CallAsync(1));
         });
 
@@ -48,11 +48,11 @@ public sealed class TransactSqlTests(Databases databases) : SqlServerShopTest(da
     {
         Start();
 
-        await LockedAsync(async () =>
+        await RunLockedAsync(async () =>
         {
             await Db.Database.ExecuteSqlRawAsync(block, Id);
             await StockShouldBeAsync(99);
-            await OvertakeAsync(Later);
+            await RecordNewerTokenAsync(NewerLease);
             await Should.ThrowAsync<LockLostException>(() => Db.Database.ExecuteSqlRawAsync(block, Id));
         });
 

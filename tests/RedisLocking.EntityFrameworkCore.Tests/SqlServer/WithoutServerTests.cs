@@ -27,9 +27,9 @@ public sealed class WithoutServerTests
     {
         string[] batches =
         [
-            ProvidedSqlServer.Kill(52),
-            ProvidedSqlServer.Drop("shop"),
-            $"COMMIT; {new TestDatabase(Provider.SqlServer, "").Begin}",
+            ProvidedSqlServer.GetKillSessionSql(52),
+            ProvidedSqlServer.GetDropDatabaseSql("shop"),
+            $"COMMIT; {new TestDatabase(Provider.SqlServer, "").BeginTransactionSql}",
             HandlerContract.SqlServerRollback,
             TableContract.SqlServerCatalog,
             RollbackTests.WinDeadlocks,

@@ -21,7 +21,7 @@ public sealed class Databases : IAsyncDisposable
     private readonly Lazy<Task<MySqlServer>> _mySql = new(MySqlServer.StartAsync);
     private readonly ProvidedSqlServer _sqlServer = new();
     private readonly DirectoryInfo _files = Directory.CreateTempSubdirectory("redis-locking-ef-");
-    private readonly ConcurrentDictionary<Type, Task<TestDatabase>> _ofClass = [];
+    private readonly ConcurrentDictionary<Type, Task<TestDatabase>> _byTestClass = [];
 
     /// <summary>Returns the settings for a database that doesn't exist yet.</summary>
     public async Task<TestDatabase> NewAsync(Provider provider)
@@ -50,8 +50,8 @@ public sealed class Databases : IAsyncDisposable
     }
 
     /// <summary>Returns the database of a test class, with the tables of a context. The tests of a class run sequentially.</summary>
-    public Task<TestDatabase> OfClassAsync(Provider provider, Type testClass, Func<TestDatabase, DbContext> create) =>
-        _ofClass.GetOrAdd(testClass, async _ =>
+    public Task<TestDatabase> GetForClassAsync(Provider provider, Type testClass, Func<TestDatabase, DbContext> create) =>
+        _byTestClass.GetOrAdd(testClass, async _ =>
         {
             var database = await NewAsync(provider);
             await using var db = create(database);

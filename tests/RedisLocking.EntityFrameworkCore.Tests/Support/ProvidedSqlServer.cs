@@ -12,14 +12,14 @@ internal sealed class ProvidedSqlServer : IAsyncDisposable
     /// <summary>
     /// Returns SQL that kills a session and waits for it to exit, because <c>KILL</c> returns immediately. The next connection can get the same session ID.
     /// </summary>
-    public static string Kill(short session) =>
+    public static string GetKillSessionSql(short session) =>
         $"""
         DECLARE @connection uniqueidentifier = (SELECT TOP (1) connection_id FROM sys.dm_exec_connections WHERE session_id = {session});
         KILL {session};
         WHILE EXISTS (SELECT 1 FROM sys.dm_exec_connections WHERE connection_id = @connection) WAITFOR DELAY '00:00:00.010';
         """;
 
-    public static string Drop(string name) =>
+    public static string GetDropDatabaseSql(string name) =>
         $"IF DB_ID(N'{name}') IS NOT NULL BEGIN ALTER DATABASE {name} SET SINGLE_USER WITH ROLLBACK IMMEDIATE; DROP DATABASE {name}; END";
 
     /// <summary>
@@ -44,7 +44,7 @@ internal sealed class ProvidedSqlServer : IAsyncDisposable
         await connection.OpenAsync();
         while (_reserved.TryDequeue(out var name))
         {
-            await using var command = new SqlCommand(Drop(name), connection);
+            await using var command = new SqlCommand(GetDropDatabaseSql(name), connection);
             await command.ExecuteNonQueryAsync();
         }
     }

@@ -7,7 +7,7 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
 {
     private static int _lastId;
 
-    private readonly Stack<IAsyncDisposable> _opened = [];
+    private readonly Stack<IAsyncDisposable> _disposables = [];
 
     protected static IFencedWork Fenced { get; } = new FencedAttribute<ShopDb>();
 
@@ -26,7 +26,7 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
 
     public async ValueTask InitializeAsync()
     {
-        Database = await databases.OfClassAsync(provider, GetType(), database => database.NewShop());
+        Database = await databases.GetForClassAsync(provider, GetType(), database => database.NewShop());
         await using var db = Database.NewShop();
 
         // A pooled SqlClient connection retains the isolation level of a previous test. A read would then wait for an open transaction.
@@ -38,27 +38,27 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
 
     public async ValueTask DisposeAsync()
     {
-        while (_opened.TryPop(out var opened))
-            await opened.DisposeAsync();
+        while (_disposables.TryPop(out var disposable))
+            await disposable.DisposeAsync();
         GC.SuppressFinalize(this);
     }
 
     protected static int NewId() => Interlocked.Increment(ref _lastId);
 
-    protected T Own<T>(T opened)
+    protected T DisposeAfterTest<T>(T disposable)
         where T : IAsyncDisposable
     {
-        _opened.Push(opened);
-        return opened;
+        _disposables.Push(disposable);
+        return disposable;
     }
 
-    protected ServiceProvider Build(IServiceCollection services) => Own(services.BuildServiceProvider(validateScopes: true));
+    protected ServiceProvider Build(IServiceCollection services) => DisposeAfterTest(services.BuildServiceProvider(validateScopes: true));
 
     /// <summary>Builds a service provider and creates a scope. Both are disposed after the test.</summary>
     protected IServiceProvider CreateScope(IServiceCollection services)
     {
         var scope = Build(services).CreateAsyncScope();
-        return Own(scope).ServiceProvider;
+        return DisposeAfterTest(scope).ServiceProvider;
     }
 
     protected IServiceProvider NewScope(Action<DbContextFencingOptions>? configure = null, TestDatabase? database = null)

@@ -8,7 +8,7 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
     public bool IsMySql => Provider is Provider.MySqlConnector or Provider.MySqlData;
 
     /// <summary>Gets the statement that begins a transaction. In T-SQL, <c>BEGIN</c> alone opens a block.</summary>
-    public string Begin => Provider == Provider.SqlServer ? "BEGIN TRANSACTION" : "BEGIN";
+    public string BeginTransactionSql => Provider == Provider.SqlServer ? "BEGIN TRANSACTION" : "BEGIN";
 
     /// <summary>Gets whether contexts use an execution strategy that retries every failure.</summary>
     public bool Retries { get; init; }
@@ -39,7 +39,7 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
     public ShopDb NewShop() => new(Options<ShopDb>().Options);
 
     /// <summary>Terminates the connection of a context from outside, as a database restart would.</summary>
-    public async Task BreakAsync(DbContext context)
+    public async Task BreakConnectionAsync(DbContext context)
     {
         if (Provider == Provider.Sqlite)
         {
@@ -50,22 +50,22 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
         await using var other = NewShop();
         if (Provider == Provider.SqlServer)
         {
-            var session = await ScalarAsync(context, "SELECT @@SPID");
-            await ScalarAsync(other, ProvidedSqlServer.Kill((short)session!));
+            var session = await ExecuteScalarAsync(context, "SELECT @@SPID");
+            await ExecuteScalarAsync(other, ProvidedSqlServer.GetKillSessionSql((short)session!));
             return;
         }
 
-        var id = await ScalarAsync(context, IsMySql ? "SELECT CONNECTION_ID()" : "SELECT pg_backend_pid()");
-        await ScalarAsync(other, IsMySql ? $"KILL {id}" : $"SELECT pg_terminate_backend({id}, 30000)");
+        var id = await ExecuteScalarAsync(context, IsMySql ? "SELECT CONNECTION_ID()" : "SELECT pg_backend_pid()");
+        await ExecuteScalarAsync(other, IsMySql ? $"KILL {id}" : $"SELECT pg_terminate_backend({id}, 30000)");
     }
 
     /// <summary>Runs a statement directly on the connection of a context, as Dapper would, so that EF Core doesn't see it.</summary>
-    public static async Task<object?> ScalarAsync(DbContext db, string sql)
+    public static async Task<object?> ExecuteScalarAsync(DbContext db, string sql)
     {
         await db.Database.OpenConnectionAsync();
         try
         {
-            await using var command = Command(db, sql);
+            await using var command = CreateCommand(db, sql);
             return await command.ExecuteScalarAsync();
         }
         finally
@@ -74,7 +74,7 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
         }
     }
 
-    public static DbCommand Command(DbContext db, string sql)
+    public static DbCommand CreateCommand(DbContext db, string sql)
     {
         var command = db.Database.GetDbConnection().CreateCommand();
         command.Transaction = db.Database.CurrentTransaction?.GetDbTransaction();

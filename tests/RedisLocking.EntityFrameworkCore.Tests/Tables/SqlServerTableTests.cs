@@ -24,13 +24,13 @@ public sealed class SqlServerTableTests
 
     private static List<string> ParseColumns(string script)
     {
-        var columns = new Columns();
+        var columns = new ColumnCollector();
         new TSql160Parser(initialQuotedIdentifiers: true).Parse(new StringReader(script), out var errors).Accept(columns);
         errors.ShouldBeEmpty();
         return columns.Found;
     }
 
-    private sealed class Columns : TSqlFragmentVisitor
+    private sealed class ColumnCollector : TSqlFragmentVisitor
     {
         public List<string> Found { get; } = [];
 

@@ -16,7 +16,7 @@ public sealed class LateGuardUsageTests(Databases databases) : ShopTest(database
             options.GuardUsage = usage;
         });
         var product = await Db.Products.SingleAsync(product => product.Id == Id);
-        await BuyInBulkAsync(Own(Database.NewShop()));
+        await BuyInBulkAsync(DisposeAfterTest(Database.NewShop()));
         usage.Inspect(typeof(LateGuardUsageTests).Assembly);
 
         await using var transaction = await Db.Database.BeginTransactionAsync();

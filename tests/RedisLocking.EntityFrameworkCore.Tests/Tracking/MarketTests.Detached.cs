@@ -42,7 +42,7 @@ public abstract partial class MarketTests
     [InlineData("its seller in bulk")]
     public async Task Row_that_the_handler_has_hidden_remains_tracked(string by)
     {
-        await GuardedAsync(async () =>
+        await RunGuardedAsync(async () =>
         {
             var offer = await _db.Offers.Include(offer => offer.Seller).SingleAsync(offer => offer.Id == _id);
             if (by == "its seller")
@@ -57,7 +57,7 @@ public abstract partial class MarketTests
             await _db.SaveChangesAsync();
         });
 
-        (await StoredAsync()).Refund.ShouldBe(5);
+        (await ReadStoredOfferAsync()).Refund.ShouldBe(5);
     }
 
     [Fact]
@@ -85,11 +85,11 @@ public abstract partial class MarketTests
         await LoadAsync();
         await ChangeElsewhereAsync(offer => offer.Seller.IsBlocked = true);
 
-        await GuardedAsync(async () => (await _db.Offers.FindAsync(_id)).ShouldBeNull());
+        await RunGuardedAsync(async () => (await _db.Offers.FindAsync(_id)).ShouldBeNull());
     }
 
     [Fact]
-    public Task Nested_guard_detaches_a_row_that_a_navigation_filter_now_hides() => GuardedAsync(async () =>
+    public Task Nested_guard_detaches_a_row_that_a_navigation_filter_now_hides() => RunGuardedAsync(async () =>
     {
         await LoadAsync();
         _db.Add(new Sale());
@@ -104,7 +104,7 @@ public abstract partial class MarketTests
     [Fact]
     public async Task Query_filter_that_throws_does_not_affect_an_application_that_ignores_it()
     {
-        await ElsewhereAsync(db => db.Add(new Keyed<long> { Id = _id }));
+        await SaveElsewhereAsync(db => db.Add(new Keyed<long> { Id = _id }));
         var row = await _db.Set<Keyed<long>>().IgnoreQueryFilters().SingleAsync(row => row.Id == _id);
 
         await SaveGuardedAsync(() => row.Number++);
@@ -120,7 +120,7 @@ public abstract partial class MarketTests
         var sale = new Sale { Id = -_id };
         await DeleteElsewhereAsync();
 
-        await ShouldRejectAsync(() => GuardedAsync(async () =>
+        await ShouldRejectAsync(() => RunGuardedAsync(async () =>
         {
             _db.Add(sale);
             await _db.SaveChangesAsync();
@@ -192,13 +192,13 @@ public abstract partial class MarketTests
     [Fact]
     public async Task Pooled_context_retains_no_tracking_history()
     {
-        var pool = new PooledDbContextFactory<MarketDb>(Options(_database).UseFencing().Options);
+        var pool = new PooledDbContextFactory<MarketDb>(CreateOptions(_database).UseFencing().Options);
         await _db.DisposeAsync();
         _db = pool.CreateDbContext();
         var first = _db;
         var offer = await LoadAsync();
         await ChangeElsewhereAsync(offer => offer.Seller.IsBlocked = true);
-        await GuardedAsync(() => Task.CompletedTask);
+        await RunGuardedAsync(() => Task.CompletedTask);
         await _db.DisposeAsync();
         offer.Stock--;
 
@@ -208,7 +208,7 @@ public abstract partial class MarketTests
         await ChangeElsewhereAsync(offer => offer.Seller.IsBlocked = false);
         await LoadAsync();
         await ChangeElsewhereAsync(offer => offer.Seller.IsBlocked = true);
-        await GuardedAsync(async () => (await _db.Offers.FindAsync(_id)).ShouldBeNull());
+        await RunGuardedAsync(async () => (await _db.Offers.FindAsync(_id)).ShouldBeNull());
     }
 
     [Theory]
@@ -219,7 +219,7 @@ public abstract partial class MarketTests
     {
         await ReadAsync(5);
 
-        await GuardedAsync(async () => (await ReadAsync(6)).Stock.ShouldBe(6));
+        await RunGuardedAsync(async () => (await ReadAsync(6)).Stock.ShouldBe(6));
 
         async Task<Result> ReadAsync(int stock) =>
             (await _db.Set<Result>(type).FromSqlRaw(QuoteIdentifiers("SELECT 1 AS \"Id\", {0} AS \"Stock\""), stock).ToListAsync()).Single();
@@ -237,7 +237,7 @@ public abstract partial class MarketTests
             offer.Seller.IsBlocked = true;
         });
 
-        await GuardedAsync(() => Task.CompletedTask);
+        await RunGuardedAsync(() => Task.CompletedTask);
 
         (row.Stock, sellers.Single().IsBlocked).ShouldBe((7, true));
     }

@@ -6,7 +6,7 @@ public abstract partial class MarketTests
     [Fact]
     public async Task Guard_reloads_a_thousand_entities_with_owned_types_and_navigations_in_a_few_queries()
     {
-        await ElsewhereAsync(async db =>
+        await SaveElsewhereAsync(async db =>
         {
             var seller = await db.Sellers.FindAsync(_sellerId);
             var tag = new Tag();
@@ -22,7 +22,7 @@ public abstract partial class MarketTests
         });
 
         // Four types of entities with two queries for the links, the notes, the new note, and two navigations.
-        (await CountAsync(() => GuardedAsync(() => Task.CompletedTask))).ShouldBe(9);
+        (await CountCommandsAsync(() => RunGuardedAsync(() => Task.CompletedTask))).ShouldBe(9);
 
         var changed = seller.Offers.Single(offer => offer.Id == _id);
         (seller.Offers.Count, changed.Address!.Number, changed.Notes.Count, changed.Tags.Count).ShouldBe((1001, 7, 1, 1));
@@ -32,19 +32,19 @@ public abstract partial class MarketTests
     public async Task Guard_reloads_a_thousand_composite_keys_in_two_queries_and_checks_their_changes_in_two_more()
     {
         var row = Guid.NewGuid();
-        await ElsewhereAsync(db => db.AddRange(Enumerable.Range(1, 1000).Select(place => new Seat { Row = row, Place = place })));
+        await SaveElsewhereAsync(db => db.AddRange(Enumerable.Range(1, 1000).Select(place => new Seat { Row = row, Place = place })));
         var seats = await _db.Set<Seat>().Where(seat => seat.Row == row).ToListAsync();
-        await ElsewhereAsync(db => db.Set<Seat>().Where(seat => seat.Row == row)
+        await SaveElsewhereAsync(db => db.Set<Seat>().Where(seat => seat.Row == row)
             .ExecuteUpdateAsync(set => set.SetProperty(seat => seat.Number, seat => seat.Place)));
         await using var transaction = await _db.Database.BeginTransactionAsync();
 
-        (await CountAsync(GuardAsync)).ShouldBe(2);
+        (await CountCommandsAsync(GuardAsync)).ShouldBe(2);
         seats.ShouldAllBe(seat => seat.Number == seat.Place);
 
         foreach (var seat in seats)
             seat.Number++;
-        await ElsewhereAsync(db => db.Set<Seat>().Find(row, 1000)!.Number = 0);
-        (await CountAsync(() => ShouldRejectAsync(GuardAsync, "Seat is Modified"))).ShouldBe(2);
+        await SaveElsewhereAsync(db => db.Set<Seat>().Find(row, 1000)!.Number = 0);
+        (await CountCommandsAsync(() => ShouldRejectAsync(GuardAsync, "Seat is Modified"))).ShouldBe(2);
     }
 
     [Theory]
@@ -53,9 +53,9 @@ public abstract partial class MarketTests
     public async Task Nested_guards_need_at_most_twice_the_queries_of_an_unfenced_handler(bool eachSaves, int queries)
     {
         var sellers = Enumerable.Range(1, 300).Select(_ => new Seller()).ToList();
-        await ElsewhereAsync(db => db.AddRange(sellers));
+        await SaveElsewhereAsync(db => db.AddRange(sellers));
 
-        var count = await CountAsync(() => GuardedAsync(async () =>
+        var count = await CountCommandsAsync(() => RunGuardedAsync(async () =>
         {
             foreach (var seller in sellers)
             {
@@ -84,11 +84,11 @@ public abstract partial class MarketTests
         if (provider == Provider.PostgreSql)
             return; // Its default collation is case-sensitive.
 
-        await ElsewhereAsync(db => db.AddRange(new Keyed<string> { Id = "left", Number = 1 }, new Keyed<string> { Id = "right", Number = 2 }));
+        await SaveElsewhereAsync(db => db.AddRange(new Keyed<string> { Id = "left", Number = 1 }, new Keyed<string> { Id = "right", Number = 2 }));
         Keyed<string>[] rows = [new() { Id = "LEFT" }, new() { Id = "RIGHT" }];
         _db.AttachRange(rows);
 
-        await GuardedAsync(() => Task.CompletedTask);
+        await RunGuardedAsync(() => Task.CompletedTask);
 
         rows.Select(row => row.Number).ShouldBe([1, 2]);
     }
@@ -99,14 +99,14 @@ public abstract partial class MarketTests
         _db.ChangeTracker.Clear();
         _db.AddRange(rows);
         await _db.SaveChangesAsync();
-        await ElsewhereAsync(db => db.UpdateRange(keys.Select(key => new Keyed<TKey> { Id = key, Number = 7 })));
+        await SaveElsewhereAsync(db => db.UpdateRange(keys.Select(key => new Keyed<TKey> { Id = key, Number = 7 })));
 
-        (await CountAsync(() => GuardedAsync(() => Task.CompletedTask))).ShouldBe(1);
+        (await CountCommandsAsync(() => RunGuardedAsync(() => Task.CompletedTask))).ShouldBe(1);
 
         rows.ShouldAllBe(row => row.Number == 7);
     }
 
-    private async Task<int> CountAsync(Func<Task> act)
+    private async Task<int> CountCommandsAsync(Func<Task> act)
     {
         _commands.Count = 0;
         await act();

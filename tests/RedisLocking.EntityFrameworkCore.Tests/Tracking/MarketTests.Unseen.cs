@@ -12,7 +12,7 @@ public abstract partial class MarketTests
         if (beforeTheLock)
             Change();
 
-        await GuardedAsync(async () =>
+        await RunGuardedAsync(async () =>
         {
             if (!beforeTheLock)
                 Change();
@@ -24,7 +24,7 @@ public abstract partial class MarketTests
             await _db.SaveChangesAsync();
         });
 
-        var stored = await StoredAsync();
+        var stored = await ReadStoredOfferAsync();
         (stored.Stock, stored.Refund, stored.Words[^1], stored.Picture[0]).ShouldBe((99, 3, "sale", (byte)2));
         stored.Details!.Number.ShouldBe(provider == Provider.PostgreSql ? 4 : 0);
 
@@ -42,7 +42,7 @@ public abstract partial class MarketTests
         var offer = await LoadAsync();
         var words = offer.Words;
 
-        await GuardedAsync(() => Task.CompletedTask);
+        await RunGuardedAsync(() => Task.CompletedTask);
 
         offer.Words.ShouldBeSameAs(words);
     }
@@ -53,7 +53,7 @@ public abstract partial class MarketTests
         (await LoadAsync()).Words.Add("mine");
         await ChangeElsewhereAsync(offer => offer.Words = ["theirs"]);
 
-        await ShouldRejectAsync(() => GuardedAsync(() => Task.CompletedTask), "EF has not detected: Offer.Words");
+        await ShouldRejectAsync(() => RunGuardedAsync(() => Task.CompletedTask), "EF has not detected: Offer.Words");
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public abstract partial class MarketTests
             offer.Secret = ["theirs"];
         });
 
-        await GuardedAsync(() => Task.CompletedTask);
+        await RunGuardedAsync(() => Task.CompletedTask);
 
         (offer.Words.Single(), offer.Secret.Single()).ShouldBe(("theirs", "theirs"));
     }
@@ -77,13 +77,13 @@ public abstract partial class MarketTests
     [Fact]
     public async Task Nested_guard_saves_a_converted_value_that_was_replaced()
     {
-        await GuardedAsync(async () =>
+        await RunGuardedAsync(async () =>
         {
             (await LoadAsync()).Words = ["mine"];
             await GuardAsync();
         });
 
-        (await StoredAsync()).Words.ShouldBe(["mine"]);
+        (await ReadStoredOfferAsync()).Words.ShouldBe(["mine"]);
     }
 
     [Theory]
@@ -97,7 +97,7 @@ public abstract partial class MarketTests
         if (beforeTheLock)
             _db.Attach(seller);
 
-        await ShouldRejectAsync(() => GuardedAsync(async () =>
+        await ShouldRejectAsync(() => RunGuardedAsync(async () =>
         {
             _db.Attach(seller);
             await GuardAsync();
@@ -114,7 +114,7 @@ public abstract partial class MarketTests
     [InlineData(false)]
     public async Task Cached_entity_is_changed_starting_from_its_current_database_values(bool byUpdate)
     {
-        var offer = _db.Attach(await StoredAsync()).Entity;
+        var offer = _db.Attach(await ReadStoredOfferAsync()).Entity;
         await ChangeElsewhereAsync(offer =>
         {
             offer.Stock = 50;
@@ -128,7 +128,7 @@ public abstract partial class MarketTests
                 _db.Update(offer);
         });
 
-        var stored = await StoredAsync();
+        var stored = await ReadStoredOfferAsync();
         (stored.Stock, stored.Refund).ShouldBe((49, 3));
     }
 
@@ -139,7 +139,7 @@ public abstract partial class MarketTests
     {
         _db.ChangeTracker.AutoDetectChangesEnabled = false;
 
-        await GuardedAsync(async () =>
+        await RunGuardedAsync(async () =>
         {
             var offer = await LoadAsync();
             offer.Stock = 10;
@@ -154,7 +154,7 @@ public abstract partial class MarketTests
             await _db.SaveChangesAsync();
         });
 
-        var stored = await StoredAsync();
+        var stored = await ReadStoredOfferAsync();
         (stored.Stock, stored.Address!.Number).ShouldBe(detects ? (10, 11) : (100, 0));
     }
 
@@ -170,9 +170,9 @@ public abstract partial class MarketTests
             offer.Address!.Number = 8;
         });
 
-        await GuardedAsync(() => _db.SaveChangesAsync());
+        await RunGuardedAsync(() => _db.SaveChangesAsync());
 
-        var stored = await StoredAsync();
+        var stored = await ReadStoredOfferAsync();
         (offer.Stock, offer.Address!.Number, offer.Seller.IsBlocked, stored.Seller.IsBlocked).ShouldBe((7, 8, true, false));
     }
 
@@ -183,22 +183,22 @@ public abstract partial class MarketTests
         (await LoadAsync()).Stock--;
         await ChangeElsewhereAsync(offer => offer.Stock = 7);
 
-        await ShouldRejectAsync(() => GuardedAsync(() => Task.CompletedTask), "EF has not detected: Offer is Modified");
+        await ShouldRejectAsync(() => RunGuardedAsync(() => Task.CompletedTask), "EF has not detected: Offer is Modified");
     }
 
     [Fact]
     public async Task Nested_guard_reloads_and_saves_an_entity_with_change_notifications()
     {
-        await ElsewhereAsync(db => db.Add(new Counter { Id = _id, Lines = { new() } }));
+        await SaveElsewhereAsync(db => db.Add(new Counter { Id = _id, Lines = { new() } }));
         var counter = await _db.Set<Counter>().Include(counter => counter.Lines).SingleAsync(counter => counter.Id == _id);
-        await ElsewhereAsync(db =>
+        await SaveElsewhereAsync(db =>
         {
             var other = db.Set<Counter>().Include(counter => counter.Lines).Single(counter => counter.Id == _id);
             other.Number = 5;
             other.Lines[0] = new() { Number = 9 };
         });
 
-        await GuardedAsync(async () =>
+        await RunGuardedAsync(async () =>
         {
             counter.Number++;
             await GuardAsync();
@@ -209,11 +209,11 @@ public abstract partial class MarketTests
     }
 
     [Fact]
-    public Task Nested_guard_rejects_a_stale_change_to_an_entity_with_change_notifications() => ShouldRejectAsync(() => GuardedAsync(async () =>
+    public Task Nested_guard_rejects_a_stale_change_to_an_entity_with_change_notifications() => ShouldRejectAsync(() => RunGuardedAsync(async () =>
     {
-        await ElsewhereAsync(db => db.Add(new Counter { Id = _id }));
+        await SaveElsewhereAsync(db => db.Add(new Counter { Id = _id }));
         (await _db.Set<Counter>().FindAsync(_id))!.Number++;
-        await ElsewhereAsync(db => db.Set<Counter>().Find(_id)!.Number = 5);
+        await SaveElsewhereAsync(db => db.Set<Counter>().Find(_id)!.Number = 5);
         await GuardAsync();
     }), "Counter is Modified");
 }

@@ -15,12 +15,12 @@ public abstract partial class MarketTests(Databases databases, Provider provider
 
     public async ValueTask InitializeAsync()
     {
-        _database = await databases.OfClassAsync(provider, GetType(), database => new MarketDb(Options(database).Options));
+        _database = await databases.GetForClassAsync(provider, GetType(), database => new MarketDb(CreateOptions(database).Options));
         var offer = new Offer { Seller = new(), Address = new() };
-        await ElsewhereAsync(db => db.Add(offer));
+        await SaveElsewhereAsync(db => db.Add(offer));
         _id = offer.Id;
         _sellerId = offer.Seller.Id;
-        _db = new(Options(_database).UseFencing().AddInterceptors(_commands).Options);
+        _db = new(CreateOptions(_database).UseFencing().AddInterceptors(_commands).Options);
     }
 
     public ValueTask DisposeAsync()
@@ -29,7 +29,7 @@ public abstract partial class MarketTests(Databases databases, Provider provider
         return _db.DisposeAsync();
     }
 
-    private static DbContextOptionsBuilder<MarketDb> Options(TestDatabase database) => database.Provider == Provider.PostgreSql
+    private static DbContextOptionsBuilder<MarketDb> CreateOptions(TestDatabase database) => database.Provider == Provider.PostgreSql
         ? database.Options<MarketDb>().UseNpgsql(npgsql => npgsql.ConfigureDataSource(source => source.EnableDynamicJson()))
         : database.Options<MarketDb>();
 
@@ -42,7 +42,7 @@ public abstract partial class MarketTests(Databases databases, Provider provider
 
     private Task GuardAsync() => _db.GuardAsync(FakeLease.New());
 
-    private async Task GuardedAsync(Func<Task> handler)
+    private async Task RunGuardedAsync(Func<Task> handler)
     {
         await using var transaction = await _db.Database.BeginTransactionAsync();
         await GuardAsync();
@@ -50,40 +50,40 @@ public abstract partial class MarketTests(Databases databases, Provider provider
         await transaction.CommitAsync();
     }
 
-    private Task SaveGuardedAsync(Action change) => GuardedAsync(() =>
+    private Task SaveGuardedAsync(Action change) => RunGuardedAsync(() =>
     {
         change();
         return _db.SaveChangesAsync();
     });
 
-    private async Task<Offer> StoredAsync()
+    private async Task<Offer> ReadStoredOfferAsync()
     {
-        await using var db = new MarketDb(Options(_database).Options);
+        await using var db = new MarketDb(CreateOptions(_database).Options);
         return await LoadHiddenAsync(db);
     }
 
-    private Task ChangeElsewhereAsync(Action<Offer> change) => ElsewhereAsync(async db =>
+    private Task ChangeElsewhereAsync(Action<Offer> change) => SaveElsewhereAsync(async db =>
     {
         var offer = await LoadHiddenAsync(db);
         change(offer);
     });
 
-    private Task DeleteElsewhereAsync() => ElsewhereAsync(async db =>
+    private Task DeleteElsewhereAsync() => SaveElsewhereAsync(async db =>
     {
         var offer = await LoadHiddenAsync(db);
         db.Remove(offer);
     });
 
-    private Task ElsewhereAsync(Action<MarketDb> change) => ElsewhereAsync(db =>
+    private Task SaveElsewhereAsync(Action<MarketDb> change) => SaveElsewhereAsync(db =>
     {
         change(db);
         return Task.CompletedTask;
     });
 
     // SQLite allows only one writer, so the change joins any open transaction. To the first context, it looks like another transaction's commit.
-    private async Task ElsewhereAsync(Func<MarketDb, Task> change)
+    private async Task SaveElsewhereAsync(Func<MarketDb, Task> change)
     {
-        await using var other = new MarketDb(Options(_database).Options);
+        await using var other = new MarketDb(CreateOptions(_database).Options);
         if (_db?.Database.CurrentTransaction is { } open)
         {
             other.Database.SetDbConnection(_db.Database.GetDbConnection());

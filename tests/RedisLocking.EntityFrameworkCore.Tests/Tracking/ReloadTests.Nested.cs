@@ -191,7 +191,7 @@ public abstract partial class ReloadTests
     }
 
     [Theory]
-    [MemberData(nameof(Names))]
+    [MemberData(nameof(ChangeNames))]
     public async Task Nested_guard_saves_values_that_no_other_transaction_has_changed(string change)
     {
         await using var transaction = await BeginGuardedAsync();
@@ -204,7 +204,7 @@ public abstract partial class ReloadTests
     }
 
     [Theory]
-    [MemberData(nameof(Names))]
+    [MemberData(nameof(ChangeNames))]
     public async Task Nested_guard_does_not_treat_an_earlier_save_as_a_change_of_another_transaction(string change)
     {
         await using var transaction = await BeginGuardedAsync();

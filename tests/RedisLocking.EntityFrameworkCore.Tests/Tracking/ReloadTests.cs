@@ -51,11 +51,11 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
     private OrdersDb _db = null!;
     private Order _order = null!;
 
-    public static TheoryData<string> Names => [.. Changes.Keys];
+    public static TheoryData<string> ChangeNames => [.. Changes.Keys];
 
     public async ValueTask InitializeAsync()
     {
-        _database = await databases.OfClassAsync(provider, GetType(), database => new OrdersDb(database.Options<OrdersDb>().Options));
+        _database = await databases.GetForClassAsync(provider, GetType(), database => new OrdersDb(database.Options<OrdersDb>().Options));
         await using var other = NewDb();
         other.Add(new Order
         {
@@ -81,7 +81,7 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
     }
 
     [Theory]
-    [MemberData(nameof(Names))]
+    [MemberData(nameof(ChangeNames))]
     public async Task Guard_reloads_the_changes_of_another_holder(string change)
     {
         await ChangeElsewhereAsync((_, order) => Changes[change](order));
@@ -92,7 +92,7 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
     }
 
     [Theory]
-    [MemberData(nameof(Names))]
+    [MemberData(nameof(ChangeNames))]
     public async Task Guard_reloads_the_changes_of_another_holder_without_automatic_detection(string change)
     {
         _db.ChangeTracker.AutoDetectChangesEnabled = false;
@@ -105,7 +105,7 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
     }
 
     [Theory]
-    [MemberData(nameof(Names))]
+    [MemberData(nameof(ChangeNames))]
     public async Task Change_that_is_detected_only_after_the_guard_is_saved(string change)
     {
         _db.ChangeTracker.AutoDetectChangesEnabled = false;
@@ -126,7 +126,7 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
     }
 
     [Theory]
-    [MemberData(nameof(Names))]
+    [MemberData(nameof(ChangeNames))]
     public async Task Rollback_reverts_the_changes_of_the_handler_in_the_context(string change)
     {
         await using var services = new ServiceCollection().AddSingleton(_db).AddFencing<OrdersDb>().BuildServiceProvider();
@@ -147,7 +147,7 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
     }
 
     [Theory]
-    [MemberData(nameof(Names))]
+    [MemberData(nameof(ChangeNames))]
     public async Task Guard_preserves_changes_that_the_context_has_saved(string change)
     {
         Changes[change](_order);

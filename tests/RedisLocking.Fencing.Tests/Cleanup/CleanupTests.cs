@@ -26,7 +26,7 @@ public sealed class CleanupTests
         await host.StartAsync();
 
         await Eventually.BecomesTrueAsync(async () => await database.CountAsync("idempotent_answers") == 0, "the response is removed");
-        (await database.FencesAsync()).ShouldBe(["young 1 x"]);
+        (await database.ReadFencesAsync()).ShouldBe(["young 1 x"]);
         await host.StopAsync();
     }
 

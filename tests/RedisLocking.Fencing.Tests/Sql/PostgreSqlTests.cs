@@ -20,13 +20,13 @@ public sealed class PostgreSqlTests(PostgresServerFixture postgres)
     [InlineData(IsolationLevel.Serializable)]
     public async Task Waiting_guard_fails_with_a_serialization_error_at_stricter_isolation_and_its_retry_is_checked(IsolationLevel isolation)
     {
-        await using var database = await TestDatabase.CreateUsedAsync(_driver);
+        await using var database = await TestDatabase.CreateWithFenceRowAsync(_driver);
         await using var older = await database.BeginAsync(isolation);
         await using var newer = await database.BeginAsync(isolation);
         await database.Fence.GuardAsync(older.Transaction, Older).WithTestTimeout();
 
         var guarded = database.Fence.GuardAsync(newer.Transaction, Newer);
-        await database.UntilWaitingAsync();
+        await database.WaitUntilBlockedAsync();
         await older.WriteAsync(Older);
         await older.CommitAsync();
         (await guarded.WithTestTimeout().ShouldThrowAsync<PostgresException>()).SqlState.ShouldBe(PostgresErrorCodes.SerializationFailure);
@@ -51,7 +51,7 @@ public sealed class PostgreSqlTests(PostgresServerFixture postgres)
         await database.Fence.GuardAsync(writer.Transaction, new TestLease("order:42", 9) { IsLost = true }).ShouldThrowAsync<LockLostException>();
 
         writer.Connection.State.ShouldBe(ConnectionState.Closed);
-        (await database.TokensAsync()).ShouldBeEmpty();
+        (await database.ReadTokensAsync()).ShouldBeEmpty();
     }
 
     [Fact]
@@ -63,13 +63,13 @@ public sealed class PostgreSqlTests(PostgresServerFixture postgres)
         await database.Fence.GuardAsync(first.Transaction, Older);
         var id = ((NpgsqlConnection)second.Connection).ProcessID;
         var guarded = database.Fence.GuardAsync(second.Transaction, Newer);
-        await database.UntilWaitingAsync();
+        await database.WaitUntilBlockedAsync();
 
         await first.Connection.ExecuteAsync("SELECT pg_terminate_backend(@id)", new { id }, first.Transaction);
 
         await guarded.WithTestTimeout().ShouldThrowAsync<NpgsqlException>();
         await first.CommitAsync();
-        (await database.FencesAsync()).ShouldHaveSingleItem().ShouldStartWith("order:42 3 ");
+        (await database.ReadFencesAsync()).ShouldHaveSingleItem().ShouldStartWith("order:42 3 ");
     }
 
     [Fact]

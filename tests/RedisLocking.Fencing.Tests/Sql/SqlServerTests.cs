@@ -17,10 +17,10 @@ public sealed class SqlServerTests
     public void Every_statement_is_valid_in_SQL_Server_2016(string name)
     {
         var table = SqlTable.ForFences(new TableName(name, "", ""), SqlFenceDialect.SqlServer);
-        var removal = OldRows.Statements(Database, "resource", "guarded_at");
+        var removal = OldRows.GetStatements(Database, "resource", "guarded_at");
         string[] statements =
         [
-            Database.ReadScript(SqlFence.DefaultTable), Database.ReadScript(SqlAnswerStore.DefaultTable), Database.Guard, Database.TouchRow,
+            Database.ReadScript(SqlFence.DefaultTable), Database.ReadScript(SqlAnswerStore.DefaultTable), Database.Guard, Database.UpdateMatchingRow,
             Database.InTransaction(Database.Responses.Store),
             Database.WithAutocommit(Database.Responses.Begin),
             Database.WithAutocommit(Database.Responses.Store),

@@ -16,8 +16,8 @@ public sealed class DeploymentTests
     {
         var random = new Random(seed);
         await using var fleet = new Fleet(seed % 2 == 0 ? MissedRuns.RunAll : MissedRuns.RunLatest, new Random(seed));
-        var current = Release.Choose(random);
-        var previous = Release.Choose(random);
+        var current = Release.CreateRandom(random);
+        var previous = Release.CreateRandom(random);
 
         for (var deployment = 0; deployment < Deployments; deployment++)
         {
@@ -26,7 +26,7 @@ public sealed class DeploymentTests
             {
                 0 => previous,
                 1 => current,
-                _ => Release.Choose(random),
+                _ => Release.CreateRandom(random),
             };
             if (!ReferenceEquals(next, current))
             {
@@ -39,7 +39,7 @@ public sealed class DeploymentTests
             else
                 await fleet.RollAsync(current, minutesBetweenHosts: random.Next(3));
             if (random.Next(3) == 0)
-                await fleet.RunCanaryAsync(Release.Choose(random), minutes: random.Next(4));
+                await fleet.RunCanaryAsync(Release.CreateRandom(random), minutes: random.Next(4));
             await fleet.AdvanceAsync(random.Next(12));
         }
 

@@ -39,7 +39,7 @@ internal sealed class Fleet : IAsyncDisposable
     /// <summary>Gets the number of runs whose host was killed or stopped.</summary>
     public int Interruptions { get; private set; }
 
-    private Release[] Up => [.. _hosts.OfType<Host>().Select(host => host.Release)];
+    private Release[] RunningReleases => [.. _hosts.OfType<Host>().Select(host => host.Release)];
 
     public async Task RollAsync(Release release, int minutesBetweenHosts)
     {
@@ -73,7 +73,7 @@ internal sealed class Fleet : IAsyncDisposable
         {
             // This outcome applies to the first run of this minute, on whichever host acquires the lock.
             _nextOutcome = (int)(_random.Next(8) switch { 0 => RunOutcome.Kill, 1 => RunOutcome.Stop, _ => RunOutcome.Complete });
-            Ledger.OnMinute(_time.GetUtcNow() + HalfMinute, Up);
+            Ledger.OnMinute(_time.GetUtcNow() + HalfMinute, RunningReleases);
             _time.Advance(HalfMinute);
             await SettleAsync();
             _nextOutcome = (int)RunOutcome.Complete;
@@ -90,7 +90,7 @@ internal sealed class Fleet : IAsyncDisposable
 
     private async Task StartAsync(int slot, Release release)
     {
-        Ledger.OnStart(_time.GetUtcNow(), release, Up);
+        Ledger.OnStart(_time.GetUtcNow(), release, RunningReleases);
         var host = new Host(release, new SleepDetectingClock(_time));
         _hosts[slot] = host;
         if (release.IsOld)
@@ -125,8 +125,8 @@ internal sealed class Fleet : IAsyncDisposable
         {
             if (_hosts[slot] is not { Server: not null } host)
                 continue;
-            await Task.WhenAny(host.Time.Asleep, host.Leaves.Task).WithTestTimeout();
-            if (host.Leaves.Task.IsCompleted)
+            await Task.WhenAny(host.Time.Asleep, host.Exiting.Task).WithTestTimeout();
+            if (host.Exiting.Task.IsCompleted)
                 await StopAsync(slot);
         }
     }
@@ -139,7 +139,7 @@ internal sealed class Fleet : IAsyncDisposable
             return;
 
         Interruptions++;
-        host.Leaves.SetResult();
+        host.Exiting.SetResult();
         if (outcome == RunOutcome.Kill)
             _locks.Lose(Name);
         else
@@ -153,6 +153,6 @@ internal sealed class Fleet : IAsyncDisposable
 
         public OldScheduler? Old { get; set; }
 
-        public TaskCompletionSource Leaves { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource Exiting { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

@@ -18,33 +18,33 @@ internal sealed class Ledger(MissedRuns rule)
     public void RecordRun(DateTimeOffset occurrence, Release release, bool isComplete) => _runs.Enqueue((occurrence, release, isComplete));
 
     /// <summary>Records the running hosts at a whole minute, before they act.</summary>
-    public void OnMinute(DateTimeOffset now, IReadOnlyList<Release> up)
+    public void OnMinute(DateTimeOffset now, IReadOnlyList<Release> running)
     {
-        foreach (var release in up)
+        foreach (var release in running)
             _lastUp[release] = now;
-        if (up.Count == 0)
+        if (running.Count == 0)
             _outage.Add(now);
-        if (up.Any(release => release.Has(now)))
+        if (running.Any(release => release.IsDueAt(now)))
             _due.Add(now);
 
         // An old host doesn't write its schedule to the record, so a new host must rely on the last recorded schedule.
-        var recorded = Latest(static release => !release.IsOld);
-        if (_due.Contains(now) || recorded.Length == 0 || recorded.Any(release => release.Has(now)))
+        var recorded = GetRecentReleases(static release => !release.IsOld);
+        if (_due.Contains(now) || recorded.Length == 0 || recorded.Any(release => release.IsDueAt(now)))
             _allowed.Add(now);
     }
 
     /// <summary>Records a deployment, before its host starts.</summary>
-    public void OnStart(DateTimeOffset now, Release release, IReadOnlyList<Release> up)
+    public void OnStart(DateTimeOffset now, Release release, IReadOnlyList<Release> running)
     {
-        var continuesSameRelease = !release.IsOld && Latest(static _ => true) is [var only] && only == release;
+        var continuesSameRelease = !release.IsOld && GetRecentReleases(static _ => true) is [var only] && only == release;
         if (continuesSameRelease)
-            _due.UnionWith(_outage.Where(release.Has).TakeLast(rule == MissedRuns.RunAll ? int.MaxValue : 1));
+            _due.UnionWith(_outage.Where(release.IsDueAt).TakeLast(rule == MissedRuns.RunAll ? int.MaxValue : 1));
 
         // The last run of an old host shows that the schedule has changed.
-        var isFirstNewHost = !release.IsOld && up.All(static other => other.IsOld);
+        var isFirstNewHost = !release.IsOld && running.All(static other => other.IsOld);
         if (isFirstNewHost
             && _runs.LastOrDefault() is { Release.IsOld: true } last
-            && !release.Has(last.Occurrence)
+            && !release.IsDueAt(last.Occurrence)
             && !WasNewHostUpSince(last.Occurrence))
         {
             _allowed.RemoveWhere(time => time > last.Occurrence && !_due.Contains(time));
@@ -62,14 +62,14 @@ internal sealed class Ledger(MissedRuns rule)
             .Where(time => completions.GetValueOrDefault(time) != 1)
             .Select(time => $"{time:HH:mm} is complete {completions.GetValueOrDefault(time)} times");
         var unexpectedRuns = _runs.DistinctBy(run => run.Occurrence)
-            .Where(run => !run.Release.IsOld && !(run.Release.Has(run.Occurrence) && _allowed.Contains(run.Occurrence)))
+            .Where(run => !run.Release.IsOld && !(run.Release.IsDueAt(run.Occurrence) && _allowed.Contains(run.Occurrence)))
             .Select(run => $"{run.Occurrence:HH:mm} was not due, but {run.Release} ran it");
         return completionFaults.Concat(unexpectedRuns);
     }
 
     private bool WasNewHostUpSince(DateTimeOffset time) => _lastUp.Any(host => !host.Key.IsOld && host.Value >= time);
 
-    private Release[] Latest(Func<Release, bool> filter)
+    private Release[] GetRecentReleases(Func<Release, bool> filter)
     {
         var hosts = _lastUp.Where(host => filter(host.Key)).ToList();
         return [.. hosts.Where(host => hosts.Max(other => other.Value) - host.Value <= MaxRecordAge).Select(host => host.Key)];

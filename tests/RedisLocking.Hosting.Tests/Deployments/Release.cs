@@ -8,7 +8,7 @@ internal sealed record Release(int Divisor, int Remainder, bool IsOld)
 {
     public string Cron => $"{Remainder}-59/{Divisor} * * * *";
 
-    public static Release Choose(Random random) => new(Divisor: random.Next(3, 7), Remainder: random.Next(2), IsOld: random.Next(5) == 0);
+    public static Release CreateRandom(Random random) => new(Divisor: random.Next(3, 7), Remainder: random.Next(2), IsOld: random.Next(5) == 0);
 
-    public bool Has(DateTimeOffset time) => time.Minute % Divisor == Remainder;
+    public bool IsDueAt(DateTimeOffset time) => time.Minute % Divisor == Remainder;
 }

@@ -5,7 +5,7 @@ namespace RedisLocking.Hosting.Tests.Jobs;
 
 public sealed partial class CronJobTests
 {
-    private const string TwoApplications = "is also scheduled by";
+    private const string TwoApplicationsWarning = "is also scheduled by";
 
     [Theory]
     [InlineData("Shop", "00:00 #2")]
@@ -17,9 +17,9 @@ public sealed partial class CronJobTests
 
         await using var server = await StartAsAsync(application, "5 * * * *");
 
-        await UntilDueAsync(5, server);
+        await WaitUntilNextDueAsync(5, server);
         _runs.SingleOrDefault().ShouldBe(run);
-        server.Log.Count(TwoApplications).ShouldBe(run is null ? 1 : 0);
+        server.Log.Count(TwoApplicationsWarning).ShouldBe(run is null ? 1 : 0);
     }
 
     [Theory]
@@ -28,38 +28,38 @@ public sealed partial class CronJobTests
     public async Task Two_applications_with_the_same_job_name_each_log_one_warning_per_hour(string application, string environment)
     {
         await using var shop = await StartAsAsync("Shop", EachMinute);
-        await UntilDueAsync(1, shop);
+        await WaitUntilNextDueAsync(1, shop);
         await using var other = await StartAsAsync(application, EachMinute, environment);
 
         await AdvanceAsync(3, shop, other);
 
         shop.Log.Count($"Job 'report' of 'Shop' (Production) is also scheduled by '{application}' ({environment})").ShouldBe(1);
-        other.Log.Count(TwoApplications).ShouldBe(1);
+        other.Log.Count(TwoApplicationsWarning).ShouldBe(1);
     }
 
     [Fact]
     public async Task NamePrefix_separates_the_jobs_of_two_applications()
     {
         await using var shop = await StartAsAsync("Shop", EachMinute);
-        await using var billing = await StartAsAsync("Billing", EachMinute, all: options => options.NamePrefix = "billing:");
+        await using var billing = await StartAsAsync("Billing", EachMinute, configureScheduler: options => options.NamePrefix = "billing:");
 
         await AdvanceAsync(1, shop, billing);
 
         _runs.ShouldBe(["00:01 #1", "00:01 #1"]);
         (await _locks.Job("billing:report").GetStatusAsync()).StartedBy!.Application.ShouldBe("Billing");
-        (shop.Log.Count(TwoApplications) + billing.Log.Count(TwoApplications)).ShouldBe(0);
+        (shop.Log.Count(TwoApplicationsWarning) + billing.Log.Count(TwoApplicationsWarning)).ShouldBe(0);
     }
 
     [Fact]
     public async Task No_warning_is_logged_if_applications_intentionally_share_a_job()
     {
-        await using var web = await StartAsAsync("Web", "@every_minute", all: options => options.Application = "shop");
+        await using var web = await StartAsAsync("Web", "@every_minute", configureScheduler: options => options.Application = "shop");
         await using var worker = await StartAsAsync("Worker", EachMinute, "Canary", options => options.Application = "shop");
 
         await AdvanceAsync(2, web, worker);
 
         _runs.ShouldBe(["00:01 #1", "00:02 #1"]);
-        web.Log.Lines.Concat(worker.Log.Lines).ShouldNotContain(line => line.Contains(TwoApplications) || line.Contains(TwoSchedules));
+        web.Log.Lines.Concat(worker.Log.Lines).ShouldNotContain(line => line.Contains(TwoApplicationsWarning) || line.Contains(TwoSchedulesWarning));
     }
 
     [Fact]
@@ -68,15 +68,15 @@ public sealed partial class CronJobTests
         (await GetStartupErrorAsync(options => options.NamePrefix = new string('a', 2_000))).ShouldStartWith("JobSchedulerOptions.NamePrefix is invalid.");
         (await GetStartupErrorAsync(options => options.Application = " ")).ShouldStartWith("JobSchedulerOptions.Application is invalid.");
 
-        async Task<string> GetStartupErrorAsync(Action<JobSchedulerOptions> all) =>
-            (await Should.ThrowAsync<InvalidOperationException>(() => StartAsAsync("Shop", EachMinute, all: all))).Message;
+        async Task<string> GetStartupErrorAsync(Action<JobSchedulerOptions> configureScheduler) =>
+            (await Should.ThrowAsync<InvalidOperationException>(() => StartAsAsync("Shop", EachMinute, configureScheduler: configureScheduler))).Message;
     }
 
-    private Task<CronServer> StartAsAsync(string application, string cron, string environment = "Production", Action<JobSchedulerOptions>? all = null) =>
+    private Task<CronServer> StartAsAsync(string application, string cron, string environment = "Production", Action<JobSchedulerOptions>? configureScheduler = null) =>
         CronServer.StartAsync(_locks, _time, cron, Succeed, build: builder =>
         {
             builder.Environment.ApplicationName = application;
             builder.Environment.EnvironmentName = environment;
-            builder.Services.Configure(all ?? (_ => { }));
+            builder.Services.Configure(configureScheduler ?? (_ => { }));
         });
 }

@@ -22,7 +22,7 @@ public sealed partial class CronJobTests
             _time.Advance(TimeSpan.FromSeconds(10));
         }
 
-        await UntilDueAsync(2, server);
+        await WaitUntilNextDueAsync(2, server);
         _runs.ShouldBe(["00:01 #1", "00:01 #2", "00:01 #3"]);
         server.Log.Count("Job 'report' is abandoned for 2030-01-01 00:01:00Z, because 3 attempts failed").ShouldBe(1);
     }
@@ -39,7 +39,7 @@ public sealed partial class CronJobTests
 
         await old.StopAsync();
 
-        await UntilDueAsync(2, deployed);
+        await WaitUntilNextDueAsync(2, deployed);
         _runs.ShouldBe(["00:01 #1", "00:01 #1"]);
         old.Log.Count("failed").ShouldBe(0);
     }
@@ -58,7 +58,7 @@ public sealed partial class CronJobTests
         outage.Dispose();
         _time.Advance(TimeSpan.FromSeconds(30));
 
-        await UntilDueAsync(2, server);
+        await WaitUntilNextDueAsync(2, server);
         _runs.ShouldBe(["00:01 #1"]);
     }
 
@@ -79,7 +79,7 @@ public sealed partial class CronJobTests
         outage!.Dispose();
         _time.Advance(TimeSpan.FromSeconds(1));
 
-        await UntilDueAsync(2, server);
+        await WaitUntilNextDueAsync(2, server);
         _runs.ShouldBe(["00:01 #1"]);
     }
 
@@ -98,7 +98,7 @@ public sealed partial class CronJobTests
         await _time.UntilArmedAsync(3);
         _time.Advance(TimeSpan.FromSeconds(30));
 
-        await UntilDueAsync(2, server);
+        await WaitUntilNextDueAsync(2, server);
         _runs.ShouldBe(["00:01 #1", "00:01 #2"]);
         server.Log.Count("in attempt 1 of 3").ShouldBe(1);
         server.Log.Count("after its cancellation").ShouldBe(1);
@@ -125,6 +125,6 @@ public sealed partial class CronJobTests
         planner.MarkFinished(Midnight.AddDays(30));
 
         var emptyRecord = new JobStatus(Midnight, LastStarted: null, Attempts: 0, LastCompleted: null, LastSuccess: null);
-        planner.Next(emptyRecord, since: Midnight).Occurrence.ShouldBe(Midnight + Minute);
+        planner.SelectNext(emptyRecord, since: Midnight).Occurrence.ShouldBe(Midnight + Minute);
     }
 }

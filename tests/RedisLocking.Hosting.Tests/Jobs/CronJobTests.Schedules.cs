@@ -7,7 +7,7 @@ namespace RedisLocking.Hosting.Tests.Jobs;
 
 public sealed partial class CronJobTests
 {
-    private const string TwoSchedules = "on another. While both are up";
+    private const string TwoSchedulesWarning = "on another. While both are up";
 
     [Theory]
     [InlineData("2 * * * *", "UTC", 62)]
@@ -19,7 +19,7 @@ public sealed partial class CronJobTests
 
         await using var deployed = await StartWithRunAllAsync(cron, zone);
 
-        await UntilDueAsync(next, deployed);
+        await WaitUntilNextDueAsync(next, deployed);
         _runs.ShouldBe(["00:01 #1"]);
         deployed.Log.Count($"was 1 * * * * (UTC), and is {cron} ({zone}) on this instance").ShouldBe(1);
     }
@@ -35,7 +35,7 @@ public sealed partial class CronJobTests
 
         await using var deployed = await StartWithRunAllAsync(cron, zone);
 
-        await UntilDueAsync(61, deployed);
+        await WaitUntilNextDueAsync(61, deployed);
         _runs.Skip(1).SingleOrDefault().ShouldBe(run);
         deployed.Log.Count("is not complete for 2030-01-01 00:20:00Z").ShouldBe(run is null ? 1 : 0);
     }
@@ -52,7 +52,7 @@ public sealed partial class CronJobTests
 
         await using var deployed = await CronServer.StartAsync(_locks, _time, cron, Succeed);
 
-        await UntilDueAsync(next, deployed);
+        await WaitUntilNextDueAsync(next, deployed);
         _runs.ShouldBe(run is null ? ["00:01 #1"] : ["00:01 #1", run]);
     }
 
@@ -63,7 +63,7 @@ public sealed partial class CronJobTests
     {
         await RunUntilHalfPastAsync(previous);
         await using (var first = await CronServer.StartAsync(_locks, _time, cron, Succeed))
-            await UntilDueAsync(40, first);
+            await WaitUntilNextDueAsync(40, first);
         _time.Advance(15 * Minute);
 
         await using var again = await CronServer.StartAsync(_locks, _time, cron, Succeed);
@@ -81,7 +81,7 @@ public sealed partial class CronJobTests
         var now = Midnight + Minute + TimeSpan.FromSeconds(1);
         var status = new JobStatus(now, LastStarted: Midnight, Attempts: 2, LastCompleted: Midnight, LastSuccess: now) { StartedBy = own };
 
-        new CronPlanner(own, CronSchedule.Parse(cron, "UTC"), MissedRuns.Skip).Next(status, since: Midnight).Occurrence.ShouldBe(Midnight + (next * Minute));
+        new CronPlanner(own, CronSchedule.Parse(cron, "UTC"), MissedRuns.Skip).SelectNext(status, since: Midnight).Occurrence.ShouldBe(Midnight + (next * Minute));
     }
 
     [Fact]
@@ -89,15 +89,15 @@ public sealed partial class CronJobTests
     {
         await using (var staying = await CronServer.StartAsync(_locks, _time, "20 * * * *", Succeed))
         {
-            await UntilDueAsync(20, staying);
+            await WaitUntilNextDueAsync(20, staying);
             await using var canary = await CronServer.StartAsync(_locks, _time, "50 * * * *", Succeed);
-            await UntilDueAsync(50, canary);
+            await WaitUntilNextDueAsync(50, canary);
         }
 
         _time.Advance(30 * Minute);
         await using var restarted = await CronServer.StartAsync(_locks, _time, "20 * * * *", Succeed);
 
-        await UntilDueAsync(80, restarted);
+        await WaitUntilNextDueAsync(80, restarted);
         _runs.ShouldBe(["00:20 #1"]);
     }
 
@@ -110,7 +110,7 @@ public sealed partial class CronJobTests
 
         await using var restarted = await CronServer.StartAsync(_locks, _time, "1,20 * * * *", Succeed);
 
-        await UntilDueAsync(61, restarted);
+        await WaitUntilNextDueAsync(61, restarted);
         restarted.Log.Count("is not complete for 2030-01-01 00:20:00Z").ShouldBe(1);
     }
 
@@ -128,7 +128,7 @@ public sealed partial class CronJobTests
             _time.Advance(TimeSpan.FromSeconds(5));
         }
 
-        await UntilDueAsync(4, server);
+        await WaitUntilNextDueAsync(4, server);
         _runs.ShouldBe(["00:01 #1", "00:03 #1"]);
     }
 
@@ -136,16 +136,16 @@ public sealed partial class CronJobTests
     public async Task Warning_is_logged_if_two_instances_have_different_schedules()
     {
         await using var odd = await CronServer.StartAsync(_locks, _time, "1-59/2 * * * *", Succeed);
-        await UntilDueAsync(1, odd);
+        await WaitUntilNextDueAsync(1, odd);
         await using var even = await CronServer.StartAsync(_locks, _time, "*/2 * * * *", Succeed);
-        await UntilDueAsync(2, even);
+        await WaitUntilNextDueAsync(2, even);
         await _time.UntilArmedAsync(2);
 
         _time.Advance(Minute / 2);
-        await UntilDueAsync(3, odd);
+        await WaitUntilNextDueAsync(3, odd);
         _time.Advance(Minute / 2);
 
-        await Eventually.BecomesTrueAsync(() => (odd.Log.Count(TwoSchedules), even.Log.Count(TwoSchedules)) == (1, 1), "both servers warn");
+        await Eventually.BecomesTrueAsync(() => (odd.Log.Count(TwoSchedulesWarning), even.Log.Count(TwoSchedulesWarning)) == (1, 1), "both servers warn");
     }
 
     [Theory]
@@ -212,11 +212,11 @@ public sealed partial class CronJobTests
 
     private async Task AdvanceAsync(int minutes, params CronServer[] servers)
     {
-        await UntilDueAsync(1, servers);
+        await WaitUntilNextDueAsync(1, servers);
         for (var minute = 1; minute <= minutes; minute++)
         {
             _time.Advance(Minute);
-            await UntilDueAsync(minute + 1, servers);
+            await WaitUntilNextDueAsync(minute + 1, servers);
         }
     }
 }

@@ -42,7 +42,7 @@ public sealed partial class CronJobTests
 
         await using var server = await CronServer.StartAsync(_locks, _time, "@hourly", Succeed, options => options.MissedRuns = MissedRuns.Skip);
 
-        await UntilDueAsync(60, server);
+        await WaitUntilNextDueAsync(60, server);
         server.Log.Count("with a delay of 00:10:00, although MissedRuns is Skip").ShouldBe(1);
     }
 

@@ -35,7 +35,7 @@ public sealed partial class CronJobTests : IDisposable
         for (var minute = 1; minute <= 3; minute++)
         {
             _time.Advance(Minute);
-            await UntilDueAsync(minute + 1, a, b, c);
+            await WaitUntilNextDueAsync(minute + 1, a, b, c);
         }
 
         _runs.ShouldBe(["00:01 #1", "00:02 #1", "00:03 #1"]);
@@ -51,7 +51,7 @@ public sealed partial class CronJobTests : IDisposable
 
         await using var server = await CronServer.StartAsync(_locks, instanceClock, EachMinute, Succeed);
 
-        await UntilDueAsync(1, server);
+        await WaitUntilNextDueAsync(1, server);
         _runs.ShouldBeEmpty();
     }
 
@@ -59,12 +59,12 @@ public sealed partial class CronJobTests : IDisposable
     public async Task Missed_first_occurrence_runs_after_a_restart()
     {
         await using (var deployed = await StartAsync())
-            await UntilDueAsync(1, deployed);
+            await WaitUntilNextDueAsync(1, deployed);
         _time.Advance(Minute);
 
         await using var restarted = await StartAsync();
 
-        await UntilDueAsync(2, restarted);
+        await WaitUntilNextDueAsync(2, restarted);
         _runs.ShouldBe(["00:01 #1"]);
     }
 
@@ -79,7 +79,7 @@ public sealed partial class CronJobTests : IDisposable
 
         await using var server = await CronServer.StartAsync(_locks, _time, "*/10 * * * *", Succeed, options => options.MissedRuns = rule);
 
-        await UntilDueAsync(40, server);
+        await WaitUntilNextDueAsync(40, server);
         _runs.ShouldBe(expected);
         server.Log.Count("skips its missed occurrences from 2030-01-01 00:10:00Z").ShouldBe(rule == MissedRuns.RunAll ? 0 : 1);
     }
@@ -101,7 +101,7 @@ public sealed partial class CronJobTests : IDisposable
 
         end.SetResult();
 
-        await UntilDueAsync(4, a, b);
+        await WaitUntilNextDueAsync(4, a, b);
         _runs.ShouldBe(expected);
     }
 
@@ -118,7 +118,7 @@ public sealed partial class CronJobTests : IDisposable
     }
 
     /// <summary>Waits until all instances are sleeping until the specified minute.</summary>
-    private async Task UntilDueAsync(int minute, params CronServer[] servers)
+    private async Task WaitUntilNextDueAsync(int minute, params CronServer[] servers)
     {
         var due = string.Create(CultureInfo.InvariantCulture, $"next due at {Midnight.AddMinutes(minute):u}");
         await Eventually.BecomesTrueAsync(() => servers.All(server => server.Log.Count(due) == 1), $"all instances have logged '{due}'");

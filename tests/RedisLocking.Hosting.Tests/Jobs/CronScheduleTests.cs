@@ -26,7 +26,7 @@ public sealed class CronScheduleTests
         // Check each minute like a host, including during the hour that the clocks repeat.
         for (; runs.Count < expectedInUtc.Length; time.Advance(TimeSpan.FromMinutes(1)))
         {
-            var (occurrence, skipped) = planner.Next(await job.GetStatusAsync(), since: Parse(start));
+            var (occurrence, skipped) = planner.SelectNext(await job.GetStatusAsync(), since: Parse(start));
             skipped.ShouldBeNull();
             if (occurrence <= time.GetUtcNow())
                 await job.RunOnceAsync(occurrence, (_, _) => Task.Run(() => runs.Add(time.GetUtcNow())));

@@ -41,7 +41,7 @@ public sealed class ScheduleOracleTests
             var expression = CronExpression.Parse(text, text.Split(' ').Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard);
             var expected = expression.GetOccurrences(ScheduleOracle.Start, ScheduleOracle.End, zone, fromInclusive: false, toInclusive: true);
 
-            FindDifference(CronSchedule.Parse(text, zoneName).Between(ScheduleOracle.Start, ScheduleOracle.End), expected).ShouldBeNull(text);
+            FindDifference(CronSchedule.Parse(text, zoneName).GetOccurrences(ScheduleOracle.Start, ScheduleOracle.End), expected).ShouldBeNull(text);
         }
     }
 
@@ -50,7 +50,7 @@ public sealed class ScheduleOracleTests
         var schedule = CronSchedule.Parse(reference.Expression, oracle.Zone.Id);
         var expected = oracle.Find(reference);
         var where = $"{reference.Expression} in {oracle.Zone.Id}";
-        FindDifference(schedule.Between(ScheduleOracle.Start, ScheduleOracle.End), expected).ShouldBeNull(where);
+        FindDifference(schedule.GetOccurrences(ScheduleOracle.Start, ScheduleOracle.End), expected).ShouldBeNull(where);
 
         // A host can query the schedule at any time, not only at an occurrence.
         DateTimeOffset[] sorted = [.. expected];

@@ -35,11 +35,11 @@ public sealed class ThreeServersTests
         using var completions = new RecordedCompletions();
         using var end = new CancellationTokenSource();
         var first = DateTimeOffset.UtcNow.ToUnixTimeSeconds() - due;
-        await redis.CliAsync("HMSET", "locks:{report}:job", "started", Text(first - 1), "completed", Text(first - 1));
+        await redis.CliAsync("HMSET", "locks:{report}:job", "started", Format(first - 1), "completed", Format(first - 1));
         await completions.WatchAsync(redis);
 
         Task[] servers = [.. Enumerable.Range(0, 3)
-            .Select(minutes => ServeAsync(() => WorkerProcess.StartAsync(redis, "job", scheduler, Text(minutes * 60_000), Text(first)), first, end.Token))];
+            .Select(minutes => ServeAsync(() => WorkerProcess.StartAsync(redis, "job", scheduler, Format(minutes * 60_000), Format(first)), first, end.Token))];
         try
         {
             await Eventually.BecomesTrueAsync(() => completions.Occurrences.Contains(first + Count - 1) || servers.Any(server => server.IsFaulted),
@@ -56,7 +56,7 @@ public sealed class ThreeServersTests
         _runs.Count(number => number == 90).ShouldBeGreaterThanOrEqualTo(3);
     }
 
-    private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
+    private static string Format(long number) => number.ToString(CultureInfo.InvariantCulture);
 
     // Starts the process again after each kill.
     private async Task ServeAsync(Func<Task<WorkerProcess>> start, long first, CancellationToken end)
@@ -89,7 +89,7 @@ public sealed class ThreeServersTests
                 if (fault == Fault.Stop)
                 {
                     worker.Pause();
-                    await Eventually.BecomesTrueAsync(() => RunsSoFar() > runs, "another server has taken over", TimeSpan.FromMinutes(2));
+                    await Eventually.BecomesTrueAsync(() => GetRunCount() > runs, "another server has taken over", TimeSpan.FromMinutes(2));
                     worker.Resume();
                 }
 
@@ -113,7 +113,7 @@ public sealed class ThreeServersTests
         }
     }
 
-    private int RunsSoFar()
+    private int GetRunCount()
     {
         lock (_gate)
             return _runs.Count;

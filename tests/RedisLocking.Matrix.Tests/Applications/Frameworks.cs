@@ -65,7 +65,7 @@ internal static class Frameworks
         if (application is { HasPages: true, Routing: Routing.TwoRoutesOfOneBuilder })
         {
             foreach (var endpoint in plan.Endpoints)
-                mvc.AddRazorPagesOptions(options => options.Conventions.AddPageRoute($"/{endpoint.Name}/Run", endpoint.Pattern("again")));
+                mvc.AddRazorPagesOptions(options => options.Conventions.AddPageRoute($"/{endpoint.Name}/Run", endpoint.GetRoutePattern("again")));
         }
     }
 

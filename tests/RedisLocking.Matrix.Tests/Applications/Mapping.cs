@@ -121,7 +121,7 @@ internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bo
             var handler = (Delegate)type.GetProperty("Handler")!.GetValue(null)!;
             foreach (var prefix in prefixes)
             {
-                var builder = target.MapPost(endpoint.Pattern(prefix), handler).DisableAntiforgery();
+                var builder = target.MapPost(endpoint.GetRoutePattern(prefix), handler).DisableAntiforgery();
                 AddConventionAndFilter(builder);
                 AttachToEndpoint(builder, type);
             }

@@ -47,7 +47,7 @@ internal sealed class RunningApplication : IAsyncDisposable
             builder.Host.UseServiceProviderFactory(new AutofacServiceProviderFactory());
 
         List<ServiceDescriptor> registeredBefore = [.. builder.Services];
-        if (usesLocking && plan.Application.IsRecommended)
+        if (usesLocking && plan.Application.UsesAddRedisLocks)
             builder.AddRedisLocks().Services.AddInMemoryLocking();
         else if (usesLocking)
             builder.Services.AddInMemoryLocking().AddEndpointLocking();

@@ -39,7 +39,7 @@ internal sealed partial class TestRequest
         {
             var routeSegment = _routeValue is null ? "" : $"/{Uri.EscapeDataString(_routeValue)}";
             var query = _query.Count == 0 ? "" : $"?{UrlEncode(_query)}";
-            return $"{_cell.Application.Prefix(_cell.Entrance)}/{_cell.Endpoint.Name}/Run{routeSegment}{query}";
+            return $"{_cell.Application.GetRoutePrefix(_cell.Entrance)}/{_cell.Endpoint.Name}/Run{routeSegment}{query}";
         }
     }
 

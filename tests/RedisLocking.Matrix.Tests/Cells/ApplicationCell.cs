@@ -70,7 +70,7 @@ internal sealed record ApplicationCell(
 {
     public bool UsesMvcRouter => Hosting is Hosting.UseMvcAttributeRoutes or Hosting.UseMvcConventionalRoutes or Hosting.UseMvcPages;
 
-    public bool IsRecommended => Pipeline is Pipeline.AddRedisLocks or Pipeline.AddRedisLocksAndUseLocking;
+    public bool UsesAddRedisLocks => Pipeline is Pipeline.AddRedisLocks or Pipeline.AddRedisLocksAndUseLocking;
 
     public bool HasPages => Hosting is Hosting.Pages or Hosting.UseMvcPages;
 
@@ -101,7 +101,7 @@ internal sealed record ApplicationCell(
 
     public string JsonName => JsonSettings is Binding.SnakeCase or Binding.AllJsonSettings ? "item_id" : "itemId";
 
-    public string Prefix(Entrance entrance) => (Routing, entrance) switch
+    public string GetRoutePrefix(Entrance entrance) => (Routing, entrance) switch
     {
         (Routing.NestedGroups, _) => "/outer/inner",
         (_, Entrance.SecondRoute) => "/again",

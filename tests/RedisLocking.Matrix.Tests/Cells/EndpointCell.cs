@@ -55,7 +55,7 @@ internal sealed record EndpointCell(
     public LockedAttribute Lock => NeverRejects ? new($"v:{Placeholder}") : new($"v:{Placeholder}") { WhenValueIsMissing = WhenMissing };
 
     /// <summary>Gets a value indicating whether invalid requests must also receive the same response as without RedisLocking.</summary>
-    public bool NeverRejects => Application.IsRecommended && WhenMissing is WhenValueIsMissing.Proceed;
+    public bool NeverRejects => Application.UsesAddRedisLocks && WhenMissing is WhenValueIsMissing.Proceed;
 
     /// <summary>Gets the carrier that matches the placeholder's source.</summary>
     public Carrier DefaultCarrier => Shape switch
@@ -84,11 +84,11 @@ internal sealed record EndpointCell(
 
     private bool HasFormPrefix => Application.Hosting is not (Hosting.MinimalApi or Hosting.FastEndpoints);
 
-    public string Pattern(string prefix = "") => $"{prefix}/{Name}/Run/{RouteParameter}".TrimEnd('/');
+    public string GetRoutePattern(string prefix = "") => $"{prefix}/{Name}/Run/{RouteParameter}".TrimEnd('/');
 
     /// <summary>Gets the route that's passed to <c>ForRoute</c>.</summary>
     public string GetFullRoute(Entrance entrance) =>
-        Application.HasConventionalRoutes ? $"{Application.Prefix(entrance)}/{Name}/Run" : Pattern(Application.Prefix(entrance));
+        Application.HasConventionalRoutes ? $"{Application.GetRoutePrefix(entrance)}/{Name}/Run" : GetRoutePattern(Application.GetRoutePrefix(entrance));
 
     public override string ToString() =>
         $"{Application}; {Shape}, {Kind}, {Placeholder}, {WhenMissing}, {Returns}{(Accepts is Accepts.AnyContentType ? $", {Accepts}" : "")}";

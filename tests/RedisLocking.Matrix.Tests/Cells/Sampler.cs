@@ -25,7 +25,7 @@ internal sealed class Sampler(int seed)
 
     private readonly Random _random = new(seed);
 
-    public List<Plan> Plans() => [.. CreateBindingPlans(), .. CreateRoutingPlans(), .. CreateSideEffectPlans()];
+    public List<Plan> CreatePlans() => [.. CreateBindingPlans(), .. CreateRoutingPlans(), .. CreateSideEffectPlans()];
 
     /// <summary>Crosses hosting, binding, shape, missing value and carrier. Each application has a lock on every route.</summary>
     private IEnumerable<Plan> CreateBindingPlans()
@@ -59,7 +59,7 @@ internal sealed class Sampler(int seed)
     private IEnumerable<Plan> CreateSideEffectPlans()
     {
         var candidates = Applications.Where(cell =>
-            cell is { IsRecommended: true, Binding: Binding.Default, SharesTemplate: false, OmitsSecondRoute: false }
+            cell is { UsesAddRedisLocks: true, Binding: Binding.Default, SharesTemplate: false, OmitsSecondRoute: false }
             && (cell.Hosting is Hosting.MinimalApi || (cell.HasControllers && cell.Routing is Routing.TwoRoutesOfTwoBuilders)));
         foreach (var application in PickOnePerKey(candidates, cell => (cell.Hosting, cell.Filtering)))
         {

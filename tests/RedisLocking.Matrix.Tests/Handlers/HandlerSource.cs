@@ -35,8 +35,8 @@ internal sealed class HandlerSource(EndpointCell endpoint)
     };
 
     private string[] Routes => _application.Routing is Routing.TwoRoutesOfOneBuilder
-        ? [endpoint.Pattern(), endpoint.Pattern("/again")]
-        : [endpoint.Pattern()];
+        ? [endpoint.GetRoutePattern(), endpoint.GetRoutePattern("/again")]
+        : [endpoint.GetRoutePattern()];
 
     private string Parameter => $"{Source} {(HasModel ? $"{_name}Input input" : $"{_type} itemId")}";
 

@@ -20,7 +20,7 @@ internal static class Allowances
         ("a brace or a control character", [400], (request, _) => IsRejectedByLegacySetup(request, Spelling.WithBrace, Spelling.WithControlCharacter)),
         ("a name that is too long", [400], (request, _) => IsRejectedByLegacySetup(request, Spelling.TooLong)),
         ("a body above MaxBodyBytes", [413],
-            (request, _) => request.Carrier.IsLarge() && (!request.Application.IsRecommended || HidesArguments(request))),
+            (request, _) => request.Carrier.IsLarge() && (!request.Application.UsesAddRedisLocks || HidesArguments(request))),
         ("a value that is sent twice", [400],
             (request, value) => request.Carrier.IsTwice() && (request.Endpoint.Kind is not Kind.NumberList || value is null)),
         ("a body that the binder cannot read either", [400, 415], (request, value) => value is null && HasUnbindableBody(request)),
@@ -40,7 +40,7 @@ internal static class Allowances
         application.OmitsSecondRoute && failure.Message.Contains("ForRoute", StringComparison.Ordinal);
 
     /// <summary>Finds the startup log entry that reports that this handler might run without its lock.</summary>
-    public static LogLine? Notice(RequestCell request, StartupLog log) =>
+    public static LogLine? FindNotice(RequestCell request, StartupLog log) =>
         log.FindEntries(request.Endpoint).OrderByDescending(line => line.Level).FirstOrDefault(line =>
             line.Level >= LogLevel.Warning
             || (ChangesHiddenValue(request) && line.Text.Contains(request.Endpoint.Placeholder, StringComparison.OrdinalIgnoreCase)));
@@ -48,7 +48,7 @@ internal static class Allowances
     /// <summary>
     /// Returns the reason that a log entry is acceptable instead of the lock, or null. Without this list, a warning for every endpoint would pass.
     /// </summary>
-    public static string? ReasonForNotice(RequestCell request, LogLine notice) => request switch
+    public static string? FindReasonForNotice(RequestCell request, LogLine notice) => request switch
     {
         { Application.OmitsSecondRoute: true, Entrance: Entrance.SecondRoute } when notice.Level >= LogLevel.Error =>
             "a second route that ForRoute does not select",
@@ -58,7 +58,7 @@ internal static class Allowances
     };
 
     private static bool IsRejectedByLegacySetup(RequestCell request, params Spelling[] spellings) =>
-        !request.Application.IsRecommended && spellings.Contains(request.Spelling);
+        !request.Application.UsesAddRedisLocks && spellings.Contains(request.Spelling);
 
     private static bool IsNeverRejected(RequestCell request) =>
         request.Endpoint.NeverRejects && !HidesArguments(request) && request.Application is not { Binding: Binding.OwnBinder, Hosting: Hosting.MinimalApi };

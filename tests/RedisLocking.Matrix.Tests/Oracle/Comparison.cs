@@ -33,7 +33,7 @@ internal sealed class Comparison(Plan plan, Report report)
                 CheckChangedResponse(cell, values.FirstOrDefault(), uncontended, $"{request}\nbaseline: {baseline}\nlocked: {uncontended}");
 
             // A lock name with a long value is valid only with AddRedisLocks.
-            foreach (var value in values.Where(value => value.Length < LongValueLength || plan.Application.IsRecommended))
+            foreach (var value in values.Where(value => value.Length < LongValueLength || plan.Application.UsesAddRedisLocks))
                 await ContendAsync(locked, cell, request, value, uncontended);
         }
 
@@ -118,9 +118,9 @@ internal sealed class Comparison(Plan plan, Report report)
 
     private void CheckUnlockedRun(RequestCell cell, StartupLog log, string details)
     {
-        if (Allowances.Notice(cell, log) is not { } notice)
+        if (Allowances.FindNotice(cell, log) is not { } notice)
             report.Fail(Fault.RunsUnlockedSilently, cell, details);
-        else if (Allowances.ReasonForNotice(cell, notice) is { } reason)
+        else if (Allowances.FindReasonForNotice(cell, notice) is { } reason)
             report.Allow($"unlocked after a notice: {reason}");
         else
             report.Fail(Fault.RunsUnlockedAfterWarning, cell, $"{details}\nstartup log: {notice.Text}");

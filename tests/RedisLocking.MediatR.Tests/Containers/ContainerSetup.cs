@@ -55,11 +55,11 @@ internal sealed record ContainerSetup(bool UsesHostBuilder, ContainerKind Contai
                 services.AddTestLocking();
                 break;
             case SetupCall.AddMediatR:
-                services.AddMediatR(configuration => WithoutScanning(configuration));
+                services.AddMediatR(configuration => DisableScanning(configuration));
                 break;
             case SetupCall.AddMediatRWithSteps:
                 services.AddMediatR(configuration =>
-                    WithoutScanning(configuration).AddOpenBehavior(typeof(AddedInMediatR<,>)).AddOpenRequestPostProcessor(typeof(PostProcessor<,>)));
+                    DisableScanning(configuration).AddOpenBehavior(typeof(AddedInMediatR<,>)).AddOpenRequestPostProcessor(typeof(PostProcessor<,>)));
                 break;
             case SetupCall.Add:
                 services.AddTransient(typeof(IPipelineBehavior<,>), typeof(Added<,>));
@@ -79,7 +79,7 @@ internal sealed record ContainerSetup(bool UsesHostBuilder, ContainerKind Contai
         }
     }
 
-    public static MediatRServiceConfiguration WithoutScanning(MediatRServiceConfiguration configuration)
+    public static MediatRServiceConfiguration DisableScanning(MediatRServiceConfiguration configuration)
     {
         configuration.TypeEvaluator = _ => false;
         return configuration.RegisterServicesFromAssemblyContaining<PlainRequest>();

@@ -76,7 +76,7 @@ public sealed class GeneratedSetupTests
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.AddRedisLocks();
         ContainerSetup.AddHandlers(builder.Services.AddTestLocking().AddSingleton<PipelineTrace>().AddSingleton<ILoggerFactory>(log));
-        builder.Services.AddMediatR(configuration => ContainerSetup.WithoutScanning(configuration).AddOpenBehavior(typeof(Added<,>)).AddLocking());
+        builder.Services.AddMediatR(configuration => ContainerSetup.DisableScanning(configuration).AddOpenBehavior(typeof(Added<,>)).AddLocking());
         using var host = builder.Build();
 
         (await SendAsync(host, new OrderRequest(1))).ShouldBe([("Added", false), ("TracedHandler", true)]);

@@ -14,7 +14,7 @@ public sealed class OutageTests : IAsyncDisposable
     {
         _app.Handle<Pay, string>(_ => _app.Accessor.Lease is null ? "paid without a lock" : "paid");
         _app.Services.AddSingleton<ILockProvider, UnavailableLockProvider>()
-            .AddSingleton<ILoggerFactory>(new ListedLogs(_log));
+            .AddSingleton<ILoggerFactory>(new ListLoggerFactory(_log));
     }
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();

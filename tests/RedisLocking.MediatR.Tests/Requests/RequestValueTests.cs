@@ -44,13 +44,13 @@ public sealed class RequestValueTests : IAsyncDisposable
     {
         _app.Handle<NewList, string>(async (_, _) =>
         {
-            await _app.Step("write")();
+            await _app.CreateStep("write")();
             return _app.Accessor.Lease?.Name.Value!;
         });
 
         (await _app.Sender.Send(new NewList(title))).ShouldBe(title);
 
-        _app.Database().Steps.ShouldBe(steps);
+        _app.GetDatabase().Steps.ShouldBe(steps);
     }
 
     [Locked("price:{Amount}")]

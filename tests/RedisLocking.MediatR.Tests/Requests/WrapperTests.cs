@@ -46,11 +46,11 @@ public sealed class WrapperTests : IAsyncDisposable
     [Fact]
     public async Task The_transaction_belongs_to_the_inner_request()
     {
-        _afterInner = _app.Step("wrapper");
+        _afterInner = _app.CreateStep("wrapper");
 
-        await _app.Sender.Send(Wrap(new Fence("a", _app.Step("write"))));
+        await _app.Sender.Send(Wrap(new Fence("a", _app.CreateStep("write"))));
 
-        _app.Database().Steps.ShouldBe("begin, guard a, write, commit, wrapper");
+        _app.GetDatabase().Steps.ShouldBe("begin, guard a, write, commit, wrapper");
     }
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class WrapperTests : IAsyncDisposable
     public async Task Error_is_logged_when_Inner_refers_to_a_collection_or_scalar()
     {
         List<string> log = [];
-        _app.Services.AddSingleton<ILoggerFactory>(new ListedLogs(log));
+        _app.Services.AddSingleton<ILoggerFactory>(new ListLoggerFactory(log));
         _app.Handle<Batch, string>(_ => "").Handle<Numbered, string>(_ => "");
 
         await _app.StartAsync();

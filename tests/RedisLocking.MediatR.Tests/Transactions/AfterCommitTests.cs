@@ -19,12 +19,12 @@ public sealed class AfterCommitTests : IAsyncDisposable
     {
         await _app.Sender.Send(new Fence("a", async () =>
         {
-            await AfterCommit.RunAsync(_app.Step("mail"));
-            await _app.Sender.Send(new Fence("b", () => AfterCommit.RunAsync(_app.Step("event"))));
-            _app.Database().Before["event"] = () => _app.ShouldBeHeldAsync("a");
+            await AfterCommit.RunAsync(_app.CreateStep("mail"));
+            await _app.Sender.Send(new Fence("b", () => AfterCommit.RunAsync(_app.CreateStep("event"))));
+            _app.GetDatabase().Before["event"] = () => _app.ShouldBeHeldAsync("a");
         }));
 
-        _app.Database().Steps.ShouldBe("begin, guard a, guard b, commit, mail, event");
+        _app.GetDatabase().Steps.ShouldBe("begin, guard a, guard b, commit, mail, event");
     }
 
     [Theory]
@@ -32,42 +32,42 @@ public sealed class AfterCommitTests : IAsyncDisposable
     [InlineData("commit", "begin, guard a, write, commit, rollback")]
     public async Task After_commit_callback_does_not_run_after_a_rollback(string failing, string steps)
     {
-        _app.Database().FailOnce(failing, new RecordedDatabaseException());
+        _app.GetDatabase().FailOnce(failing, new RecordedDatabaseException());
 
         await Should.ThrowAsync<RecordedDatabaseException>(_app.Sender.Send(new Fence("a", async () =>
         {
-            await AfterCommit.RunAsync(_app.Step("mail"));
-            await _app.Step("write")();
+            await AfterCommit.RunAsync(_app.CreateStep("mail"));
+            await _app.CreateStep("write")();
         })));
 
-        _app.Database().Steps.ShouldBe(steps);
+        _app.GetDatabase().Steps.ShouldBe(steps);
     }
 
     [Fact]
     public async Task After_commit_failure_is_logged_and_does_not_affect_the_request_or_other_callbacks()
     {
         List<string> logs = [];
-        _app.Services.AddSingleton<ILoggerFactory>(new ListedLogs(logs));
-        _app.Database().FailOnce("mail", new IOException());
+        _app.Services.AddSingleton<ILoggerFactory>(new ListLoggerFactory(logs));
+        _app.GetDatabase().FailOnce("mail", new IOException());
 
         await _app.Sender.Send(
-            new Fence("a", () => Task.WhenAll(AfterCommit.RunAsync(_app.Step("mail")), AfterCommit.RunAsync(_app.Step("event")))));
+            new Fence("a", () => Task.WhenAll(AfterCommit.RunAsync(_app.CreateStep("mail")), AfterCommit.RunAsync(_app.CreateStep("event")))));
 
-        _app.Database().Steps.ShouldBe("begin, guard a, commit, mail, event");
+        _app.GetDatabase().Steps.ShouldBe("begin, guard a, commit, mail, event");
         logs.ShouldContain(line => line.StartsWith("RedisLocking.AfterCommit Error 108") && line.EndsWith("(IOException)"));
     }
 
     [Fact]
     public async Task After_commit_callback_outside_a_fenced_handler_runs_immediately_unless_a_transaction_is_open()
     {
-        await AfterCommit.RunAsync(_app.Step("mail"));
+        await AfterCommit.RunAsync(_app.CreateStep("mail"));
         using (var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
         {
-            await Should.ThrowAsync<InvalidOperationException>(() => AfterCommit.RunAsync(_app.Step("too early")));
+            await Should.ThrowAsync<InvalidOperationException>(() => AfterCommit.RunAsync(_app.CreateStep("too early")));
             scope.Complete();
-            await Should.ThrowAsync<InvalidOperationException>(() => AfterCommit.RunAsync(_app.Step("still too early")));
+            await Should.ThrowAsync<InvalidOperationException>(() => AfterCommit.RunAsync(_app.CreateStep("still too early")));
         }
 
-        _app.Database().Steps.ShouldBe("mail");
+        _app.GetDatabase().Steps.ShouldBe("mail");
     }
 }

@@ -27,10 +27,10 @@ internal static class FencedApp
             .AddHandler<Permit>();
     }
 
-    public static RecordedDatabase Database(this TestApp app) => app.Get<RecordedDatabase>();
+    public static RecordedDatabase GetDatabase(this TestApp app) => app.Get<RecordedDatabase>();
 
     /// <summary>Returns a handler that records the specified step.</summary>
-    public static Func<Task> Step(this TestApp app, string step) => () => app.Database().StepAsync(step);
+    public static Func<Task> CreateStep(this TestApp app, string step) => () => app.GetDatabase().StepAsync(step);
 
     private static TestApp AddHandler<TRequest>(this TestApp app)
         where TRequest : Work =>

@@ -21,11 +21,11 @@ public sealed class FencedRequestTests : IAsyncDisposable
         if (usesAddMediatRLocking)
             _app.Services.AddMediatRLocking().Remove(_app.Services.Single(service => service.ImplementationType == typeof(LockingBehavior<,>)));
         await _app.StartAsync();
-        _app.Database().Before["commit"] = () => _app.ShouldBeHeldAsync("a");
+        _app.GetDatabase().Before["commit"] = () => _app.ShouldBeHeldAsync("a");
 
-        (await _app.Sender.Send(new Fence("a", _app.Step("write")))).ShouldBe("done");
+        (await _app.Sender.Send(new Fence("a", _app.CreateStep("write")))).ShouldBe("done");
 
-        _app.Database().Steps.ShouldBe("begin, guard a, write, commit");
+        _app.GetDatabase().Steps.ShouldBe("begin, guard a, write, commit");
         await _app.ShouldBeFreeAsync("a");
     }
 
@@ -36,11 +36,11 @@ public sealed class FencedRequestTests : IAsyncDisposable
     [InlineData("commit", typeof(RecordedDatabaseException), "begin, guard a, write, commit, rollback")]
     public async Task Database_failure_is_reported_as_unavailable_only_before_the_handler_runs(string step, Type thrown, string steps)
     {
-        _app.Database().FailOnce(step, new RecordedDatabaseException());
+        _app.GetDatabase().FailOnce(step, new RecordedDatabaseException());
 
-        await Should.ThrowAsync(_app.Sender.Send(new Fence("a", _app.Step("write"))), thrown);
+        await Should.ThrowAsync(_app.Sender.Send(new Fence("a", _app.CreateStep("write"))), thrown);
 
-        _app.Database().Steps.ShouldBe(steps);
+        _app.GetDatabase().Steps.ShouldBe(steps);
         await _app.ShouldBeFreeAsync("a");
     }
 
@@ -49,15 +49,15 @@ public sealed class FencedRequestTests : IAsyncDisposable
     {
         await Should.ThrowAsync<LockLostException>(_app.Sender.Send(new ShortFence("a", LoseLeaseAsync)));
 
-        _app.Database().Steps.ShouldBe("begin, guard a, rollback");
+        _app.GetDatabase().Steps.ShouldBe("begin, guard a, rollback");
     }
 
     [Fact]
     public async Task A_committed_request_succeeds_even_if_its_policy_is_to_abort()
     {
-        _app.Database().Before["commit"] = LoseLeaseAsync;
+        _app.GetDatabase().Before["commit"] = LoseLeaseAsync;
 
-        (await _app.Sender.Send(new ShortFence("a", _app.Step("write")))).ShouldBe("done");
+        (await _app.Sender.Send(new ShortFence("a", _app.CreateStep("write")))).ShouldBe("done");
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class FencedRequestTests : IAsyncDisposable
 
         await Should.ThrowAsync<OperationCanceledException>(_app.Sender.Send(new Fence("a", sender.CancelAsync), sender.Token));
 
-        _app.Database().Steps.ShouldBe("begin, guard a, rollback");
+        _app.GetDatabase().Steps.ShouldBe("begin, guard a, rollback");
     }
 
     [Fact]
@@ -78,8 +78,8 @@ public sealed class FencedRequestTests : IAsyncDisposable
         _app.Services.AddSingleton(factory);
         await using var other = await _app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
 
-        (await _app.Sender.Send(new Fence("a", _app.Step("write")))).ShouldBe("busy");
-        _app.Database().Steps.ShouldBeEmpty();
+        (await _app.Sender.Send(new Fence("a", _app.CreateStep("write")))).ShouldBe("busy");
+        _app.GetDatabase().Steps.ShouldBeEmpty();
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class FencedRequestTests : IAsyncDisposable
         var exception = await Should.ThrowAsync<InvalidOperationException>(app.Sender.Send(new Fence("a", () => throw new FormatException())));
 
         exception.InnerException.ShouldBeOfType<FormatException>();
-        app.Database().Steps.ShouldBe("begin, guard a, rollback");
+        app.GetDatabase().Steps.ShouldBe("begin, guard a, rollback");
     }
 
     [Theory]
@@ -101,10 +101,10 @@ public sealed class FencedRequestTests : IAsyncDisposable
         _app.Services.AddSingleton<IPipelineBehavior<Fence, string>, SwallowingBehavior>()
             .AddSingleton<IPipelineBehavior<Fence, string>>(new ThrowingBehavior(afterHandler));
 
-        var exception = await Record.ExceptionAsync(() => _app.Sender.Send(new Fence("a", _app.Step("write"))));
+        var exception = await Record.ExceptionAsync(() => _app.Sender.Send(new Fence("a", _app.CreateStep("write"))));
 
         (exception?.InnerException is FormatException).ShouldBe(afterHandler);
-        _app.Database().Steps.ShouldBe(steps);
+        _app.GetDatabase().Steps.ShouldBe(steps);
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed class FencedRequestTests : IAsyncDisposable
 
         await Should.ThrowAsync<InvalidOperationException>(_app.Sender.Send(new Fence("a", () => throw new FormatException())));
 
-        _app.Database().Steps.ShouldBe("begin, guard a, rollback");
+        _app.GetDatabase().Steps.ShouldBe("begin, guard a, rollback");
     }
 
     [Fact]
@@ -153,7 +153,7 @@ public sealed class FencedRequestTests : IAsyncDisposable
         _app.Services.RemoveAll<IPipelineBehavior<Fence, string>>();
 
         (await Should.ThrowAsync<InvalidOperationException>(_app.StartAsync)).Message.ShouldEndWith("call builder.AddRedisLocks().");
-        (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new Fence("a", _app.Step("write")))))
+        (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new Fence("a", _app.CreateStep("write")))))
             .Message.ShouldContain("AddRedisLocks");
     }
 

@@ -10,7 +10,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
 {
     private readonly TestApp _app = FencedApp.Create().Stream<Rows, int>((_, _) => AsyncEnumerable.Range(1, 2));
 
-    private string Steps => _app.Database().Steps;
+    private string Steps => _app.GetDatabase().Steps;
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
@@ -19,15 +19,15 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     [InlineData(true, "rollback")]
     public async Task Nested_locks_guard_the_transaction_once_and_are_held_until_it_ends(bool fails, string end)
     {
-        _app.Database().Before[end] = () => Task.WhenAll(_app.ShouldBeHeldAsync("b"), _app.ShouldBeHeldAsync("c"), _app.ShouldBeHeldAsync("d"));
+        _app.GetDatabase().Before[end] = () => Task.WhenAll(_app.ShouldBeHeldAsync("b"), _app.ShouldBeHeldAsync("c"), _app.ShouldBeHeldAsync("d"));
 
         var failure = await Record.ExceptionAsync(() => RunInTransactionAsync(async () =>
         {
-            await SendAsync(new Plain("b", _app.Step("1")));
-            await SendAsync(new Fence("c", _app.Step("2")));
-            await SendAsync(new Fence("b", () => SendAsync(new Plain("c", _app.Step("3")))));
-            await SendAsync(new Pair("d", "b", _app.Step("4")));
-            await SendAsync(new SharingFence("a", _app.Step("5")));
+            await SendAsync(new Plain("b", _app.CreateStep("1")));
+            await SendAsync(new Fence("c", _app.CreateStep("2")));
+            await SendAsync(new Fence("b", () => SendAsync(new Plain("c", _app.CreateStep("3")))));
+            await SendAsync(new Pair("d", "b", _app.CreateStep("4")));
+            await SendAsync(new SharingFence("a", _app.CreateStep("5")));
             if (fails)
                 throw new FormatException();
         }));
@@ -51,9 +51,9 @@ public sealed class NestedTransactionTests : IAsyncDisposable
 
         await RunInTransactionAsync(async () =>
         {
-            await SendAsync(new Plain("b", _app.Step("1")));
-            await Should.ThrowAsync<LockConflictException>(SendAsync(new Pair("b", "c", _app.Step("never"))));
-            await SendAsync(new Plain("b", _app.Step("2")));
+            await SendAsync(new Plain("b", _app.CreateStep("1")));
+            await Should.ThrowAsync<LockConflictException>(SendAsync(new Pair("b", "c", _app.CreateStep("never"))));
+            await SendAsync(new Plain("b", _app.CreateStep("2")));
         });
 
         Steps.ShouldBe("begin, guard a, guard b, 1, 2, commit");
@@ -65,9 +65,9 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     [InlineData("write", typeof(InvalidOperationException))]
     public async Task A_swallowed_failure_of_a_guard_or_a_fenced_request_prevents_the_commit(string step, Type thrown)
     {
-        _app.Database().FailOnce(step, new RecordedDatabaseException());
+        _app.GetDatabase().FailOnce(step, new RecordedDatabaseException());
 
-        await Should.ThrowAsync(RunInTransactionAsync(() => Record.ExceptionAsync(() => SendAsync(new Fence("b", _app.Step("write")))).AsTask()), thrown);
+        await Should.ThrowAsync(RunInTransactionAsync(() => Record.ExceptionAsync(() => SendAsync(new Fence("b", _app.CreateStep("write")))).AsTask()), thrown);
 
         Steps.ShouldEndWith($"{step}, rollback");
         await _app.ShouldBeFreeAsync("b");
@@ -78,7 +78,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     {
         var lost = await Should.ThrowAsync<LockLostException>(RunInTransactionAsync(async () =>
         {
-            await SendAsync(new ShortPlain("b", _app.Step("write")));
+            await SendAsync(new ShortPlain("b", _app.CreateStep("write")));
             _app.Time.Advance(FencedApp.MaxHold);
         }));
 
@@ -90,8 +90,8 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     {
         await RunInTransactionAsync(() => Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Task.Run(() => SendAsync(new Fence("b", async () =>
         {
-            await _app.Database().StepAsync("read");
-            await SendAsync(new Plain("c", _app.Step("write")));
+            await _app.GetDatabase().StepAsync("read");
+            await SendAsync(new Plain("c", _app.CreateStep("write")));
         }))))));
 
         Steps.ShouldBe($"begin, guard a, guard b, read, guard c, write, {string.Concat(Enumerable.Repeat("read, write, ", 19))}commit");
@@ -108,7 +108,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
             unawaited = SendAsync(new Plain("b", async () =>
             {
                 await resume.Task;
-                await _app.Database().StepAsync("late");
+                await _app.GetDatabase().StepAsync("late");
             }));
             return Task.CompletedTask;
         });
@@ -129,7 +129,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
         var outer = RunInTransactionAsync(() => SendAsync(new Plain("b", () =>
         {
             var blocked = SendAsync(new Plain("c", () => resume.Task));
-            var queued = SendAsync(new Plain("b", _app.Step("late")));
+            var queued = SendAsync(new Plain("b", _app.CreateStep("late")));
             unawaited = Task.WhenAll(blocked, queued);
             return Task.CompletedTask;
         })));
@@ -147,7 +147,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
         var commitStarted = new TaskCompletionSource();
         var isSent = new TaskCompletionSource();
         Task? late = null;
-        _app.Database().Before["commit"] = () =>
+        _app.GetDatabase().Before["commit"] = () =>
         {
             commitStarted.TrySetResult();
             return isSent.Task;
@@ -155,11 +155,11 @@ public sealed class NestedTransactionTests : IAsyncDisposable
 
         await RunInTransactionAsync(async () =>
         {
-            await SendAsync(new Plain("b", _app.Step("1")));
+            await SendAsync(new Plain("b", _app.CreateStep("1")));
             late = Task.Run(async () =>
             {
                 await commitStarted.Task;
-                var sent = SendAsync(new Fence("b", _app.Step("2")));
+                var sent = SendAsync(new Fence("b", _app.CreateStep("2")));
                 isSent.SetResult();
                 await sent;
             });
@@ -177,11 +177,11 @@ public sealed class NestedTransactionTests : IAsyncDisposable
 
         await RunInTransactionAsync(async () =>
         {
-            await other.Send(new Plain("b", _app.Step("1")));
-            await other.Send(new Fence("b", _app.Step("2")));
+            await other.Send(new Plain("b", _app.CreateStep("1")));
+            await other.Send(new Fence("b", _app.CreateStep("2")));
             await other.CreateStream(new Rows()).ToListAsync();
             await Task.WhenAll(_app.ShouldBeFreeAsync("b"), _app.ShouldBeFreeAsync("rows"));
-            await Should.ThrowAsync<LockHeldByFlowException>(other.Send(new SharingFence("a", _app.Step("never"))));
+            await Should.ThrowAsync<LockHeldByFlowException>(other.Send(new SharingFence("a", _app.CreateStep("never"))));
         });
 
         Steps.ShouldBe("begin, guard a, 1, begin, guard b, 2, commit, commit");
@@ -190,9 +190,9 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     [Fact]
     public async Task Request_for_another_database_guards_both_transactions_and_holds_its_lock_until_both_end()
     {
-        _app.Database().Before["commit"] = () => Task.WhenAll(_app.ShouldBeHeldAsync("b"), _app.ShouldBeHeldAsync("c"));
+        _app.GetDatabase().Before["commit"] = () => Task.WhenAll(_app.ShouldBeHeldAsync("b"), _app.ShouldBeHeldAsync("c"));
 
-        await RunInTransactionAsync(() => SendAsync(new Audit("b", () => SendAsync(new Fence("c", _app.Step("write"))))));
+        await RunInTransactionAsync(() => SendAsync(new Audit("b", () => SendAsync(new Fence("c", _app.CreateStep("write"))))));
 
         Steps.ShouldBe("begin, guard a, guard b, audit begin, audit guard b, guard c, audit guard c, write, audit commit, commit");
     }
@@ -204,9 +204,9 @@ public sealed class NestedTransactionTests : IAsyncDisposable
         {
             for (var count = 0; count < 3; count++)
                 await SendAsync(new Permit("mail", () => SendAsync(new Permit("mail", () => SendAsync(new Read("b", () => Task.CompletedTask))))));
-            await SendAsync(new Write("b", _app.Step("write after read")));
-            await SendAsync(new Write("c", _app.Step("write")));
-            await SendAsync(new Read("c", _app.Step("read")));
+            await SendAsync(new Write("b", _app.CreateStep("write after read")));
+            await SendAsync(new Write("c", _app.CreateStep("write")));
+            await SendAsync(new Read("c", _app.CreateStep("read")));
         });
 
         Steps.ShouldBe("begin, guard a, guard b, write after read, guard c, write, read, commit");
@@ -220,7 +220,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
         await RunInTransactionAsync(async () =>
         {
             await foreach (var row in _app.Sender.CreateStream(new Rows()))
-                await SendAsync(new Plain("b", _app.Step($"{row}")));
+                await SendAsync(new Plain("b", _app.CreateStep($"{row}")));
             await _app.ShouldBeHeldAsync("rows");
             rows = _app.Sender.CreateStream(new Rows()).GetAsyncEnumerator();
             await rows.MoveNextAsync();

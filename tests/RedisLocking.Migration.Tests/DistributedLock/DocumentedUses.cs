@@ -9,25 +9,25 @@ internal sealed class DocumentedUses(
 {
     private readonly Dictionary<string, string> _cache = [];
 
-    public List<string> Done { get; } = [];
+    public List<string> CompletedSteps { get; } = [];
 
     public async Task LockAsync()
     {
         var account = locks.CreateLock("account");
         await using (await account.AcquireAsync())
         {
-            Done.Add("async");
+            CompletedSteps.Add("async");
         }
 
         await using (var handle = await account.TryAcquireAsync())
         {
             if (handle != null)
-                Done.Add("try async");
+                CompletedSteps.Add("try async");
         }
 
         await using (await account.AcquireAsync(TimeSpan.FromSeconds(5), CancellationToken.None))
         {
-            Done.Add("with a timeout");
+            CompletedSteps.Add("with a timeout");
         }
     }
 
@@ -36,18 +36,18 @@ internal sealed class DocumentedUses(
         var @lock = locks.CreateLock($"Account{42}");
         using (@lock.Acquire())
         {
-            Done.Add("sync");
+            CompletedSteps.Add("sync");
         }
 
         using (var handle = @lock.TryAcquire())
         {
             if (handle != null)
-                Done.Add("try sync");
+                CompletedSteps.Add("try sync");
         }
 
         using (locks.AcquireLock($"Account{42}"))
         {
-            Done.Add("one call");
+            CompletedSteps.Add("one call");
         }
     }
 
@@ -56,8 +56,8 @@ internal sealed class DocumentedUses(
         using var handle = locks.CreateLock("watched").Acquire();
         if (!handle.HandleLostToken.CanBeCanceled)
             throw new NotSupportedException("The handle cannot report a lost lock.");
-        handle.HandleLostToken.Register(() => Done.Add("lost"));
-        Done.Add("watched");
+        handle.HandleLostToken.Register(() => CompletedSteps.Add("lost"));
+        CompletedSteps.Add("watched");
     }
 
     public async Task<string> GetOrCreateAsync(string key, Func<string, string> create)
@@ -84,9 +84,9 @@ internal sealed class DocumentedUses(
     public void CheckOut()
     {
         using var handle = readersAndWriters.CreateUpgradeableReaderWriterLock("cart").AcquireUpgradeableReadLock();
-        Done.Add("paid");
+        CompletedSteps.Add("paid");
         handle.UpgradeToWriteLock();
-        Done.Add("emptied");
+        CompletedSteps.Add("emptied");
     }
 
     public void Throttle()
@@ -94,7 +94,7 @@ internal sealed class DocumentedUses(
         var semaphore = semaphores.CreateSemaphore("database", maxCount: 5);
         using (semaphore.Acquire())
         {
-            Done.Add("throttled");
+            CompletedSteps.Add("throttled");
         }
     }
 
@@ -103,7 +103,7 @@ internal sealed class DocumentedUses(
         await using (var handle = await locks.TryAcquireAllLocksAsync(["from", "to"], TimeSpan.FromSeconds(5), CancellationToken.None))
         {
             if (handle != null)
-                Done.Add("transferred");
+                CompletedSteps.Add("transferred");
         }
     }
 }

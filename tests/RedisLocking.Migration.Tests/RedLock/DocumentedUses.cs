@@ -10,26 +10,26 @@ internal sealed class DocumentedUses(IDistributedLockFactory redlockFactory)
     private readonly TimeSpan _wait = TimeSpan.FromSeconds(10);
     private readonly TimeSpan _retry = TimeSpan.FromSeconds(1);
 
-    public List<string> Done { get; } = [];
+    public List<string> CompletedSteps { get; } = [];
 
     public async Task LockAsync(string resource, CancellationToken cancellationToken)
     {
         await using (var redLock = await redlockFactory.CreateLockAsync(resource, _expiry))
         {
             if (redLock.IsAcquired)
-                Done.Add("without a wait");
+                CompletedSteps.Add("without a wait");
         }
 
         await using (var redLock = await redlockFactory.CreateLockAsync(resource, _expiry, _wait, _retry))
         {
             if (redLock.IsAcquired)
-                Done.Add("after a wait");
+                CompletedSteps.Add("after a wait");
         }
 
         await using (var redLock = await redlockFactory.CreateLockAsync(resource, _expiry, _wait, _retry, cancellationToken))
         {
             if (redLock.IsAcquired)
-                Done.Add("cancelable");
+                CompletedSteps.Add("cancelable");
         }
     }
 
@@ -38,13 +38,13 @@ internal sealed class DocumentedUses(IDistributedLockFactory redlockFactory)
         using (var redLock = redlockFactory.CreateLock(resource, _expiry))
         {
             if (redLock.IsAcquired)
-                Done.Add("sync");
+                CompletedSteps.Add("sync");
         }
 
         using (var redLock = redlockFactory.CreateLock(resource, _expiry, _wait, _retry))
         {
             if (redLock.IsAcquired)
-                Done.Add("sync, after a wait");
+                CompletedSteps.Add("sync, after a wait");
         }
     }
 }

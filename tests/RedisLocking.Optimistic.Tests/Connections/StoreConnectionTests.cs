@@ -15,7 +15,7 @@ public sealed class StoreConnectionTests
     public async Task Writers_and_watches_switch_to_the_new_primary_behind_a_single_endpoint()
     {
         await using var redis = await SingleEndpointRedis.StartAsync();
-        var options = new RedisStoreOptions { ConnectionString = redis.Name.Endpoint, OperationDeadline = LongDeadline };
+        var options = new RedisStoreOptions { ConnectionString = redis.Proxy.Endpoint, OperationDeadline = LongDeadline };
         await using var writer = new RedisVersionedStore(options);
         await using var reader = new RedisVersionedStore(options);
         await writer.History.EnableAsync(new HistoryLimits { MaxVersions = 10 });

@@ -16,7 +16,7 @@ public abstract class HistoryContract<TFixture>(TFixture fixture) : StoreContrac
     [InlineData(StmIsolation.RepeatableReads, 5)]
     public async Task Committed_transactions_are_serializable(StmIsolation isolation, int seed)
     {
-        var history = await RandomWorkload.RunAsync(new RecordedStore(Store), isolation, seed, Rounds);
+        var history = await RandomWorkload.RunAsync(new RecordingStore(Store), isolation, seed, Rounds);
 
         new SerializationGraph(history).FindCycle().ShouldBeNull();
         history.Sum(transaction => transaction.Writes.Count).ShouldBePositive();
@@ -26,7 +26,7 @@ public abstract class HistoryContract<TFixture>(TFixture fixture) : StoreContrac
     [Fact]
     public async Task ReadCommitted_history_has_no_dirty_reads_or_write_dependency_cycles()
     {
-        var history = await RandomWorkload.RunAsync(new RecordedStore(Store), StmIsolation.ReadCommitted, seed: 6, Rounds);
+        var history = await RandomWorkload.RunAsync(new RecordingStore(Store), StmIsolation.ReadCommitted, seed: 6, Rounds);
 
         new SerializationGraph(history).FindCycle(dependency => dependency != Dependency.ReadWrite).ShouldBeNull();
         var written = history.SelectMany(transaction => transaction.Writes.Select(write => (write.Key, write.Value))).ToHashSet();

@@ -9,7 +9,7 @@ internal static class RandomWorkload
     private const int KeyCount = 4;
     private static readonly StmOptions ManyAttempts = new() { MaxAttempts = 10_000, MaxPause = TimeSpan.FromMilliseconds(5) };
 
-    public static async Task<IReadOnlyList<CommittedTransaction>> RunAsync(RecordedStore store, StmIsolation isolation, int seed, int rounds)
+    public static async Task<IReadOnlyList<CommittedTransaction>> RunAsync(RecordingStore store, StmIsolation isolation, int seed, int rounds)
     {
         var workers = Enumerable.Range(0, WorkerCount).Select(worker => Task.Run(() =>
         {
@@ -20,7 +20,7 @@ internal static class RandomWorkload
         return [.. histories.SelectMany(history => history)];
     }
 
-    private static async Task<List<CommittedTransaction>> WorkAsync(RecordedStore store, StmOptions options, int worker, Random random, int rounds)
+    private static async Task<List<CommittedTransaction>> WorkAsync(RecordingStore store, StmOptions options, int worker, Random random, int rounds)
     {
         var history = new List<CommittedTransaction>();
         for (var round = 0; round < rounds; round++)
@@ -35,9 +35,9 @@ internal static class RandomWorkload
         return history;
     }
 
-    private static async Task<CommittedTransaction> RunOneAsync(RecordedStore store, StmOptions options, string name, List<(string Key, bool Writes)> steps)
+    private static async Task<CommittedTransaction> RunOneAsync(RecordingStore store, StmOptions options, string name, List<(string Key, bool Writes)> steps)
     {
-        var written = RecordedStore.BeginFlow();
+        var written = RecordingStore.StartRecording();
         var reads = new List<(string Key, long Version)>();
         await store.RunAsync(
             async tx =>

@@ -27,7 +27,7 @@ public sealed class SeededBugTests
     [Theory]
     [MemberData(nameof(Seeds))]
     public Task Checker_detects_cycles_under_ReadCommitted(int seed) =>
-        AssertHasCycleAsync(new RecordedStore(new InMemoryVersionedStore()), StmIsolation.ReadCommitted, seed);
+        AssertHasCycleAsync(new RecordingStore(new InMemoryVersionedStore()), StmIsolation.ReadCommitted, seed);
 
     [Fact]
     public void Checker_reports_each_cycle_with_its_dependencies()
@@ -43,7 +43,7 @@ public sealed class SeededBugTests
         new SerializationGraph([first, skewed]).FindCycle().ShouldBeNull();
     }
 
-    private static async Task AssertHasCycleAsync(RecordedStore store, StmIsolation isolation, int seed)
+    private static async Task AssertHasCycleAsync(RecordingStore store, StmIsolation isolation, int seed)
     {
         var history = await RandomWorkload.RunAsync(store, isolation, seed, Rounds);
 
@@ -53,18 +53,18 @@ public sealed class SeededBugTests
     private static CommittedTransaction CreateTransaction(string name, (string, long)[] reads, (string Key, long Version)[] writes) =>
         new(name, reads, writes.ToDictionary(write => write.Key, write => write.Version));
 
-    private sealed class NoComparisonsStore() : RecordedStore(new InMemoryVersionedStore())
+    private sealed class NoComparisonsStore() : RecordingStore(new InMemoryVersionedStore())
     {
         protected override TransactionRequest Change(TransactionRequest request) => new([], request.Then, request.Else);
     }
 
-    private sealed class WrittenKeysOnlyStore() : RecordedStore(new InMemoryVersionedStore())
+    private sealed class WrittenKeysOnlyStore() : RecordingStore(new InMemoryVersionedStore())
     {
         protected override TransactionRequest Change(TransactionRequest request) =>
             new([.. request.Comparisons.Where(comparison => request.Then.Any(then => then.Key == comparison.Key))], request.Then, request.Else);
     }
 
-    private sealed class SkipFirstComparisonStore() : RecordedStore(new InMemoryVersionedStore())
+    private sealed class SkipFirstComparisonStore() : RecordingStore(new InMemoryVersionedStore())
     {
         protected override TransactionRequest Change(TransactionRequest request) => new([.. request.Comparisons.Skip(1)], request.Then, request.Else);
     }

@@ -7,13 +7,13 @@ namespace RedisLocking.Optimistic.Tests.History;
 internal static class StoreScripts
 {
     /// <summary>Adds microseconds to the revision and preserves its markers. Revisions follow the clock, so the history treats this as elapsed time.</summary>
-    public const string Skip = """
+    public const string SkipRevisionsScript = """
         local marks, digits, rest = string.match(redis.call('GET', KEYS[1]), '^(%a*0*)(%d+)(.*)$')
         redis.call('SET', KEYS[1], marks .. string.format('%.0f', digits + ARGV[1]) .. rest)
         """;
 
     // Reproduces how the second release enforces MaxVersions and how it reads and writes the revision.
-    private const string Trim = """
+    private const string TrimScript = """
         local id = redis.call('LPOP', KEYS[1] .. ':of:' .. ARGV[1])
         redis.call('XDEL', KEYS[1] .. ':changes', id)
         if redis.call('HGET', KEYS[1] .. ':history', 'dropped') < id then
@@ -23,8 +23,8 @@ internal static class StoreScripts
         """;
 
     public static Task SkipRevisionsAsync(this RespConnection redis, TimeSpan time) =>
-        redis.SendAsync("EVAL", Skip, "1", "store:revision", ((long)time.TotalMicroseconds).ToString(CultureInfo.InvariantCulture));
+        redis.SendAsync("EVAL", SkipRevisionsScript, "1", "store:revision", ((long)time.TotalMicroseconds).ToString(CultureInfo.InvariantCulture));
 
     /// <summary>Removes the oldest change of an entry in the same way as the second release.</summary>
-    public static Task TrimAsSecondReleaseAsync(this RespConnection redis, string key) => redis.SendAsync("EVAL", Trim, "1", "store:revision", key);
+    public static Task TrimAsSecondReleaseAsync(this RespConnection redis, string key) => redis.SendAsync("EVAL", TrimScript, "1", "store:revision", key);
 }

@@ -7,7 +7,7 @@ internal static class StoreWriter
 {
     public const int KeyCount = 100;
 
-    public static string Key(int number) => string.Create(CultureInfo.InvariantCulture, $"{{group:{number % 10}}}:{number}");
+    public static string GetKey(int number) => string.Create(CultureInfo.InvariantCulture, $"{{group:{number % 10}}}:{number}");
 
     /// <summary>Writes entries indefinitely.</summary>
     /// <param name="options">The connection string and the random seed.</param>
@@ -17,8 +17,8 @@ internal static class StoreWriter
         var random = new Random(int.Parse(options[1], CultureInfo.InvariantCulture));
         for (var number = 0; ; number++)
         {
-            var key = Key(random.Next(KeyCount));
-            var other = Key(random.Next(KeyCount));
+            var key = GetKey(random.Next(KeyCount));
+            var other = GetKey(random.Next(KeyCount));
             IOp[] changes = random.Next(10) switch
             {
                 0 => [Op.Delete(key)],

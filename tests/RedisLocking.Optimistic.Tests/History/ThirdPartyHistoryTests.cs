@@ -23,7 +23,7 @@ public sealed class ThirdPartyHistoryTests
         watched.ShouldBe(listed);
     }
 
-    private sealed class ThirdPartyStore(IVersionedStore store) : RecordedStore(store), IVersionedStore
+    private sealed class ThirdPartyStore(IVersionedStore store) : RecordingStore(store), IVersionedStore
     {
         public IStoreHistory History { get; } = new ThirdPartyHistory(store.History);
     }

@@ -18,7 +18,7 @@ public sealed class WatchUnderFaultsTests(ITestOutputHelper output)
 
     private static readonly TimeSpan TestTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan FailoverInterval = LongRun.Duration < TimeSpan.FromSeconds(12) ? LongRun.Duration : TimeSpan.FromSeconds(12);
-    private static readonly string[] Keys = [.. Enumerable.Range(0, StoreWriter.KeyCount).Select(StoreWriter.Key)];
+    private static readonly string[] Keys = [.. Enumerable.Range(0, StoreWriter.KeyCount).Select(StoreWriter.GetKey)];
 
     [Fact]
     public async Task Watches_receive_each_surviving_change_once_and_in_order_despite_kills_and_failovers()

@@ -12,12 +12,12 @@ public sealed class StmCacheTests
 
     private readonly FakeTimeProvider _time = new();
     private readonly InMemoryVersionedStore _entries;
-    private readonly CountedStore _store;
+    private readonly CountingStore _store;
 
     public StmCacheTests()
     {
         _entries = new InMemoryVersionedStore(timeProvider: _time);
-        _store = new CountedStore(_entries);
+        _store = new CountingStore(_entries);
     }
 
     [Fact]

@@ -5,15 +5,15 @@ public sealed class InMemoryStoreFixture : StoreFixture
 {
     public override Type StoreType => typeof(InMemoryVersionedStore);
 
-    public override TestedStore Create() => new Tested();
+    public override TestedStore Create() => new TestedInMemoryStore();
 
-    private sealed class Tested : TestedStore
+    private sealed class TestedInMemoryStore : TestedStore
     {
-        private readonly AdvancedClock _clock = new();
+        private readonly OffsetClock _clock = new();
         private readonly InMemoryVersionedStore _store;
         private readonly InMemoryLockProvider _locks = new();
 
-        public Tested() => _store = new InMemoryVersionedStore(timeProvider: _clock);
+        public TestedInMemoryStore() => _store = new InMemoryVersionedStore(timeProvider: _clock);
 
         public override IVersionedStore Store => _store;
 
@@ -25,17 +25,17 @@ public sealed class InMemoryStoreFixture : StoreFixture
 
         public override Task SkipRevisionsAsync(TimeSpan time)
         {
-            _clock.Ahead += time;
+            _clock.Offset += time;
             return Task.CompletedTask;
         }
 
         public override ValueTask DisposeAsync() => _locks.DisposeAsync();
     }
 
-    private sealed class AdvancedClock : TimeProvider
+    private sealed class OffsetClock : TimeProvider
     {
-        public TimeSpan Ahead { get; set; }
+        public TimeSpan Offset { get; set; }
 
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Ahead;
+        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Offset;
     }
 }

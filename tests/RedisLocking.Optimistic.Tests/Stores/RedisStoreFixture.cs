@@ -70,7 +70,7 @@ internal sealed class TestedRedisStore(string connectionString, string test, str
             .ToAsyncEnumerable()
             .SelectMany(server => server.KeysAsync(pattern: pattern))
             .FirstAsync();
-        await redis.GetDatabase().ScriptEvaluateAsync(StoreScripts.Skip, [key], [(long)time.TotalMicroseconds]);
+        await redis.GetDatabase().ScriptEvaluateAsync(StoreScripts.SkipRevisionsScript, [key], [(long)time.TotalMicroseconds]);
     }
 
     // Disposes the stores and the provider without waiting for leases that a test still holds.

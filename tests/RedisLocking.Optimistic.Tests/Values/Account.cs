@@ -17,10 +17,10 @@ internal sealed record Page(string Text, [property: Version] long Version);
 internal sealed class TwoVersions
 {
     [Version]
-    public long One { get; set; }
+    public long First { get; set; }
 
     [Version]
-    public long Other { get; set; }
+    public long Second { get; set; }
 }
 
 internal sealed class TextVersion

@@ -10,16 +10,16 @@ namespace RedisLocking.Server.Tests.ApiKeys;
 [Tier.Unit]
 public sealed class ApiKeyTests
 {
-    private static readonly NewApiKey Locker = NewApiKey.Create();
-    private static readonly NewApiKey Reader = NewApiKey.Create();
-    private static readonly NewApiKey Admin = NewApiKey.Create();
-    private static readonly NewApiKey Orders = NewApiKey.Create();
+    private static readonly NewApiKey LockKey = NewApiKey.Create();
+    private static readonly NewApiKey ReadKey = NewApiKey.Create();
+    private static readonly NewApiKey AdminKey = NewApiKey.Create();
+    private static readonly NewApiKey OrdersKey = NewApiKey.Create();
 
     [Fact]
     public async Task Requests_without_a_valid_key_get_401_except_for_health_probes()
     {
         await using var service = await StartAsync();
-        using var wrong = service.Http.With(NewApiKey.Create().Key);
+        using var wrong = service.Http.WithApiKey(NewApiKey.Create().Key);
 
         foreach (var client in new[] { service.Http, wrong })
         {
@@ -49,9 +49,9 @@ public sealed class ApiKeyTests
     public async Task Key_allows_only_the_lock_operations_in_its_scopes()
     {
         await using var service = await StartAsync();
-        using var locker = service.Http.With(Locker.Key);
-        using var reader = service.Http.With(Reader.Key);
-        using var admin = service.Http.With(Admin.Key);
+        using var locker = service.Http.WithApiKey(LockKey.Key);
+        using var reader = service.Http.WithApiKey(ReadKey.Key);
+        using var admin = service.Http.WithApiKey(AdminKey.Key);
 
         var acquired = await locker.PostAsync("/v1/locks/a");
         acquired.Status.ShouldBe(HttpStatusCode.Created);
@@ -77,8 +77,8 @@ public sealed class ApiKeyTests
     public async Task Prefixed_key_cannot_access_locks_outside_its_prefix()
     {
         await using var service = await StartAsync();
-        using var orders = service.Http.With(Orders.Key);
-        using var admin = service.Http.With(Admin.Key);
+        using var orders = service.Http.WithApiKey(OrdersKey.Key);
+        using var admin = service.Http.WithApiKey(AdminKey.Key);
         var other = await admin.PostAsync("/v1/locks/invoice:1");
         await admin.PostAsync("/v1/locks/order:1");
 
@@ -92,9 +92,9 @@ public sealed class ApiKeyTests
                      await orders.GetAsync(other.Lease), await orders.PutAsync(other.Lease), await orders.DeleteAsync(other.Lease),
                  })
             response.Status.ShouldBe(HttpStatusCode.Forbidden);
-        var seen = await orders.GetAsync("/v1/locks");
-        seen.Text.ShouldContain("order:1");
-        seen.Text.ShouldNotContain("invoice");
+        var listing = await orders.GetAsync("/v1/locks");
+        listing.Text.ShouldContain("order:1");
+        listing.Text.ShouldNotContain("invoice");
         (await admin.GetAsync(other.Lease)).Status.ShouldBe(HttpStatusCode.OK);
     }
 
@@ -122,7 +122,7 @@ public sealed class ApiKeyTests
     public async Task Startup_fails_with_an_invalid_service_setting(string setting, string expected)
     {
         var rejected = await Should.ThrowAsync<OptionsValidationException>(
-            () => TestService.StartAsync("Production", [.. Settings("locker", Locker, "lock"), setting]));
+            () => TestService.StartAsync("Production", [.. CreateKeySettings("locker", LockKey, "lock"), setting]));
         rejected.Message.ShouldContain(expected);
     }
 
@@ -134,14 +134,14 @@ public sealed class ApiKeyTests
         try
         {
             var file = Path.Combine(directory.FullName, "api-keys.json");
-            await File.WriteAllTextAsync(file, Json("one", Locker));
+            await File.WriteAllTextAsync(file, CreateKeysJson("one", LockKey));
             await using var service = await TestService.StartAsync("Production", [$"Service:ApiKeysFile={file}"]);
-            using var before = service.Http.With(Locker.Key);
-            using var after = service.Http.With(Admin.Key);
+            using var before = service.Http.WithApiKey(LockKey.Key);
+            using var after = service.Http.WithApiKey(AdminKey.Key);
             (await before.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.Created);
             (await after.PostAsync("/v1/locks/b")).Status.ShouldBe(HttpStatusCode.Unauthorized);
 
-            await File.WriteAllTextAsync(file, Json("two", Admin));
+            await File.WriteAllTextAsync(file, CreateKeysJson("two", AdminKey));
             await Eventually.BecomesTrueAsync(async () => (await after.PostAsync("/v1/locks/b")).Status == HttpStatusCode.Created, "the new key is accepted");
             (await before.PostAsync("/v1/locks/c")).Status.ShouldBe(HttpStatusCode.Unauthorized);
 
@@ -155,17 +155,17 @@ public sealed class ApiKeyTests
         }
     }
 
-    private static string Json(string name, NewApiKey key) => $$"""{"ApiKeys":[{"Name":"{{name}}","Hash":"{{key.Hash}}","Scopes":["lock"]}]}""";
+    private static string CreateKeysJson(string name, NewApiKey key) => $$"""{"ApiKeys":[{"Name":"{{name}}","Hash":"{{key.Hash}}","Scopes":["lock"]}]}""";
 
     private static Task<TestService> StartAsync() => TestService.StartAsync("Production",
     [
-        .. Settings("locker", Locker, "lock"),
-        .. Settings("reader", Reader, "read", 1),
-        .. Settings("admin", Admin, "admin", 2),
-        .. Settings("orders", Orders, "admin", 3),
+        .. CreateKeySettings("locker", LockKey, "lock"),
+        .. CreateKeySettings("reader", ReadKey, "read", 1),
+        .. CreateKeySettings("admin", AdminKey, "admin", 2),
+        .. CreateKeySettings("orders", OrdersKey, "admin", 3),
         "Service:ApiKeys:3:Prefixes:0=order:",
     ]);
 
-    private static string[] Settings(string name, NewApiKey key, string scope, int index = 0) =>
+    private static string[] CreateKeySettings(string name, NewApiKey key, string scope, int index = 0) =>
         [$"Service:ApiKeys:{index}:Name={name}", $"Service:ApiKeys:{index}:Hash={key.Hash}", $"Service:ApiKeys:{index}:Scopes:0={scope}"];
 }

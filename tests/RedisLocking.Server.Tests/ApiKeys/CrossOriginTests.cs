@@ -30,7 +30,7 @@ public sealed class CrossOriginTests
         await using var open = await TestService.StartAsync();
         await using var closed = await TestService.StartAsync(
             "Service:ApiKeys:0:Name=page", $"Service:ApiKeys:0:Hash={key.Hash}", "Service:ApiKeys:0:Scopes:0=lock");
-        using var page = closed.Http.With(key.Key);
+        using var page = closed.Http.WithApiKey(key.Key);
 
         (await open.Http.PostAsync("/v1/locks/a", body: null, ("Origin", open.Address.GetLeftPart(UriPartial.Authority)))).Status
             .ShouldBe(HttpStatusCode.Created);

@@ -9,7 +9,7 @@ namespace RedisLocking.Server.Tests.ApiKeys;
 public sealed class ElectionAccessTests
 {
     private static readonly (string Scope, NewApiKey Key)[] Keys = [.. new[] { "lock", "read", "store", "admin" }.Select(scope => (scope, NewApiKey.Create()))];
-    private static readonly NewApiKey Orders = NewApiKey.Create();
+    private static readonly NewApiKey OrdersKey = NewApiKey.Create();
 
     [Theory]
     [InlineData(null, HttpStatusCode.Unauthorized, HttpStatusCode.Unauthorized, HttpStatusCode.Unauthorized)]
@@ -21,9 +21,9 @@ public sealed class ElectionAccessTests
         string? scope, HttpStatusCode campaignStatus, HttpStatusCode proclaimStatus, HttpStatusCode readStatus)
     {
         await using var service = await StartAsync();
-        using var admin = service.Http.With(GetKey("admin"));
+        using var admin = service.Http.WithApiKey(GetKey("admin"));
         var elected = await admin.PostAsync("/v1/elections/billing", new { value = "a" });
-        using var client = scope is null ? new ServiceClient(service.Address) : service.Http.With(GetKey(scope));
+        using var client = scope is null ? new ServiceClient(service.Address) : service.Http.WithApiKey(GetKey(scope));
 
         (await client.PostAsync("/v1/elections/other", new { value = "b" })).Status.ShouldBe(campaignStatus);
         (await client.PutAsync(elected.Lease + "/value", new { value = "b" })).Status.ShouldBe(proclaimStatus);
@@ -44,8 +44,8 @@ public sealed class ElectionAccessTests
     public async Task Prefixed_key_cannot_access_elections_outside_its_prefix()
     {
         await using var service = await StartAsync();
-        using var admin = service.Http.With(GetKey("admin"));
-        using var orders = service.Http.With(Orders.Key);
+        using var admin = service.Http.WithApiKey(GetKey("admin"));
+        using var orders = service.Http.WithApiKey(OrdersKey.Key);
         var others = await admin.PostAsync("/v1/elections/billing", new { value = "a" });
 
         (await orders.PostAsync("/v1/elections/order:leader", new { value = "a" })).Status.ShouldBe(HttpStatusCode.Created);
@@ -63,11 +63,11 @@ public sealed class ElectionAccessTests
 
     private static Task<TestService> StartAsync() => TestService.StartAsync("Production",
     [
-        .. Keys.SelectMany((entry, index) => Settings(entry.Scope, entry.Key, entry.Scope, index)),
-        .. Settings("orders", Orders, "lock", Keys.Length),
+        .. Keys.SelectMany((entry, index) => CreateKeySettings(entry.Scope, entry.Key, entry.Scope, index)),
+        .. CreateKeySettings("orders", OrdersKey, "lock", Keys.Length),
         $"Service:ApiKeys:{Keys.Length}:Scopes:1=read", $"Service:ApiKeys:{Keys.Length}:Prefixes:0=order:",
     ]);
 
-    private static string[] Settings(string name, NewApiKey key, string scope, int index) =>
+    private static string[] CreateKeySettings(string name, NewApiKey key, string scope, int index) =>
         [$"Service:ApiKeys:{index}:Name={name}", $"Service:ApiKeys:{index}:Hash={key.Hash}", $"Service:ApiKeys:{index}:Scopes:0={scope}"];
 }

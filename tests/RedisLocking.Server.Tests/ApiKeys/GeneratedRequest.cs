@@ -54,7 +54,7 @@ internal sealed record GeneratedRequest(string? Operation, HttpMethod Method, st
     private static async Task<string> ReadEventsAsync(ServiceClient client, OtherTeamData data)
     {
         await using var events = await client.ListenAsync();
-        await data.CauseEventAsync();
+        await data.TriggerEventAsync();
         await client.PostAsync("/v1/locks/order:event");
         return (await events.NextAsync()).ShouldNotBeNull().Data.ToString();
     }
@@ -68,7 +68,7 @@ internal sealed record GeneratedRequest(string? Operation, HttpMethod Method, st
             _ => "",
         };
         var known = endpoint.Metadata.GetMetadata<QueryNames>();
-        var selectors = Selectors.Where(selector => known?.Has(selector.Split('=')[0]) == true);
+        var selectors = Selectors.Where(selector => known?.Contains(selector.Split('=')[0]) == true);
         return [required, .. selectors.Select(selector => $"{required}&{selector}")];
     }
 

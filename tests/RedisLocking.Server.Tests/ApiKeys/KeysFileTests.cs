@@ -9,7 +9,7 @@ namespace RedisLocking.Server.Tests.ApiKeys;
 [Tier.Unit]
 public sealed class KeysFileTests
 {
-    private static readonly string Right =
+    private static readonly string ValidJson =
         $$"""{"ApiKeys":[{"Name":"one","Hash":"sha256:{{new string('0', 64)}}","Scopes":["lock"],"Prefixes":["müller:"]}]}""";
 
     public static TheoryData<string> Encodings => ["utf-8", "utf-16", "utf-16BE", "utf-32"];
@@ -17,11 +17,11 @@ public sealed class KeysFileTests
     [Theory]
     [MemberData(nameof(Encodings))]
     public void Keys_file_with_a_byte_order_mark_is_read(string encoding) =>
-        Read(Right, Encoding.GetEncoding(encoding)).Keys.ShouldHaveSingleItem().Prefixes.ShouldBe(["müller:"]);
+        WriteAndRead(ValidJson, Encoding.GetEncoding(encoding)).Keys.ShouldHaveSingleItem().Prefixes.ShouldBe(["müller:"]);
 
     [Fact]
     public void Keys_file_in_Windows_1252_is_rejected() =>
-        Read(Right, Encoding.Latin1).Error.ShouldBe("The file is not UTF-8 at line 1. Save it as UTF-8 instead of ANSI or Windows-1252.");
+        WriteAndRead(ValidJson, Encoding.Latin1).Error.ShouldBe("The file is not UTF-8 at line 1. Save it as UTF-8 instead of ANSI or Windows-1252.");
 
     [Fact]
     public void Keys_file_allows_comments_trailing_commas_and_any_letter_case() =>
@@ -59,27 +59,27 @@ public sealed class KeysFileTests
         var file = Path.GetTempFileName();
         try
         {
-            await File.WriteAllTextAsync(file, Keys(locker.Hash, ",\"Prefixes\":[\"order:\"]"));
+            await File.WriteAllTextAsync(file, CreateKeysJson(locker.Hash, ",\"Prefixes\":[\"order:\"]"));
             await using var service = await TestService.StartAsync(
                 "Production",
                 [$"Service:ApiKeysFile={file}", "Service:ApiKeys:0:Name=admin", $"Service:ApiKeys:0:Hash={admin.Hash}", "Service:ApiKeys:0:Scopes:0=admin"]);
             var ring = service.Services.GetRequiredService<ApiKeyRing>();
-            using var one = service.Http.With(locker.Key);
-            using var operatorOfAll = service.Http.With(admin.Key);
+            using var lockClient = service.Http.WithApiKey(locker.Key);
+            using var adminClient = service.Http.WithApiKey(admin.Key);
 
             foreach (var prefixes in new[] { ",\"Prefixes\":null", ",\"Prefixes\":[]", ",\"Prefix\":[\"order:\"]" })
             {
-                ring.TryReplace(KeysFile.Parse(Keys(locker.Hash, prefixes))).ShouldBeFalse(prefixes);
+                ring.TryReplace(KeysFile.Parse(CreateKeysJson(locker.Hash, prefixes))).ShouldBeFalse(prefixes);
 
-                ((int)(await one.PostAsync($"/v1/locks/order:{Guid.NewGuid()}")).Status).ShouldBe(201);
-                ((int)(await one.PostAsync("/v1/locks/payroll")).Status).ShouldBe(403);
-                (await operatorOfAll.GetAsync("/v1/service"))["apiKeysMistake"].ShouldContain("Prefix");
-                (await one.GetAsync("/v1/service"))["apiKeysMistake"].ShouldBeEmpty();
+                ((int)(await lockClient.PostAsync($"/v1/locks/order:{Guid.NewGuid()}")).Status).ShouldBe(201);
+                ((int)(await lockClient.PostAsync("/v1/locks/payroll")).Status).ShouldBe(403);
+                (await adminClient.GetAsync("/v1/service"))["apiKeysMistake"].ShouldContain("Prefix");
+                (await lockClient.GetAsync("/v1/service"))["apiKeysMistake"].ShouldBeEmpty();
             }
 
-            ring.TryReplace(KeysFile.Parse(Keys(locker.Hash, ""))).ShouldBeTrue();
-            ((int)(await one.PostAsync("/v1/locks/payroll")).Status).ShouldBe(201);
-            (await operatorOfAll.GetAsync("/v1/service"))["apiKeysMistake"].ShouldBeEmpty();
+            ring.TryReplace(KeysFile.Parse(CreateKeysJson(locker.Hash, ""))).ShouldBeTrue();
+            ((int)(await lockClient.PostAsync("/v1/locks/payroll")).Status).ShouldBe(201);
+            (await adminClient.GetAsync("/v1/service"))["apiKeysMistake"].ShouldBeEmpty();
         }
         finally
         {
@@ -93,16 +93,16 @@ public sealed class KeysFileTests
     [InlineData("""[]""", "may use all names, because its list of prefixes is empty")]
     public void Suspicious_prefix_produces_a_warning(string prefixes, string expected)
     {
-        var file = KeysFile.Parse(Keys("sha256:" + new string('0', 64), $",\"Prefixes\":{prefixes}"));
+        var file = KeysFile.Parse(CreateKeysJson("sha256:" + new string('0', 64), $",\"Prefixes\":{prefixes}"));
 
         file.Error.ShouldBeNull();
         ApiKey.FindWarnings(file.Keys).ShouldHaveSingleItem().ShouldContain(expected);
     }
 
-    private static string Keys(string hash, string more) =>
-        $$"""{"ApiKeys":[{"Name":"one","Hash":"{{hash}}","Scopes":["lock"]{{more}}}]}""";
+    private static string CreateKeysJson(string hash, string extraProperties) =>
+        $$"""{"ApiKeys":[{"Name":"one","Hash":"{{hash}}","Scopes":["lock"]{{extraProperties}}}]}""";
 
-    private static KeysFile Read(string text, Encoding encoding)
+    private static KeysFile WriteAndRead(string text, Encoding encoding)
     {
         var file = Path.GetTempFileName();
         try

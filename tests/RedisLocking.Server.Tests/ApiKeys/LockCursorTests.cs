@@ -12,8 +12,8 @@ public sealed class LockCursorTests
     public async Task Prefixed_key_pages_through_in_memory_locks_without_receiving_other_names_in_cursors()
     {
         await using var service = await TestService.StartAsync(PrefixedKeys.Settings);
-        using var unrestricted = service.Http.With(PrefixedKeys.Unrestricted);
-        using var restricted = service.Http.With(PrefixedKeys.Restricted);
+        using var unrestricted = service.Http.WithApiKey(PrefixedKeys.Unrestricted);
+        using var restricted = service.Http.WithApiKey(PrefixedKeys.Restricted);
         foreach (var name in new[] { "billing:1", "order:1", "order:2" })
             await unrestricted.PostAsync($"/v1/locks/{name}", new { ttl = "10m" });
 

@@ -27,12 +27,12 @@ internal sealed class OtherTeamData(ServiceClient client) : IAsyncDisposable
 
     public static async Task<OtherTeamData> CreateAsync(TestService service)
     {
-        var data = new OtherTeamData(service.Http.With(PrefixedKeys.Unrestricted));
+        var data = new OtherTeamData(service.Http.WithApiKey(PrefixedKeys.Unrestricted));
         await data.SeedAsync(service.Services.GetRequiredService<ILockProvider>());
         return data;
     }
 
-    public Task CauseEventAsync() => client.PostAsync($"/v1/locks/{BusyLock}");
+    public Task TriggerEventAsync() => client.PostAsync($"/v1/locks/{BusyLock}");
 
     /// <summary>Reads the state that only a request can change.</summary>
     public async Task<string[]> ReadStateAsync()

@@ -10,7 +10,7 @@ internal static class PrefixedKeys
 
     public static readonly string[] Settings =
     [
-        .. DashboardService.Key(0, Restricted, Restricted, "admin"), "Service:ApiKeys:0:Prefixes:0=order:",
-        .. DashboardService.Key(1, Unrestricted, Unrestricted, "admin"),
+        .. DashboardService.CreateKeySettings(0, Restricted, Restricted, "admin"), "Service:ApiKeys:0:Prefixes:0=order:",
+        .. DashboardService.CreateKeySettings(1, Unrestricted, Unrestricted, "admin"),
     ];
 }

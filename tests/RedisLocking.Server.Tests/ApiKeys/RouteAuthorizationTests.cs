@@ -23,7 +23,7 @@ public sealed class RouteAuthorizationTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync(store, redis, PrefixedKeys.Settings);
         await using var data = await OtherTeamData.CreateAsync(service);
-        using var restricted = service.Http.With(PrefixedKeys.Restricted);
+        using var restricted = service.Http.WithApiKey(PrefixedKeys.Restricted);
         var stateBefore = await data.ReadStateAsync();
 
         foreach (var request in GenerateRequests(service, data))
@@ -43,7 +43,7 @@ public sealed class RouteAuthorizationTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync(PrefixedKeys.Settings);
         await using var data = await OtherTeamData.CreateAsync(service);
-        using var unrestricted = service.Http.With(PrefixedKeys.Unrestricted);
+        using var unrestricted = service.Http.WithApiKey(PrefixedKeys.Unrestricted);
 
         // Deletions run last, because they remove the data that the other requests use.
         foreach (var request in GenerateRequests(service, data).OrderBy(request => request.Method == HttpMethod.Delete))

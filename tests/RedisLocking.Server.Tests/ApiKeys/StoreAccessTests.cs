@@ -8,12 +8,12 @@ namespace RedisLocking.Server.Tests.ApiKeys;
 [Tier.Unit]
 public sealed class StoreAccessTests
 {
-    private static readonly (string, string) IsNew = ("If-None-Match", "*");
+    private static readonly (string, string) IfNoneMatchAny = ("If-None-Match", "*");
     private static readonly (string Scope, NewApiKey Key)[] Keys =
     [
         .. new[] { "lock", "read", "store-read", "store", "admin" }.Select(scope => (scope, NewApiKey.Create())),
     ];
-    private static readonly NewApiKey Orders = NewApiKey.Create();
+    private static readonly NewApiKey OrdersKey = NewApiKey.Create();
 
     [Theory]
     [InlineData(null, HttpStatusCode.Unauthorized, HttpStatusCode.Unauthorized)]
@@ -25,9 +25,9 @@ public sealed class StoreAccessTests
     public async Task Key_allows_only_the_value_operations_in_its_scope(string? scope, HttpStatusCode readStatus, HttpStatusCode writeStatus)
     {
         await using var service = await StartAsync();
-        using var admin = service.Http.With(GetKey("admin"));
-        await admin.PutAsync("/v1/kv/a", 1, IsNew);
-        using var client = scope is null ? new ServiceClient(service.Address) : service.Http.With(GetKey(scope));
+        using var admin = service.Http.WithApiKey(GetKey("admin"));
+        await admin.PutAsync("/v1/kv/a", 1, IfNoneMatchAny);
+        using var client = scope is null ? new ServiceClient(service.Address) : service.Http.WithApiKey(GetKey(scope));
 
         foreach (var result in new[] { await client.GetAsync("/v1/kv/a"), await client.GetAsync("/v1/sequences/a") })
             result.Status.ShouldBe(readStatus);
@@ -39,7 +39,7 @@ public sealed class StoreAccessTests
             result.Status.ShouldBe(writeStatus);
         foreach (var (result, successStatus) in new[]
         {
-            (await client.PutAsync("/v1/kv/b", 1, IsNew), HttpStatusCode.Created),
+            (await client.PutAsync("/v1/kv/b", 1, IfNoneMatchAny), HttpStatusCode.Created),
             (await client.DeleteAsync("/v1/kv/a", ("If-Match", "*")), HttpStatusCode.NoContent),
         })
             result.Status.ShouldBe(writeStatus == HttpStatusCode.OK ? successStatus : writeStatus);
@@ -49,11 +49,11 @@ public sealed class StoreAccessTests
     public async Task Prefixed_key_cannot_access_values_groups_or_sequences_outside_its_prefix()
     {
         await using var service = await StartAsync();
-        using var orders = service.Http.With(Orders.Key);
+        using var orders = service.Http.WithApiKey(OrdersKey.Key);
 
         foreach (var key in new[] { "order:1", "{order:1}:line", "a{order:1}" })
         {
-            (await orders.PutAsync($"/v1/kv/{key}", 1, IsNew)).Status.ShouldBe(HttpStatusCode.Created);
+            (await orders.PutAsync($"/v1/kv/{key}", 1, IfNoneMatchAny)).Status.ShouldBe(HttpStatusCode.Created);
             (await ExecuteAsync(orders, new { op = "get", key })).Status.ShouldBe(HttpStatusCode.OK);
         }
 
@@ -66,7 +66,7 @@ public sealed class StoreAccessTests
             foreach (var result in new[]
                      {
                          await orders.GetAsync($"/v1/kv/{key}"),
-                         await orders.PutAsync($"/v1/kv/{key}", 1, IsNew),
+                         await orders.PutAsync($"/v1/kv/{key}", 1, IfNoneMatchAny),
                          await orders.DeleteAsync($"/v1/kv/{key}", ("If-Match", "*")),
                          await ExecuteAsync(orders, new { op = "put", key, value = 1 }),
                          await ExecuteAsync(orders, new { op = "transaction", transaction = new { @else = new[] { new { op = "delete", key } } } }),
@@ -92,7 +92,7 @@ public sealed class StoreAccessTests
     public async Task Listing_all_values_with_a_prefixed_key_returns_403_with_the_allowed_prefixes(string path)
     {
         await using var service = await StartAsync();
-        using var orders = service.Http.With(Orders.Key);
+        using var orders = service.Http.WithApiKey(OrdersKey.Key);
 
         var response = await orders.GetAsync(path);
 
@@ -107,11 +107,11 @@ public sealed class StoreAccessTests
 
     private static Task<TestService> StartAsync() => TestService.StartAsync("Production",
     [
-        .. Keys.SelectMany((entry, index) => Settings(entry.Scope, entry.Key, entry.Scope, index)),
-        .. Settings("orders", Orders, "store", Keys.Length),
+        .. Keys.SelectMany((entry, index) => CreateKeySettings(entry.Scope, entry.Key, entry.Scope, index)),
+        .. CreateKeySettings("orders", OrdersKey, "store", Keys.Length),
         $"Service:ApiKeys:{Keys.Length}:Prefixes:0=order:",
     ]);
 
-    private static string[] Settings(string name, NewApiKey key, string scope, int index) =>
+    private static string[] CreateKeySettings(string name, NewApiKey key, string scope, int index) =>
         [$"Service:ApiKeys:{index}:Name={name}", $"Service:ApiKeys:{index}:Hash={key.Hash}", $"Service:ApiKeys:{index}:Scopes:0={scope}"];
 }

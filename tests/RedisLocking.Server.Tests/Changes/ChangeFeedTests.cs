@@ -9,8 +9,8 @@ namespace RedisLocking.Server.Tests.Changes;
 [Tier.Redis, NotOnGarnet]
 public sealed class ChangeFeedTests(RedisServerFixture redis)
 {
-    private static readonly (string, string) IsNew = ("If-None-Match", "*");
-    private static readonly (string, string) Any = ("If-Match", "*");
+    private static readonly (string, string) IfNoneMatchAny = ("If-None-Match", "*");
+    private static readonly (string, string) IfMatchAny = ("If-Match", "*");
 
     public static TheoryData<string> Stores => ["memory", "redis"];
 
@@ -19,25 +19,25 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
     public async Task Reconnecting_client_receives_each_change_once_and_in_order(string store)
     {
         await using var service = await StartAsync(store);
-        await service.Http.PutAsync("/v1/kv/order:1", 0, IsNew);
-        var seen = new List<string>();
+        await service.Http.PutAsync("/v1/kv/order:1", 0, IfNoneMatchAny);
+        var received = new List<string>();
         string lastId;
         await using (var before = await service.Http.FollowAsync("?prefix=order:"))
         {
-            await service.Http.PutAsync("/v1/kv/other", 0, IsNew);
+            await service.Http.PutAsync("/v1/kv/other", 0, IfNoneMatchAny);
             await WriteAsync(service, 1, 3);
             for (var count = 0; count < 2; count++)
-                seen.Add(await NextAsync(before));
+                received.Add(await ReadChangeAsync(before));
             lastId = before.LastId;
         }
 
         await WriteAsync(service, 4, 5);
-        await service.Http.DeleteAsync("/v1/kv/order:1", Any);
+        await service.Http.DeleteAsync("/v1/kv/order:1", IfMatchAny);
         await using var after = await service.Http.FollowAsync("?prefix=order:", lastId);
         for (var count = 0; count < 4; count++)
-            seen.Add(await NextAsync(after));
+            received.Add(await ReadChangeAsync(after));
 
-        seen.ShouldBe(["put 1", "put 2", "put 3", "put 4", "put 5", "delete"]);
+        received.ShouldBe(["put 1", "put 2", "put 3", "put 4", "put 5", "delete"]);
     }
 
     [Theory]
@@ -45,7 +45,7 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
     public async Task Client_that_disconnects_before_the_first_event_misses_no_changes(string store)
     {
         await using var service = await StartAsync(store);
-        await service.Http.PutAsync("/v1/kv/order:1", 0, IsNew);
+        await service.Http.PutAsync("/v1/kv/order:1", 0, IfNoneMatchAny);
         string lastId;
         await using (var before = await service.Http.FollowAsync())
         {
@@ -58,7 +58,7 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
         await WriteAsync(service, 1, 1);
         await using var after = await service.Http.FollowAsync(lastId: lastId);
 
-        (await NextAsync(after)).ShouldBe("put 1");
+        (await ReadChangeAsync(after)).ShouldBe("put 1");
     }
 
     [Theory]
@@ -66,10 +66,10 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
     public async Task Reading_compacted_history_returns_410_with_the_oldest_revision(string store)
     {
         await using var service = await StartAsync(store);
-        var startRevision = Revision(await service.Http.PutAsync("/v1/kv/order:1", 0, IsNew));
+        var startRevision = GetRevision(await service.Http.PutAsync("/v1/kv/order:1", 0, IfNoneMatchAny));
         await WriteAsync(service, 1, 2);
         await using var running = await service.Http.FollowAsync($"?after={startRevision}");
-        (await NextAsync(running)).ShouldBe("put 1");
+        (await ReadChangeAsync(running)).ShouldBe("put 1");
         var last = long.Parse((await service.Http.GetAsync("/v1/kv"))["revision"], CultureInfo.InvariantCulture);
 
         (await service.Http.DeleteAsync($"/v1/changes?before={last}")).Status.ShouldBe(HttpStatusCode.NoContent);
@@ -92,14 +92,14 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
     {
         await using var service = await StartAsync(store);
         foreach (var key in new[] { "order:1", "order:2", "order:3", "{order:4}:line" })
-            await service.Http.PutAsync($"/v1/kv/{key}", key, IsNew);
+            await service.Http.PutAsync($"/v1/kv/{key}", key, IfNoneMatchAny);
 
         var first = await service.Http.GetAsync("/v1/kv?prefix=order:&size=2");
         var second = await service.Http.GetAsync($"/v1/kv?prefix=order:&size=2&after={first["next"]}");
         (first["count"], GetKeys(first), GetKeys(second), second["next"]).ShouldBe(("3", "order:1 order:2", "order:3", ""));
         GetKeys(await service.Http.GetAsync("/v1/kv?group=order:4")).ShouldBe("{order:4}:line");
 
-        await service.Http.PutAsync("/v1/kv/order:1", "new", Any);
+        await service.Http.PutAsync("/v1/kv/order:1", "new", IfMatchAny);
         (await service.Http.GetAsync($"/v1/kv/order:1?revision={first["revision"]}")).Text.ShouldBe("\"order:1\"");
         var page = await service.Http.GetAsync($"/v1/changes?after={first["revision"]}");
         page.Json.GetProperty("changes").EnumerateArray().Single().GetProperty("entry").GetProperty("value").GetString().ShouldBe("new");
@@ -110,12 +110,12 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
     public async Task Change_page_position_advances_past_filtered_changes(string store)
     {
         await using var service = await StartAsync(store);
-        var startRevision = Revision(await service.Http.PutAsync("/v1/kv/order:1", 0, IsNew));
-        await service.Http.PutAsync("/v1/kv/other", 0, IsNew);
+        var startRevision = GetRevision(await service.Http.PutAsync("/v1/kv/order:1", 0, IfNoneMatchAny));
+        await service.Http.PutAsync("/v1/kv/other", 0, IfNoneMatchAny);
 
         var emptyPage = await service.Http.GetAsync($"/v1/changes?prefix=order:&after={startRevision}");
         (emptyPage["changes"], emptyPage["next"]).ShouldBe(("[]", ""));
-        await service.Http.DeleteAsync($"/v1/changes?before={Revision(await service.Http.GetAsync("/v1/kv/other"))}");
+        await service.Http.DeleteAsync($"/v1/changes?before={GetRevision(await service.Http.GetAsync("/v1/kv/other"))}");
         (await service.Http.GetAsync($"/v1/changes?prefix=order:&after={startRevision}")).Problem.ShouldBe("compacted");
         await WriteAsync(service, 1, 1);
 
@@ -155,18 +155,18 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
     {
         await using var service = await StartAsync(store);
         var lease = await service.Http.PostAsync("/v1/locks/node", new { ttl = "1min" });
-        var startRevision = Revision(await service.Http.PutAsync("/v1/kv/node", 1, IsNew, ("RedisLocking-Lease", lease["lease"])));
-        (await service.Http.PutAsync("/v1/kv/code?ttl=20ms", 1, IsNew)).Status.ShouldBe(HttpStatusCode.Created);
+        var startRevision = GetRevision(await service.Http.PutAsync("/v1/kv/node", 1, IfNoneMatchAny, ("RedisLocking-Lease", lease["lease"])));
+        (await service.Http.PutAsync("/v1/kv/code?ttl=20ms", 1, IfNoneMatchAny)).Status.ShouldBe(HttpStatusCode.Created);
         (await service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "put", key = "both", value = 1, lease = lease["lease"] } } })).Status
             .ShouldBe(HttpStatusCode.OK);
         await using var events = await service.Http.FollowAsync($"?key=code&after={startRevision}");
-        (await NextAsync(events)).ShouldBe("put 1");
-        (await NextAsync(events)).ShouldBe("delete");
+        (await ReadChangeAsync(events)).ShouldBe("put 1");
+        (await ReadChangeAsync(events)).ShouldBe("delete");
 
         await service.Http.DeleteAsync(lease.Lease);
 
         GetKeys(await service.Http.GetAsync("/v1/kv")).ShouldBe("");
-        var late = await service.Http.PutAsync("/v1/kv/node", 1, IsNew, ("RedisLocking-Lease", lease["lease"]));
+        var late = await service.Http.PutAsync("/v1/kv/node", 1, IfNoneMatchAny, ("RedisLocking-Lease", lease["lease"]));
         (late.Status, late.Problem).ShouldBe((HttpStatusCode.Gone, "lease-gone"));
     }
 
@@ -197,7 +197,7 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
         (await service.Http.DeleteAsync("/v1/changes"))["detail"].ShouldContain("before must be");
         (await service.Http.PutAsync("/v1/changes", new { maxAge = "7" }))["detail"].ShouldContain("maxAge must be");
         (await service.Http.PutAsync("/v1/changes", new { maxAgeOfDeleted = "5s" }))["detail"].ShouldContain("maxAgeOfDeleted from 1min");
-        (await service.Http.PutAsync("/v1/kv/a?ttl=soon", 1, IsNew))["detail"].ShouldContain("ttl must be");
+        (await service.Http.PutAsync("/v1/kv/a?ttl=soon", 1, IfNoneMatchAny))["detail"].ShouldContain("ttl must be");
         (await service.Http.GetAsync("/v1/changes?last=7", ("Accept", "text/event-stream")))["detail"].ShouldContain("last is only for pages");
     }
 
@@ -209,9 +209,9 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
 
         foreach (var (response, expectedDetail) in new[]
                  {
-                     (await service.Http.PutAsync("/v1/kv/a", 1, IsNew, ("RedisLocking-Lease", lease), ("RedisLocking-Lease", lease)),
+                     (await service.Http.PutAsync("/v1/kv/a", 1, IfNoneMatchAny, ("RedisLocking-Lease", lease), ("RedisLocking-Lease", lease)),
                          "RedisLocking-Lease only once"),
-                     (await service.Http.PutAsync("/v1/kv/a", 1, IsNew, ("RedisLocking-Lease", "x")),
+                     (await service.Http.PutAsync("/v1/kv/a", 1, IfNoneMatchAny, ("RedisLocking-Lease", "x")),
                          "The header RedisLocking-Lease must be the handle"),
                      (await service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "put", key = "a", value = 1, lease = "x" } } }),
                          "then[0]: lease must be the handle"),
@@ -234,16 +234,16 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
     private static async Task WriteAsync(TestService service, int first, int last)
     {
         for (var number = first; number <= last; number++)
-            (await service.Http.PutAsync("/v1/kv/order:1", number, Any)).Status.ShouldBe(HttpStatusCode.NoContent);
+            (await service.Http.PutAsync("/v1/kv/order:1", number, IfMatchAny)).Status.ShouldBe(HttpStatusCode.NoContent);
     }
 
-    private static async Task<string> NextAsync(EventStream events)
+    private static async Task<string> ReadChangeAsync(EventStream events)
     {
         var (type, data) = (await events.NextAsync()).ShouldNotBeNull();
         return type == "put" ? $"put {data.GetProperty("entry").GetProperty("value")}" : type;
     }
 
-    private static long Revision(ServiceResponse created) => long.Parse(created.Headers["ETag"].Trim('"'), CultureInfo.InvariantCulture);
+    private static long GetRevision(ServiceResponse created) => long.Parse(created.Headers["ETag"].Trim('"'), CultureInfo.InvariantCulture);
 
     private static string GetKeys(ServiceResponse page) =>
         string.Join(' ', page.Json.GetProperty("values").EnumerateArray().Select(value => value.GetProperty("key").GetString()));

@@ -22,20 +22,20 @@ public sealed class MeteredWatchTests
         await store.PutAsync("a", new string('a', 100_000));
         using var memory = TestMemory.Create(Limit, time);
         var context = new DefaultHttpContext();
-        var others = await memory.ReserveMessageAsync(context, Limit, CancellationToken.None);
+        var otherReservation = await memory.ReserveMessageAsync(context, Limit, CancellationToken.None);
         var watch = new MeteredWatch(context, (IRangeHistory)store.History, KeyRange.All, memory, time);
         var pages = watch.WatchAsync(startPosition, CancellationToken.None).GetAsyncEnumerator();
         var waiting = pages.MoveNextAsync().AsTask();
 
         time.Advance(TimeSpan.FromSeconds(1));
         await store.PutAsync("b", "");
-        others.Dispose();
+        otherReservation.Dispose();
 
         (await waiting.WithTestTimeout()).ShouldBeTrue();
         pages.Current.Changes.Select(change => change.Key).ShouldBe(["a", "b"]);
-        var all = memory.ReserveMessageAsync(context, Limit, CancellationToken.None).AsTask();
-        all.IsCompleted.ShouldBeFalse();
+        var fullReservation = memory.ReserveMessageAsync(context, Limit, CancellationToken.None).AsTask();
+        fullReservation.IsCompleted.ShouldBeFalse();
         await pages.DisposeAsync();
-        (await all.WithTestTimeout()).Dispose();
+        (await fullReservation.WithTestTimeout()).Dispose();
     }
 }

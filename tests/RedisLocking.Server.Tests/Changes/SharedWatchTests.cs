@@ -9,7 +9,7 @@ namespace RedisLocking.Server.Tests.Changes;
 [Tier.Redis, NotOnGarnet]
 public sealed class SharedWatchTests
 {
-    private static readonly (string, string) Any = ("If-Match", "*");
+    private static readonly (string, string) IfMatchAny = ("If-Match", "*");
 
     [Fact]
     public async Task Many_streams_read_each_change_from_Redis_once()
@@ -23,14 +23,14 @@ public sealed class SharedWatchTests
             listeners.Add(await service.Http.FollowAsync("?key=a"));
         await WriteAsync(service, 0);
         foreach (var events in listeners)
-            (await NextAsync(events)).ShouldBe("0");
+            (await ReadValueAsync(events)).ShouldBe("0");
         await redis.CliAsync("CONFIG", "RESETSTAT");
 
         for (var change = 1; change <= changes; change++)
         {
             await WriteAsync(service, change);
             foreach (var events in listeners)
-                (await NextAsync(events)).ShouldBe($"{change}");
+                (await ReadValueAsync(events)).ShouldBe($"{change}");
         }
 
         // Each read of changes is one XRANGE call. Without sharing, there would be more than 200.
@@ -49,39 +49,39 @@ public sealed class SharedWatchTests
         await using var redis = await RedisServer.StartAsync();
         await using var service = store == "redis" ? await StartAsync(redis) : await SeedAsync(await TestService.StartAsync());
         await using var events = await service.Http.FollowAsync("?key=a");
-        await using var quick = await service.Http.FollowAsync("?key=a");
+        await using var fastStream = await service.Http.FollowAsync("?key=a");
 
         // The changes exceed both the shared buffer and the connection's buffers.
         var value = new string('a', 800_000);
         for (var change = 0; change < changes; change++)
         {
             await WriteAsync(service, $"{change} {value}");
-            (await NextAsync(quick))!.Split(' ')[0].ShouldBe($"{change}");
+            (await ReadValueAsync(fastStream))!.Split(' ')[0].ShouldBe($"{change}");
         }
 
         for (var change = 0; change < changes; change++)
-            (await NextAsync(events))!.Split(' ')[0].ShouldBe($"{change}");
+            (await ReadValueAsync(events))!.Split(' ')[0].ShouldBe($"{change}");
         await WriteAsync(service, "end");
-        (await NextAsync(events)).ShouldBe("end");
+        (await ReadValueAsync(events)).ShouldBe("end");
     }
 
     // Simulates a failover that loses the second change and promotes a server whose clock is behind.
     [Fact]
     public async Task Stream_sends_compacted_and_closes_after_a_delivered_change_is_lost()
     {
-        const string backup =
+        const string forEachKey =
             "for _, key in ipairs({ 'store:{a}', 'store:revision', 'store:revision:history', 'store:revision:changes', 'store:revision:of:a' }) do ";
         await using var redis = await RedisServer.StartAsync();
         await using var service = await SeedAsync(await TestService.StartAsync(redis, "Store:KeyPrefix=store", "Store:OperationDeadline=00:00:30"));
         await using var events = await service.Http.FollowAsync("?key=a");
         await WriteAsync(service, 1);
-        (await NextAsync(events)).ShouldBe("1");
-        await redis.CliAsync("EVAL", backup + "redis.call('SET', 'backup:' .. key, redis.call('DUMP', key)) end", "0");
+        (await ReadValueAsync(events)).ShouldBe("1");
+        await redis.CliAsync("EVAL", forEachKey + "redis.call('SET', 'backup:' .. key, redis.call('DUMP', key)) end", "0");
         await redis.CliAsync("SET", "store:revision", "h9000000000000000");
         await WriteAsync(service, 2);
-        (await NextAsync(events)).ShouldBe("2");
+        (await ReadValueAsync(events)).ShouldBe("2");
 
-        await redis.CliAsync("EVAL", backup + "redis.call('RESTORE', key, 0, redis.call('GET', 'backup:' .. key), 'REPLACE') end", "0");
+        await redis.CliAsync("EVAL", forEachKey + "redis.call('RESTORE', key, 0, redis.call('GET', 'backup:' .. key), 'REPLACE') end", "0");
         await WriteAsync(service, 3);
 
         (await events.NextAsync()).ShouldNotBeNull().Type.ShouldBe("compacted");
@@ -108,7 +108,7 @@ public sealed class SharedWatchTests
 
         await using var events = await service.Http.FollowAsync("?key=quiet", id);
 
-        (await NextAsync(events)).ShouldBe("changed");
+        (await ReadValueAsync(events)).ShouldBe("changed");
         (network.BytesToClient - before).ShouldBeLessThan(value.Length);
         (await service.Http.GetAsync($"/v1/changes?key=a&after={id}")).Problem.ShouldBe("compacted");
     }
@@ -124,8 +124,8 @@ public sealed class SharedWatchTests
     }
 
     private static async Task WriteAsync(TestService service, object value) =>
-        (await service.Http.PutAsync("/v1/kv/a", value, Any)).Status.ShouldBe(HttpStatusCode.NoContent);
+        (await service.Http.PutAsync("/v1/kv/a", value, IfMatchAny)).Status.ShouldBe(HttpStatusCode.NoContent);
 
-    private static async Task<string?> NextAsync(EventStream events) =>
+    private static async Task<string?> ReadValueAsync(EventStream events) =>
         (await events.NextAsync()).ShouldNotBeNull().Data.GetProperty("entry").GetProperty("value").ToString();
 }

@@ -10,21 +10,21 @@ public sealed class ClientTools
     private readonly Lazy<Task<string>> _folder = new(InstallAsync);
 
     /// <summary>Returns the node_modules folder with the TypeScript compiler, openapi-typescript and the packages that clients import.</summary>
-    internal async Task<string> ModulesAsync() => Path.Combine(await _folder.Value, "node_modules");
+    internal async Task<string> GetModulesPathAsync() => Path.Combine(await _folder.Value, "node_modules");
 
-    internal async Task<string> KiotaAsync() => Path.Combine(await _folder.Value, "kiota", "kiota");
+    internal async Task<string> GetKiotaPathAsync() => Path.Combine(await _folder.Value, "kiota", "kiota");
 
     /// <summary>Compiles a TypeScript program with strict checks.</summary>
     /// <returns>The name of the JavaScript file.</returns>
     internal async Task<string> CompileTypeScriptAsync(WorkFolder folder, string code)
     {
-        var tools = Path.GetDirectoryName(await ModulesAsync())!;
+        var tools = Path.GetDirectoryName(await GetModulesPathAsync())!;
         folder.Write("main.ts", code);
         folder.Write("package.json", """{ "type": "module" }""");
         File.Copy(Path.Combine(tools, "tsconfig.json"), Path.Combine(folder.Path, "tsconfig.json"), overwrite: true);
         var modules = Path.Combine(folder.Path, "node_modules");
         if (!Directory.Exists(modules))
-            Directory.CreateSymbolicLink(modules, await ModulesAsync());
+            Directory.CreateSymbolicLink(modules, await GetModulesPathAsync());
         (await folder.RunAsync("node", [Path.Combine(modules, "typescript", "bin", "tsc"), "--project", ".", "--skipDefaultLibCheck"])).ShouldSucceed();
         return "main.js";
     }

@@ -31,13 +31,13 @@ public sealed class GeneratedClientTests(ClientTools tools, RedisServerFixture r
         await using var service = await TestService.StartAsync(redis.Server);
         using var folder = new WorkFolder();
         folder.Write("openapi.json", (await service.Http.GetAsync("/openapi/v1.json")).Text);
-        var generator = Path.Combine(await tools.ModulesAsync(), "openapi-typescript", "bin", "cli.js");
+        var generator = Path.Combine(await tools.GetModulesPathAsync(), "openapi-typescript", "bin", "cli.js");
         (await folder.RunAsync("node", [generator, "openapi.json", "--output", "locks.d.ts"])).ShouldSucceed();
 
         var script = await tools.CompileTypeScriptAsync(folder, DocumentedClient.Read("Generated clients", "ts"));
         var run = await folder.RunAsync("node", [script], service.Address);
 
-        await ShouldHaveHeldAsync(service, run);
+        await ShouldHaveAcquiredAndReleasedAsync(service, run);
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class GeneratedClientTests(ClientTools tools, RedisServerFixture r
         using var folder = new WorkFolder();
         folder.Write("openapi.json", (await service.Http.GetAsync("/openapi/v1.json")).Text);
         var generation = await folder.RunAsync(
-            await tools.KiotaAsync(),
+            await tools.GetKiotaPathAsync(),
             ["generate", "--language", "CSharp", "--openapi", "openapi.json", "--class-name", "LockClient", "--namespace-name", "Locks", "--output", "Locks"]);
         generation.ShouldSucceed();
         generation.Output.ShouldNotContain("Could not create", customMessage: "Kiota skipped part of the document.");
@@ -57,10 +57,10 @@ public sealed class GeneratedClientTests(ClientTools tools, RedisServerFixture r
 
         var run = await folder.RunAsync("dotnet", ["built/Client.dll"], service.Address);
 
-        await ShouldHaveHeldAsync(service, run);
+        await ShouldHaveAcquiredAndReleasedAsync(service, run);
     }
 
-    private static async Task ShouldHaveHeldAsync(TestService service, Run run)
+    private static async Task ShouldHaveAcquiredAndReleasedAsync(TestService service, ProgramResult run)
     {
         run.ShouldSucceed();
         var events = (await service.Http.GetAsync($"/v1/history/{Name}")).Json.GetProperty("events").EnumerateArray().ToList();

@@ -15,7 +15,7 @@ internal sealed class WorkFolder : IDisposable
     /// <param name="program">Its name or path.</param>
     /// <param name="arguments">Its arguments.</param>
     /// <param name="service">The value of the <c>LOCKS_URL</c> environment variable.</param>
-    public async Task<Run> RunAsync(string program, IEnumerable<string> arguments, Uri? service = null)
+    public async Task<ProgramResult> RunAsync(string program, IEnumerable<string> arguments, Uri? service = null)
     {
         var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = Path, RedirectStandardOutput = true, RedirectStandardError = true };
         if (service is not null)
@@ -32,7 +32,7 @@ internal sealed class WorkFolder : IDisposable
         try
         {
             await process.WaitForExitAsync().WaitAsync(RunTimeout);
-            return new Run($"{program} {string.Join(' ', start.ArgumentList)}", process.ExitCode, await output, await errors);
+            return new ProgramResult($"{program} {string.Join(' ', start.ArgumentList)}", process.ExitCode, await output, await errors);
         }
         finally
         {
@@ -45,7 +45,7 @@ internal sealed class WorkFolder : IDisposable
 }
 
 /// <summary>Represents the exit code and output of a program.</summary>
-internal sealed record Run(string Command, int ExitCode, string Output, string Errors)
+internal sealed record ProgramResult(string Command, int ExitCode, string Output, string Errors)
 {
     public void ShouldSucceed(string? message = null) => ExitCode.ShouldBe(0, $"{message}\n{Command}\n{Output}\n{Errors}");
 }

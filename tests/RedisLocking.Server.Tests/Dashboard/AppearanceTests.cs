@@ -10,32 +10,32 @@ public sealed class AppearanceTests(DashboardBrowser browser)
     [Fact]
     public async Task Dashboard_does_not_scroll_horizontally_on_a_phone()
     {
-        var longest = new string('n', LockName.MaxBytes);
-        await using var service = await DashboardService.StartOpenAsync();
-        await service.AcquireAsync(longest, owner: new string('o', 90));
-        await service.CauseConflictAsync(longest);
+        var longName = new string('n', LockName.MaxBytes);
+        await using var service = await DashboardService.StartAnonymousAsync();
+        await service.AcquireAsync(longName, owner: new string('o', 90));
+        await service.CauseConflictAsync(longName);
         await browser.VisitAsync(service, async page =>
         {
-            foreach (var address in new[] { "", DashboardPage.GetLockAddress(longest), "#/contention" })
+            foreach (var address in new[] { "", DashboardPage.GetLockAddress(longName), "#/contention" })
             {
                 await page.OpenAsync(address);
                 await Expect(page.Page.GetByRole(AriaRole.Row).Nth(1)).ToBeVisibleAsync();
                 await page.WaitUntilLiveAsync();
-                (await HiddenWidthAsync(page)).ShouldBe(0, address);
+                (await GetHorizontalOverflowAsync(page)).ShouldBe(0, address);
             }
-        }, options: Phone());
+        }, options: CreatePhoneOptions());
     }
 
     [Fact]
     public async Task Phone_layout_shows_a_lock_as_a_card_and_keeps_the_table_roles()
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         await service.AcquireAsync("order:42", owner: "job-7");
         await browser.VisitAsync(service, async page =>
         {
             await Expect(page.Row("order:42")).ToHaveCSSAsync("display", "grid");
             await Expect(page.Row("order:42").GetByRole(AriaRole.Cell)).ToHaveCountAsync(4);
-        }, options: Phone());
+        }, options: CreatePhoneOptions());
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class AppearanceTests(DashboardBrowser browser)
     {
         await using var service = await DashboardService.StartWithKeysAsync();
         await browser.VisitAsync(
-            service, async page => (await HiddenWidthAsync(page)).ShouldBe(0), options: Phone());
+            service, async page => (await GetHorizontalOverflowAsync(page)).ShouldBe(0), options: CreatePhoneOptions());
     }
 
     [Theory]
@@ -51,7 +51,7 @@ public sealed class AppearanceTests(DashboardBrowser browser)
     [InlineData(ColorScheme.Dark, "rgb(16, 21, 27)", "rgb(228, 234, 240)")]
     public async Task Dashboard_uses_the_preferred_color_scheme(ColorScheme scheme, string background, string text)
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         await browser.VisitAsync(service, async page =>
         {
             await Expect(page.Page.Locator("body")).ToHaveCSSAsync("background-color", background);
@@ -64,7 +64,7 @@ public sealed class AppearanceTests(DashboardBrowser browser)
     [InlineData(ReducedMotion.NoPreference, "1s")]
     public async Task Dashboard_disables_transitions_when_reduced_motion_is_preferred(ReducedMotion motion, string duration)
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         await service.AcquireAsync("order:42");
         await browser.VisitAsync(service, async page =>
         {
@@ -74,8 +74,8 @@ public sealed class AppearanceTests(DashboardBrowser browser)
         }, options: new() { ReducedMotion = motion });
     }
 
-    private static BrowserNewContextOptions Phone() => new() { ViewportSize = new() { Width = 320, Height = 700 } };
+    private static BrowserNewContextOptions CreatePhoneOptions() => new() { ViewportSize = new() { Width = 320, Height = 700 } };
 
-    private static Task<int> HiddenWidthAsync(DashboardPage page) =>
+    private static Task<int> GetHorizontalOverflowAsync(DashboardPage page) =>
         page.Page.Locator("html").EvaluateAsync<int>("html => html.scrollWidth - html.clientWidth");
 }

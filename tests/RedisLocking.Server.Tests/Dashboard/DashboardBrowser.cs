@@ -10,7 +10,7 @@ public sealed class DashboardBrowser : IAsyncDisposable
 {
     private const int TimeoutMilliseconds = 60_000;
 
-    private readonly Lazy<Task<Chromium>> _started = new(Chromium.StartAsync);
+    private readonly Lazy<Task<Chromium>> _chromium = new(Chromium.StartAsync);
 
     /// <summary>Opens the dashboard, runs an action, and then asserts that the page reported no errors.</summary>
     internal async Task VisitAsync(DashboardService service, Func<DashboardPage, Task> visit, string address = "", BrowserNewContextOptions? options = null)
@@ -20,7 +20,7 @@ public sealed class DashboardBrowser : IAsyncDisposable
         options ??= new();
         options.BaseURL = service.Address.ToString();
         options.ReducedMotion ??= ReducedMotion.Reduce;
-        var chromium = await _started.Value;
+        var chromium = await _chromium.Value;
         await using var context = await chromium.Browser.NewContextAsync(options);
         context.SetDefaultTimeout(TimeoutMilliseconds);
         var page = new DashboardPage(await context.NewPageAsync());
@@ -31,7 +31,7 @@ public sealed class DashboardBrowser : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (_started is { IsValueCreated: true, Value.IsCompletedSuccessfully: true })
-            await (await _started.Value).DisposeAsync();
+        if (_chromium is { IsValueCreated: true, Value.IsCompletedSuccessfully: true })
+            await (await _chromium.Value).DisposeAsync();
     }
 }

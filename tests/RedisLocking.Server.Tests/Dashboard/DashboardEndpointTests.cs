@@ -41,15 +41,15 @@ public sealed partial class DashboardEndpointTests : IAsyncLifetime
         response.StatusCode.ShouldBe(HttpStatusCode.OK);
         response.Content.Headers.ContentType!.MediaType.ShouldBe(type);
         response.Headers.CacheControl!.NoCache.ShouldBeTrue();
-        string Header(string name) => string.Join(", ", response.Headers.GetValues(name));
-        Header("Content-Security-Policy").ShouldBe(
+        string GetHeader(string name) => string.Join(", ", response.Headers.GetValues(name));
+        GetHeader("Content-Security-Policy").ShouldBe(
             "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'; " +
             "frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'");
-        Header("X-Content-Type-Options").ShouldBe("nosniff");
-        Header("Referrer-Policy").ShouldBe("no-referrer");
-        Header("Permissions-Policy").ShouldContain("camera=()");
-        Header("Cross-Origin-Opener-Policy").ShouldBe("same-origin");
-        Header("Cross-Origin-Resource-Policy").ShouldBe("same-origin");
+        GetHeader("X-Content-Type-Options").ShouldBe("nosniff");
+        GetHeader("Referrer-Policy").ShouldBe("no-referrer");
+        GetHeader("Permissions-Policy").ShouldContain("camera=()");
+        GetHeader("Cross-Origin-Opener-Policy").ShouldBe("same-origin");
+        GetHeader("Cross-Origin-Resource-Policy").ShouldBe("same-origin");
         response.Headers.Contains("Server").ShouldBeFalse();
     }
 
@@ -95,12 +95,12 @@ public sealed partial class DashboardEndpointTests : IAsyncLifetime
         foreach (var file in files)
         {
             var text = await _anonymous.GetStringAsync(file == "index.html" ? "/" : $"/dashboard/{file}");
-            used.UnionWith(FileReference().Matches(text).Select(match => match.Groups["file"].Value));
+            used.UnionWith(FileReferenceRegex().Matches(text).Select(match => match.Groups["file"].Value));
         }
 
         used.ShouldBe(files, ignoreOrder: true);
     }
 
     [GeneratedRegex("(from \"\\./|(src|href)=\"dashboard/)(?<file>[^\"]+)\"", RegexOptions.ExplicitCapture)]
-    private static partial Regex FileReference();
+    private static partial Regex FileReferenceRegex();
 }

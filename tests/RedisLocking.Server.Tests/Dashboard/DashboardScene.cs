@@ -52,10 +52,10 @@ internal sealed class DashboardScene : IAsyncDisposable
     /// <summary>Rewrites API responses so that the leases appear older and the machine name is fictitious.</summary>
     public static async Task RewriteResponsesAsync(IPage page)
     {
-        await page.RouteAsync("**/v1/service", async route => await ChangeAsync(route, text => Rename(text, "locks-6d8f9-x2x7q")));
-        await page.RouteAsync("**/v1/history/**", async route => await ChangeAsync(route, text => Rename(text, "web-3")));
+        await page.RouteAsync("**/v1/service", async route => await RewriteResponseAsync(route, text => ReplaceMachineName(text, "locks-6d8f9-x2x7q")));
+        await page.RouteAsync("**/v1/history/**", async route => await RewriteResponseAsync(route, text => ReplaceMachineName(text, "web-3")));
         foreach (var path in new[] { "**/v1/overview?**", "**/v1/locks/**" })
-            await page.RouteAsync(path, async route => await ChangeAsync(route, text => AgeLeases(Rename(text, "web-3"))));
+            await page.RouteAsync(path, async route => await RewriteResponseAsync(route, text => AgeLeases(ReplaceMachineName(text, "web-3"))));
     }
 
     public async ValueTask DisposeAsync()
@@ -67,13 +67,13 @@ internal sealed class DashboardScene : IAsyncDisposable
             await lease.DisposeAsync();
     }
 
-    private static async Task ChangeAsync(IRoute route, Func<string, string> change)
+    private static async Task RewriteResponseAsync(IRoute route, Func<string, string> change)
     {
         var response = await route.FetchAsync();
         await route.FulfillAsync(new() { Response = response, Body = change(await response.TextAsync()) });
     }
 
-    private static string Rename(string text, string machine) => text
+    private static string ReplaceMachineName(string text, string machine) => text
         .Replace($"\"{Environment.MachineName}\"", $"\"{machine}\"", StringComparison.Ordinal)
         .Replace($"/{Environment.MachineName}/", $"/{machine}/", StringComparison.Ordinal);
 
@@ -87,8 +87,8 @@ internal sealed class DashboardScene : IAsyncDisposable
             foreach (var holder in lockNode["holders"]!.AsArray())
             {
                 holder!["since"] = holder["since"]!.GetValue<DateTimeOffset>().AddSeconds(-Ages[nameHash % Ages.Length]);
-                var left = holder["expiresIn"]!.GetValue<double>() * RemainingFractions[nameHash % RemainingFractions.Length];
-                holder["expiresIn"] = holder["detached"]!.GetValue<bool>() ? left / TtlFactor : left;
+                var remaining = holder["expiresIn"]!.GetValue<double>() * RemainingFractions[nameHash % RemainingFractions.Length];
+                holder["expiresIn"] = holder["detached"]!.GetValue<bool>() ? remaining / TtlFactor : remaining;
             }
         }
 

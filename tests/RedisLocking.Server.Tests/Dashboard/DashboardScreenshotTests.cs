@@ -11,7 +11,7 @@ namespace RedisLocking.Server.Tests.Dashboard;
 [Tier.Unit]
 public sealed class DashboardScreenshotTests(DashboardBrowser browser, RedisServerFixture redis)
 {
-    private const string Update = "UPDATE_SCREENSHOTS";
+    private const string UpdateVariable = "UPDATE_SCREENSHOTS";
     private const int MaxBytes = 150 * 1024;
 
     // The header needs this width to fit on one line. The screenshot extends beyond the height to include the whole page.
@@ -23,10 +23,10 @@ public sealed class DashboardScreenshotTests(DashboardBrowser browser, RedisServ
     public async Task Dashboard_screenshots_exist_and_are_used_in_the_docs(string file, string address)
     {
         var path = Path.Combine(RepositoryRoot.Path, "docs", "images", file);
-        if (Environment.GetEnvironmentVariable(Update) == "1")
+        if (Environment.GetEnvironmentVariable(UpdateVariable) == "1")
             await CaptureAsync(path, address);
 
-        File.Exists(path).ShouldBeTrue($"{path} is missing. To create it, run: {Update}=1 dotnet test tests/RedisLocking.Server.Tests");
+        File.Exists(path).ShouldBeTrue($"{path} is missing. To create it, run: {UpdateVariable}=1 dotnet test tests/RedisLocking.Server.Tests");
         new FileInfo(path).Length.ShouldBeLessThan(MaxBytes);
         RepositoryRoot.Read("docs/service/lock-service.md").ShouldContain($"(../images/{file})");
     }

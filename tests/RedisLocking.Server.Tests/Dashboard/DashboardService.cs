@@ -16,9 +16,9 @@ internal sealed class DashboardService : IAsyncDisposable
 
     private static readonly string[] Keys =
     [
-        .. Key(0, "operators", AdminKey, "admin"),
-        .. Key(1, "wallboard", ReadKey, "read"),
-        .. Key(2, "job", LockKey, "lock"),
+        .. CreateKeySettings(0, "operators", AdminKey, "admin"),
+        .. CreateKeySettings(1, "wallboard", ReadKey, "read"),
+        .. CreateKeySettings(2, "job", LockKey, "lock"),
     ];
 
     private readonly TestService _service;
@@ -26,7 +26,7 @@ internal sealed class DashboardService : IAsyncDisposable
     private DashboardService(TestService service, string? key)
     {
         _service = service;
-        Http = key is null ? service.Http : service.Http.With(key);
+        Http = key is null ? service.Http : service.Http.WithApiKey(key);
     }
 
     public Uri Address => _service.Address;
@@ -37,10 +37,10 @@ internal sealed class DashboardService : IAsyncDisposable
     public ILockProvider Locks => _service.Services.GetRequiredService<ILockProvider>();
 
     /// <summary>Starts an in-memory service without API keys.</summary>
-    public static async Task<DashboardService> StartOpenAsync() => new(await TestService.StartAsync("Service:MaxWait=10m"), key: null);
+    public static async Task<DashboardService> StartAnonymousAsync() => new(await TestService.StartAsync("Service:MaxWait=10m"), key: null);
 
     /// <summary>Starts a service on Redis without API keys.</summary>
-    public static async Task<DashboardService> StartOpenAsync(RedisServer redis, params string[] settings) =>
+    public static async Task<DashboardService> StartAnonymousAsync(RedisServer redis, params string[] settings) =>
         new(await TestService.StartAsync(redis, settings), key: null);
 
     /// <summary>Starts an in-memory service with the three API keys.</summary>
@@ -54,13 +54,13 @@ internal sealed class DashboardService : IAsyncDisposable
     public async Task<string> AcquireAsync(
         string name, string? owner = null, string ttl = "5m", string? wait = null, string? mode = null, int? permits = null, string? minHold = null)
     {
-        var response = await Http.PostAsync(Path(name), new { ttl, owner, wait, mode, permits, minHold });
+        var response = await Http.PostAsync(GetLockPath(name), new { ttl, owner, wait, mode, permits, minHold });
         response.Status.ShouldBe(HttpStatusCode.Created, response.Text);
         return response.Lease;
     }
 
     /// <summary>Tries to acquire a held lock and asserts that the result is a conflict.</summary>
-    public async Task CauseConflictAsync(string name) => (await Http.PostAsync(Path(name))).Status.ShouldBe(HttpStatusCode.Conflict);
+    public async Task CauseConflictAsync(string name) => (await Http.PostAsync(GetLockPath(name))).Status.ShouldBe(HttpStatusCode.Conflict);
 
     /// <summary>Releases a lease.</summary>
     public async Task ReleaseAsync(string lease) => (await Http.DeleteAsync(lease)).Status.ShouldBe(HttpStatusCode.NoContent);
@@ -71,12 +71,12 @@ internal sealed class DashboardService : IAsyncDisposable
         await _service.DisposeAsync();
     }
 
-    public static string[] Key(int index, string name, string key, string scope) =>
+    public static string[] CreateKeySettings(int index, string name, string key, string scope) =>
     [
         $"Service:ApiKeys:{index}:Name={name}",
         $"Service:ApiKeys:{index}:Hash=sha256:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)))}",
         $"Service:ApiKeys:{index}:Scopes:0={scope}",
     ];
 
-    private static string Path(string name) => $"/v1/locks/{Uri.EscapeDataString(name)}";
+    private static string GetLockPath(string name) => $"/v1/locks/{Uri.EscapeDataString(name)}";
 }

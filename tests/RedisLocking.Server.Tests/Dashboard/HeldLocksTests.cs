@@ -11,7 +11,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
     [Fact]
     public async Task Lock_list_updates_live_when_a_lock_is_acquired_and_released()
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         await service.AcquireAsync("order:1", owner: "existing-holder");
         await browser.VisitAsync(service, async page =>
         {
@@ -30,7 +30,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
     [Fact]
     public async Task Lock_list_marks_a_released_lock_during_its_minimum_hold()
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         var lease = await service.AcquireAsync("report", owner: "released-by-name", minHold: "10m");
         await browser.VisitAsync(service, async page =>
         {
@@ -46,7 +46,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
     [Fact]
     public async Task Lease_row_counts_down_and_disappears_on_expiry()
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         await browser.VisitAsync(service, async page =>
         {
             await page.WaitUntilLiveAsync();
@@ -70,7 +70,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
     [Fact]
     public async Task Search_filters_the_lock_list_and_is_stored_in_the_URL()
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         await service.AcquireAsync("order:1");
         await service.AcquireAsync("user:1");
         await browser.VisitAsync(service, async page =>
@@ -99,7 +99,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
     [Fact]
     public async Task Lock_list_can_be_sorted_and_extended_beyond_100_rows()
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         for (var i = 0; i < 130; i++)
             await service.AcquireAsync($"lock:{i}");
         var waiting = service.AcquireAsync("lock:77", wait: "10m"); // It must outlast the start of the browser, and the whole visit.
@@ -128,7 +128,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
     [Fact]
     public async Task Search_finds_a_lock_by_any_part_of_its_name_or_by_its_holder()
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         await service.AcquireAsync("Order:0199", owner: "Ann");
         await service.AcquireAsync("order:0200", owner: "worker-3");
         await browser.VisitAsync(service, async page =>
@@ -153,7 +153,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
     [Fact]
     public async Task Locks_are_grouped_by_the_first_part_of_their_names()
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         foreach (var name in new[] { "order:1", "order:2", "tenant/a/import", "tenant/a/export", "tenant/b/import", "nightly-report" })
             await service.AcquireAsync(name);
         await browser.VisitAsync(service, async page =>
@@ -175,7 +175,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
     [Fact]
     public async Task Empty_dashboard_shows_how_to_acquire_a_lock()
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         await browser.VisitAsync(service, async page =>
         {
             await Expect(page.Page.Locator(".command")).ToContainTextAsync($"curl -X POST {new Uri(service.Address, "v1/locks/hello")}");
@@ -189,7 +189,7 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
     [Fact]
     public async Task Live_updates_preserve_the_focus_and_scroll_position()
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         for (var i = 0; i < 60; i++)
             await service.AcquireAsync($"lock:{i}");
         await browser.VisitAsync(service, async page =>

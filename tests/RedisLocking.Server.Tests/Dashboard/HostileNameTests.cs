@@ -23,7 +23,7 @@ public sealed class HostileNameTests(DashboardBrowser browser)
     [Fact]
     public async Task Markup_in_names_and_labels_is_displayed_as_text()
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         await service.AcquireAsync(Markup, owner: "<script>alert(2)</script>");
         await service.CauseConflictAsync(Markup);
         await browser.VisitAsync(service, async page =>
@@ -44,7 +44,7 @@ public sealed class HostileNameTests(DashboardBrowser browser)
     [Fact]
     public async Task Locks_with_special_characters_can_be_displayed_and_opened()
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         foreach (var name in DisplayNames.Keys)
             await service.AcquireAsync(name);
         await browser.VisitAsync(service, async page =>
@@ -68,7 +68,7 @@ public sealed class HostileNameTests(DashboardBrowser browser)
     [Fact]
     public async Task Lock_named_as_a_dot_segment_is_listed_and_shows_an_error_when_opened()
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         await using var lease = await service.Locks.Mutex("..").AcquireAsync(TimeSpan.Zero);
         await browser.VisitAsync(service, async page =>
         {

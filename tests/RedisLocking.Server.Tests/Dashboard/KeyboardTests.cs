@@ -12,7 +12,7 @@ public sealed class KeyboardTests(DashboardBrowser browser)
     [Fact]
     public async Task Lock_can_be_found_and_force_released_with_the_keyboard()
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         await service.AcquireAsync("order:42", owner: "job-7");
         await service.AcquireAsync("user:1");
         await browser.VisitAsync(service, async page =>
@@ -57,7 +57,7 @@ public sealed class KeyboardTests(DashboardBrowser browser)
     [Fact]
     public async Task Dashboard_elements_have_accessible_names_and_roles()
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         await service.AcquireAsync("order:42", owner: "job-7");
         await browser.VisitAsync(service, async page =>
         {

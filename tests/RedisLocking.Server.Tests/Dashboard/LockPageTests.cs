@@ -13,7 +13,7 @@ public sealed class LockPageTests(DashboardBrowser browser)
     [Fact]
     public async Task Lock_page_shows_the_holders_and_history()
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         await service.ReleaseAsync(await service.AcquireAsync(Name, owner: "the first"));
         var lease = await service.AcquireAsync(Name, owner: "the second");
         await browser.VisitAsync(service, async page =>
@@ -58,7 +58,7 @@ public sealed class LockPageTests(DashboardBrowser browser)
     [Fact]
     public async Task Escape_cancels_the_force_release_dialog()
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         var lease = await service.AcquireAsync(Name, owner: "job-7");
         await browser.VisitAsync(service, async page =>
         {
@@ -73,7 +73,7 @@ public sealed class LockPageTests(DashboardBrowser browser)
     [Fact]
     public async Task Force_release_dialog_warns_when_the_holder_changes()
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         var lease = await service.AcquireAsync(Name, owner: "job-7");
         await browser.VisitAsync(service, async page =>
         {
@@ -108,7 +108,7 @@ public sealed class LockPageTests(DashboardBrowser browser)
     public async Task Long_lock_name_is_truncated_until_expanded()
     {
         var name = new string('n', LockName.MaxBytes);
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         await service.AcquireAsync(name);
         await browser.VisitAsync(service, async page =>
         {
@@ -138,9 +138,9 @@ public sealed class LockPageTests(DashboardBrowser browser)
     [Fact]
     public async Task Lock_page_lists_each_reader_with_its_process()
     {
-        await using var service = await DashboardService.StartOpenAsync();
-        await using var one = await service.Locks.ReadLock(Name, new LeaseOptions { Owner = "reader-1" }).AcquireAsync(TimeSpan.Zero);
-        await using var other = await service.Locks.ReadLock(Name).AcquireAsync(TimeSpan.Zero);
+        await using var service = await DashboardService.StartAnonymousAsync();
+        await using var labeledReader = await service.Locks.ReadLock(Name, new LeaseOptions { Owner = "reader-1" }).AcquireAsync(TimeSpan.Zero);
+        await using var unlabeledReader = await service.Locks.ReadLock(Name).AcquireAsync(TimeSpan.Zero);
         await browser.VisitAsync(service, async page =>
         {
             await Expect(page.State).ToHaveTextAsync("Held by 2; no waiters.");

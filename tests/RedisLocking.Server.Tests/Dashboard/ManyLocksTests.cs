@@ -22,7 +22,7 @@ public sealed class ManyLocksTests(DashboardBrowser browser) : DedicatedRedisTes
     {
         await base.InitializeAsync();
         await Server.CliAsync("EVAL", CreateLocksScript, "0");
-        _service = DisposeAfterTest(await DashboardService.StartOpenAsync(Server, "Redis:KeyPrefix=many"));
+        _service = DisposeAfterTest(await DashboardService.StartAnonymousAsync(Server, "Redis:KeyPrefix=many"));
     }
 
     [Fact]

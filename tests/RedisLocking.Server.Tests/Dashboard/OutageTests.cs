@@ -12,7 +12,7 @@ public sealed class OutageTests(DashboardBrowser browser)
     public async Task Dashboard_marks_data_as_stale_during_a_Redis_outage_and_recovers()
     {
         await using var redis = await RedisServer.StartAsync();
-        await using var service = await DashboardService.StartOpenAsync(redis, TestService.ShortDeadline);
+        await using var service = await DashboardService.StartAnonymousAsync(redis, TestService.ShortDeadline);
         await service.AcquireAsync("order:1");
         await browser.VisitAsync(service, async page =>
         {
@@ -40,7 +40,7 @@ public sealed class OutageTests(DashboardBrowser browser)
     [Fact]
     public async Task Dashboard_reports_a_network_failure_and_recovers()
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         await service.AcquireAsync("order:1");
         await browser.VisitAsync(service, async page =>
         {

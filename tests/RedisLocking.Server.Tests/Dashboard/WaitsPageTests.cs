@@ -11,7 +11,7 @@ public sealed class WaitsPageTests(DashboardBrowser browser)
     [Fact]
     public async Task Waits_page_shows_a_wait_and_preserves_the_focus_during_updates()
     {
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         await service.AcquireAsync("order:42", owner: "job-7");
         await browser.VisitAsync(service, async page =>
         {
@@ -36,7 +36,7 @@ public sealed class WaitsPageTests(DashboardBrowser browser)
     {
         const string markup = "<img src=x>";
         var name = markup.PadRight(LockName.MaxBytes, 'n');
-        await using var service = await DashboardService.StartOpenAsync();
+        await using var service = await DashboardService.StartAnonymousAsync();
         await service.AcquireAsync(name, owner: markup.PadRight(90, 'o'));
         await using var caller = new WaitingCaller(service.Locks, markup + "\u202E", name, owner: markup);
         await browser.VisitAsync(service, async page =>

@@ -17,7 +17,7 @@ public sealed partial class ReferenceTests
 
     [Fact]
     public void Every_scope_is_documented() =>
-        Scope().Matches(ServiceGuide).Select(row => row.Groups["scope"].Value).ShouldBe(Scopes.All, ignoreOrder: true);
+        ScopeRowRegex().Matches(ServiceGuide).Select(row => row.Groups["scope"].Value).ShouldBe(Scopes.All, ignoreOrder: true);
 
     [Fact]
     public void Every_service_setting_is_documented_with_its_default()
@@ -26,7 +26,7 @@ public sealed partial class ReferenceTests
         {
             foreach (var setting in options.GetType().GetProperties())
             {
-                var row = Setting().Matches(ServiceGuide).Where(row => Regex.IsMatch(row.Groups["names"].Value, $"`Service:{setting.Name}[`:]"))
+                var row = SettingRowRegex().Matches(ServiceGuide).Where(row => Regex.IsMatch(row.Groups["names"].Value, $"`Service:{setting.Name}[`:]"))
                     .ShouldHaveSingleItem($"Service:{setting.Name}");
                 row.Groups["default"].Value.ShouldBe(FormatDefault(setting.GetValue(options)), setting.Name);
             }
@@ -56,8 +56,8 @@ public sealed partial class ReferenceTests
     };
 
     [GeneratedRegex(@"^\| `(?<scope>[a-z-]+)` \|", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
-    private static partial Regex Scope();
+    private static partial Regex ScopeRowRegex();
 
     [GeneratedRegex(@"^\| (?<names>`[A-Z][^|]+) \| (?<default>[^|]*?) \|", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
-    private static partial Regex Setting();
+    private static partial Regex SettingRowRegex();
 }

@@ -26,7 +26,7 @@ public sealed class BadInputTests
     {
         await using var service = await TestService.StartAsync();
 
-        var response = await service.Http.PostAsync("/v1/elections/billing", Json(body));
+        var response = await service.Http.PostAsync("/v1/elections/billing", CreateJsonContent(body));
 
         (response.Status, response.Problem).ShouldBe((HttpStatusCode.BadRequest, "bad-request"));
         response["detail"].ShouldContain(expectedDetail);
@@ -66,7 +66,7 @@ public sealed class BadInputTests
         await using var service = await TestService.StartAsync();
         var elected = await service.Http.PostAsync("/v1/elections/billing", new { value = "first" });
 
-        var response = await service.Http.PutAsync(elected.Lease + "/value", Json(body));
+        var response = await service.Http.PutAsync(elected.Lease + "/value", CreateJsonContent(body));
 
         (response.Status, response.Problem).ShouldBe((HttpStatusCode.BadRequest, "bad-request"));
         response["detail"].ShouldContain("value");
@@ -100,5 +100,5 @@ public sealed class BadInputTests
             (response.Status, response.Problem).ShouldBe((HttpStatusCode.UnprocessableEntity, "other-kind"));
     }
 
-    private static StringContent Json(string body) => new(body, Encoding.UTF8, new MediaTypeHeaderValue("application/json"));
+    private static StringContent CreateJsonContent(string body) => new(body, Encoding.UTF8, new MediaTypeHeaderValue("application/json"));
 }

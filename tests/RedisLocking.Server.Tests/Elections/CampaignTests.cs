@@ -29,8 +29,8 @@ public sealed class CampaignTests(RedisServerFixture redis)
         DateTimeOffset.Parse(leader["since"], System.Globalization.CultureInfo.InvariantCulture).ShouldBeGreaterThan(DateTimeOffset.UnixEpoch);
         leader.Headers["Vary"].ShouldBe("Accept");
 
-        var seen = await service.Http.GetAsync("/v1/locks/billing");
-        (seen["type"], seen.Json.GetProperty("holders")[0].GetProperty("owner").GetString()).ShouldBe(("election", "server-1"));
+        var lockInfo = await service.Http.GetAsync("/v1/locks/billing");
+        (lockInfo["type"], lockInfo.Json.GetProperty("holders")[0].GetProperty("owner").GetString()).ShouldBe(("election", "server-1"));
         (await service.Http.GetAsync("/v1/locks")).Json.GetProperty("locks")[0].GetProperty("type").GetString().ShouldBe("election");
     }
 
@@ -75,18 +75,18 @@ public sealed class CampaignTests(RedisServerFixture redis)
     public async Task Leader_can_renew_proclaim_and_resign_on_another_instance()
     {
         var prefix = $"Redis:KeyPrefix={Guid.NewGuid():N}";
-        await using var one = await TestService.StartAsync(redis.Server, prefix);
-        await using var other = await TestService.StartAsync(redis.Server, prefix);
-        var elected = await one.Http.PostAsync("/v1/elections/billing", new { value = "starting" });
-        await one.StopAsync();
+        await using var firstInstance = await TestService.StartAsync(redis.Server, prefix);
+        await using var secondInstance = await TestService.StartAsync(redis.Server, prefix);
+        var elected = await firstInstance.Http.PostAsync("/v1/elections/billing", new { value = "starting" });
+        await firstInstance.StopAsync();
 
-        (await other.Http.PutAsync(elected.Lease)).Status.ShouldBe(HttpStatusCode.OK);
-        (await other.Http.PutAsync(elected.Lease + "/value", new { value = "ready" })).Status.ShouldBe(HttpStatusCode.NoContent);
+        (await secondInstance.Http.PutAsync(elected.Lease)).Status.ShouldBe(HttpStatusCode.OK);
+        (await secondInstance.Http.PutAsync(elected.Lease + "/value", new { value = "ready" })).Status.ShouldBe(HttpStatusCode.NoContent);
 
-        var leader = await other.Http.GetAsync("/v1/elections/billing");
+        var leader = await secondInstance.Http.GetAsync("/v1/elections/billing");
         (leader["value"], leader.Token).ShouldBe(("ready", elected.Token));
-        (await other.Http.DeleteAsync(elected.Lease)).Status.ShouldBe(HttpStatusCode.NoContent);
-        (await other.Http.GetAsync("/v1/elections/billing")).Status.ShouldBe(HttpStatusCode.NotFound);
+        (await secondInstance.Http.DeleteAsync(elected.Lease)).Status.ShouldBe(HttpStatusCode.NoContent);
+        (await secondInstance.Http.GetAsync("/v1/elections/billing")).Status.ShouldBe(HttpStatusCode.NotFound);
     }
 
     [Theory]

@@ -11,7 +11,7 @@ public sealed class EventHistoryTests
     {
         var history = new EventHistory();
         for (var number = 0; number <= EventHistory.MaxEventsPerLock; number++)
-            history.Observe(Event("a", number));
+            history.Observe(CreateEvent("a", number));
 
         var expectedTokens = Enumerable.Range(2, EventHistory.MaxEventsPerLock).Reverse().Select(token => (long)token);
         history.GetEvents("a").Select(lockEvent => lockEvent.Token!.Value.Value).ShouldBe(expectedTokens);
@@ -22,10 +22,10 @@ public sealed class EventHistoryTests
     {
         var history = new EventHistory();
         for (var number = 0; number < EventHistory.MaxEvents; number++)
-            history.Observe(Event($"{number}", number));
-        history.Observe(Event("0", 0));
+            history.Observe(CreateEvent($"{number}", number));
+        history.Observe(CreateEvent("0", 0));
 
-        history.Observe(Event("new", 0));
+        history.Observe(CreateEvent("new", 0));
 
         history.GetEvents("0").Count.ShouldBe(2);
         history.GetEvents("1").ShouldBeEmpty();
@@ -34,6 +34,6 @@ public sealed class EventHistoryTests
         history.GetEvents("new").ShouldHaveSingleItem();
     }
 
-    private static LockEvent Event(string name, int number) =>
+    private static LockEvent CreateEvent(string name, int number) =>
         new(LockEventType.Granted, name, DateTimeOffset.UnixEpoch, Token: new FencingToken(number + 1));
 }

@@ -11,7 +11,7 @@ namespace RedisLocking.Server.Tests.Events;
 [Tier.Unit]
 public sealed class LostLeaseTests : IAsyncLifetime
 {
-    private const string Mutex = "redislocking.lock.kind=mutex";
+    private const string MutexTag = "redislocking.lock.kind=mutex";
 
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(30);
 
@@ -19,8 +19,8 @@ public sealed class LostLeaseTests : IAsyncLifetime
     private readonly NoReplicas _replicas = new();
     private ServiceProvider _store = null!;
     private TestService _service = null!;
-    private Measurements _measured = null!;
-    private LostLeases _lost = null!;
+    private Measurements _measurements = null!;
+    private LossDetector _lossDetector = null!;
     private LockEvents _events = null!;
 
     private ILockProvider Locks => _store.GetRequiredService<ILockProvider>();
@@ -33,15 +33,15 @@ public sealed class LostLeaseTests : IAsyncLifetime
         services.AddInMemoryLocking();
         _store = services.BuildServiceProvider();
         _service = await TestService.StartAsync(); // It provides the metrics and the observers.
-        _measured = new Measurements(_service.Services.GetRequiredService<IMeterFactory>());
-        _lost = new LostLeases(_time);
-        _events = ActivatorUtilities.CreateInstance<LockEvents>(_service.Services, _replicas, _lost);
+        _measurements = new Measurements(_service.Services.GetRequiredService<IMeterFactory>());
+        _lossDetector = new LossDetector(_time);
+        _events = ActivatorUtilities.CreateInstance<LockEvents>(_service.Services, _replicas, _lossDetector);
         await PollAsync();
     }
 
     public async ValueTask DisposeAsync()
     {
-        _measured.Dispose();
+        _measurements.Dispose();
         await _service.DisposeAsync();
         await _store.DisposeAsync();
     }
@@ -52,11 +52,11 @@ public sealed class LostLeaseTests : IAsyncLifetime
         var lease = await AcquireAndReportAsync();
         _time.Advance(Ttl);
         await PollAsync();
-        _lost.CollectLost().ShouldBeEmpty();
+        _lossDetector.CollectLost().ShouldBeEmpty();
 
-        ReasonsAfterGrace().ShouldBe(["expired"]);
+        CollectLossReasonsAfterGrace().ShouldBe(["expired"]);
         _events.ReportGone(lease);
-        ReasonsAfterGrace().ShouldBeEmpty();
+        CollectLossReasonsAfterGrace().ShouldBeEmpty();
     }
 
     [Fact]
@@ -72,14 +72,14 @@ public sealed class LostLeaseTests : IAsyncLifetime
         await AcquireAndReportAsync();
         _events.ReportGone(lease);
         _time.Advance(TimeSpan.FromSeconds(2));
-        _lost.CollectLost().ShouldBeEmpty();
+        _lossDetector.CollectLost().ShouldBeEmpty();
         _replicas.OnReceived!(released);
 
-        ReasonsAfterGrace().ShouldBeEmpty();
-        _measured.Values("redislocking.hold.duration", Mutex).ShouldBe([40]);
+        CollectLossReasonsAfterGrace().ShouldBeEmpty();
+        _measurements.Values("redislocking.hold.duration", MutexTag).ShouldBe([40]);
         _time.Advance(TimeSpan.FromDays(1));
         _events.ReportGone(lease);
-        ReasonsAfterGrace().ShouldBeEmpty();
+        CollectLossReasonsAfterGrace().ShouldBeEmpty();
     }
 
     [Fact]
@@ -92,11 +92,11 @@ public sealed class LostLeaseTests : IAsyncLifetime
         _replicas.OnReceived!(CreateEvent(LockEventType.Granted, first));
         _replicas.OnReceived!(CreateEvent(LockEventType.Released, first));
 
-        _measured.Sum("redislocking.leases.held", Mutex).ShouldBe(1);
+        _measurements.Sum("redislocking.leases.held", MutexTag).ShouldBe(1);
         _time.Advance(Ttl);
         await PollAsync();
-        _time.Advance(LostLeases.GracePeriod);
-        _lost.CollectLost().ShouldHaveSingleItem().Id.ShouldBe(next.LeaseId);
+        _time.Advance(LossDetector.GracePeriod);
+        _lossDetector.CollectLost().ShouldHaveSingleItem().Id.ShouldBe(next.LeaseId);
     }
 
     [Fact]
@@ -108,9 +108,9 @@ public sealed class LostLeaseTests : IAsyncLifetime
 
         _replicas.OnReceived!(new LockEvent(LockEventType.Forced, "a", _time.GetUtcNow(), Token: forced!.FencingToken));
 
-        _time.Advance(LostLeases.GracePeriod);
-        _lost.CollectLost().ShouldBe([new LostLease(lease.LeaseId, "a", Owner: null, "forced")]);
-        _measured.Sum("redislocking.leases.held", Mutex).ShouldBe(1);
+        _time.Advance(LossDetector.GracePeriod);
+        _lossDetector.CollectLost().ShouldBe([new LostLease(lease.LeaseId, "a", Owner: null, "forced")]);
+        _measurements.Sum("redislocking.leases.held", MutexTag).ShouldBe(1);
     }
 
     [Fact]
@@ -119,11 +119,11 @@ public sealed class LostLeaseTests : IAsyncLifetime
         var lease = await AcquireAndReportAsync();
         await lease.ReleaseAsync();
         await PollAsync();
-        ReasonsAfterGrace().ShouldBeEmpty();
+        CollectLossReasonsAfterGrace().ShouldBeEmpty();
 
         _events.ReportGone(lease);
 
-        ReasonsAfterGrace().ShouldBe(["refused"]);
+        CollectLossReasonsAfterGrace().ShouldBe(["refused"]);
     }
 
     [Fact]
@@ -132,14 +132,14 @@ public sealed class LostLeaseTests : IAsyncLifetime
         var lease = await AcquireAsync(Locks.Mutex("a"));
         _time.Advance(TimeSpan.FromSeconds(2));
         await PollAsync();
-        _measured.Sum("redislocking.leases.held", Mutex).ShouldBe(1);
+        _measurements.Sum("redislocking.leases.held", MutexTag).ShouldBe(1);
 
         await lease.ReleaseAsync();
         _time.Advance(Ttl);
         await PollAsync();
 
-        ReasonsAfterGrace().ShouldBeEmpty();
-        _measured.Sum("redislocking.leases.held", Mutex).ShouldBe(0);
+        CollectLossReasonsAfterGrace().ShouldBeEmpty();
+        _measurements.Sum("redislocking.leases.held", MutexTag).ShouldBe(0);
     }
 
     [Fact]
@@ -147,17 +147,17 @@ public sealed class LostLeaseTests : IAsyncLifetime
     {
         var lease = await AcquireAsync(Locks.Mutex("a", new LeaseOptions { MinHold = TimeSpan.FromMinutes(5), Owner = "released-by-hand" }));
         _events.Report(CreateEvent(LockEventType.Granted, lease));
-        _measured.Sum("redislocking.leases.held", Mutex).ShouldBe(1);
+        _measurements.Sum("redislocking.leases.held", MutexTag).ShouldBe(1);
         await lease.ReleaseAsync();
         _events.ReportReleased(lease, _time.GetUtcNow());
 
         _time.Advance(Ttl);
         await PollAsync();
-        _measured.Sum("redislocking.leases.held", Mutex).ShouldBe(0);
+        _measurements.Sum("redislocking.leases.held", MutexTag).ShouldBe(0);
         var forced = await Administration.ForceReleaseAsync("a");
         _events.Report(new LockEvent(LockEventType.Forced, "a", _time.GetUtcNow(), Token: forced!.FencingToken));
 
-        ReasonsAfterGrace().ShouldBeEmpty();
+        CollectLossReasonsAfterGrace().ShouldBeEmpty();
         _service.Services.GetRequiredService<EventHistory>().GetEvents("a").Select(lockEvent => lockEvent.Type)
             .ShouldBe([LockEventType.Forced, LockEventType.Released, LockEventType.Granted]);
     }
@@ -166,13 +166,13 @@ public sealed class LostLeaseTests : IAsyncLifetime
     public async Task Lease_acquired_before_a_restart_is_reported_as_lost_on_expiry()
     {
         await AcquireAsync(Locks.Mutex("a"));
-        _events = ActivatorUtilities.CreateInstance<LockEvents>(_service.Services, _replicas, _lost);
+        _events = ActivatorUtilities.CreateInstance<LockEvents>(_service.Services, _replicas, _lossDetector);
         await PollAsync();
 
         _time.Advance(Ttl);
         await PollAsync();
 
-        ReasonsAfterGrace().ShouldBe(["expired"]);
+        CollectLossReasonsAfterGrace().ShouldBe(["expired"]);
     }
 
     [Fact]
@@ -183,25 +183,25 @@ public sealed class LostLeaseTests : IAsyncLifetime
 
         _events.ReportGone(lease);
 
-        ReasonsAfterGrace().ShouldBe(["expired"]);
+        CollectLossReasonsAfterGrace().ShouldBe(["expired"]);
     }
 
     [Fact]
     public async Task Held_lease_count_includes_holders_that_a_poll_does_not_list()
     {
-        const string Semaphore = "redislocking.lock.kind=semaphore";
+        const string SemaphoreTag = "redislocking.lock.kind=semaphore";
         const int Holders = ILockAdministration.MaxHolders + 7;
         for (var number = 0; number < Holders; number++)
             await AcquireAsync(Locks.Semaphore("s", Holders));
 
         _time.Advance(TimeSpan.FromSeconds(2));
         await PollAsync();
-        _measured.Sum("redislocking.leases.held", Semaphore).ShouldBe(Holders);
+        _measurements.Sum("redislocking.leases.held", SemaphoreTag).ShouldBe(Holders);
         _events.StopPolling((await Administration.ListAsync()).Locks);
-        _measured.Sum("redislocking.leases.held", Semaphore).ShouldBe(Holders);
+        _measurements.Sum("redislocking.leases.held", SemaphoreTag).ShouldBe(Holders);
         _time.Advance(Ttl);
         await PollAsync();
-        _measured.Sum("redislocking.leases.held", Semaphore).ShouldBe(0);
+        _measurements.Sum("redislocking.leases.held", SemaphoreTag).ShouldBe(0);
     }
 
     private async Task<IDetachedLease> AcquireAsync(IDistributedLock target) => Locks.Attach((await target.TryAcquireDetachedAsync(TimeSpan.Zero))!);
@@ -223,9 +223,9 @@ public sealed class LostLeaseTests : IAsyncLifetime
         _events.ApplyPoll((await Administration.ListAsync()).Locks, _time.GetUtcNow(), _time.GetUtcNow());
     }
 
-    private IEnumerable<string> ReasonsAfterGrace()
+    private IEnumerable<string> CollectLossReasonsAfterGrace()
     {
-        _time.Advance(LostLeases.GracePeriod);
-        return _lost.CollectLost().Select(lease => lease.Reason);
+        _time.Advance(LossDetector.GracePeriod);
+        return _lossDetector.CollectLost().Select(lease => lease.Reason);
     }
 }

@@ -37,14 +37,14 @@ internal sealed class EventStream : IAsyncDisposable
     /// <summary>Returns the type and lock name of each of the next events.</summary>
     public async Task<string[]> NextAsync(int count)
     {
-        var seen = new string[count];
+        var received = new string[count];
         for (var index = 0; index < count; index++)
         {
             var (type, data) = (await NextAsync()).ShouldNotBeNull();
-            seen[index] = $"{type} {data.GetProperty("name")}";
+            received[index] = $"{type} {data.GetProperty("name")}";
         }
 
-        return seen;
+        return received;
     }
 
     public ValueTask DisposeAsync()

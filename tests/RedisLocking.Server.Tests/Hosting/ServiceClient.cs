@@ -15,7 +15,7 @@ internal sealed class ServiceClient(Uri address, string? key = null) : IDisposab
     };
 
     /// <summary>Creates a client for the same service that sends an API key.</summary>
-    public ServiceClient With(string apiKey) => new(address, apiKey);
+    public ServiceClient WithApiKey(string apiKey) => new(address, apiKey);
 
     public Task<ServiceResponse> PostAsync(string path, object? body = null, params (string Name, string Value)[] headers) =>
         SendAsync(HttpMethod.Post, path, body, headers);

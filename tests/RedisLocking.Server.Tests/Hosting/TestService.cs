@@ -42,11 +42,11 @@ internal sealed class TestService : IAsyncDisposable
     public static Task<TestService> StartAsync(string store, RedisServerFixture redis, params string[] settings) =>
         store == "redis" ? StartAsync(redis.Server, settings) : StartAsync(settings);
 
-    public static async Task<TestService> StartAsync(string environment, string[] settings, Action<IServiceCollection>? replace = null)
+    public static async Task<TestService> StartAsync(string environment, string[] settings, Action<IServiceCollection>? overrideServices = null)
     {
         var app = LockService.Create(
             ["--environment", environment, "--urls", "http://127.0.0.1:0", "--Logging:LogLevel:Default=None", .. settings.Select(setting => $"--{setting}")],
-            replace);
+            overrideServices);
         await app.StartAsync().WithTestTimeout();
         return new TestService(app);
     }

@@ -45,7 +45,7 @@ public sealed class CleanupTests : DedicatedRedisTestBase
     [Fact]
     public async Task Unrecorded_acquisition_is_released_and_its_request_can_be_retried()
     {
-        Records.OnFinish = _ => LoseRedisAsync();
+        Records.OnFinish = _ => DisconnectRedisAsync();
 
         (await _interrupted.Http.PostAsync("/v1/locks/a", LongTtl, Key)).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
         _log.Count("released").ShouldBe(0);
@@ -61,24 +61,24 @@ public sealed class CleanupTests : DedicatedRedisTestBase
         Records.OnFinish = async write =>
         {
             await write();
-            await LoseRedisAsync();
+            await DisconnectRedisAsync();
         };
         (await _interrupted.Http.PostAsync("/v1/locks/a", LongTtl, Key)).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
-        var granted = await _other.Http.PostAsync("/v1/locks/a", LongTtl, Key);
+        var acquired = await _other.Http.PostAsync("/v1/locks/a", LongTtl, Key);
 
         RestoreRedis();
         await Eventually.BecomesTrueAsync(() => _log.Count("unconfirmed acquisition of lock 'a' has completed") == 1, "the cleanup has completed");
         await _interrupted.StopAsync();
 
-        (await _other.Http.PutAsync(granted.Lease)).Status.ShouldBe(HttpStatusCode.OK);
+        (await _other.Http.PutAsync(acquired.Lease)).Status.ShouldBe(HttpStatusCode.OK);
     }
 
     [Fact]
     public async Task Request_that_failed_while_waiting_can_be_retried_after_the_outage()
     {
         var held = await _other.Http.PostAsync("/v1/locks/a", LongTtl);
-        var terms = new { wait = "2s" };
-        var waiting = _interrupted.Http.PostAsync("/v1/locks/a", terms, Key);
+        var body = new { wait = "2s" };
+        var waiting = _interrupted.Http.PostAsync("/v1/locks/a", body, Key);
         await Eventually.BecomesTrueAsync(
             async () => waiting.IsCompleted || (await _other.Http.GetAsync("/v1/locks/a"))["waiters"] == "1", "the request waits");
         Records.IsUnavailable = true;
@@ -89,20 +89,20 @@ public sealed class CleanupTests : DedicatedRedisTestBase
 
         // Without the cleanup, the record would expire after 32 seconds.
         await Eventually.BecomesTrueAsync(
-            async () => (await _other.Http.PostAsync("/v1/locks/a", terms, Key)).Status == HttpStatusCode.Created,
+            async () => (await _other.Http.PostAsync("/v1/locks/a", body, Key)).Status == HttpStatusCode.Created,
             "the retry succeeds", TimeSpan.FromSeconds(25));
     }
 
     [Fact]
     public async Task Failed_release_is_retried_in_the_background()
     {
-        var granted = await _other.Http.PostAsync("/v1/locks/a", LongTtl);
-        await LoseRedisAsync();
+        var acquired = await _other.Http.PostAsync("/v1/locks/a", LongTtl);
+        await DisconnectRedisAsync();
 
-        (await _interrupted.Http.DeleteAsync(granted.Lease, Key)).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
+        (await _interrupted.Http.DeleteAsync(acquired.Lease, Key)).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
         RestoreRedis();
 
-        await Eventually.BecomesTrueAsync(async () => (await _other.Http.GetAsync(granted.Lease)).Status == HttpStatusCode.Gone, "the lease is released");
+        await Eventually.BecomesTrueAsync(async () => (await _other.Http.GetAsync(acquired.Lease)).Status == HttpStatusCode.Gone, "the lease is released");
         await Eventually.BecomesTrueAsync(() => _log.Count("The release of lock 'a' has completed") == 1, "the release is logged");
     }
 
@@ -110,7 +110,7 @@ public sealed class CleanupTests : DedicatedRedisTestBase
     public async Task Retried_releases_of_one_lease_share_one_cleanup()
     {
         var acquired = await _other.Http.PostAsync("/v1/locks/a", LongTtl);
-        await LoseRedisAsync();
+        await DisconnectRedisAsync();
 
         var responses = await Task.WhenAll(Enumerable.Range(0, 12).Select(_ => _interrupted.Http.DeleteAsync(acquired.Lease, Key)));
 
@@ -120,7 +120,7 @@ public sealed class CleanupTests : DedicatedRedisTestBase
         await Eventually.BecomesTrueAsync(async () => (await _other.Http.GetAsync(acquired.Lease)).Status == HttpStatusCode.Gone, "the lease is released");
     }
 
-    private async Task LoseRedisAsync()
+    private async Task DisconnectRedisAsync()
     {
         Records.IsUnavailable = true;
         await _network.RefuseConnectionsAsync();

@@ -58,9 +58,9 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
         var waiting = service.Http.PostAsync("/v1/locks/order:1", new { wait = "50s" }, key);
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/order:1"))["waiters"] == "1", "the request waits");
 
-        var meanwhile = await service.Http.PostAsync("/v1/locks/order:1", new { wait = "50s" }, key);
-        meanwhile.Status.ShouldBe(HttpStatusCode.Conflict);
-        meanwhile.Problem.ShouldBe("request-in-progress");
+        var duplicate = await service.Http.PostAsync("/v1/locks/order:1", new { wait = "50s" }, key);
+        duplicate.Status.ShouldBe(HttpStatusCode.Conflict);
+        duplicate.Problem.ShouldBe("request-in-progress");
         (await service.Http.PostAsync("/v1/locks/order:1", body: null, ("Idempotency-Key", "other"))).Problem.ShouldBe("conflict");
 
         await service.Http.DeleteAsync(held.Lease);
@@ -74,12 +74,12 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
     public async Task Any_instance_replays_the_response_and_Redis_stores_no_secret_in_plain_text()
     {
         var prefix = Guid.NewGuid().ToString("N");
-        await using var one = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
-        await using var other = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
+        await using var firstInstance = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
+        await using var secondInstance = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
         var key = ("Idempotency-Key", "6f1b-secret");
 
-        var first = await one.Http.PostAsync("/v1/locks/order:1", body: null, key);
-        var retry = await other.Http.PostAsync("/v1/locks/order:1", body: null, key);
+        var first = await firstInstance.Http.PostAsync("/v1/locks/order:1", body: null, key);
+        var retry = await secondInstance.Http.PostAsync("/v1/locks/order:1", body: null, key);
 
         retry["lease"].ShouldBe(first["lease"]);
         using var client = await StackExchange.Redis.ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString);

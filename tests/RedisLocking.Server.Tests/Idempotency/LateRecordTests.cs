@@ -51,43 +51,43 @@ public sealed class LateRecordTests : DedicatedRedisTestBase
     public async Task Late_removal_does_not_delete_the_record_of_the_next_request()
     {
         await BeginAsync(_request);
-        var first = _network.DetainNextRequestContaining(Key);
+        var delayed = _network.DetainNextRequestContaining(Key);
         await _records.RemoveAsync(_request).WithTestTimeout();
         (await BeginAsync(_other)).ShouldBeNull();
 
-        (await RecordAfterAsync(first)).ShouldBe(_other.StartValue);
+        (await DeliverAndReadRecordAsync(delayed)).ShouldBe(_other.StartValue);
     }
 
     [Fact]
     public async Task Late_initial_write_does_not_restore_a_removed_record()
     {
-        var first = _network.DetainNextRequestContaining(Key);
+        var delayed = _network.DetainNextRequestContaining(Key);
         await BeginAsync(_request);
         await _records.RemoveAsync(_request).WithTestTimeout();
 
-        (await RecordAfterAsync(first)).ShouldBeNull();
+        (await DeliverAndReadRecordAsync(delayed)).ShouldBeNull();
     }
 
     [Fact]
     public async Task Late_outcome_does_not_restore_a_removed_record()
     {
         await BeginAsync(_request);
-        var first = _network.DetainNextRequestContaining(Key);
+        var delayed = _network.DetainNextRequestContaining(Key);
         await _records.FinishAsync(_request, [3], Hour).WithTestTimeout();
         await _records.RemoveAsync(_request).WithTestTimeout();
 
-        (await RecordAfterAsync(first)).ShouldBeNull();
+        (await DeliverAndReadRecordAsync(delayed)).ShouldBeNull();
     }
 
     [Fact]
     public async Task Late_write_does_not_record_a_rejected_request()
     {
         await BeginAsync(_other);
-        var first = _network.DetainNextRequestContaining(Key);
+        var delayed = _network.DetainNextRequestContaining(Key);
         (await BeginAsync(_request)).ShouldBe(_other.StartValue);
         await _records.RemoveAsync(_other).WithTestTimeout();
 
-        (await RecordAfterAsync(first)).ShouldBeNull();
+        (await DeliverAndReadRecordAsync(delayed)).ShouldBeNull();
     }
 
     [Fact]
@@ -99,9 +99,9 @@ public sealed class LateRecordTests : DedicatedRedisTestBase
         (await Server.CliAsync("DBSIZE")).Number.ShouldBe(0);
     }
 
-    private Task<byte[]?> BeginAsync(RecordEntry note) => _records.BeginAsync(note, Hour, CancellationToken.None).WithTestTimeout();
+    private Task<byte[]?> BeginAsync(RecordEntry entry) => _records.BeginAsync(entry, Hour, CancellationToken.None).WithTestTimeout();
 
-    private async Task<byte[]?> RecordAfterAsync(DetainedRequest late)
+    private async Task<byte[]?> DeliverAndReadRecordAsync(DetainedRequest late)
     {
         await late.DeliverAsync().WithTestTimeout();
         return await _records.FindAsync(Key, CancellationToken.None).WithTestTimeout();

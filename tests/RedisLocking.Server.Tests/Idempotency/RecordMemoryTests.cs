@@ -33,20 +33,20 @@ public sealed class RecordMemoryTests : DedicatedRedisTestBase
     [InlineData("locks", "forced release")]
     [InlineData("locks", "expiry")]
     [InlineData("elections", "release")]
-    public async Task Records_expire_after_their_lease_and_a_late_retry_acquires_nothing(string route, string end)
+    public async Task Records_expire_after_their_lease_and_a_late_retry_acquires_nothing(string route, string scenario)
     {
-        await using var other = end == "release on another instance" ? await TestService.StartAsync(Server, Settings) : null;
-        object body = route == "elections" ? new { value = "me" } : new { ttl = end == "expiry" ? "100ms" : "24h" };
+        await using var other = scenario == "release on another instance" ? await TestService.StartAsync(Server, Settings) : null;
+        object body = route == "elections" ? new { value = "me" } : new { ttl = scenario == "expiry" ? "100ms" : "24h" };
         var acquired = await _service.Http.PostAsync($"/v1/{route}/a", body, Key);
-        var isReleased = end.StartsWith("release", StringComparison.Ordinal);
-        if (end != "expiry")
+        var isReleased = scenario.StartsWith("release", StringComparison.Ordinal);
+        if (scenario != "expiry")
         {
             var result = await (other ?? _service).Http.DeleteAsync(isReleased ? acquired.Lease : "/v1/locks/a", Key);
             result.Status.ShouldBe(isReleased ? HttpStatusCode.NoContent : HttpStatusCode.OK);
         }
 
         await Eventually.BecomesTrueAsync(async () => await GetMaxRecordTtlAsync() <= RecordTimes.Overlap, "the records were shortened");
-        await _redis.GetDatabase().KeyDeleteAsync(await KeysAsync("idempotency"));
+        await _redis.GetDatabase().KeyDeleteAsync(await GetKeysAsync("idempotency"));
 
         (await _service.Http.PostAsync($"/v1/{route}/a", body, Key)).Problem.ShouldBe("lease-gone");
         (await _service.Http.GetAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.NotFound);
@@ -58,7 +58,7 @@ public sealed class RecordMemoryTests : DedicatedRedisTestBase
     public async Task Record_is_retained_for_a_held_lease_and_shortened_for_an_expired_lease()
     {
         var held = await _service.Http.PostAsync("/v1/locks/held", new { ttl = "1h" }, Key);
-        var record = (await KeysAsync("idempotency")).ShouldHaveSingleItem();
+        var record = (await GetKeysAsync("idempotency")).ShouldHaveSingleItem();
         await _service.Http.PostAsync("/v1/locks/short", new { ttl = "100ms" }, ("Idempotency-Key", "other"));
 
         await Eventually.BecomesTrueAsync(async () => await GetMaxRecordTtlAsync(except: record) <= RecordTimes.Overlap, "both leases were checked");
@@ -88,9 +88,9 @@ public sealed class RecordMemoryTests : DedicatedRedisTestBase
         foreach (var chunk in keys.Chunk(100))
             await Task.WhenAll(chunk.Select(key => Records.MarkAsync(key, RecordTimes.Retention, CancellationToken.None))).WithTestTimeout();
 
-        var sets = await KeysAsync("marks1");
+        var sets = await GetKeysAsync("marks1");
         (await Task.WhenAll(sets.Select(set => _redis.GetDatabase().SortedSetLengthAsync(set)))).Max().ShouldBe(128);
-        (await Task.WhenAll(sets.Select(set => _redis.GetDatabase().KeyTimeToLiveAsync(set)))).ShouldAllBe(left => left <= RecordTimes.Retention);
+        (await Task.WhenAll(sets.Select(set => _redis.GetDatabase().KeyTimeToLiveAsync(set)))).ShouldAllBe(remaining => remaining <= RecordTimes.Retention);
         sets.Length.ShouldBeLessThanOrEqualTo(16 + 512);
         foreach (var key in keys.Where((_, index) => index % 25 == 0))
         {
@@ -111,12 +111,12 @@ public sealed class RecordMemoryTests : DedicatedRedisTestBase
         (await Records.IsMarkedAsync("long", CancellationToken.None)).ShouldBeTrue();
     }
 
-    private async Task<RedisKey[]> KeysAsync(string kind) => (RedisKey[])(await _redis.GetDatabase().ExecuteAsync("KEYS", $"locks:service:{kind}:*"))!;
+    private async Task<RedisKey[]> GetKeysAsync(string kind) => (RedisKey[])(await _redis.GetDatabase().ExecuteAsync("KEYS", $"locks:service:{kind}:*"))!;
 
     private async Task<TimeSpan> GetMaxRecordTtlAsync(RedisKey except = default)
     {
-        var left = await Task.WhenAll(
-            (await KeysAsync("idempotency")).Where(key => key != except).Select(key => _redis.GetDatabase().KeyTimeToLiveAsync(key)));
-        return left.Max() ?? TimeSpan.Zero;
+        var remaining = await Task.WhenAll(
+            (await GetKeysAsync("idempotency")).Where(key => key != except).Select(key => _redis.GetDatabase().KeyTimeToLiveAsync(key)));
+        return remaining.Max() ?? TimeSpan.Zero;
     }
 }

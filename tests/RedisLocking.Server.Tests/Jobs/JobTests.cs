@@ -38,8 +38,8 @@ public sealed class JobTests(RedisServerFixture redis)
             .ShouldBe(JobOutcome.AlreadyCompleted);
         var late = await service.Http.PostAsync("/v1/locks/night/report");
         string[] equivalentTimes = [Tuesday, "2024-01-02T04:00:00+01:00", "2024-01-02 03:00:00.000z", "2024-01-01T22:00-05:00", "2024-01-02T05:00:00+0200"];
-        foreach (var same in equivalentTimes)
-            (await SendAsync(service, late, "begin", new { occurrence = same })).Text.ShouldBe("""{"outcome":"already-completed"}""", same);
+        foreach (var equivalentTime in equivalentTimes)
+            (await SendAsync(service, late, "begin", new { occurrence = equivalentTime })).Text.ShouldBe("""{"outcome":"already-completed"}""", equivalentTime);
         (await SendAsync(service, late, "begin", new { occurrence = "2024-01-02T03:00:00.000000000Z" }))["outcome"].ShouldBe("already-completed");
         (await SendAsync(service, late, "begin", new { occurrence = Monday }))["outcome"].ShouldBe("superseded");
     }
@@ -50,22 +50,22 @@ public sealed class JobTests(RedisServerFixture redis)
     public async Task Lost_lease_cannot_complete_a_job_and_only_canceled_attempts_are_not_counted(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
-        var twice = new { occurrence = Monday, maxAttempts = 2 };
+        var twoAttempts = new { occurrence = Monday, maxAttempts = 2 };
         var lost = await service.Http.PostAsync("/v1/locks/report");
-        await SendAsync(service, lost, "begin", twice);
+        await SendAsync(service, lost, "begin", twoAttempts);
         await service.Http.DeleteAsync("/v1/locks/report");
 
         (await SendAsync(service, lost, "complete", new { occurrence = Monday })).Problem.ShouldBe("lease-gone");
-        (await SendAsync(service, lost, "begin", twice)).Problem.ShouldBe("lease-gone");
+        (await SendAsync(service, lost, "begin", twoAttempts)).Problem.ShouldBe("lease-gone");
 
         var stopped = await service.Http.PostAsync("/v1/locks/report");
-        (await SendAsync(service, stopped, "begin", twice))["attempt"].ShouldBe("2");
+        (await SendAsync(service, stopped, "begin", twoAttempts))["attempt"].ShouldBe("2");
         (await SendAsync(service, stopped, "cancel", new { attempt = 2 })).Status.ShouldBe(HttpStatusCode.NoContent);
         await service.Http.DeleteAsync(stopped.Lease);
         var failed = await service.Http.PostAsync("/v1/locks/report");
-        (await SendAsync(service, failed, "begin", twice))["attempt"].ShouldBe("2");
+        (await SendAsync(service, failed, "begin", twoAttempts))["attempt"].ShouldBe("2");
         await service.Http.DeleteAsync(failed.Lease);
-        (await SendAsync(service, await service.Http.PostAsync("/v1/locks/report"), "begin", twice))["outcome"].ShouldBe("given-up");
+        (await SendAsync(service, await service.Http.PostAsync("/v1/locks/report"), "begin", twoAttempts))["outcome"].ShouldBe("given-up");
     }
 
     [Theory]
@@ -77,10 +77,10 @@ public sealed class JobTests(RedisServerFixture redis)
         var held = await service.Http.PostAsync("/v1/locks/report");
         await SendAsync(service, held, "begin?application=shop&schedule=nightly", new { occurrence = Tuesday });
 
-        var earlier = await SendAsync(service, held, "complete", new { occurrence = Monday });
+        var rejected = await SendAsync(service, held, "complete", new { occurrence = Monday });
 
-        earlier.Status.ShouldBe(HttpStatusCode.BadRequest);
-        earlier["detail"].ShouldContain("The lease still holds the lock");
+        rejected.Status.ShouldBe(HttpStatusCode.BadRequest);
+        rejected["detail"].ShouldContain("The lease still holds the lock");
         (await SendAsync(service, held, "complete", new { occurrence = Tuesday })).Status.ShouldBe(HttpStatusCode.NoContent);
         (await service.Http.GetAsync("/v1/jobs/report")).Json.GetProperty("startedBy").GetRawText()
             .ShouldBe("""{"application":"shop","environment":null,"schedule":"nightly"}""");
@@ -132,7 +132,7 @@ public sealed class JobTests(RedisServerFixture redis)
             $"Service:ApiKeys:0:Hash={key.Hash}",
             $"Service:ApiKeys:0:Scopes:0={scope}",
             $"Service:ApiKeys:0:Prefixes:0={prefix}");
-        using var client = service.Http.With(key.Key);
+        using var client = service.Http.WithApiKey(key.Key);
         var lease = await service.Services.GetRequiredService<ILockProvider>().Mutex("report").TryAcquireDetachedAsync(TimeSpan.Zero);
         var handle = JsonSerializer.SerializeToElement(lease).GetString();
 

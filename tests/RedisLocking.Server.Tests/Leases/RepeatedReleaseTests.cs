@@ -34,7 +34,7 @@ public sealed class RepeatedReleaseTests(RedisServerFixture redis)
         var acquired = await service.Http.PostAsync("/v1/locks/a");
         await service.Http.DeleteAsync("/v1/locks/a");
 
-        for (var time = 0; time < 2; time++)
+        for (var attempt = 0; attempt < 2; attempt++)
             (await service.Http.DeleteAsync(acquired.Lease, ("Idempotency-Key", "k"))).Status.ShouldBe(HttpStatusCode.Gone);
     }
 }

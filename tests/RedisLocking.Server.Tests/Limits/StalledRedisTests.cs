@@ -13,7 +13,7 @@ namespace RedisLocking.Server.Tests.Limits;
 [Tier.System]
 public sealed class StalledRedisTests
 {
-    private const int Budget = 8;
+    private const int BudgetMegabytes = 8;
 
     [Fact]
     public async Task Timed_out_reads_hold_their_memory_until_Redis_replies()
@@ -31,9 +31,9 @@ public sealed class StalledRedisTests
         redis.Resume();
         await Eventually.BecomesTrueAsync(
             async () => (await service.Http.PostAsync("/v1/sequences/last")).Status == HttpStatusCode.OK, "Redis has replied to all previous calls");
-        var reads = RedisInfo.Fields(await redis.CliAsync("INFO", "commandstats"))["cmdstat_hmget"].Split(',')[0];
-        reads.ShouldBeOneOf([.. Enumerable.Range(1, Budget).Select(count => $"calls={count}")]);
-        await UntilFreeAsync(service);
+        var reads = RedisInfo.ParseFields(await redis.CliAsync("INFO", "commandstats"))["cmdstat_hmget"].Split(',')[0];
+        reads.ShouldBeOneOf([.. Enumerable.Range(1, BudgetMegabytes).Select(count => $"calls={count}")]);
+        await WaitUntilBudgetIsFreeAsync(service);
     }
 
     [Fact]
@@ -42,11 +42,11 @@ public sealed class StalledRedisTests
         await using var redis = await RedisServer.StartAsync();
         await using var service = await StartAsync(redis);
         redis.Pause();
-        await Task.WhenAll(Enumerable.Range(0, Budget).Select(_ => service.Http.GetAsync("/v1/kv/a")));
+        await Task.WhenAll(Enumerable.Range(0, BudgetMegabytes).Select(_ => service.Http.GetAsync("/v1/kv/a")));
 
         await redis.KillAsync();
 
-        await UntilFreeAsync(service);
+        await WaitUntilBudgetIsFreeAsync(service);
     }
 
     private static async Task<TestService> StartAsync(RedisServer redis)
@@ -54,19 +54,19 @@ public sealed class StalledRedisTests
         var service = await TestService.StartAsync(
             "Development",
             [$"Redis:ConnectionString={redis.ConnectionString}", "Store:OperationDeadline=1s"],
-            services => services.AddSingleton(_ => TestMemory.Create(Budget * RedisMemoryHelpers.Megabyte, TimeProvider.System)));
+            services => services.AddSingleton(_ => TestMemory.Create(BudgetMegabytes * RedisMemoryHelpers.Megabyte, TimeProvider.System)));
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/kv/a")).Status == HttpStatusCode.NotFound, "it is connected");
         return service;
     }
 
-    private static Task UntilFreeAsync(TestService service) =>
+    private static Task WaitUntilBudgetIsFreeAsync(TestService service) =>
         Eventually.BecomesTrueAsync(() => IsFreeAsync(service.Services.GetRequiredService<BodyMemory>()), "the whole budget is available");
 
     private static async Task<bool> IsFreeAsync(BodyMemory memory)
     {
         try
         {
-            using var reservation = await memory.ReserveResponseAsync(new DefaultHttpContext(), Budget * RedisMemoryHelpers.Megabyte);
+            using var reservation = await memory.ReserveResponseAsync(new DefaultHttpContext(), BudgetMegabytes * RedisMemoryHelpers.Megabyte);
             return true;
         }
         catch (ProblemException)

@@ -38,13 +38,13 @@ public sealed class WaiterMemoryTests : IAsyncLifetime
     {
         var leader = await CampaignAsync("");
         var candidate = CampaignAsync(LargeValue);
-        await UntilWaitingAsync();
+        await WaitUntilCandidateIsQueuedAsync();
 
         var rejected = await CampaignAsync(LargeValue);
 
         rejected.Status.ShouldBe(HttpStatusCode.TooManyRequests);
         rejected.Headers["Retry-After"].ShouldBe("1");
-        Limit.Rejected.ShouldBe(1);
+        Limit.RejectedCount.ShouldBe(1);
         (await _service.Http.PostAsync("/v1/locks/a", new { wait = "55s" })).Status.ShouldBe(HttpStatusCode.Created);
 
         await _service.Http.DeleteAsync(leader.Lease);
@@ -57,7 +57,7 @@ public sealed class WaiterMemoryTests : IAsyncLifetime
     {
         var leader = await CampaignAsync("");
         var candidate = CampaignAsync(LargeValue);
-        await UntilWaitingAsync();
+        await WaitUntilCandidateIsQueuedAsync();
 
         var memory = _service.Services.GetRequiredService<BodyMemory>();
         using var wholeBudget = await memory.ReserveBodyAsync(new DefaultHttpContext(), BodyBudget).WithTestTimeout();
@@ -101,7 +101,7 @@ public sealed class WaiterMemoryTests : IAsyncLifetime
         var retry = await _service.Http.PostAsync("/v1/locks/a", body, ("Idempotency-Key", "first"));
 
         retry.Lease.ShouldBe(first.Lease);
-        Limit.Rejected.ShouldBe(0);
+        Limit.RejectedCount.ShouldBe(0);
     }
 
     [Fact]
@@ -138,6 +138,6 @@ public sealed class WaiterMemoryTests : IAsyncLifetime
 
     private Task<ServiceResponse> CampaignAsync(string value) => _service.Http.PostAsync("/v1/elections/billing", new { value, ttl = "10m", wait = "55s" });
 
-    private Task UntilWaitingAsync() =>
+    private Task WaitUntilCandidateIsQueuedAsync() =>
         Eventually.BecomesTrueAsync(async () => (await _service.Http.GetAsync("/v1/locks/billing"))["waiters"] == "1", "the candidate waits");
 }

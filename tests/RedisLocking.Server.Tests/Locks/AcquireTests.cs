@@ -99,10 +99,10 @@ public sealed class AcquireTests(RedisServerFixture redis)
         (await service.Http.PostAsync("/v1/locks/smtp", new { permits = 2 })).Status.ShouldBe(HttpStatusCode.Created);
         (await service.Http.PostAsync("/v1/locks/smtp", new { permits = 2 })).Status.ShouldBe(HttpStatusCode.Conflict);
 
-        var seen = await service.Http.GetAsync("/v1/locks/smtp");
-        seen["type"].ShouldBe("semaphore");
-        seen["holderCount"].ShouldBe("2");
-        seen["permits"].ShouldBe("2");
+        var lockInfo = await service.Http.GetAsync("/v1/locks/smtp");
+        lockInfo["type"].ShouldBe("semaphore");
+        lockInfo["holderCount"].ShouldBe("2");
+        lockInfo["permits"].ShouldBe("2");
     }
 
     [Theory]

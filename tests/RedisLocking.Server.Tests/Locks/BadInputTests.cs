@@ -106,7 +106,7 @@ public sealed class BadInputTests(RedisServerFixture redis)
     [InlineData("%4")]
     [InlineData("%+1")]
     [InlineData("%ff")]
-    public void Decoding_invalid_percent_encoded_UTF8_throws(string text) => Should.Throw<ArgumentException>(() => PercentText.Decode(text));
+    public void Decoding_invalid_percent_encoded_UTF8_throws(string text) => Should.Throw<ArgumentException>(() => PercentDecoder.Decode(text));
 
     [Fact]
     public async Task Lock_name_is_limited_to_1024_bytes()

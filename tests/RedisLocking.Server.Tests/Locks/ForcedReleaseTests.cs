@@ -23,11 +23,11 @@ public sealed class ForcedReleaseTests(RedisServerFixture redis)
 
         var forced = await service.Http.DeleteAsync(path);
         var next = await waiting;
-        var repeated = await service.Http.DeleteAsync(path);
+        var duplicate = await service.Http.DeleteAsync(path);
 
-        (forced.Status, repeated.Status).ShouldBe((HttpStatusCode.OK, HttpStatusCode.OK));
-        repeated.Token.ShouldBe(forced.Token);
-        (forced.Json.TryGetProperty("repeated", out _), repeated["repeated"]).ShouldBe((false, "True"));
+        (forced.Status, duplicate.Status).ShouldBe((HttpStatusCode.OK, HttpStatusCode.OK));
+        duplicate.Token.ShouldBe(forced.Token);
+        (forced.Json.TryGetProperty("repeated", out _), duplicate["repeated"]).ShouldBe((false, "True"));
         (await service.Http.PutAsync(next.Lease)).Status.ShouldBe(HttpStatusCode.OK);
     }
 

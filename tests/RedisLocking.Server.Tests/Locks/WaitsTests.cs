@@ -12,9 +12,9 @@ public sealed class WaitsTests(RedisServerFixture redis)
 {
     private static readonly string[] Keys =
     [
-        .. DashboardService.Key(0, "orders", "orders", "read"), "Service:ApiKeys:0:Prefixes:0=order:",
-        .. DashboardService.Key(1, "all", "all", "admin"),
-        .. DashboardService.Key(2, "values", "values", "store"),
+        .. DashboardService.CreateKeySettings(0, "orders", "orders", "read"), "Service:ApiKeys:0:Prefixes:0=order:",
+        .. DashboardService.CreateKeySettings(1, "all", "all", "admin"),
+        .. DashboardService.CreateKeySettings(2, "values", "values", "store"),
     ];
 
     [Theory]
@@ -26,7 +26,7 @@ public sealed class WaitsTests(RedisServerFixture redis)
         await service.Http.PostAsync("/v1/locks/order:42", new { owner = "job-7", ttl = "5m" });
         await using (new WaitingCaller(service.Services.GetRequiredService<ILockProvider>(), "customer:7", "order:42"))
         {
-            await UntilListedAsync(service.Http, 1);
+            await WaitUntilListedAsync(service.Http, 1);
 
             var wait = (await service.Http.GetAsync("/v1/waits?prefix=order:")).Json.GetProperty("waits")[0];
 
@@ -39,28 +39,28 @@ public sealed class WaitsTests(RedisServerFixture redis)
             (await service.Http.GetAsync("/v1/waits?prefix=customer:"))["waits"].ShouldBe("[]");
         }
 
-        await UntilListedAsync(service.Http, 0);
+        await WaitUntilListedAsync(service.Http, 0);
     }
 
     [Fact]
     public async Task Wait_list_hides_names_outside_the_prefix_of_the_key()
     {
         await using var service = await TestService.StartAsync("Production", Keys);
-        using var all = service.Http.With("all");
-        using var orders = service.Http.With("orders");
+        using var all = service.Http.WithApiKey("all");
+        using var orders = service.Http.WithApiKey("orders");
         await all.PostAsync("/v1/locks/order:1", new { ttl = "5m" });
         await all.PostAsync("/v1/locks/user:1", new { ttl = "5m" });
         var locks = service.Services.GetRequiredService<ILockProvider>();
         await using var visible = new WaitingCaller(locks, "order:2", "order:1");
         await using var partlyVisible = new WaitingCaller(locks, "user:2", "order:1");
         await using var hidden = new WaitingCaller(locks, "order:3", "user:1");
-        await UntilListedAsync(all, 3);
+        await WaitUntilListedAsync(all, 3);
 
-        var seen = await orders.GetAsync("/v1/waits");
+        var listing = await orders.GetAsync("/v1/waits");
 
-        seen.Json.GetProperty("waits").EnumerateArray().Select(wait => wait.GetProperty("holds").ToString())
+        listing.Json.GetProperty("waits").EnumerateArray().Select(wait => wait.GetProperty("holds").ToString())
             .ShouldBe(["[\"order:2\"]", "[]"], ignoreOrder: true);
-        seen.Text.ShouldNotContain("user:");
+        listing.Text.ShouldNotContain("user:");
         (await orders.GetAsync("/v1/waits?prefix=user:"))["waits"].ShouldBe("[]");
     }
 
@@ -68,7 +68,7 @@ public sealed class WaitsTests(RedisServerFixture redis)
     public async Task Wait_list_requires_the_read_scope()
     {
         await using var service = await TestService.StartAsync("Production", Keys);
-        using var values = service.Http.With("values");
+        using var values = service.Http.WithApiKey("values");
 
         (await service.Http.GetAsync("/v1/waits")).Status.ShouldBe(HttpStatusCode.Unauthorized);
         (await values.GetAsync("/v1/waits")).Status.ShouldBe(HttpStatusCode.Forbidden);
@@ -85,7 +85,7 @@ public sealed class WaitsTests(RedisServerFixture redis)
         (await service.Http.GetAsync("/v1/waits")).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
     }
 
-    private static Task UntilListedAsync(ServiceClient http, int count) =>
+    private static Task WaitUntilListedAsync(ServiceClient http, int count) =>
         Eventually.BecomesTrueAsync(
             async () => (await http.GetAsync("/v1/waits")).Json.GetProperty("waits").GetArrayLength() == count, $"{count} waits are listed");
 }

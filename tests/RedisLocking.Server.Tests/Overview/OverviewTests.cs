@@ -18,14 +18,14 @@ public sealed class OverviewTests(RedisServerFixture redis)
         await using var service = await TestService.StartAsync(store, redis);
         foreach (var (name, owner) in new[] { ("order:1", "Ann"), ("order:2", "bob"), ("user:1", "ann") })
             (await service.Http.PostAsync($"/v1/locks/{name}", new { owner })).Status.ShouldBe(HttpStatusCode.Created);
-        await UntilReadAsync(service.Http);
+        await WaitUntilScannedAsync(service.Http);
 
-        (await NamesAsync(service, "")).ShouldBe(["order:1", "order:2", "user:1"]);
-        (await NamesAsync(service, "?search=ANN")).ShouldBe(["order:1", "user:1"]);
-        (await NamesAsync(service, "?search=ann&prefix=order:")).ShouldBe(["order:1"]);
-        (await NamesAsync(service, "?sort=-name")).ShouldBe(["user:1", "order:2", "order:1"]);
-        (await NamesAsync(service, "?sort=holder")).ShouldBe(["order:1", "user:1", "order:2"]);
-        (await NamesAsync(service, "?sort=age")).ShouldBe(["order:1", "order:2", "user:1"]);
+        (await GetNamesAsync(service, "")).ShouldBe(["order:1", "order:2", "user:1"]);
+        (await GetNamesAsync(service, "?search=ANN")).ShouldBe(["order:1", "user:1"]);
+        (await GetNamesAsync(service, "?search=ann&prefix=order:")).ShouldBe(["order:1"]);
+        (await GetNamesAsync(service, "?sort=-name")).ShouldBe(["user:1", "order:2", "order:1"]);
+        (await GetNamesAsync(service, "?sort=holder")).ShouldBe(["order:1", "user:1", "order:2"]);
+        (await GetNamesAsync(service, "?sort=age")).ShouldBe(["order:1", "order:2", "user:1"]);
 
         var first = (await service.Http.GetAsync("/v1/overview?size=1")).Json;
         (first.GetProperty("count").GetInt32(), first.GetProperty("locks").GetArrayLength(), first.GetProperty("isComplete").GetBoolean())
@@ -36,13 +36,13 @@ public sealed class OverviewTests(RedisServerFixture redis)
     public async Task Overview_reflects_acquisitions_and_releases_immediately()
     {
         await using var service = await TestService.StartAsync(redis.Server);
-        await UntilReadAsync(service.Http);
+        await WaitUntilScannedAsync(service.Http);
         for (var round = 0; round < 5; round++)
         {
-            var taken = await service.Http.PostAsync("/v1/locks/order:1");
-            (await NamesAsync(service, "")).ShouldBe(["order:1"]);
-            await service.Http.DeleteAsync(taken.Lease);
-            (await NamesAsync(service, "")).ShouldBeEmpty();
+            var acquired = await service.Http.PostAsync("/v1/locks/order:1");
+            (await GetNamesAsync(service, "")).ShouldBe(["order:1"]);
+            await service.Http.DeleteAsync(acquired.Lease);
+            (await GetNamesAsync(service, "")).ShouldBeEmpty();
         }
     }
 
@@ -81,16 +81,16 @@ public sealed class OverviewTests(RedisServerFixture redis)
             $"Service:ApiKeys:1:Hash=sha256:{Convert.ToHexStringLower(SHA256.HashData("all"u8))}",
             "Service:ApiKeys:1:Scopes:0=admin",
         ]);
-        using var all = service.Http.With("all");
-        using var orders = service.Http.With(key);
+        using var all = service.Http.WithApiKey("all");
+        using var orders = service.Http.WithApiKey(key);
         foreach (var name in new[] { "order:1", "user:1" })
             (await all.PostAsync($"/v1/locks/{name}")).Status.ShouldBe(HttpStatusCode.Created);
-        await UntilReadAsync(all);
+        await WaitUntilScannedAsync(all);
 
         (await all.GetAsync("/v1/overview"))["count"].ShouldBe("2");
-        var seen = await orders.GetAsync("/v1/overview?search=1");
-        (seen["count"], seen.Json.GetProperty("groups")[0].GetProperty("prefix").GetString()).ShouldBe(("1", "order:"));
-        seen.Text.ShouldNotContain("user:");
+        var overview = await orders.GetAsync("/v1/overview?search=1");
+        (overview["count"], overview.Json.GetProperty("groups")[0].GetProperty("prefix").GetString()).ShouldBe(("1", "order:"));
+        overview.Text.ShouldNotContain("user:");
     }
 
     [Theory]
@@ -106,10 +106,10 @@ public sealed class OverviewTests(RedisServerFixture redis)
     }
 
     // The service waits only briefly for its first scan of the locks, and then returns a partial result.
-    private static Task UntilReadAsync(ServiceClient http) =>
+    private static Task WaitUntilScannedAsync(ServiceClient http) =>
         Eventually.BecomesTrueAsync(async () => (await http.GetAsync("/v1/overview")).Json.GetProperty("isComplete").GetBoolean(), "all locks were read");
 
-    private static async Task<string[]> NamesAsync(TestService service, string query)
+    private static async Task<string[]> GetNamesAsync(TestService service, string query)
     {
         var response = await service.Http.GetAsync($"/v1/overview{query}");
         return [.. response.Json.GetProperty("locks").EnumerateArray().Select(info => info.GetProperty("name").GetString()!)];

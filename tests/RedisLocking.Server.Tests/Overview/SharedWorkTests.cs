@@ -13,9 +13,9 @@ public sealed class SharedWorkTests
 
     private readonly FakeTimeProvider _time = new();
     private readonly ConcurrentQueue<TaskCompletionSource> _runs = [];
-    private readonly SharedWork _work;
+    private readonly SharedOperation _work;
 
-    public SharedWorkTests() => _work = new SharedWork(
+    public SharedWorkTests() => _work = new SharedOperation(
         () =>
         {
             var run = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

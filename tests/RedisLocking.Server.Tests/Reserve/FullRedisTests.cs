@@ -17,9 +17,9 @@ public sealed class FullRedisTests
         await using var redis = await RedisServer.StartAsync();
         await using var service = await TestService.StartAsync(redis);
         var held = await service.Http.PostAsync("/v1/locks/held", new { ttl = "10m" });
-        await service.CreateAsync("old");
+        await service.CreateValueAsync("old");
 
-        await redis.LimitAsync(1);
+        await redis.SetMaxMemoryAsync(1);
 
         await ShouldRejectWritesAsync(service, "maxmemory");
         foreach (var rejected in await Task.WhenAll(
@@ -34,7 +34,7 @@ public sealed class FullRedisTests
 
         (await service.Http.GetAsync("/readyz")).Status.ShouldBe(HttpStatusCode.OK);
         (await service.Http.PutAsync(held.Lease)).Status.ShouldBe(HttpStatusCode.OK);
-        (await service.RemoveAsync("old")).Status.ShouldBe(HttpStatusCode.NoContent);
+        (await service.DeleteValueAsync("old")).Status.ShouldBe(HttpStatusCode.NoContent);
         (await service.Http.DeleteAsync(held.Lease, ("Idempotency-Key", "release"))).Status.ShouldBe(HttpStatusCode.NoContent);
     }
 
@@ -45,11 +45,11 @@ public sealed class FullRedisTests
         await using var service = await TestService.StartAsync(redis, "Store:MemoryLimit=50%");
         var job = await service.Http.PostAsync("/v1/locks/job", new { ttl = "10m" });
         await service.Http.PostAsync($"{job.Lease}/job/begin", Occurrence);
-        await service.CreateAsync("old");
+        await service.CreateValueAsync("old");
         await service.Http.GetAsync("/v1/kv");
         await redis.CliAsync("SETRANGE", "unrelated-key", "20000000", "x");
 
-        await redis.LimitAsync(await redis.UsedAsync() * 3 / 2);
+        await redis.SetMaxMemoryAsync(await redis.GetUsedMemoryAsync() * 3 / 2);
 
         await WaitUntilRejectedAsync(service);
         await ShouldRejectWritesAsync(service, "Store:MemoryLimit");
@@ -64,7 +64,7 @@ public sealed class FullRedisTests
             .ShouldBe(HttpStatusCode.OK);
 
         await redis.CliAsync("DEL", "unrelated-key");
-        (await service.CreateAsync("fits")).Status.ShouldBe(HttpStatusCode.Created);
+        (await service.CreateValueAsync("fits")).Status.ShouldBe(HttpStatusCode.Created);
     }
 
     [Fact]
@@ -72,16 +72,16 @@ public sealed class FullRedisTests
     {
         const int maxMemory = 40 * Megabyte;
         await using var redis = await RedisServer.StartAsync();
-        await redis.LimitAsync(maxMemory);
+        await redis.SetMaxMemoryAsync(maxMemory);
         await using var firstInstance = await TestService.StartAsync(redis, "Store:MemoryLimit=75%");
         await using var secondInstance = await TestService.StartAsync(redis, "Store:MemoryLimit=75%");
 
         var responses = await Task.WhenAll(
-            Enumerable.Range(0, 60).Select(number => (number % 2 == 0 ? firstInstance : secondInstance).CreateAsync($"v{number}", Megabyte)));
+            Enumerable.Range(0, 60).Select(number => (number % 2 == 0 ? firstInstance : secondInstance).CreateValueAsync($"v{number}", Megabyte)));
 
         responses.Select(response => response.Status).Distinct().ShouldBe([HttpStatusCode.Created, HttpStatusCode.InsufficientStorage], ignoreOrder: true);
         responses.Where(response => response.Status != HttpStatusCode.Created).ShouldAllBe(response => response["detail"].Contains("Store:MemoryLimit"));
-        (await redis.UsedAsync()).ShouldBeInRange(maxMemory / 2, maxMemory * 9 / 10);
+        (await redis.GetUsedMemoryAsync()).ShouldBeInRange(maxMemory / 2, maxMemory * 9 / 10);
         (await firstInstance.Http.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.Created);
     }
 
@@ -92,14 +92,14 @@ public sealed class FullRedisTests
         await using var cluster = await RedisCluster.StartAsync(primaries: 2, withReplicas: false, nodeTimeout: TimeSpan.FromSeconds(30));
         await using var service = await TestService.StartAsync(
             [$"Redis:ConnectionString={cluster.ConnectionString}", "Store:MemoryLimit=10mb", .. TestService.LongDeadlines]);
-        (await service.CreateAsync("old")).Status.ShouldBe(HttpStatusCode.Created);
+        (await service.CreateValueAsync("old")).Status.ShouldBe(HttpStatusCode.Created);
 
         var slot = await cluster.GetSlotAsync("large");
         var primary = await cluster.GetPrimaryAsync(slot);
         await primary.CliAsync("SETRANGE", "large", "12000000", "x");
 
         await WaitUntilRejectedAsync(service);
-        (await service.RemoveAsync("old")).Status.ShouldBe(HttpStatusCode.NoContent);
+        (await service.DeleteValueAsync("old")).Status.ShouldBe(HttpStatusCode.NoContent);
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class FullRedisTests
         await using var redis = await VendorRedis.StartAsync(VendorProfile.RedisCloud);
         await using var service = await TestService.StartAsync(
             [$"Redis:ConnectionString={redis.ConnectionString}", "Store:MemoryLimit=10mb", .. TestService.LongDeadlines]);
-        (await service.CreateAsync("old")).Status.ShouldBe(HttpStatusCode.Created);
+        (await service.CreateValueAsync("old")).Status.ShouldBe(HttpStatusCode.Created);
 
         await redis.Primaries[0].CliAsync("SETRANGE", "large", "12000000", "x");
 
@@ -125,7 +125,7 @@ public sealed class FullRedisTests
         await redis.AllowOnlyAsync(["~*", "&*", "+@all", permission]);
         await using var service = await TestService.StartAsync(redis.Server, $"Store:MemoryLimit={limit}");
 
-        (await service.CreateAsync("a", Megabyte)).Status.ShouldBe(HttpStatusCode.Created);
+        (await service.CreateValueAsync("a", Megabyte)).Status.ShouldBe(HttpStatusCode.Created);
 
         await Eventually.BecomesTrueAsync(
             async () => (await service.Http.GetAsync("/v1/service"))["storeWarning"].Contains(expected, StringComparison.Ordinal),
@@ -140,7 +140,7 @@ public sealed class FullRedisTests
     {
         await using var redis = await RedisServer.StartAsync();
         await using var service = await TestService.StartAsync(redis, $"Store:MemoryLimit={limit}");
-        await service.CreateAsync("large", Megabyte);
+        await service.CreateValueAsync("large", Megabyte);
         Task<ServiceResponse> ReadAndDeleteAsync(int reads, string key) =>
             service.Http.PostAsync("/v1/kv", new { then = Enumerable.Repeat(new { op = "get", key = "large" }, reads).Append(new { op = "delete", key }) });
 
@@ -158,7 +158,7 @@ public sealed class FullRedisTests
     private static async Task ShouldRejectWritesAsync(TestService service, string cause)
     {
         foreach (var rejected in await Task.WhenAll(
-                     service.CreateAsync("new"),
+                     service.CreateValueAsync("new"),
                      service.Http.PostAsync(
                          "/v1/kv",
                          new

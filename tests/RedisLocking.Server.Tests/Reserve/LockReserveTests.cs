@@ -19,7 +19,7 @@ public sealed class LockReserveTests : IDisposable
     private readonly FakeTimeProvider _time = new();
     private readonly LockReserve _reserve;
     private long? _used = 0;
-    private int _readings;
+    private int _measurementCount;
     private Task _reply = Task.CompletedTask;
     private TimeSpan _readDuration;
 
@@ -35,9 +35,9 @@ public sealed class LockReserveTests : IDisposable
 
         await WriteAsync(Limit / 32);
 
-        _readings.ShouldBe(1);
+        _measurementCount.ShouldBe(1);
         await ShouldBeRejectedAsync(WriteAsync(1), StatusCodes.Status507InsufficientStorage);
-        _reserve.Rejected.ShouldBe(1);
+        _reserve.RejectedCount.ShouldBe(1);
     }
 
     [Fact]
@@ -62,13 +62,13 @@ public sealed class LockReserveTests : IDisposable
         reply.SetResult();
 
         await Task.WhenAll(writes);
-        _readings.ShouldBe(2);
+        _measurementCount.ShouldBe(2);
     }
 
     [Fact]
     public async Task Pending_write_counts_toward_the_limit_before_it_is_measured()
     {
-        var pending = await _reserve.AdmitAsync(new Growth(Limit), CancellationToken.None);
+        var pending = await _reserve.AdmitAsync(new MemoryGrowth(Limit), CancellationToken.None);
 
         var next = WriteAsync(1);
         _time.Advance(MaxWait);
@@ -116,11 +116,11 @@ public sealed class LockReserveTests : IDisposable
     private static async Task ShouldBeRejectedAsync(Task writing, int status) => (await Should.ThrowAsync<ProblemException>(writing)).Status.ShouldBe(status);
 
     private async Task WriteAsync(long bytes, bool isIndex = false) =>
-        (await _reserve.AdmitAsync(new Growth(bytes, isIndex), CancellationToken.None).WithTestTimeout()).ShouldNotBeNull().Dispose();
+        (await _reserve.AdmitAsync(new MemoryGrowth(bytes, isIndex), CancellationToken.None).WithTestTimeout()).ShouldNotBeNull().Dispose();
 
     private async Task<IReadOnlyList<ServerMemory>> ReadAsync(CancellationToken cancellationToken)
     {
-        _readings++;
+        _measurementCount++;
         await _reply.WaitAsync(cancellationToken);
         if (_readDuration > TimeSpan.Zero)
             _time.Advance(_readDuration);

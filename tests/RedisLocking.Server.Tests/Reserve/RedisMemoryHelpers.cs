@@ -10,15 +10,15 @@ internal static class RedisMemoryHelpers
 {
     public const int Megabyte = 1024 * 1024;
 
-    public static Task<ServiceResponse> CreateAsync(this TestService service, string key, int bytes = 3) =>
+    public static Task<ServiceResponse> CreateValueAsync(this TestService service, string key, int bytes = 3) =>
         service.Http.PutAsync(
             $"/v1/kv/{key}", new StringContent($"\"{new string('x', bytes - 2)}\"", Encoding.UTF8, "application/json"), ("If-None-Match", "*"));
 
-    public static Task<ServiceResponse> RemoveAsync(this TestService service, string key) => service.Http.DeleteAsync($"/v1/kv/{key}", ("If-Match", "*"));
+    public static Task<ServiceResponse> DeleteValueAsync(this TestService service, string key) => service.Http.DeleteAsync($"/v1/kv/{key}", ("If-Match", "*"));
 
-    public static async Task<long> UsedAsync(this RedisServer redis) =>
-        long.Parse(RedisInfo.Fields(await redis.CliAsync("INFO", "memory"))["used_memory"], CultureInfo.InvariantCulture);
+    public static async Task<long> GetUsedMemoryAsync(this RedisServer redis) =>
+        long.Parse(RedisInfo.ParseFields(await redis.CliAsync("INFO", "memory"))["used_memory"], CultureInfo.InvariantCulture);
 
-    public static Task LimitAsync(this RedisServer redis, long bytes) =>
+    public static Task SetMaxMemoryAsync(this RedisServer redis, long bytes) =>
         redis.CliAsync("CONFIG", "SET", "maxmemory", bytes.ToString(CultureInfo.InvariantCulture));
 }

@@ -85,11 +85,11 @@ public sealed class SequenceTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync(store, redis);
 
-        var taken = await Task.WhenAll(
+        var responses = await Task.WhenAll(
             Enumerable.Range(0, 200).Select(index => service.Http.PostAsync("/v1/sequences/a%2Fb", new { count = 1 + (index % 3) })))
             .WithTestTimeout();
 
-        var numbers = taken
+        var numbers = responses
             .SelectMany(response => Enumerable.Range(response.Json.GetProperty("first").GetInt32(), response.Json.GetProperty("count").GetInt32()))
             .Order()
             .ToList();

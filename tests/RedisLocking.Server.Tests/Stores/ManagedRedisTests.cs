@@ -16,7 +16,7 @@ public sealed class ManagedRedisTests
     public async Task Leases_and_events_keep_working_after_a_failover_behind_one_endpoint()
     {
         await using var redis = await SingleEndpointRedis.StartAsync();
-        await using var service = await TestService.StartAsync([$"Redis:ConnectionString={redis.Name.Endpoint}", .. TestService.LongDeadlines]);
+        await using var service = await TestService.StartAsync([$"Redis:ConnectionString={redis.Proxy.Endpoint}", .. TestService.LongDeadlines]);
         var acquired = await service.Http.PostAsync("/v1/locks/held", new { ttl = "10m" });
         await service.Http.PutAsync("/v1/kv/a", 1);
 

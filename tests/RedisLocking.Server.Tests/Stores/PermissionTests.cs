@@ -8,7 +8,7 @@ namespace RedisLocking.Server.Tests.Stores;
 [Tier.Redis, NotOnGarnet]
 public sealed class PermissionTests
 {
-    private static readonly string[] Rows =
+    private static readonly string[] DocumentedFeatures =
     [
         "administration", "elections", "versioned values", "lifetimes of versioned values", "listing versioned values",
         "history of versioned values", "lock service",
@@ -18,7 +18,7 @@ public sealed class PermissionTests
     public async Task Service_works_with_only_the_documented_permissions()
     {
         await using var redis = await RestrictedRedis.StartAsync();
-        await redis.AllowOnlyAsync([.. DocumentedPermissions.Line, .. Rows.SelectMany(DocumentedPermissions.Row)]);
+        await redis.AllowOnlyAsync([.. DocumentedPermissions.Line, .. DocumentedFeatures.SelectMany(DocumentedPermissions.Row)]);
         string[] settings = ["Redis:KeyPrefix=locks", "Store:KeyPrefix=store", "Redis:OperationDeadline=00:00:30", "Store:OperationDeadline=00:00:30"];
         await using var service = await TestService.StartAsync(redis.Server, settings);
         await using var other = await TestService.StartAsync(redis.Server, settings);

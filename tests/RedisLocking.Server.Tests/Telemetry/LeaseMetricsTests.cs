@@ -9,8 +9,8 @@ namespace RedisLocking.Server.Tests.Telemetry;
 [Tier.System]
 public sealed class LeaseMetricsTests(RedisServerFixture redis) : IAsyncLifetime
 {
-    private const string Lost = "redislocking_leases_lost_total";
-    private const string Held = "redislocking_leases_held";
+    private const string LostMetric = "redislocking_leases_lost_total";
+    private const string HeldMetric = "redislocking_leases_held";
 
     private readonly string _prefix = $"{Guid.NewGuid():N}";
     private MeteredService _first = null!;
@@ -55,13 +55,13 @@ public sealed class LeaseMetricsTests(RedisServerFixture redis) : IAsyncLifetime
             "the leadership has expired");
         await ShouldBeGoneEverywhereAsync(reader);
 
-        await ShouldSumToAsync("election expired=1, mutex refused=1, read expired=1, semaphore forced=1, write expired=1", Lost, _first, _second);
+        await ShouldSumToAsync("election expired=1, mutex refused=1, read expired=1, semaphore forced=1, write expired=1", LostMetric, _first, _second);
     }
 
     [Fact]
     public async Task Every_instance_counts_all_held_leases_even_if_it_started_later()
     {
-        const string All = "election=1, mutex=2, read=2, semaphore=1, write=1";
+        const string AllLeases = "election=1, mutex=2, read=2, semaphore=1, write=1";
         var first = await _first.Http.PostAsync("/v1/locks/a", new { ttl = "10m" });
         await _second.Http.PostAsync("/v1/locks/b", new { ttl = "10m" });
         await _first.Http.PostAsync("/v1/locks/c", new { ttl = "10m", mode = "read" });
@@ -74,12 +74,12 @@ public sealed class LeaseMetricsTests(RedisServerFixture redis) : IAsyncLifetime
         await using var later = await StartInstanceAsync();
 
         foreach (var instance in new[] { _first, _second, later })
-            await ShouldSumToAsync(All, Held, instance);
+            await ShouldSumToAsync(AllLeases, HeldMetric, instance);
         await _second.Http.DeleteAsync(first.Lease);
         await _second.Http.DeleteAsync("/v1/locks/c");
 
         foreach (var instance in new[] { _first, _second, later })
-            await ShouldSumToAsync("election=1, mutex=1, semaphore=1, write=1", Held, instance);
+            await ShouldSumToAsync("election=1, mutex=1, semaphore=1, write=1", HeldMetric, instance);
     }
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
 
         var text = (await metrics.GetAsync("/metrics")).Text;
 
-        Samples(text).ShouldContain(
+        GetSamples(text).ShouldContain(
             sample => sample.StartsWith("redislocking_acquisitions_total{", StringComparison.Ordinal)
                 && sample.Contains("kind=\"mutex\"", StringComparison.Ordinal));
         foreach (var name in new[]
@@ -79,7 +79,7 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
         foreach (var primary in new[] { "first", "second", "first" })
         {
             server = primary;
-            Samples(PrometheusText.Write(listener.Collect())).ShouldBe([$"some_size{{server=\"{primary}\"}} 7"]);
+            GetSamples(PrometheusText.Write(listener.Collect())).ShouldBe([$"some_size{{server=\"{primary}\"}} 7"]);
         }
     }
 
@@ -138,11 +138,11 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
 
         var text = PrometheusText.Write(listener.Collect());
 
-        Samples(text).Count().ShouldBe(Metric.MaxSeries + 1);
+        GetSamples(text).Count().ShouldBe(Metric.MaxSeries + 1);
         text.ShouldContain("some_thing_total{otel_metric_overflow=\"true\"} 5\n");
     }
 
-    private static IEnumerable<string> Samples(string text) => text.Split('\n').Where(line => line.Length > 0 && line[0] != '#');
+    private static IEnumerable<string> GetSamples(string text) => text.Split('\n').Where(line => line.Length > 0 && line[0] != '#');
 
     /// <summary>Returns the violations of the Prometheus text exposition format.</summary>
     private static List<string> FindFormatErrors(string text)
@@ -164,7 +164,7 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
                 continue;
             }
 
-            if (Sample().Match(line) is not { Success: true } sample)
+            if (SampleRegex().Match(line) is not { Success: true } sample)
             {
                 errors.Add($"'{line}' is not a sample.");
                 continue;
@@ -181,7 +181,7 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
                 errors.Add($"'{line}' is a duplicate.");
             if (name.EndsWith("_bucket", StringComparison.Ordinal))
             {
-                var series = name + Bound().Replace(sample.Groups["labels"].Value, "");
+                var series = name + BucketBoundRegex().Replace(sample.Groups["labels"].Value, "");
                 var value = double.Parse(sample.Groups["value"].Value, CultureInfo.InvariantCulture);
                 if (buckets.TryGetValue(series, out var before) && value < before)
                     errors.Add($"'{line}' decreases.");
@@ -195,8 +195,8 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
     [GeneratedRegex(
         """^(?<name>[a-zA-Z_:][a-zA-Z0-9_:]*)(?<labels>\{([a-zA-Z_][a-zA-Z0-9_]*="([^"\\]|\\["\\n])*",?)*\})? """
         + """(?<value>[-+]?(\d+(\.\d+)?([eE][-+]?\d+)?|Inf)|NaN)$""")]
-    private static partial Regex Sample();
+    private static partial Regex SampleRegex();
 
     [GeneratedRegex("""le="[^"]*",?""")]
-    private static partial Regex Bound();
+    private static partial Regex BucketBoundRegex();
 }

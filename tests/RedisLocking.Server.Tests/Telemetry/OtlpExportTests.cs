@@ -30,7 +30,7 @@ public sealed class OtlpExportTests
         spans.ShouldAllBe(
             span => span.Name == $"POST {span["http.route"]}" && span["http.route"].StartsWith("/v1/locks/{") && span["http.request.method"] == "POST");
         receiver.Spans.ShouldNotContain(span => span["url.path"] == "/readyz");
-        receiver.BodiesAt("/v1/metrics").ShouldContain(body => Encoding.UTF8.GetString(body).Contains("redislocking.leases.lost"), "its series start at 0");
+        receiver.GetBodies("/v1/metrics").ShouldContain(body => Encoding.UTF8.GetString(body).Contains("redislocking.leases.lost"), "its series start at 0");
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class OtlpExportTests
                 $"OTEL_EXPORTER_OTLP_ENDPOINT={receiver.Address}", HttpProtobuf,
             ]))
         {
-            using var client = service.Http.With(key.Key);
+            using var client = service.Http.WithApiKey(key.Key);
             handle = (await client.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", "secret-key")))["lease"];
             (await client.PutAsync($"/v1/leases/{handle}")).Status.ShouldBe(HttpStatusCode.OK);
             (await client.PutAsync($"/V1/LEASES/{handle}")).Status.ShouldBe(HttpStatusCode.OK);
@@ -60,7 +60,7 @@ public sealed class OtlpExportTests
         paths.ShouldContain("/V1/LEASES/*");
         paths.Count.ShouldBeGreaterThanOrEqualTo(4);
         foreach (var secret in new[] { handle, key.Key, key.Hash, "secret-key" })
-            receiver.BodiesAt("/v1/traces").Concat(receiver.BodiesAt("/v1/metrics")).Count(body => body.AsSpan().IndexOf(Encoding.UTF8.GetBytes(secret)) >= 0)
+            receiver.GetBodies("/v1/traces").Concat(receiver.GetBodies("/v1/metrics")).Count(body => body.AsSpan().IndexOf(Encoding.UTF8.GetBytes(secret)) >= 0)
                 .ShouldBe(0);
     }
 
@@ -78,9 +78,9 @@ public sealed class OtlpExportTests
         await using (var service = await TestService.StartAsync(settings))
             await service.Http.PostAsync("/v1/locks/a");
 
-        receiver.BodiesAt($"/own/{signal}").ShouldNotBeEmpty();
-        receiver.BodiesAt($"/own/{other}").ShouldBeEmpty();
-        receiver.BodiesAt($"/v1/{other.ToLowerInvariant()}").ShouldBeEmpty();
+        receiver.GetBodies($"/own/{signal}").ShouldNotBeEmpty();
+        receiver.GetBodies($"/own/{other}").ShouldBeEmpty();
+        receiver.GetBodies($"/v1/{other.ToLowerInvariant()}").ShouldBeEmpty();
     }
 
     [Theory]

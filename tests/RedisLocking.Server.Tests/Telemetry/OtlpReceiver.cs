@@ -21,10 +21,10 @@ internal sealed class OtlpReceiver : IAsyncDisposable
     public string Address => _app.Urls.First();
 
     /// <summary>Gets the spans that were posted to <c>/v1/traces</c>.</summary>
-    public IReadOnlyList<OtlpSpan> Spans => [.. BodiesAt("/v1/traces").SelectMany(OtlpSpan.ReadAll)];
+    public IReadOnlyList<OtlpSpan> Spans => [.. GetBodies("/v1/traces").SelectMany(OtlpSpan.ReadAll)];
 
     /// <summary>Returns the raw request bodies that were posted to a path.</summary>
-    public IReadOnlyList<byte[]> BodiesAt(string path)
+    public IReadOnlyList<byte[]> GetBodies(string path)
     {
         lock (_received)
             return [.. _received.Where(received => received.Path == path).Select(received => received.Body)];

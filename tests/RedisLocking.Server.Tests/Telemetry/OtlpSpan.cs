@@ -14,11 +14,11 @@ internal sealed record OtlpSpan(string Name, IReadOnlyDictionary<string, string>
     public string this[string attribute] => Attributes.TryGetValue(attribute, out var value) ? value : "";
 
     public static IEnumerable<OtlpSpan> ReadAll(byte[] request) =>
-        from resource in ProtobufMessage.Read(request).Messages(ResourceSpans)
-        from scope in resource.Messages(ScopeSpans)
-        from span in scope.Messages(Spans)
+        from resource in ProtobufMessage.Read(request).GetMessages(ResourceSpans)
+        from scope in resource.GetMessages(ScopeSpans)
+        from span in scope.GetMessages(Spans)
         select new OtlpSpan(
-            span.Text(SpanName),
-            span.Messages(SpanAttributes)
-                .ToDictionary(attribute => attribute.Text(Key), attribute => attribute.Messages(Value).Single().FirstValue, StringComparer.Ordinal));
+            span.GetString(SpanName),
+            span.GetMessages(SpanAttributes)
+                .ToDictionary(attribute => attribute.GetString(Key), attribute => attribute.GetMessages(Value).Single().FirstValue, StringComparer.Ordinal));
 }

@@ -24,7 +24,7 @@ internal sealed class ProtobufMessage
         while (!bytes.IsEmpty)
         {
             // The lowest three bits of a tag are the wire type, and the other bits are the field number.
-            var tag = ReadNumber(ref bytes);
+            var tag = ReadVarint(ref bytes);
             var value = ReadValue(ref bytes, wireType: tag & 7);
             message._fields.Add(((int)(tag >> 3), value));
         }
@@ -32,41 +32,41 @@ internal sealed class ProtobufMessage
         return message;
     }
 
-    public IEnumerable<ProtobufMessage> Messages(int number) => _fields.Where(field => field.Number == number).Select(field => Read((byte[])field.Value));
+    public IEnumerable<ProtobufMessage> GetMessages(int number) => _fields.Where(field => field.Number == number).Select(field => Read((byte[])field.Value));
 
-    public string Text(int number) => Encoding.UTF8.GetString((byte[])_fields.Single(field => field.Number == number).Value);
+    public string GetString(int number) => Encoding.UTF8.GetString((byte[])_fields.Single(field => field.Number == number).Value);
 
     private static object ReadValue(ref ReadOnlySpan<byte> bytes, ulong wireType)
     {
         switch (wireType)
         {
             case VarintWireType:
-                return ReadNumber(ref bytes);
+                return ReadVarint(ref bytes);
             case Fixed64WireType:
-                return BinaryPrimitives.ReadUInt64LittleEndian(Take(ref bytes, sizeof(ulong)));
+                return BinaryPrimitives.ReadUInt64LittleEndian(ReadBytes(ref bytes, sizeof(ulong)));
             case LengthDelimitedWireType:
-                var length = (int)ReadNumber(ref bytes);
-                return Take(ref bytes, length).ToArray();
+                var length = (int)ReadVarint(ref bytes);
+                return ReadBytes(ref bytes, length).ToArray();
             case Fixed32WireType:
-                return BinaryPrimitives.ReadUInt32LittleEndian(Take(ref bytes, sizeof(uint)));
+                return BinaryPrimitives.ReadUInt32LittleEndian(ReadBytes(ref bytes, sizeof(uint)));
             default:
                 throw new FormatException($"Wire type {wireType} is not supported.");
         }
     }
 
-    private static ulong ReadNumber(ref ReadOnlySpan<byte> bytes)
+    private static ulong ReadVarint(ref ReadOnlySpan<byte> bytes)
     {
         ulong number = 0;
         for (var shift = 0; ; shift += 7)
         {
-            var next = Take(ref bytes, 1)[0];
+            var next = ReadBytes(ref bytes, 1)[0];
             number |= (ulong)(next & 0x7F) << shift;
             if (next < 0x80)
                 return number;
         }
     }
 
-    private static ReadOnlySpan<byte> Take(ref ReadOnlySpan<byte> bytes, int count)
+    private static ReadOnlySpan<byte> ReadBytes(ref ReadOnlySpan<byte> bytes, int count)
     {
         var taken = bytes[..count];
         bytes = bytes[count..];

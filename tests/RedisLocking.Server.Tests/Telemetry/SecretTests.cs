@@ -28,7 +28,7 @@ public sealed class SecretTests
             app.Services.GetRequiredService<ILoggerFactory>().AddProvider(recorded);
             await app.StartAsync().WithTestTimeout();
             using var open = new ServiceClient(new Uri(app.Urls.First()));
-            using var client = open.With(key.Key);
+            using var client = open.WithApiKey(key.Key);
             var acquired = await client.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", "secret-key"));
             await client.PutAsync(acquired.Lease);
             await client.PutAsync(acquired.Lease + "x");
@@ -53,7 +53,7 @@ public sealed class SecretTests
     {
         using var span = new Activity("request");
         span.SetTag("url.path", path);
-        using var processor = new SecretPaths();
+        using var processor = new RedactingSpanProcessor();
 
         processor.OnEnd(span);
 

@@ -75,7 +75,7 @@ public sealed class TransactionBadInputTests
         await using var service = await TestService.StartAsync();
 
         var puts = Enumerable.Range(0, operations).Select(index => $$$"""{"op":"put","key":"{{{index}}}","value":{{{index}}}}""");
-        var response = await PostAsync(service, Then(puts));
+        var response = await PostAsync(service, CreateTransactionJson(puts));
 
         response.Status.ShouldBe(expected);
         if (expected == HttpStatusCode.BadRequest)
@@ -91,7 +91,7 @@ public sealed class TransactionBadInputTests
         await using var service = await TestService.StartAsync();
         var body = $$"""{"then":[{"op":"put","key":"a","value":{{new string('[', 64)}}{{new string(']', 64)}}}]}""";
         for (var level = 1; level < levels; level++)
-            body = Then([$$$"""{"op":"transaction","transaction":{{{body}}}}"""]);
+            body = CreateTransactionJson([$$$"""{"op":"transaction","transaction":{{{body}}}}"""]);
 
         (await PostAsync(service, body)).Status.ShouldBe(expected);
     }
@@ -106,11 +106,11 @@ public sealed class TransactionBadInputTests
         var text = new string('a', bytes - 2);
 
         var puts = Enumerable.Range(0, values).Select(key => $$"""{"op":"put","key":"{{key}}","value":"{{text}}"}""");
-        (await PostAsync(service, Then(puts))).Status
+        (await PostAsync(service, CreateTransactionJson(puts))).Status
             .ShouldBe(expected);
     }
 
-    private static string Then(IEnumerable<string> operations) => $$"""{"then":[{{string.Join(',', operations)}}]}""";
+    private static string CreateTransactionJson(IEnumerable<string> operations) => $$"""{"then":[{{string.Join(',', operations)}}]}""";
 
     private static Task<ServiceResponse> PostAsync(TestService service, string body) =>
         service.Http.PostAsync("/v1/kv", new StringContent(body, Encoding.UTF8, "application/json"), ("Expect", "100-continue"));

@@ -37,16 +37,16 @@ public sealed class TransactionTests(RedisServerFixture redis)
         sold.Status.ShouldBe(HttpStatusCode.OK);
         sold["succeeded"].ShouldBe("True");
         var revision = sold.Json.GetProperty("revision").GetInt64();
-        Results(sold)[0].ToString()
+        GetResults(sold)[0].ToString()
             .ShouldBe($$$"""{"op":"put","key":"sale:42","version":{{{revision}}},"createRevision":{{{revision}}},"modifyRevision":{{{revision}}}}""");
         var entry = $$$"""{"value":"sold","version":{{{revision}}},"createRevision":{{{revision}}},"modifyRevision":{{{revision}}}}""";
-        Results(sold)[2].ToString().ShouldBe($$$"""{"op":"get","key":"sale:42","entry":{{{entry}}}}""");
+        GetResults(sold)[2].ToString().ShouldBe($$$"""{"op":"get","key":"sale:42","entry":{{{entry}}}}""");
 
         var rejected = await service.Http.PostAsync("/v1/kv", sale);
         rejected["succeeded"].ShouldBe("False");
         rejected["revision"].ShouldBe(sold["revision"]);
-        Results(rejected)[0].GetProperty("entry").GetProperty("value").GetInt32().ShouldBe(0);
-        Results(rejected)[1].ToString().ShouldBe("""{"op":"get","key":"nothing","entry":null}""");
+        GetResults(rejected)[0].GetProperty("entry").GetProperty("value").GetInt32().ShouldBe(0);
+        GetResults(rejected)[1].ToString().ShouldBe("""{"op":"get","key":"nothing","entry":null}""");
     }
 
     [Theory]
@@ -74,9 +74,9 @@ public sealed class TransactionTests(RedisServerFixture redis)
         });
 
         var revision = response["revision"];
-        Results(response)[1].ToString().ShouldBe($$$"""{"op":"group","key":"order:42","version":{{{revision}}}}""");
-        Results(response)[2].GetProperty("op").GetString().ShouldBe("transaction");
-        var nested = Results(response)[2].GetProperty("transaction");
+        GetResults(response)[1].ToString().ShouldBe($$$"""{"op":"group","key":"order:42","version":{{{revision}}}}""");
+        GetResults(response)[2].GetProperty("op").GetString().ShouldBe("transaction");
+        var nested = GetResults(response)[2].GetProperty("transaction");
         nested.GetProperty("succeeded").GetBoolean().ShouldBeFalse();
         nested.GetProperty("results")[0].ToString().ShouldBe($$$"""{"op":"delete","key":"{order:42}:head","version":{{{revision}}}}""");
         nested.GetProperty("results")[1].GetProperty("version").GetInt64().ShouldBe(0);
@@ -130,8 +130,8 @@ public sealed class TransactionTests(RedisServerFixture redis)
         };
 
         var response = await service.Http.PostAsync("/v1/kv", body);
-        Results(response)[0].ToString().ShouldBe("""{"op":"next","key":"order","first":1,"last":2}""");
-        Results(response)[1].GetProperty("first").GetInt64().ShouldBe(3);
+        GetResults(response)[0].ToString().ShouldBe("""{"op":"next","key":"order","first":1,"last":2}""");
+        GetResults(response)[1].GetProperty("first").GetInt64().ShouldBe(3);
         (await service.Http.PostAsync("/v1/kv", body))["succeeded"].ShouldBe("False");
 
         await service.Http.PutAsync("/v1/sequences/order", new { range = new { maximum = 4 } });
@@ -147,14 +147,14 @@ public sealed class TransactionTests(RedisServerFixture redis)
         await using var service = await TestService.StartAsync(
             $"Redis:ConnectionString={cluster.ConnectionString}", "Redis:OperationDeadline=00:00:30", "Store:OperationDeadline=00:00:30");
 
-        var apart = await service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "get", key = "a" }, new { op = "get", key = "b" } } });
-        apart.Status.ShouldBe(HttpStatusCode.BadRequest);
-        apart["detail"].ShouldContain("'a' and 'b' are in different hash slots");
+        var crossSlot = await service.Http.PostAsync("/v1/kv", new { then = new[] { new { op = "get", key = "a" }, new { op = "get", key = "b" } } });
+        crossSlot.Status.ShouldBe(HttpStatusCode.BadRequest);
+        crossSlot["detail"].ShouldContain("'a' and 'b' are in different hash slots");
 
         var sameSlot = new[] { new { op = "put", key = "{a}1", value = 1 }, new { op = "put", key = "{a}2", value = 2 } };
         (await service.Http.PostAsync("/v1/kv", new { then = sameSlot })).Status.ShouldBe(HttpStatusCode.OK);
         (await service.Http.PostAsync("/v1/sequences/b"))["first"].ShouldBe("1");
     }
 
-    private static JsonElement Results(ServiceResponse response) => response.Json.GetProperty("results");
+    private static JsonElement GetResults(ServiceResponse response) => response.Json.GetProperty("results");
 }

@@ -11,7 +11,7 @@ namespace RedisLocking.Server.Tests.Values;
 [Tier.Redis]
 public sealed class ValueTests(RedisServerFixture redis)
 {
-    private static readonly (string, string) IsNew = ("If-None-Match", "*");
+    private static readonly (string, string) IfNoneMatchAny = ("If-None-Match", "*");
 
     public static TheoryData<string> Stores => ["memory", "redis"];
 
@@ -22,7 +22,7 @@ public sealed class ValueTests(RedisServerFixture redis)
         await using var service = await TestService.StartAsync(store, redis);
         var http = service.Http;
 
-        var created = await http.PutAsync("/v1/kv/settings", new { limit = 3 }, IsNew);
+        var created = await http.PutAsync("/v1/kv/settings", new { limit = 3 }, IfNoneMatchAny);
         created.Status.ShouldBe(HttpStatusCode.Created);
         var read = await http.GetAsync("/v1/kv/settings");
         (read.Text, read.Headers["ETag"], read.Headers["Content-Type"]).ShouldBe(("""{"limit":3}""", created.Headers["ETag"], "application/json"));
@@ -34,7 +34,7 @@ public sealed class ValueTests(RedisServerFixture redis)
         foreach (var stale in new[]
                  {
                      await http.PutAsync("/v1/kv/settings", new { limit = 7 }, ("If-Match", created.Headers["ETag"])),
-                     await http.PutAsync("/v1/kv/settings", new { limit = 7 }, IsNew),
+                     await http.PutAsync("/v1/kv/settings", new { limit = 7 }, IfNoneMatchAny),
                      await http.PutAsync("/v1/kv/settings", new { limit = 7 }, ("If-Match", "\"another's\"")),
                      await http.DeleteAsync("/v1/kv/settings", ("If-Match", created.Headers["ETag"])),
                  })
@@ -63,7 +63,7 @@ public sealed class ValueTests(RedisServerFixture redis)
     public async Task Concurrent_conditional_increments_lose_no_update(string store)
     {
         await using var service = await TestService.StartAsync(store, redis);
-        await service.Http.PutAsync("/v1/kv/counter", 0, IsNew);
+        await service.Http.PutAsync("/v1/kv/counter", 0, IfNoneMatchAny);
 
         await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(async () =>
         {
@@ -94,7 +94,7 @@ public sealed class ValueTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync();
 
-        (await service.Http.PutAsync("/v1/kv/a", Json($" {json}\n"), IsNew)).Status.ShouldBe(HttpStatusCode.Created);
+        (await service.Http.PutAsync("/v1/kv/a", CreateJsonContent($" {json}\n"), IfNoneMatchAny)).Status.ShouldBe(HttpStatusCode.Created);
 
         (await service.Http.GetAsync("/v1/kv/a")).Text.ShouldBe(json);
     }
@@ -109,7 +109,7 @@ public sealed class ValueTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync(redis.Server);
 
-        (await service.Http.PutAsync($"/v1/kv/{path}", 1, IsNew)).Status.ShouldBe(HttpStatusCode.Created);
+        (await service.Http.PutAsync($"/v1/kv/{path}", 1, IfNoneMatchAny)).Status.ShouldBe(HttpStatusCode.Created);
 
         (await service.Http.GetAsync($"/v1/kv/{path}")).Text.ShouldBe("1");
     }
@@ -131,5 +131,5 @@ public sealed class ValueTests(RedisServerFixture redis)
         (await service.Http.PostAsync("/v1/sequences/invoice"))["first"].ShouldBe("4");
     }
 
-    private static StringContent Json(string text) => new(text, Encoding.UTF8, "application/json");
+    private static StringContent CreateJsonContent(string text) => new(text, Encoding.UTF8, "application/json");
 }

@@ -16,7 +16,7 @@ public sealed class AddRedisLocksSetupTests
 
     private static readonly Application WithRequest = Shop with
     {
-        Head = "using MediatR;",
+        Directives = "using MediatR;",
         Services = ".AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<Pay>())",
         Pipeline = """app.MapPost("/", (ISender sender) => sender.Send(new Pay(1)));""",
         Types = """
@@ -51,7 +51,7 @@ public sealed class AddRedisLocksSetupTests
 
     [Fact]
     public Task Startup_fails_if_an_adapter_package_is_missing() =>
-        (WithRequest with { Without = "RedisLocking.MediatR" }).ShouldNotStartAsync("Add the package RedisLocking.MediatR.");
+        (WithRequest with { OmittedPackage = "RedisLocking.MediatR" }).ShouldNotStartAsync("Add the package RedisLocking.MediatR.");
 
     [Theory]
     [InlineData("""public class Orders { [Locked("order:{id}")] public Task PayAsync(int id) => Work.Run(); }""", "Orders.PayAsync is [Locked]")]
@@ -61,7 +61,7 @@ public sealed class AddRedisLocksSetupTests
         var shop = Shop with { Services = ".AddScoped<Orders>()", Types = types };
 
         await shop.ShouldNotStartAsync(expectedError);
-        (await (shop with { Head = "[assembly: ReadsLockAttributes(AttributePlaces.Services)]" }).RunAsync()).ShouldBe(ApplicationRuns.RanOnce);
+        (await (shop with { Directives = "[assembly: ReadsLockAttributes(AttributePlaces.Services)]" }).RunAsync()).ShouldBe(ApplicationRuns.RanOnce);
     }
 
     [Fact]
@@ -104,7 +104,7 @@ public sealed class AddRedisLocksSetupTests
     [InlineData("a:{slug}", ApplicationRuns.RanOnce)]
     public async Task UseMvc_placeholder_is_validated_against_the_attribute_route(string template, string result) => (await (Shop with
     {
-        Head = "using Microsoft.AspNetCore.Mvc;",
+        Directives = "using Microsoft.AspNetCore.Mvc;",
         Services = ".AddControllers(options => options.EnableEndpointRouting = false)",
         Pipeline = "app.UseMvc();",
         Types = $$"""public class Orders : ControllerBase { [HttpPost("{slug=one}"), Locked("{{template}}")] public Task Pay() => Work.Run(); }""",
@@ -134,7 +134,7 @@ public sealed class AddRedisLocksSetupTests
             .ShouldNotStartAsync("names a collection or a single value");
 
     [Fact]
-    public async Task Analyzer_warns_if_no_setup_method_is_called() => (await (Shop with { Builder = "" }).WarningsAsync()).ShouldBe(["RL0010"]);
+    public async Task Analyzer_warns_if_no_setup_method_is_called() => (await (Shop with { Builder = "" }).GetWarningsAsync()).ShouldBe(["RL0010"]);
 
     [Theory]
     [InlineData("using FastEndpoints;", "AddIdempotency()", "first: 200, duplicate: 200, runs: 2")]
@@ -148,7 +148,7 @@ public sealed class AddRedisLocksSetupTests
             var isOurs = builder.Services.Any(service => service.ServiceType.Name == "IdempotentEndpoints");
             app.MapPost("/", async () => { await Work.Run(); return isOurs ? Results.NoContent() : Results.Ok(); });
             """;
-        var application = new Application($".{call}", Pipeline) { Head = head };
+        var application = new Application($".{call}", Pipeline) { Directives = head };
 
         (await application.RunAsync()).ShouldBe(result);
     }

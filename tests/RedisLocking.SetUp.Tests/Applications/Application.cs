@@ -15,10 +15,10 @@ internal sealed record Application(string Services = "", string Pipeline = "", s
     public string Builder { get; init; } = "";
 
     /// <summary>Gets the using directives and assembly attributes.</summary>
-    public string Head { get; init; } = "";
+    public string Directives { get; init; } = "";
 
     /// <summary>Gets a package that the application doesn't reference.</summary>
-    public string? Without { get; init; }
+    public string? OmittedPackage { get; init; }
 
     /// <summary>Gets the name of the entry assembly.</summary>
     public string Name { get; init; } = "Shop";
@@ -34,7 +34,7 @@ internal sealed record Application(string Services = "", string Pipeline = "", s
         using Microsoft.AspNetCore.Http;
         using Microsoft.Extensions.DependencyInjection;
         using RedisLocking;
-        {{Head}}
+        {{Directives}}
 
         var builder = WebApplication.CreateBuilder(
             ["--urls=http://127.0.0.1:0", "--Logging:LogLevel:Default=Warning", "--hostBuilder:reloadConfigOnChange=false"]);

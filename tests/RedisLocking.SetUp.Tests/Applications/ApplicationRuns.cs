@@ -30,7 +30,7 @@ internal static class ApplicationRuns
     ];
 
     /// <summary>Returns the IDs of the warnings that the RedisLocking analyzers report.</summary>
-    public static async Task<string[]> WarningsAsync(this Application application)
+    public static async Task<string[]> GetWarningsAsync(this Application application)
     {
         var diagnostics = await Compile(application).WithAnalyzers(Analyzers).GetAnalyzerDiagnosticsAsync();
         return [.. diagnostics.Where(diagnostic => diagnostic.Severity >= DiagnosticSeverity.Warning).Select(diagnostic => diagnostic.Id)];
@@ -63,7 +63,7 @@ internal static class ApplicationRuns
     public static async Task ShouldBeLockedAsync(this Application application)
     {
         (await application.RunAsync()).ShouldBe(RanOnce);
-        (await application.WarningsAsync()).ShouldBeEmpty();
+        (await application.GetWarningsAsync()).ShouldBeEmpty();
     }
 
     public static async Task ShouldNotStartAsync(this Application application, string remedy)
@@ -81,7 +81,7 @@ internal static class ApplicationRuns
     }
 
     private static IEnumerable<PortableExecutableReference> GetLibraries(Application application) =>
-        Libraries.Where(library => Path.GetFileNameWithoutExtension(library.FilePath) != application.Without);
+        Libraries.Where(library => Path.GetFileNameWithoutExtension(library.FilePath) != application.OmittedPackage);
 
     private static CSharpCompilation Compile(Application application)
     {

@@ -29,7 +29,7 @@ public sealed class EndpointTests
         var application = new Application(Pipeline: endpoint);
 
         await application.ShouldNotStartAsync(Remedy);
-        (await application.WarningsAsync()).ShouldBe(["RL0010"]);
+        (await application.GetWarningsAsync()).ShouldBe(["RL0010"]);
     }
 
     [Theory]
@@ -43,12 +43,12 @@ public sealed class EndpointTests
 
     [Fact]
     public Task Startup_error_includes_the_missing_AspNetCore_package() =>
-        new Application(Pipeline: Locked) { Without = "RedisLocking.AspNetCore" }
+        new Application(Pipeline: Locked) { OmittedPackage = "RedisLocking.AspNetCore" }
             .ShouldNotStartAsync($"{Remedy} Both require the package RedisLocking.AspNetCore.");
 
     [Fact]
     public async Task An_application_without_attributes_needs_no_package() =>
-        (await new Application(Pipeline: """app.MapPost("/", Work.Run);""") { Without = "RedisLocking.AspNetCore" }.RunAsync())
+        (await new Application(Pipeline: """app.MapPost("/", Work.Run);""") { OmittedPackage = "RedisLocking.AspNetCore" }.RunAsync())
             .ShouldBe("first: 200, duplicate: 200, runs: 2");
 
     [Theory]
@@ -67,7 +67,7 @@ public sealed class EndpointTests
 
     [Fact]
     public async Task Analyzer_warns_about_an_attribute_without_any_registration() =>
-        (await new Application(Pipeline: Locked) { Provider = ".AddOptions()" }.WarningsAsync()).ShouldBe(["RL0010"]);
+        (await new Application(Pipeline: Locked) { Provider = ".AddOptions()" }.GetWarningsAsync()).ShouldBe(["RL0010"]);
 
     [Fact]
     public Task Startup_fails_without_a_lock_provider() =>
@@ -78,22 +78,22 @@ public sealed class EndpointTests
     [InlineData("RedisLocking.AspNetCore")]
     public async Task Custom_locking_middleware_works_and_a_warning_suggests_the_declaration(string? without)
     {
-        var application = new Application(Pipeline: CustomMiddleware + Locked) { Without = without };
+        var application = new Application(Pipeline: CustomMiddleware + Locked) { OmittedPackage = without };
 
         var log = await application.RunAsync();
 
         log.ShouldEndWith(ApplicationRuns.RanOnce);
         log.ShouldContain("[assembly: ReadsLockAttributes(AttributePlaces.Endpoints)]");
-        (await application.WarningsAsync()).ShouldBeEmpty();
+        (await application.GetWarningsAsync()).ShouldBeEmpty();
     }
 
     [Fact]
     public Task ReadsLockAttributes_suppresses_the_warning_for_custom_middleware() =>
-        new Application(Pipeline: CustomMiddleware + Locked) { Head = "[assembly: ReadsLockAttributes(AttributePlaces.Endpoints)]" }
+        new Application(Pipeline: CustomMiddleware + Locked) { Directives = "[assembly: ReadsLockAttributes(AttributePlaces.Endpoints)]" }
             .ShouldBeLockedAsync();
 
     [Fact]
     public Task ReadsLockAttributes_for_other_places_does_not_suppress_the_endpoint_error() =>
-        new Application(Pipeline: Locked) { Head = "[assembly: ReadsLockAttributes(AttributePlaces.Messages | AttributePlaces.Services)]" }
+        new Application(Pipeline: Locked) { Directives = "[assembly: ReadsLockAttributes(AttributePlaces.Messages | AttributePlaces.Services)]" }
             .ShouldNotStartAsync(Remedy);
 }

@@ -25,12 +25,12 @@ public sealed class FencedTests
     {
         var application = new Application(Pipeline: """app.MapPost("/", [Locked("a"), Fenced<int>] () => Work.Run());""", Types: Attribute)
         {
-            Head = Declaration,
-            Without = without,
+            Directives = Declaration,
+            OmittedPackage = without,
         };
 
         await application.ShouldNotStartAsync("is [Fenced], but nothing is registered that reads the attribute. Call builder.AddRedisLocks().");
-        (await application.WarningsAsync()).ShouldBe(["RL0010"]);
+        (await application.GetWarningsAsync()).ShouldBe(["RL0010"]);
     }
 
     [Fact]
@@ -42,5 +42,5 @@ public sealed class FencedTests
                 [Locked("a"), Fenced<int>] public record Pay : IRequest;
                 public class Handler : IRequestHandler<Pay> { public Task Handle(Pay request, CancellationToken ct) => Work.Run(); }
                 """)
-        { Head = $"using MediatR; {Declaration}" }.ShouldFailTheRequestAsync("is [Fenced], but the pipeline of MediatR takes no locks.");
+        { Directives = $"using MediatR; {Declaration}" }.ShouldFailTheRequestAsync("is [Fenced], but the pipeline of MediatR takes no locks.");
 }

@@ -15,7 +15,7 @@ public sealed class MediatRTests
     public async Task Analyzer_warns_and_the_request_fails_without_the_locking_behavior(string services)
     {
         await CreateShop(services).ShouldFailTheRequestAsync(Remedy);
-        (await CreateShop(services).WarningsAsync()).ShouldBe(["RL0010"]);
+        (await CreateShop(services).GetWarningsAsync()).ShouldBe(["RL0010"]);
     }
 
     [Theory]
@@ -27,14 +27,14 @@ public sealed class MediatRTests
 
     [Fact]
     public Task Startup_error_includes_the_missing_MediatR_package() =>
-        (CreateShop(AddMediatR) with { Without = "RedisLocking.MediatR" })
+        (CreateShop(AddMediatR) with { OmittedPackage = "RedisLocking.MediatR" })
             .ShouldNotStartAsync($"{Remedy} Both require the package RedisLocking.MediatR.");
 
     [Fact]
     public Task An_application_that_removes_the_behavior_does_not_start() =>
         (CreateShop(AddMediatR + ".AddMediatRLocking().RemoveAll(typeof(IPipelineBehavior<,>))") with
         {
-            Head = "using MediatR; using Microsoft.Extensions.DependencyInjection.Extensions;",
+            Directives = "using MediatR; using Microsoft.Extensions.DependencyInjection.Extensions;",
         }).ShouldNotStartAsync(Remedy);
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class MediatRTests
                 public async System.Collections.Generic.IAsyncEnumerable<int> Handle(Pay request, CancellationToken ct) { await Work.Run(); yield return 1; }
             }
             """)
-        { Head = "using MediatR;" }.ShouldFailTheRequestAsync(Remedy);
+        { Directives = "using MediatR;" }.ShouldFailTheRequestAsync(Remedy);
 
     [Theory]
     [InlineData("", Locked, "put it on the request")]
@@ -59,7 +59,7 @@ public sealed class MediatRTests
         var shop = CreateShop(AddMediatRWithLocks, onRequest, onHandle);
 
         await shop.ShouldNotStartAsync(remedy);
-        (await shop.WarningsAsync()).ShouldBe(["RL0009"]);
+        (await shop.GetWarningsAsync()).ShouldBe(["RL0009"]);
     }
 
     [Fact]
@@ -90,12 +90,12 @@ public sealed class MediatRTests
 
         log.ShouldEndWith(ApplicationRuns.RanOnce);
         log.ShouldContain(declaration);
-        await (shop with { Head = shop.Head + declaration }).ShouldBeLockedAsync();
+        await (shop with { Directives = shop.Directives + declaration }).ShouldBeLockedAsync();
     }
 
     private static Application CreateShop(string services, string onRequest = Locked, string onHandle = "") => new()
     {
-        Head = "using MediatR;",
+        Directives = "using MediatR;",
         Services = services,
         Pipeline = """
             app.MapPost("/", async (ISender sender) =>

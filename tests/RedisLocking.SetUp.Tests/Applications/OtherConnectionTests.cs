@@ -28,7 +28,7 @@ public sealed class OtherConnectionTests
         """app.MapPost("/", [Locked("a")] () => Work.Run());""",
         "public class ShopDb(DbContextOptions<ShopDb> options) : DbContext(options);" + type)
     {
-        Head = "using Microsoft.EntityFrameworkCore;",
+        Directives = "using Microsoft.EntityFrameworkCore;",
         Builder = "builder.AddFence<ShopDb>(options => options.RemoveOldRows = false);",
     };
 }

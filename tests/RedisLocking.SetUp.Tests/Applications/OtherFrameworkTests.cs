@@ -14,7 +14,7 @@ public sealed class OtherFrameworkTests
     {
         var shop = new Application
         {
-            Head = "using FastEndpoints;",
+            Directives = "using FastEndpoints;",
             Services = ".AddEndpointLocking().AddFastEndpoints()",
             Pipeline = "app.UseFastEndpoints();",
             Types = $$"""
@@ -57,8 +57,8 @@ public sealed class OtherFrameworkTests
     {
         var shop = new Application(".AddEndpointLocking().AddMediatRLocking()", Types: types);
 
-        (await shop.WarningsAsync()).ShouldBe(["RL0009"]);
-        (await (shop with { Head = $"[assembly: ReadsLockAttributes(~AttributePlaces.{place})]" }).WarningsAsync()).ShouldBe(["RL0009"]);
-        (await (shop with { Head = $"[assembly: ReadsLockAttributes(AttributePlaces.{place})]" }).WarningsAsync()).ShouldBeEmpty();
+        (await shop.GetWarningsAsync()).ShouldBe(["RL0009"]);
+        (await (shop with { Directives = $"[assembly: ReadsLockAttributes(~AttributePlaces.{place})]" }).GetWarningsAsync()).ShouldBe(["RL0009"]);
+        (await (shop with { Directives = $"[assembly: ReadsLockAttributes(AttributePlaces.{place})]" }).GetWarningsAsync()).ShouldBeEmpty();
     }
 }

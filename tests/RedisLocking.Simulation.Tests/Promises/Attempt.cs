@@ -20,7 +20,7 @@ internal sealed class Attempt(Worker worker, Request request, TimeSpan startedAt
     public CancellationToken Cancellation => cancellation;
 
     /// <summary>Gets the total time for which the process had been paused before the call.</summary>
-    public TimeSpan PausedBefore { get; } = worker.Process.Paused;
+    public TimeSpan PausedBefore { get; } = worker.Process.TotalPauseTime;
 
     /// <summary>Gets a value indicating whether the process had an abandoned request in flight at the time of the call.</summary>
     public bool FollowsAbandoned { get; } = !worker.Process.Host.Abandoned.WaitForAllAsync().IsCompleted;

@@ -12,15 +12,15 @@ namespace RedisLocking.Simulation.Tests.Promises;
 internal sealed class History(Run run)
 {
     private readonly List<(TimeSpan At, Server Server, string Key, Entry? Entry)> _changes = [];
-    private readonly List<(TimeSpan At, string Id)> _forgotten = [];
+    private readonly List<(TimeSpan At, string Id)> _lostIds = [];
     private readonly List<(TimeSpan At, string Id)> _evicted = [];
-    private readonly HashSet<string> _mayStay = [];
+    private readonly HashSet<string> _idsThatMayRemain = [];
     private readonly HashSet<string> _queuedAgain = [];
     private readonly HashSet<(Server, string)> _released = [];
     private readonly Dictionary<string, string> _readerOfWriter = [];
 
     /// <summary>Gets the number of times that a server has lost data.</summary>
-    public int Losses { get; private set; }
+    public int LossCount { get; private set; }
 
     /// <summary>Gets the time when a server last lost a single key. Such a loss doesn't start a hold-off.</summary>
     public TimeSpan? LastEviction { get; private set; }
@@ -40,22 +40,22 @@ internal sealed class History(Run run)
     /// <summary>Records the IDs that a server is about to lose.</summary>
     /// <param name="server">The server.</param>
     /// <param name="key">The key that is about to be lost, or null for all keys.</param>
-    public void OnForgetting(Server server, string? key)
+    public void OnLosingData(Server server, string? key)
     {
-        Losses++;
+        LossCount++;
         if (key is not null)
             LastEviction = run.Now;
-        _forgotten.AddRange(IdsIn(server, key).Select(id => (run.Now, id)));
+        _lostIds.AddRange(GetIds(server, key).Select(id => (run.Now, id)));
         if (key is not null && IsLock(key))
-            _evicted.AddRange(IdsIn(server, key).Select(id => (run.Now, id)));
+            _evicted.AddRange(GetIds(server, key).Select(id => (run.Now, id)));
     }
 
     /// <summary>Records that a server has reverted to an earlier state and might have missed releases.</summary>
     public void OnRestored(Server server)
     {
-        _mayStay.UnionWith(IdsIn(server, key: null));
+        _idsThatMayRemain.UnionWith(GetIds(server, key: null));
         foreach (var queue in server.Keys.Snapshot().Keys.Where(key => key.EndsWith(LockKeys.QueueSuffix, StringComparison.Ordinal)))
-            _queuedAgain.UnionWith(IdsIn(server, queue));
+            _queuedAgain.UnionWith(GetIds(server, queue));
     }
 
     /// <summary>Returns whether a promoted replica had the ID in a queue.</summary>
@@ -66,7 +66,7 @@ internal sealed class History(Run run)
         if (call.Name is "Quorum/release" or "Quorum/minhold")
             _released.UnionWith(call.Ids.Select(id => (server, id.Split(' ')[0])));
         else if (call.Name == "Quorum/acquire")
-            _mayStay.UnionWith(call.Ids.Select(id => id.TrimEnd('?')).Where(id => _released.Contains((server, id))));
+            _idsThatMayRemain.UnionWith(call.Ids.Select(id => id.TrimEnd('?')).Where(id => _released.Contains((server, id))));
         else if (call.Name == "Permits/downgrade")
             _readerOfWriter[call.Arguments[0]] = call.Arguments[1];
     }
@@ -74,24 +74,24 @@ internal sealed class History(Run run)
     /// <summary>
     /// Returns whether the guarantees allow the ID to remain for its TTL, either after a failover or as a vote that arrived after its release.
     /// </summary>
-    public bool MayStay(string id) => _mayStay.Any(stored => IsFor(stored, id));
+    public bool MayRemain(string id) => _idsThatMayRemain.Any(stored => RepresentsLease(stored, id));
 
     /// <summary>Returns when a server last lost the entry, its session, or the reader that it was being downgraded to, or null if none did.</summary>
-    public TimeSpan? ForgottenAt(LockEntry lockEntry) =>
-        ForgottenAt(id => IsFor(id, lockEntry.Id) || id == lockEntry.Session?.Id || id == _readerOfWriter.GetValueOrDefault(lockEntry.Id));
+    public TimeSpan? GetLossTime(LockEntry lockEntry) =>
+        GetLossTime(id => RepresentsLease(id, lockEntry.Id) || id == lockEntry.Session?.Id || id == _readerOfWriter.GetValueOrDefault(lockEntry.Id));
 
-    public TimeSpan? ForgottenAt(Func<string, bool> matchesId)
+    public TimeSpan? GetLossTime(Func<string, bool> matchesId)
     {
-        var index = _forgotten.FindLastIndex(loss => matchesId(loss.Id));
-        return index >= 0 ? _forgotten[index].At : null;
+        var index = _lostIds.FindLastIndex(loss => matchesId(loss.Id));
+        return index >= 0 ? _lostIds[index].At : null;
     }
 
     /// <summary>Returns whether a lock key was evicted after it had contained the ID for at least the specified time.</summary>
     public bool WasEvictedAfter(TimeSpan age, string id) => _evicted.Exists(eviction => eviction.Id == id && _changes.Exists(change =>
-        change.At + age <= eviction.At && IsLock(change.Key) && IdsIn(change.Key, change.Entry).Any(held => held.Id == id)));
+        change.At + age <= eviction.At && IsLock(change.Key) && GetIds(change.Key, change.Entry).Any(held => held.Id == id)));
 
     /// <summary>Returns whether a stored ID represents the lease. Redis can replace a reader with its upgrade before the process is notified.</summary>
-    public static bool IsFor(string stored, string leaseId)
+    public static bool RepresentsLease(string stored, string leaseId)
     {
         if (stored == leaseId)
             return true;
@@ -104,7 +104,7 @@ internal sealed class History(Run run)
     }
 
     /// <summary>Returns the IDs that held a lock at any moment since the specified time.</summary>
-    public IEnumerable<string> IdsSince(string name, TimeSpan since, bool withWaiters)
+    public IEnumerable<string> GetIdsSince(string name, TimeSpan since, bool withWaiters)
     {
         foreach (var server in run.Servers)
         {
@@ -114,7 +114,7 @@ internal sealed class History(Run run)
                 var firstRelevant = Math.Max(states.FindLastIndex(state => state.At < since), 0);
                 foreach (var (_, _, _, entry) in states[firstRelevant..])
                 {
-                    foreach (var (id, ends) in IdsIn(key, entry))
+                    foreach (var (id, ends) in GetIds(key, entry))
                     {
                         if (ends == Entry.Never || server.ToProcessTime(ends + 1) >= since)
                             yield return id;
@@ -127,7 +127,7 @@ internal sealed class History(Run run)
     /// <summary>
     /// Returns the time since which Redis has continuously shown that another process is waiting for the lock, or null if it doesn't show that now.
     /// </summary>
-    public TimeSpan? OthersWaitSince(string key, Process process)
+    public TimeSpan? GetOtherWaiterSince(string key, Process process)
     {
         // A mutex shows waiters with a marker. The marker can be missing for a while if the holder found the lock free after a lease expired.
         var isMutex = run.Scenario.Permits is null;
@@ -147,13 +147,13 @@ internal sealed class History(Run run)
     }
 
     /// <summary>Returns the IDs of the holders, sessions, and waiters in a key, or in all keys if <paramref name="key"/> is null.</summary>
-    public static IEnumerable<string> IdsIn(Server server, string? key) => server.Keys.Snapshot()
+    public static IEnumerable<string> GetIds(Server server, string? key) => server.Keys.Snapshot()
         .Where(pair => key is null || pair.Key == key)
-        .SelectMany(pair => IdsIn(pair.Key, pair.Value))
+        .SelectMany(pair => GetIds(pair.Key, pair.Value))
         .Where(holder => holder.Ends >= server.Keys.Now)
         .Select(holder => holder.Id);
 
-    private static IEnumerable<(string Id, long Ends)> IdsIn(string key, Entry? entry)
+    private static IEnumerable<(string Id, long Ends)> GetIds(string key, Entry? entry)
     {
         if (entry is null)
             return [];

@@ -9,17 +9,17 @@ namespace RedisLocking.Simulation.Tests.Promises;
 /// </summary>
 internal sealed class Referee(Run run)
 {
-    private readonly Holders _holders = new(run);
-    private readonly Tokens _tokens = new(run);
-    private readonly Waits _waits = new(run);
-    private readonly Turns _turns = new(run);
-    private readonly Conflicts _conflicts = new(run);
-    private readonly IdleWatch _idle = new(run);
-    private readonly MinHoldWatch _minHolds = new(run);
+    private readonly HolderChecker _holders = new(run);
+    private readonly FencingTokenChecker _tokens = new(run);
+    private readonly WaitChecker _waits = new(run);
+    private readonly TurnChecker _turns = new(run);
+    private readonly ConflictChecker _conflicts = new(run);
+    private readonly IdleLockChecker _idle = new(run);
+    private readonly MinHoldChecker _minHolds = new(run);
 
-    public StoredResponses Responses { get; } = new(run);
+    public StoredResponseChecker Responses { get; } = new(run);
 
-    public Releases Releases { get; } = new(run);
+    public ReleaseChecker Releases { get; } = new(run);
 
     /// <summary>Gets all attempts so far, in order.</summary>
     public List<Attempt> Attempts { get; } = [];
@@ -59,10 +59,10 @@ internal sealed class Referee(Run run)
         }
 
         _waits.OnGranted(attempt);
-        return Begin(new Tenure(attempt, lease, attempt.Request.Reads, run.Now));
+        return OpenTenure(new Tenure(attempt, lease, attempt.Request.Reads, run.Now));
     }
 
-    public Tenure OnDowngraded(Tenure writer, ILockLease reader) => Begin(new Tenure(writer.Attempt, reader, reads: true, run.Now));
+    public Tenure OnDowngraded(Tenure writer, ILockLease reader) => OpenTenure(new Tenure(writer.Attempt, reader, reads: true, run.Now));
 
     public void OnEnded(Attempt attempt)
     {
@@ -84,7 +84,7 @@ internal sealed class Referee(Run run)
         _holders.CheckWasKept(tenure);
         _minHolds.OnReleasing(tenure);
         _waits.OnReleasing(tenure);
-        End(tenure);
+        CloseTenure(tenure);
     }
 
     public void OnReleased(Tenure tenure, bool wasHeld)
@@ -95,12 +95,12 @@ internal sealed class Referee(Run run)
             Releases.OnSucceeded(tenure);
     }
 
-    private Tenure Begin(Tenure tenure)
+    private Tenure OpenTenure(Tenure tenure)
     {
         run.Trace?.Invoke($"{tenure.Attempt.Worker.Name} has the lock as {string.Join(" and ", tenure.Parts.Select(Describe))}");
         if (OpenTenures.Find(open => open.Attempt.Worker == tenure.Attempt.Worker) is { } replaced)
         {
-            End(replaced);
+            CloseTenure(replaced);
             replaced.EndedAt = run.Now;
         }
 
@@ -114,7 +114,7 @@ internal sealed class Referee(Run run)
         static string Describe(RedisLease part) => $"{part.Entry.Id}, with token {part.FencingToken}";
     }
 
-    private void End(Tenure tenure)
+    private void CloseTenure(Tenure tenure)
     {
         tenure.ReleasedAt = run.Now;
         tenure.ReleasedAfter = tenure.Process.RunningTime;

@@ -75,12 +75,12 @@ internal sealed class Interpreter : IDisposable
     {
         var words = new string[_lua.GetTop() - 1];
         for (var index = 0; index < words.Length; index++)
-            words[index] = WordAt(index + 2);
-        Push(_keys.Run(WordAt(1), words));
+            words[index] = ReadWord(index + 2);
+        Push(_keys.Run(ReadWord(1), words));
         return 1;
     }
 
-    private string WordAt(int index) =>
+    private string ReadWord(int index) =>
         _lua.Type(index) == LuaType.Number ? _lua.ToNumber(index).ToString(CultureInfo.InvariantCulture) : _lua.ToString(index, callMetamethod: false);
 
     private void Push(object? reply)
@@ -127,14 +127,14 @@ internal sealed class Interpreter : IDisposable
         {
             LuaType.String => _lua.ToString(-1, callMetamethod: false),
             LuaType.Number => (long)_lua.ToNumber(-1),
-            LuaType.Table => TableOnTop(),
+            LuaType.Table => ReadTopTable(),
             _ => null,
         };
         _lua.Pop(1);
         return reply;
     }
 
-    private object TableOnTop()
+    private object ReadTopTable()
     {
         _lua.GetField(-1, "err");
         if (Pop() is string error)

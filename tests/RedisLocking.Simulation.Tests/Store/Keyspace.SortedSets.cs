@@ -5,23 +5,23 @@ namespace RedisLocking.Simulation.Tests.Store;
 /// <summary>Implements the sorted set commands.</summary>
 internal sealed partial class Keyspace
 {
-    private static double Score(string word) => word switch
+    private static double ParseScore(string word) => word switch
     {
         "inf" => double.PositiveInfinity,
         "-inf" => double.NegativeInfinity,
         _ => double.Parse(word, CultureInfo.InvariantCulture),
     };
 
-    private static string Text(double score) => double.IsFinite(score) ? score.ToString(CultureInfo.InvariantCulture) : "inf";
+    private static string FormatScore(double score) => double.IsFinite(score) ? score.ToString(CultureInfo.InvariantCulture) : "inf";
 
-    private static object[] Listed(IEnumerable<Member> members, bool withScores) =>
-        withScores ? [.. members.SelectMany(member => (string[])[member.Name, Text(member.Score)])] : [.. members.Select(member => member.Name)];
+    private static object[] ToReply(IEnumerable<Member> members, bool withScores) =>
+        withScores ? [.. members.SelectMany(member => (string[])[member.Name, FormatScore(member.Score)])] : [.. members.Select(member => member.Name)];
 
-    private static object[] Range(Member[] members, string[] words)
+    private static object[] GetRange(Member[] members, string[] words)
     {
         var first = Math.Max(ParseRank(words[1]), 0);
         var last = ParseRank(words[2]);
-        return Listed(members.Skip(first).Take(last - first + 1), withScores: words.Length > 3);
+        return ToReply(members.Skip(first).Take(last - first + 1), withScores: words.Length > 3);
 
         int ParseRank(string word)
         {
@@ -30,7 +30,7 @@ internal sealed partial class Keyspace
         }
     }
 
-    private object? OnSet(string command, string[] words)
+    private object? RunSortedSetCommand(string command, string[] words)
     {
         var entry = this[words[0]];
         if (entry?.Text is not null)
@@ -40,12 +40,12 @@ internal sealed partial class Keyspace
         {
             "ZCARD" => (long)members.Length,
             "ZRANK" => Array.FindIndex(members, member => member.Name == words[1]) is var rank and >= 0 ? (long)rank : null,
-            "ZSCORE" => Array.Find(members, member => member.Name == words[1]) is { Name: not null } found ? Text(found.Score) : null,
-            "ZRANGE" => Range(members, words),
-            "ZREVRANGE" => Range([.. Enumerable.Reverse(members)], words),
+            "ZSCORE" => Array.Find(members, member => member.Name == words[1]) is { Name: not null } found ? FormatScore(found.Score) : null,
+            "ZRANGE" => GetRange(members, words),
+            "ZREVRANGE" => GetRange([.. Enumerable.Reverse(members)], words),
             "ZADD" => Add(),
-            "ZREM" => Keep(Array.FindAll(members, member => member.Name != words[1])),
-            "ZREMRANGEBYSCORE" => Keep(Array.FindAll(members, member => member.Score < Score(words[1]) || member.Score > Score(words[2]))),
+            "ZREM" => RetainOnly(Array.FindAll(members, member => member.Name != words[1])),
+            "ZREMRANGEBYSCORE" => RetainOnly(Array.FindAll(members, member => member.Score < ParseScore(words[1]) || member.Score > ParseScore(words[2]))),
             "ZPOPMIN" => Pop(),
             _ => throw new NotSupportedException($"The simulated Redis does not support {command}."),
         };
@@ -58,7 +58,7 @@ internal sealed partial class Keyspace
             {
                 var existed = all.RemoveAll(member => member.Name == pair[1]) > 0;
                 if (existed || !updatesOnly)
-                    all.Add(new Member(pair[1], Score(pair[0])));
+                    all.Add(new Member(pair[1], ParseScore(pair[0])));
             }
 
             all.Sort();
@@ -68,11 +68,11 @@ internal sealed partial class Keyspace
 
         object[] Pop()
         {
-            Keep([.. members.Skip(1)]);
-            return Listed(members.Take(1), withScores: true);
+            RetainOnly([.. members.Skip(1)]);
+            return ToReply(members.Take(1), withScores: true);
         }
 
-        long Keep(Member[] kept)
+        long RetainOnly(Member[] kept)
         {
             if (kept.Length < members.Length)
                 Replace(kept);

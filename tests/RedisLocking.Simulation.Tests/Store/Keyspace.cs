@@ -57,13 +57,13 @@ internal sealed partial class Keyspace(IHost host)
         var addsData = command is "SET" or "APPEND" or "ZADD" or "HMSET";
         var isWrite = addsData || command is "DEL" or "DELIFEQ" or "PEXPIRE" or "ZREM" or "ZPOPMIN" or "ZREMRANGEBYSCORE";
         if (!isWrite)
-            return command[0] == 'Z' ? OnSet(command, words) : Read(command, words);
+            return command[0] == 'Z' ? RunSortedSetCommand(command, words) : Read(command, words);
         if (LacksReplicas)
             return NoReplicas;
         if (IsFull && addsData && !_hasWritten)
             return OutOfMemory;
         _hasWritten = true;
-        return command[0] == 'Z' ? OnSet(command, words) : Write(command, words);
+        return command[0] == 'Z' ? RunSortedSetCommand(command, words) : Write(command, words);
     }
 
     private static long ParseInt64(string word) => long.Parse(word, CultureInfo.InvariantCulture);

@@ -25,14 +25,14 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
         for (var seed = 1; seed <= 15; seed++)
         {
             await using var subscriber = await redis.Server.ConnectAsync();
-            var pair = new Pair(client.GetDatabase(), subscriber, lua, suffixes, seed);
-            await pair.BeginAsync();
+            var pair = new StorePair(client.GetDatabase(), subscriber, lua, suffixes, seed);
+            await pair.InitializeAsync();
             for (var call = 0; call < 150; call++)
                 await pair.CallAndCompareAsync();
         }
     }
 
-    private sealed class Pair : IHost
+    private sealed class StorePair : IHost
     {
         private static readonly string[] Calls =
         [
@@ -50,7 +50,7 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
         private readonly List<string> _ids = [];
         private readonly List<string> _trace;
 
-        public Pair(IDatabase database, RespConnection subscriber, Interpreter lua, string suffixes, int seed)
+        public StorePair(IDatabase database, RespConnection subscriber, Interpreter lua, string suffixes, int seed)
         {
             _subscriber = subscriber;
             _suffixes = suffixes.Split(' ');
@@ -58,10 +58,10 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
             _trace = [$"seed {seed}"];
             var keyspace = new Keyspace(this);
             var prefix = $"kind{suffixes.Replace(' ', '-')}seed{seed}";
-            LockScripts scripts = suffixes == "" ? MutexScripts.All : PermitScripts.All;
+            LockScripts scripts = suffixes == "" ? MutexScripts.Default : PermitScripts.Default;
             _real = new((script, keys, words) => database.ScriptEvaluateAsync(script, [.. keys], [.. words]), scripts, prefix);
             _simulated = new((script, keys, words) => Task.FromResult(Client.ToResult(lua.Run(keyspace, script, keys, words))), scripts, prefix);
-            NewId();
+            CreateId();
         }
 
         // Time must also advance here, because a holder's position in the set depends on the millisecond of its acquisition.
@@ -81,14 +81,14 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
         {
         }
 
-        public Task BeginAsync() => Task.WhenAll(_real.BeginAsync(), _simulated.BeginAsync());
+        public Task InitializeAsync() => Task.WhenAll(_real.InitializeAsync(), _simulated.InitializeAsync());
 
         public async Task CallAndCompareAsync()
         {
             var call = _dice.OneOf<string>(Calls);
             var ttl = _dice.Between(1, 6) * ScriptedLock.Unit;
             var useVariant = _dice.Chance(0.3);
-            var id = call is "acquire" or "join" ? NewId() : await KnownIdAsync();
+            var id = call is "acquire" or "join" ? CreateId() : await ChooseKnownIdAsync();
             _trace.Add($"{call} {id}, TTL {ttl}, {useVariant}");
             var trace = string.Join('\n', _trace);
             if (call == "listen")
@@ -102,15 +102,15 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
             }
 
             (await _simulated.CallAsync(call, id, ttl, useVariant)).ShouldBe(await _real.CallAsync(call, id, ttl, useVariant), trace);
-            _published.ShouldBe(await MessagesAsync(), trace);
+            _published.ShouldBe(await ReadMessagesAsync(), trace);
             _published.Clear();
-            (await _simulated.HoldersAsync()).ShouldBe(await _real.HoldersAsync(), trace);
-            (await _simulated.QueueEntriesAsync()).ShouldBe(await _real.QueueEntriesAsync(), trace);
-            (await _simulated.LastTokenAsync()).ShouldBe(await _real.LastTokenAsync(), trace);
+            (await _simulated.GetHoldersAsync()).ShouldBe(await _real.GetHoldersAsync(), trace);
+            (await _simulated.GetQueueEntriesAsync()).ShouldBe(await _real.GetQueueEntriesAsync(), trace);
+            (await _simulated.GetLastTokenAsync()).ShouldBe(await _real.GetLastTokenAsync(), trace);
         }
 
         /// <summary>Returns the messages that Redis has published since the last call. The reply to PING marks their end.</summary>
-        private async Task<List<string>> MessagesAsync()
+        private async Task<List<string>> ReadMessagesAsync()
         {
             List<string> messages = [];
             var reply = await _subscriber.SendAsync("PING");
@@ -123,17 +123,17 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
             return messages;
         }
 
-        private string NewId()
+        private string CreateId()
         {
             _ids.Add($"v1/machine/1/{_dice.OneOf("oaa", "obb", "occ", "ddd")}/{_ids.Count}{_dice.OneOf<string>(_suffixes)}");
             return _ids[^1];
         }
 
         // Usually returns a holder or a waiter, because a call for any other ID changes nothing.
-        private async Task<string> KnownIdAsync()
+        private async Task<string> ChooseKnownIdAsync()
         {
-            var holders = await _simulated.HoldersAsync();
-            var queued = await _simulated.QueueEntriesAsync();
+            var holders = await _simulated.GetHoldersAsync();
+            var queued = await _simulated.GetQueueEntriesAsync();
             return _dice.OneOf<string>([.. holders.SelectMany(holder => Enumerable.Repeat(holder.Id, 3)),
                 .. queued.Chunk(2).Take(4).Select(entry => entry[0]), .. _ids.TakeLast(2)]);
         }

@@ -17,7 +17,7 @@ internal sealed record Call(RedisScript? Script, string[] Keys, string[] Argumen
     public IEnumerable<string> Ids => Arguments.Where(argument => argument.StartsWith("v1/", StringComparison.Ordinal));
 
     // Omit the ID of a response's writer, which is random, because a seed must reproduce its trace.
-    private string[] Traced => Script?.Operation == "keep" ? Arguments[..4] : Arguments;
+    private string[] TracedArguments => Script?.Operation == "keep" ? Arguments[..4] : Arguments;
 
-    public override string ToString() => $"{Name} {string.Join(' ', Traced.Where(argument => !argument.StartsWith("locks:", StringComparison.Ordinal)))}";
+    public override string ToString() => $"{Name} {string.Join(' ', TracedArguments.Where(argument => !argument.StartsWith("locks:", StringComparison.Ordinal)))}";
 }

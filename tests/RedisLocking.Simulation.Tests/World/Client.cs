@@ -41,7 +41,7 @@ internal sealed class Client
         _ => RedisResult.Create(RedisValue.Null),
     };
 
-    private static string[] Words<T>(T[] values) => Array.ConvertAll(values, value => value!.ToString()!);
+    private static string[] ToWords<T>(T[] values) => Array.ConvertAll(values, value => value!.ToString()!);
 
     private static RedisScript? FindScript(byte[] hash) => RedisScript.Find(Convert.ToHexStringLower(hash));
 
@@ -59,12 +59,12 @@ internal sealed class Client
     {
         ("GetDatabase", _) => _database,
         ("ScriptEvaluateAsync", [byte[] hash, RedisKey[] keys, RedisValue[] values, _]) =>
-            _connection.SendAsync(new Call(FindScript(hash), Words(keys), Words(values), HasText: false)),
-        ("ExecuteAsync", [string command, ICollection<object> words, _]) => ExecuteAsync(command, Words(words.ToArray())),
+            _connection.SendAsync(new Call(FindScript(hash), ToWords(keys), ToWords(values), HasText: false)),
+        ("ExecuteAsync", [string command, ICollection<object> words, _]) => ExecuteAsync(command, ToWords(words.ToArray())),
         ("GetSubscriber", _) => _subscriber,
         ("SubscribeAsync", [RedisChannel channel, Action<RedisChannel, RedisValue> onMessage, _]) =>
-            Done(() => _connection.Subscribe(channel!, text => onMessage(channel, text))),
-        ("UnsubscribeAsync", [RedisChannel channel, ..]) => Done(() => _connection.Unsubscribe(channel!)),
+            RunSynchronously(() => _connection.Subscribe(channel!, text => onMessage(channel, text))),
+        ("UnsubscribeAsync", [RedisChannel channel, ..]) => RunSynchronously(() => _connection.Unsubscribe(channel!)),
         ("add_ConnectionRestored", [EventHandler<ConnectionFailedEventArgs> handler]) => _onRestored = handler,
         ("remove_ConnectionRestored", _) => _onRestored = null,
         ("GetServers", _) => Array.Empty<IServer>(),
@@ -76,7 +76,7 @@ internal sealed class Client
         _ => throw new NotSupportedException($"The simulated client does not support {member}."),
     };
 
-    private static Task Done(Action action)
+    private static Task RunSynchronously(Action action)
     {
         action();
         return Task.CompletedTask;

@@ -28,7 +28,7 @@ internal sealed class Connection(Run run, Process process, Server server)
     public void Subscribe(string channel, Action<string> onMessage)
     {
         _subscribers[channel] = onMessage;
-        ToServer(() => _subscribed.Add(channel));
+        SendToServer(() => _subscribed.Add(channel));
     }
 
     public void Unsubscribe(string channel) => _subscribers.Remove(channel);
@@ -44,7 +44,7 @@ internal sealed class Connection(Run run, Process process, Server server)
         if (Scenario.Has(Fault.LateMessage) && !Scenario.IsHealed && run.Dice.Chance(0.5))
             _heldMessages += Deliver;
         else if (NextTransitTime(keepsOrder: false, ref _lastToProcess) is { } transitTime)
-            process.After(transitTime, Deliver);
+            process.Schedule(transitTime, Deliver);
 
         void Deliver()
         {
@@ -60,7 +60,7 @@ internal sealed class Connection(Run run, Process process, Server server)
         _outageUntil = run.Now + duration;
     }
 
-    public void Reconnect() => process.After(server.Downtime + run.Dice.UpTo(Scenario.Latency), () => OnReconnected?.Invoke());
+    public void Reconnect() => process.Schedule(server.Downtime + run.Dice.UpTo(Scenario.Latency), () => OnReconnected?.Invoke());
 
     /// <summary>Sends a call. The returned task never completes if the call or its reply is lost.</summary>
     public Task<RedisResult> SendAsync(Call call)
@@ -72,25 +72,25 @@ internal sealed class Connection(Run run, Process process, Server server)
         run.Trace?.Invoke($"{process.Name} sends {call}");
         if (Scenario.Happens(Fault.Refused))
         {
-            Fail(ConnectionError(ConnectionFailureType.UnableToResolvePhysicalConnection, "it was not sent"));
+            Fail(CreateConnectionException(ConnectionFailureType.UnableToResolvePhysicalConnection, "it was not sent"));
             return completion.Task;
         }
 
-        ToServer(RunCall);
+        SendToServer(RunCall);
         if (call.MayRepeat && Scenario.Happens(Fault.Repeated))
-            run.Timeline.After(NextLateTransitTime(), () => WhenUp(RunCall));
+            run.Timeline.Schedule(NextLateTransitTime(), () => RunWhenServerIsUp(RunCall));
         if (Scenario.Happens(Fault.Cut))
-            process.After(Scenario.Latency + run.Dice.UpTo(Scenario.Latency), Cut);
+            process.Schedule(Scenario.Latency + run.Dice.UpTo(Scenario.Latency), Cut);
         if (Scenario.Happens(Fault.Pause) && run.Dice.Chance(0.2))
-            process.After(TimeSpan.Zero, () => process.Pause(NextLateTransitTime()));
+            process.Schedule(TimeSpan.Zero, () => process.Pause(NextLateTransitTime()));
 
         // A token request is often in flight while a lock entry has no lease.
         if (call.Script?.Operation == "extend" && process.Name == 'A' && Scenario.Happens(Fault.Close))
-            process.After(run.Dice.UpTo(Scenario.Latency), () => _ = process.CloseAsync());
+            process.Schedule(run.Dice.UpTo(Scenario.Latency), () => _ = process.CloseAsync());
         if (call.Script?.Operation == "release" && _heldMessages is { } held)
         {
             _heldMessages = null;
-            process.After(TimeSpan.Zero, held);
+            process.Schedule(TimeSpan.Zero, held);
         }
 
         return completion.Task;
@@ -104,7 +104,7 @@ internal sealed class Connection(Run run, Process process, Server server)
             if (Scenario.LosesPermits && call.Script?.Operation is "acquire" or "ask" && Scenario.Happens(Fault.Failover))
                 server.FailOverAfter(run.Dice.UpTo(8 * Scenario.Latency));
             if (NextTransitTime(Scenario.KeepsOrder, ref _lastToProcess) is { } transitTime)
-                process.After(transitTime, () => DeliverReply(reply, ranAt));
+                process.Schedule(transitTime, () => DeliverReply(reply, ranAt));
         }
 
         void DeliverReply(object? reply, TimeSpan ranAt)
@@ -127,7 +127,7 @@ internal sealed class Connection(Run run, Process process, Server server)
             const string Reason = "the connection broke";
             if (!completion.Task.IsCompleted)
                 Reconnect();
-            Fail(run.Dice.Chance(0.2) ? new IOException(Reason) : ConnectionError(ConnectionFailureType.SocketFailure, Reason));
+            Fail(run.Dice.Chance(0.2) ? new IOException(Reason) : CreateConnectionException(ConnectionFailureType.SocketFailure, Reason));
         }
 
         void Fail(Exception error)
@@ -139,7 +139,7 @@ internal sealed class Connection(Run run, Process process, Server server)
         }
     }
 
-    private static RedisConnectionException ConnectionError(ConnectionFailureType type, string reason) => new(type, CommandFlags.None, reason);
+    private static RedisConnectionException CreateConnectionException(ConnectionFailureType type, string reason) => new(type, CommandFlags.None, reason);
 
     private static string Describe(object? reply) => reply switch
     {
@@ -152,16 +152,16 @@ internal sealed class Connection(Run run, Process process, Server server)
     private static long ToNumber(byte[] bytes) =>
         bytes.Length == sizeof(long) ? BinaryPrimitives.ReadInt64BigEndian(bytes) : BinaryPrimitives.ReadUInt16BigEndian(bytes);
 
-    private void ToServer(Action onArrival)
+    private void SendToServer(Action onArrival)
     {
         if (NextTransitTime(Scenario.KeepsOrder, ref _lastToServer) is { } transitTime)
-            run.Timeline.After(transitTime, () => WhenUp(onArrival));
+            run.Timeline.Schedule(transitTime, () => RunWhenServerIsUp(onArrival));
     }
 
-    private void WhenUp(Action action)
+    private void RunWhenServerIsUp(Action action)
     {
         if (server.Downtime > TimeSpan.Zero)
-            run.Timeline.After(server.Downtime, () => WhenUp(action));
+            run.Timeline.Schedule(server.Downtime, () => RunWhenServerIsUp(action));
         else
             action();
     }
@@ -182,5 +182,5 @@ internal sealed class Connection(Run run, Process process, Server server)
         return lastArrival - run.Now;
     }
 
-    private TimeSpan NextLateTransitTime() => run.Dice.Scale(Scenario.Latency, MaxDelay);
+    private TimeSpan NextLateTransitTime() => run.Dice.NextLogUniform(Scenario.Latency, MaxDelay);
 }

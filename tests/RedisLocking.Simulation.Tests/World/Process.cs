@@ -9,7 +9,7 @@ namespace RedisLocking.Simulation.Tests.World;
 internal sealed class Process
 {
     // After a pause, overdue events run in random order within this interval.
-    private static readonly TimeSpan Waking = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan ResumeInterval = TimeSpan.FromMilliseconds(1);
 
     // The timing wheel's tick, and the resolution of its timer.
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(6);
@@ -19,7 +19,7 @@ internal sealed class Process
     private readonly Run _run;
     private TimeSpan _pausedUntil = TimeSpan.FromSeconds(-1);
     private Task<ILockSession>? _session;
-    private int _sessions;
+    private int _sessionCount;
 
     public Process(Run run, char name)
     {
@@ -70,20 +70,20 @@ internal sealed class Process
     /// Gets a value indicating whether the process is paused or has just resumed, so that a loss might not be signaled yet. A reply that is handled
     /// first after a pause moves its timer to the next tick.
     /// </summary>
-    public bool IsPaused => _run.Now <= _pausedUntil + Waking + Tick;
+    public bool IsPaused => _run.Now <= _pausedUntil + ResumeInterval + Tick;
 
     /// <summary>Gets the total duration of all pauses, including the whole of the current one.</summary>
-    public TimeSpan Paused { get; private set; }
+    public TimeSpan TotalPauseTime { get; private set; }
 
-    public TimeSpan RunningTime => _run.Now - Paused;
+    public TimeSpan RunningTime => _run.Now - TotalPauseTime;
 
     /// <summary>Schedules an action in this process. The action is deferred while the process is paused, and never runs after it has exited.</summary>
-    public void After(TimeSpan delay, Action action) => _run.Timeline.After(delay, () =>
+    public void Schedule(TimeSpan delay, Action action) => _run.Timeline.Schedule(delay, () =>
     {
         if (HasEnded)
             return;
         if (_run.Now < _pausedUntil)
-            After(_pausedUntil - _run.Now + _run.Dice.UpTo(Waking), action);
+            Schedule(_pausedUntil - _run.Now + _run.Dice.UpTo(ResumeInterval), action);
         else
             action();
     });
@@ -91,12 +91,12 @@ internal sealed class Process
     public Task DelayAsync(TimeSpan delay)
     {
         var end = new TaskCompletionSource();
-        After(delay, end.SetResult);
+        Schedule(delay, end.SetResult);
         return end.Task;
     }
 
     /// <summary>Returns the session that the workers share, and opens a new one if there is none or it's no longer valid.</summary>
-    public Task<ILockSession> SessionAsync()
+    public Task<ILockSession> GetSessionAsync()
     {
         if (_session is null or { IsFaulted: true } or { IsCompletedSuccessfully: true, Result: Sessions.RedisSession { Entry.IsOver: true } })
         {
@@ -118,11 +118,11 @@ internal sealed class Process
 
     public void Pause(TimeSpan duration)
     {
-        if (_run.Now <= _pausedUntil + Waking)
+        if (_run.Now <= _pausedUntil + ResumeInterval)
             return;
         _run.Trace?.Invoke($"{Name} pauses for {duration.TotalMilliseconds:0} ms");
         _pausedUntil = _run.Now + duration;
-        Paused += duration + Waking;
+        TotalPauseTime += duration + ResumeInterval;
     }
 
     public void Crash()
@@ -175,10 +175,10 @@ internal sealed class Process
         {
             Ids = new LeaseIds(time, $"{Name}", processId: 1, random: $"{(IsOlder ? 'x' : 'o')}{Name}")
             {
-                NextSession = () => $"{Name - 'A' + 1}{++_sessions:000}",
+                NextSession = () => $"{Name - 'A' + 1}{++_sessionCount:000}",
             },
             Random = _run.Dice,
-            Stripes = 1,
+            StripeCount = 1,
         };
     }
 }

@@ -7,7 +7,7 @@ internal sealed class ProcessTime(Run run, Process process) : TimeProvider
 
     public override long GetTimestamp() => run.Now.Ticks;
 
-    public override DateTimeOffset GetUtcNow() => Timeline.Beginning + run.Now;
+    public override DateTimeOffset GetUtcNow() => Timeline.StartTime + run.Now;
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
@@ -24,7 +24,7 @@ internal sealed class ProcessTime(Run run, Process process) : TimeProvider
         {
             var change = ++_changes;
             if (dueTime != Timeout.InfiniteTimeSpan)
-                process.After(dueTime, () => FireUnlessChanged(change));
+                process.Schedule(dueTime, () => FireUnlessChanged(change));
             return true;
         }
 

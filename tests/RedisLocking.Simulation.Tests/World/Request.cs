@@ -34,7 +34,7 @@ internal sealed record Request(string[] Names, bool Reads, LeaseOptions Options,
     }
 
     /// <summary>Returns whether the two requests are equivalent, so that a process serves them in order.</summary>
-    public bool IsLike(Request other) =>
+    public bool IsEquivalentTo(Request other) =>
         Names is [var name] && other.Names is [var otherName] && name == otherName && Upgraded is null && other.Upgraded is null
         && (Reads, Session, Options.Ttl, Options.Owner, Options.MinHold)
             == (other.Reads, other.Session, other.Options.Ttl, other.Options.Owner, other.Options.MinHold);

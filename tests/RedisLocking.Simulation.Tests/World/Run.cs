@@ -11,21 +11,21 @@ namespace RedisLocking.Simulation.Tests.World;
 internal sealed class Run
 {
     // Faults stop by this time at the latest, so that an infinite wait must eventually be served.
-    private static readonly TimeSpan FaultsEnd = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxFaultTime = TimeSpan.FromSeconds(30);
 
     // Longer than all turns of all workers would take if they ran sequentially.
-    private static readonly TimeSpan WorkEnds = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MaxWorkTime = TimeSpan.FromMinutes(10);
 
     // Allows for a late packet, up to 5 s until the next sweep, and one more sweep that might have been lost.
-    private static readonly TimeSpan Settling = Connection.MaxDelay + TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan SettlingTime = Connection.MaxDelay + TimeSpan.FromSeconds(8);
 
     // Longer than the period during which an ID is swept.
-    private static readonly TimeSpan Sweeping = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan SweepingTime = TimeSpan.FromMinutes(3);
 
     // Many times more steps than a run needs.
     private const int MaxSteps = 300_000;
 
-    private static Exception? _unexpected;
+    private static Exception? _unexpectedException;
 
     private int _steps;
 
@@ -34,7 +34,7 @@ internal sealed class Run
     {
         if (thrown.Exception is not (StoreFailure or LockException or RedisException or IOException
             or TimeoutException or OperationCanceledException or ObjectDisposedException))
-            _unexpected ??= thrown.Exception;
+            _unexpectedException ??= thrown.Exception;
     };
 
     public Run(int seed, bool traces)
@@ -75,11 +75,11 @@ internal sealed class Run
     /// <summary>Runs the seed and returns a description of the broken promise or engine exception, or null if the run passed.</summary>
     public async Task<string?> PlayAsync()
     {
-        _unexpected = null;
+        _unexpectedException = null;
         try
         {
             await WorkAsync();
-            await RestAsync();
+            await SettleAsync();
             return null;
         }
         catch (Exception error)
@@ -113,8 +113,8 @@ internal sealed class Run
     {
         foreach (var worker in Workers)
             _ = worker.RunAsync();
-        Timeline.After(Scenario.Latency, Disturb);
-        var sessionsEnd = WorkEnds / 2;
+        Timeline.Schedule(Scenario.Latency, InjectFaults);
+        var sessionsEnd = MaxWorkTime / 2;
         while (Array.Find(Workers, static worker => !worker.IsDone) is { } busy)
         {
             if (Now > sessionsEnd)
@@ -123,7 +123,7 @@ internal sealed class Run
                 CloseSessionsOfLostReleases();
             }
 
-            var canContinue = Now <= WorkEnds;
+            var canContinue = Now <= MaxWorkTime;
             if (canContinue)
                 canContinue = await StepAsync();
             if (!canContinue)
@@ -134,30 +134,30 @@ internal sealed class Run
     // If a failover has lost the release of a session's lock, the lock remains held until the session is closed.
     private void CloseSessionsOfLostReleases()
     {
-        foreach (var id in History.IdsIn(Servers[0], key: null).Where(id => id.Contains('@', StringComparison.Ordinal) && History.MayStay(id)))
-            GetProcess(id).After(TimeSpan.Zero, GetProcess(id).CloseSession);
+        foreach (var id in History.GetIds(Servers[0], key: null).Where(id => id.Contains('@', StringComparison.Ordinal) && History.MayRemain(id)))
+            GetProcess(id).Schedule(TimeSpan.Zero, GetProcess(id).CloseSession);
     }
 
-    private async Task RestAsync()
+    private async Task SettleAsync()
     {
         Scenario.IsHealed = true;
         foreach (var process in Processes)
-            process.After(TimeSpan.Zero, process.CloseSession);
-        await PassAsync(Settling);
-        Leftovers.CheckRedis(this);
+            process.Schedule(TimeSpan.Zero, process.CloseSession);
+        await AdvanceTimeAsync(SettlingTime);
+        LeftoverChecker.CheckRedis(this);
 
         // Check only occasionally, because the sweeps take more steps than the rest of the run.
         if (Dice.Chance(0.05))
         {
-            await PassAsync(Sweeping);
-            Leftovers.CheckMemory(this);
+            await AdvanceTimeAsync(SweepingTime);
+            LeftoverChecker.CheckMemory(this);
         }
     }
 
-    private async Task PassAsync(TimeSpan duration)
+    private async Task AdvanceTimeAsync(TimeSpan duration)
     {
         var hasPassed = false;
-        Timeline.After(duration, () => hasPassed = true);
+        Timeline.Schedule(duration, () => hasPassed = true);
         while (!hasPassed)
             await StepAsync();
     }
@@ -171,22 +171,22 @@ internal sealed class Run
             throw new BrokenPromiseException("cost follows events: the run does not come to rest");
         while (ThreadPool.PendingWorkItemCount > 0)
             await Task.Yield();
-        if (_unexpected is { } error)
+        if (_unexpectedException is { } error)
             throw error as BrokenPromiseException ?? new BrokenPromiseException($"the engine throws no other exception: {error}");
         Referee.Check();
         return true;
     }
 
     /// <summary>Injects the faults and events that aren't tied to a call or a worker.</summary>
-    private void Disturb()
+    private void InjectFaults()
     {
-        Scenario.IsHealed |= Now > FaultsEnd;
+        Scenario.IsHealed |= Now > MaxFaultTime;
         if (Scenario.IsHealed)
             return;
 
         var process = Dice.OneOf<Process>(Processes);
         var server = Dice.OneOf<Server>(Servers);
-        var duration = Dice.Scale(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(5));
+        var duration = Dice.NextLogUniform(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(5));
         if (Scenario.Happens(Fault.Outage))
         {
             var affectedConnections = Dice.Chance(0.5) ? process.Connections : process.Connections[..1];
@@ -199,19 +199,19 @@ internal sealed class Run
         if (Scenario.Happens(Fault.Unsubscribed))
             Dice.OneOf<Connection>(process.Connections).LoseSubscriptions();
         if (Scenario.Happens(Fault.Close) && process.Name == 'A')
-            process.After(TimeSpan.Zero, () => _ = process.CloseAsync());
+            process.Schedule(TimeSpan.Zero, () => _ = process.CloseAsync());
         if (Scenario.Happens(Fault.Crash) && process.Name == 'B')
             process.Crash();
         if (Scenario.HasSessions && Dice.Chance(0.03))
-            process.After(TimeSpan.Zero, process.CloseSession);
+            process.Schedule(TimeSpan.Zero, process.CloseSession);
         if (Scenario.Happens(Fault.Eviction))
             server.Evict(Request.GetKey(Request.Main) + Dice.OneOf("", LockKeys.QueueSuffix));
         if (Scenario.Happens(Fault.Failover))
-            server.FailOverAfter(Dice.Scale(Scenario.Latency, TimeSpan.FromSeconds(5)));
+            server.FailOverAfter(Dice.NextLogUniform(Scenario.Latency, TimeSpan.FromSeconds(5)));
         if (Scenario.Happens(Fault.Flush))
             server.Flush();
         if (Scenario.Happens(Fault.FullMemory))
             server.FillMemory(duration);
-        Timeline.After(Dice.Scale(Scenario.Latency, TimeSpan.FromSeconds(3)), Disturb);
+        Timeline.Schedule(Dice.NextLogUniform(Scenario.Latency, TimeSpan.FromSeconds(3)), InjectFaults);
     }
 }

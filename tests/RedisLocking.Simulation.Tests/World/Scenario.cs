@@ -35,7 +35,7 @@ internal sealed class Scenario
         IsQuorum = !upgrades && !StallsHandOffs && !FillsMemory && !needsMultiplePermits && dice.Chance(0.12);
         Permits = ChoosePermits();
         HasReaders = upgrades || (Permits == 1 && dice.Chance(0.7));
-        HasExchanges = upgrades || (HasReaders && dice.Chance(0.5));
+        HasModeChanges = upgrades || (HasReaders && dice.Chance(0.5));
         HasAllOf = Load is Load.Few or Load.Crowded or Load.Impatient && dice.Chance(0.2);
         HasSessions = Permits is null && !IsQuorum && Load != Load.Herd && dice.Chance(0.3);
         HasIdempotentRequests = usesIdempotency && Permits is null && !IsQuorum && !HasSessions;
@@ -49,9 +49,9 @@ internal sealed class Scenario
         MaxHold = Load != Load.Herd && dice.Chance(0.3) ? Ttl + dice.UpTo(Ttl) : null;
         var maxMinHold = TimeSpan.FromSeconds(Load == Load.Patient ? 10 : 2);
         var hasMinHold = Load is not (Load.Backlog or Load.Saturated) && dice.Chance(0.2);
-        MinHold = hasMinHold ? dice.Scale(TimeSpan.FromMilliseconds(1), maxMinHold) : null;
+        MinHold = hasMinHold ? dice.NextLogUniform(TimeSpan.FromMilliseconds(1), maxMinHold) : null;
         HoldOff = IsQuorum || dice.Chance(0.25) ? TimeSpan.FromSeconds(Math.Max(Ttl.TotalSeconds, 1)) : null;
-        ReleasesInBackground = upgrades || dice.Chance(HasExchanges ? 0.6 : 0.25);
+        ReleasesInBackground = upgrades || dice.Chance(HasModeChanges ? 0.6 : 0.25);
         OperationDeadline = TimeSpan.FromMilliseconds(dice.OneOf(200, 2000));
         LocalPassBudget = TimeSpan.FromMilliseconds(Load switch
         {
@@ -111,7 +111,7 @@ internal sealed class Scenario
     public Load Load { get; }
 
     /// <summary>Gets a value indicating whether readers upgrade and writers downgrade.</summary>
-    public bool HasExchanges { get; }
+    public bool HasModeChanges { get; }
 
     /// <summary>Gets a value indicating whether there's a second lock, a mutex, which is requested alone or together with the first.</summary>
     public bool HasAllOf { get; }

@@ -16,7 +16,7 @@ internal sealed class Server : IHost
     private static readonly TimeSpan MinFailoverTime = TimeSpan.FromMilliseconds(5);
 
     private readonly Run _run;
-    private readonly HashSet<RedisScript> _known = [];
+    private readonly HashSet<RedisScript> _cachedScripts = [];
     private long _busyUntil;
     private bool _isCallerOlder;
     private int _runId = 1;
@@ -45,7 +45,7 @@ internal sealed class Server : IHost
     public string Info { get; private set; }
 
     public long Microseconds =>
-        Math.Max(_busyUntil, (long)(_run.Now.TotalMicroseconds * _run.Scenario.ServerSpeed) + (Timeline.Beginning.ToUnixTimeMilliseconds() * 1000));
+        Math.Max(_busyUntil, (long)(_run.Now.TotalMicroseconds * _run.Scenario.ServerSpeed) + (Timeline.StartTime.ToUnixTimeMilliseconds() * 1000));
 
     /// <summary>Gets the time for which a packet that arrives now must wait for the server.</summary>
     public TimeSpan Downtime => _downUntil - _run.Now;
@@ -53,7 +53,7 @@ internal sealed class Server : IHost
     /// <summary>Converts the start of a millisecond on the server's clock to the time of the processes.</summary>
     public TimeSpan ToProcessTime(long millisecond) =>
         millisecond == Entry.Never ? TimeSpan.MaxValue
-            : TimeSpan.FromMilliseconds((millisecond - Timeline.Beginning.ToUnixTimeMilliseconds()) / _run.Scenario.ServerSpeed);
+            : TimeSpan.FromMilliseconds((millisecond - Timeline.StartTime.ToUnixTimeMilliseconds()) / _run.Scenario.ServerSpeed);
 
     public bool IsSubscribed(string channel) => Connections.Exists(connection => connection.IsSubscribed(channel));
 
@@ -79,8 +79,8 @@ internal sealed class Server : IHost
         }
 
         if (call.HasText)
-            _known.Add(script);
-        if (!_run.Scenario.KnowsScripts && !_known.Contains(script))
+            _cachedScripts.Add(script);
+        if (!_run.Scenario.KnowsScripts && !_cachedScripts.Contains(script))
             return new ErrorReply("NOSCRIPT No matching script.");
 
         _isCallerOlder = isOlder;
@@ -97,14 +97,14 @@ internal sealed class Server : IHost
     public void Evict(string key)
     {
         _run.Trace?.Invoke($"{Name} evicts {key}");
-        _run.History.OnForgetting(this, key);
+        _run.History.OnLosingData(this, key);
         Keys[key] = null;
     }
 
     public void Flush()
     {
         _run.Trace?.Invoke($"{Name} is flushed");
-        _run.History.OnForgetting(this, key: null);
+        _run.History.OnLosingData(this, key: null);
         Keys.Restore([]);
     }
 
@@ -112,17 +112,17 @@ internal sealed class Server : IHost
     {
         _run.Trace?.Invoke($"{Name} is full for {duration.TotalMilliseconds:0} ms");
         Keys.IsFull = true;
-        _run.Timeline.After(duration, () => Keys.IsFull = false);
+        _run.Timeline.Schedule(duration, () => Keys.IsFull = false);
     }
 
     /// <summary>Simulates a replica that stops replicating now and takes over after the specified time.</summary>
     public void FailOverAfter(TimeSpan lag)
     {
         var snapshot = Keys.Snapshot();
-        var losses = _run.History.Losses;
-        _run.Timeline.After(lag, () =>
+        var losses = _run.History.LossCount;
+        _run.Timeline.Schedule(lag, () =>
         {
-            if (!_run.Scenario.IsHealed && losses == _run.History.Losses)
+            if (!_run.Scenario.IsHealed && losses == _run.History.LossCount)
                 FailOver(snapshot, lag);
         });
     }
@@ -130,17 +130,17 @@ internal sealed class Server : IHost
     private void FailOver(Dictionary<string, Entry> snapshot, TimeSpan lag)
     {
         _run.Trace?.Invoke($"{Name} fails over, and loses the writes of {lag.TotalMilliseconds:0.###} ms");
-        _run.History.OnForgetting(this, key: null);
+        _run.History.OnLosingData(this, key: null);
         Keys.Restore(snapshot);
         _run.History.OnRestored(this);
-        _known.Clear();
+        _cachedScripts.Clear();
         _runId++;
         Info = $"run_id:{_runId} master_replid:{_runId} master_replid2:1";
-        _downUntil = _run.Now + _run.Dice.Scale(MinFailoverTime, TimeSpan.FromMilliseconds(200));
+        _downUntil = _run.Now + _run.Dice.NextLogUniform(MinFailoverTime, TimeSpan.FromMilliseconds(200));
         if (_run.Dice.Chance(0.2))
         {
             Keys.LacksReplicas = true;
-            _run.Timeline.After(_run.Dice.UpTo(TimeSpan.FromMilliseconds(300)), () => Keys.LacksReplicas = false);
+            _run.Timeline.Schedule(_run.Dice.UpTo(TimeSpan.FromMilliseconds(300)), () => Keys.LacksReplicas = false);
         }
 
         // Behind a proxy, the connections stay open.

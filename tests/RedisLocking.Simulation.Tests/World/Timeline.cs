@@ -7,11 +7,11 @@ namespace RedisLocking.Simulation.Tests.World;
 internal sealed class Timeline(bool traces)
 {
     /// <summary>The wall-clock time at the start of a run.</summary>
-    public static readonly DateTimeOffset Beginning = DateTimeOffset.UnixEpoch.AddSeconds(1000);
+    public static readonly DateTimeOffset StartTime = DateTimeOffset.UnixEpoch.AddSeconds(1000);
 
     private readonly PriorityQueue<Action, (TimeSpan At, long Number)> _events = new();
     private readonly List<string> _lines = [];
-    private long _added;
+    private long _scheduledCount;
 
     public TimeSpan Now { get; private set; }
 
@@ -21,11 +21,11 @@ internal sealed class Timeline(bool traces)
     public Action<string>? Trace => traces ? Write : null;
 
     /// <summary>Schedules an event. Events that are due at the same time run in the order in which they were scheduled.</summary>
-    public void After(TimeSpan delay, Action action)
+    public void Schedule(TimeSpan delay, Action action)
     {
         var dueAt = delay > TimeSpan.Zero ? Now + delay : Now;
-        _events.Enqueue(action, (dueAt, _added));
-        _added++;
+        _events.Enqueue(action, (dueAt, _scheduledCount));
+        _scheduledCount++;
     }
 
     /// <summary>Runs the next event. Returns false if there is none.</summary>

@@ -21,9 +21,9 @@ internal sealed class Worker(Run run, Process process, int number)
 
     public async Task RunAsync()
     {
-        for (var turns = _behavior.Turns(); turns > 0; turns--)
+        for (var turns = _behavior.ChooseTurnCount(); turns > 0; turns--)
         {
-            await process.DelayAsync(_behavior.Rest());
+            await process.DelayAsync(_behavior.ChooseRestTime());
             try
             {
                 if (process.ClosingSince is null)
@@ -45,15 +45,15 @@ internal sealed class Worker(Run run, Process process, int number)
             return;
 
         var maxDelay = run.Scenario.StopsSlowly ? 4 * run.Scenario.Latency : run.Scenario.Latency;
-        process.After(run.Dice.UpTo(maxDelay), () => holding.TrySetResult());
+        process.Schedule(run.Dice.UpTo(maxDelay), () => holding.TrySetResult());
     }
 
     private async Task TakeTurnAsync()
     {
-        var request = _behavior.Request();
+        var request = _behavior.ChooseRequest();
         if (_behavior.UsesSession())
         {
-            var session = await process.SessionAsync();
+            var session = await process.GetSessionAsync();
             request = request with { Session = session, Options = new LeaseOptions() };
         }
 
@@ -70,9 +70,9 @@ internal sealed class Worker(Run run, Process process, int number)
             else
                 await WorkAsync();
 
-            while (request is { Names: [Request.Main], Options.MinHold: null } && _behavior.Exchanges())
+            while (request is { Names: [Request.Main], Options.MinHold: null } && _behavior.ChangesMode())
             {
-                tenure = await ExchangeAsync(tenure);
+                tenure = await ChangeModeAsync(tenure);
                 await WorkAsync();
             }
         }
@@ -86,8 +86,8 @@ internal sealed class Worker(Run run, Process process, int number)
     {
         using var cancellation = new CancellationTokenSource();
         var attempt = Referee.OnRequested(this, request, cancellation.Token);
-        if (_behavior.Cancellation() is { } after)
-            process.After(after, CancelIfOpen);
+        if (_behavior.ChooseCancellationDelay() is { } after)
+            process.Schedule(after, CancelIfOpen);
         try
         {
             var lease = await request.SendAsync(process.Locks, run.Scenario, cancellation.Token);
@@ -110,11 +110,11 @@ internal sealed class Worker(Run run, Process process, int number)
         }
     }
 
-    private async Task<Tenure> ExchangeAsync(Tenure tenure)
+    private async Task<Tenure> ChangeModeAsync(Tenure tenure)
     {
         if (tenure.Reads)
         {
-            var upgrade = tenure.Attempt.Request with { Reads = false, Wait = _behavior.Wait(), Upgraded = tenure.Lease };
+            var upgrade = tenure.Attempt.Request with { Reads = false, Wait = _behavior.ChooseWait(), Upgraded = tenure.Lease };
             var upgraded = await AcquireAsync(upgrade);
             return upgraded ?? tenure;
         }
@@ -129,7 +129,7 @@ internal sealed class Worker(Run run, Process process, int number)
     {
         var holding = new TaskCompletionSource();
         _holding = holding;
-        process.After(process.ClosingSince is null ? _behavior.HoldingTime() : TimeSpan.Zero, () => holding.TrySetResult());
+        process.Schedule(process.ClosingSince is null ? _behavior.ChooseHoldTime() : TimeSpan.Zero, () => holding.TrySetResult());
         return holding.Task;
     }
 

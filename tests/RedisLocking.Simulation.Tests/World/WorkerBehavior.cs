@@ -6,7 +6,7 @@ namespace RedisLocking.Simulation.Tests.World;
 /// <param name="number">The worker's number in its process.</param>
 internal sealed class WorkerBehavior(Run run, Process process, int number)
 {
-    private static readonly TimeSpan Moment = TimeSpan.FromMicroseconds(10);
+    private static readonly TimeSpan MinDelay = TimeSpan.FromMicroseconds(10);
 
     private Scenario Scenario => run.Scenario;
 
@@ -18,7 +18,7 @@ internal sealed class WorkerBehavior(Run run, Process process, int number)
 
     private bool KeepsSemaphoreBusy => Scenario.Load == Load.Saturated && process.Name == 'A';
 
-    public int Turns() => Scenario.Load switch
+    public int ChooseTurnCount() => Scenario.Load switch
     {
         Load.Herd => 1,
         Load.Backlog => 2,
@@ -27,18 +27,18 @@ internal sealed class WorkerBehavior(Run run, Process process, int number)
         _ => Dice.Between(1, 3),
     };
 
-    public TimeSpan Rest()
+    public TimeSpan ChooseRestTime()
     {
         if (Scenario.Load is Load.Herd or Load.Backlog || KeepsSemaphoreBusy)
             return TimeSpan.Zero;
 
         var skipProbability = IsCrowded || IsImpatient ? 0.8 : 0.5;
-        return Dice.Chance(skipProbability) ? TimeSpan.Zero : Dice.Scale(Moment, TimeSpan.FromSeconds(2));
+        return Dice.Chance(skipProbability) ? TimeSpan.Zero : Dice.NextLogUniform(MinDelay, TimeSpan.FromSeconds(2));
     }
 
     public bool UsesSession() => Scenario.HasSessions && Dice.Chance(0.6);
 
-    public Request Request()
+    public Request ChooseRequest()
     {
         if (Scenario.Load == Load.Herd)
         {
@@ -56,33 +56,33 @@ internal sealed class WorkerBehavior(Run run, Process process, int number)
             Owner = Dice.Chance(IsImpatient ? 0.5 : 0.1) && !isPlain ? $"owner{number}" : null,
             MinHold = !process.IsOlder && Dice.Chance(0.5) ? Scenario.MinHold : null,
         };
-        return new Request(names, Scenario.HasReaders && Dice.Chance(0.6), options, Wait());
+        return new Request(names, Scenario.HasReaders && Dice.Chance(0.6), options, ChooseWait());
     }
 
-    public TimeSpan Wait() => Scenario.Load switch
+    public TimeSpan ChooseWait() => Scenario.Load switch
     {
         Load.Patient or Load.Backlog or Load.Saturated => Timeout.InfiniteTimeSpan,
         Load.Impatient when Dice.Chance(0.5) => TimeSpan.Zero,
         Load.Upgrading => Dice.UpTo(TimeSpan.FromSeconds(3)),
-        _ => Dice.OneOf(TimeSpan.Zero, AbandonDelay(TimeSpan.FromSeconds(10)), Dice.UpTo(TimeSpan.FromSeconds(10)), Timeout.InfiniteTimeSpan),
+        _ => Dice.OneOf(TimeSpan.Zero, ChooseAbandonDelay(TimeSpan.FromSeconds(10)), Dice.UpTo(TimeSpan.FromSeconds(10)), Timeout.InfiniteTimeSpan),
     };
 
     /// <summary>Returns the delay after which the worker cancels its request, or null if it doesn't cancel.</summary>
-    public TimeSpan? Cancellation()
+    public TimeSpan? ChooseCancellationDelay()
     {
         if (IsImpatient)
             return Dice.Chance(0.5) ? Dice.UpTo(Scenario.Latency) : null;
 
         var probability = IsCrowded ? 0.3 : 0.2;
-        return Dice.Chance(probability) ? AbandonDelay(TimeSpan.FromSeconds(3)) : null;
+        return Dice.Chance(probability) ? ChooseAbandonDelay(TimeSpan.FromSeconds(3)) : null;
     }
 
-    public bool Exchanges() => Scenario.HasExchanges && Dice.Chance(0.5);
+    public bool ChangesMode() => Scenario.HasModeChanges && Dice.Chance(0.5);
 
     public bool ReleasesInBackground() => Scenario.ReleasesInBackground && Dice.Chance(0.8);
 
     // Often choose a time close to MaxHold, where renewals get shorter. A long TTL exists to reveal leftovers, and would only add steps here.
-    public TimeSpan HoldingTime()
+    public TimeSpan ChooseHoldTime()
     {
         var referenceTime = Scenario.MaxHold ?? (1.5 * Scenario.Ttl);
         var maxTime = Scenario.Ttl.TotalSeconds > 10 ? TimeSpan.FromSeconds(1) : 1.1 * referenceTime;
@@ -93,10 +93,10 @@ internal sealed class WorkerBehavior(Run run, Process process, int number)
             Load.Backlog => Scenario.LocalPassBudget,
             Load.Saturated => Dice.UpTo(2 * Scenario.Latency),
             Load.Crowded or Load.Impatient when Dice.Chance(0.85) => Dice.UpTo(Scenario.Latency),
-            _ => Dice.OneOf(TimeSpan.Zero, Dice.Scale(Moment, maxTime), maxTime - Dice.UpTo(maxTime / 2)),
+            _ => Dice.OneOf(TimeSpan.Zero, Dice.NextLogUniform(MinDelay, maxTime), maxTime - Dice.UpTo(maxTime / 2)),
         };
     }
 
     // Under crowded load, waiters leave while permits are being passed, so later waiters inherit their tokens and queue entries.
-    private TimeSpan AbandonDelay(TimeSpan maxTime) => IsCrowded ? Moment + Dice.UpTo(6 * Scenario.Latency) : Dice.Scale(Moment, maxTime);
+    private TimeSpan ChooseAbandonDelay(TimeSpan maxTime) => IsCrowded ? MinDelay + Dice.UpTo(6 * Scenario.Latency) : Dice.NextLogUniform(MinDelay, maxTime);
 }

@@ -21,7 +21,7 @@ public sealed class DelayTests : IAsyncDisposable
     public async Task Delay_postpones_the_result_of_acquire_and_release(Kind kind)
     {
         using var slow = _locks.Delay("order:42", Latency);
-        var acquiring = _locks.Order(kind).TryAcquireAsync().AsTask();
+        var acquiring = _locks.CreateOrderLock(kind).TryAcquireAsync().AsTask();
         _time.Advance(Latency - TimeSpan.FromTicks(1));
         acquiring.IsCompleted.ShouldBeFalse();
         _time.Advance(TimeSpan.FromTicks(1));

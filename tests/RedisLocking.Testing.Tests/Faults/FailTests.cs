@@ -18,11 +18,11 @@ public sealed class FailTests : IAsyncDisposable
     {
         using (_locks.Fail("order:42"))
         {
-            (await Should.ThrowAsync<LockUnavailableException>(() => _locks.Order(kind).TryAcquireAsync().AsTask())).Name.Value.ShouldBe("order:42");
-            await Should.ThrowAsync<LockUnavailableException>(() => _locks.Order(kind).AcquireAsync(Timeout.InfiniteTimeSpan).WithTestTimeout());
+            (await Should.ThrowAsync<LockUnavailableException>(() => _locks.CreateOrderLock(kind).TryAcquireAsync().AsTask())).Name.Value.ShouldBe("order:42");
+            await Should.ThrowAsync<LockUnavailableException>(() => _locks.CreateOrderLock(kind).AcquireAsync(Timeout.InfiniteTimeSpan).WithTestTimeout());
         }
 
-        (await _locks.Order(kind).TryAcquireAsync()).ShouldNotBeNull();
+        (await _locks.CreateOrderLock(kind).TryAcquireAsync()).ShouldNotBeNull();
         _locks.History.Take(2).ShouldAllBe(lockEvent => lockEvent.Kind == LockEventKind.Unavailable && lockEvent.Name == "order:42");
     }
 
@@ -30,7 +30,7 @@ public sealed class FailTests : IAsyncDisposable
     [MemberData(nameof(All))]
     public async Task Fail_makes_a_release_throw_and_releases_the_lock_after_the_outage(Kind kind)
     {
-        var lease = await _locks.Order(kind).AcquireAsync(TimeSpan.Zero);
+        var lease = await _locks.CreateOrderLock(kind).AcquireAsync(TimeSpan.Zero);
         using (_locks.Fail())
         {
             await Should.ThrowAsync<LockUnavailableException>(() => lease.ReleaseAsync().AsTask());
@@ -89,6 +89,6 @@ public sealed class FailTests : IAsyncDisposable
     {
         Kind.Reader => [_locks.WriteLock("order:42")],
         Kind.Semaphore => [_locks.Semaphore("order:42", permits: 1)],
-        _ => [_locks.Order(kind)],
+        _ => [_locks.CreateOrderLock(kind)],
     };
 }

@@ -21,13 +21,13 @@ public sealed class HoldTests : IAsyncDisposable
     {
         using (_locks.Hold("order:42"))
         {
-            (await _locks.Order(kind).TryAcquireAsync()).ShouldBeNull();
-            var conflict = await Should.ThrowAsync<LockConflictException>(() => _locks.Order(kind).AcquireAsync(TimeSpan.Zero).AsTask());
+            (await _locks.CreateOrderLock(kind).TryAcquireAsync()).ShouldBeNull();
+            var conflict = await Should.ThrowAsync<LockConflictException>(() => _locks.CreateOrderLock(kind).AcquireAsync(TimeSpan.Zero).AsTask());
             conflict.Name.Value.ShouldBe("order:42");
             conflict.RetryAfter.ShouldBe(TimeSpan.FromSeconds(1));
         }
 
-        (await _locks.Order(kind).TryAcquireAsync()).ShouldNotBeNull();
+        (await _locks.CreateOrderLock(kind).TryAcquireAsync()).ShouldNotBeNull();
         _locks.History.Take(2).ShouldAllBe(lockEvent => lockEvent.Kind == LockEventKind.Refused && lockEvent.Name == "order:42" && lockEvent.Token == null);
     }
 
@@ -36,7 +36,7 @@ public sealed class HoldTests : IAsyncDisposable
     public async Task Waiter_acquires_the_lock_when_Hold_is_disposed(Kind kind)
     {
         var otherHolder = _locks.Hold("order:42");
-        var waiting = _locks.Order(kind).AcquireAsync(TimeSpan.FromSeconds(5)).WithTestTimeout();
+        var waiting = _locks.CreateOrderLock(kind).AcquireAsync(TimeSpan.FromSeconds(5)).WithTestTimeout();
         _time.Advance(TimeSpan.FromSeconds(4));
         waiting.IsCompleted.ShouldBeFalse();
 
@@ -51,7 +51,7 @@ public sealed class HoldTests : IAsyncDisposable
     public async Task Wait_that_expires_during_Hold_gets_a_conflict(Kind kind)
     {
         using var otherHolder = _locks.Hold("order:42");
-        var waiting = _locks.Order(kind).TryAcquireAsync(TimeSpan.FromSeconds(5)).WithTestTimeout();
+        var waiting = _locks.CreateOrderLock(kind).TryAcquireAsync(TimeSpan.FromSeconds(5)).WithTestTimeout();
 
         _time.Advance(TimeSpan.FromSeconds(5));
 

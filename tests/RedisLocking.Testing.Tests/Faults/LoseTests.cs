@@ -16,7 +16,7 @@ public sealed class LoseTests : IAsyncDisposable
     [MemberData(nameof(All))]
     public async Task Lose_signals_Lost_immediately_and_the_release_returns_false(Kind kind)
     {
-        var lease = await _locks.Order(kind).AcquireAsync(TimeSpan.Zero);
+        var lease = await _locks.CreateOrderLock(kind).AcquireAsync(TimeSpan.Zero);
         var lost = lease.Lost;
 
         _locks.Lose("order:42");
@@ -121,12 +121,12 @@ public sealed class LoseTests : IAsyncDisposable
     {
         using (_locks.LoseWhenGranted("order:42"))
         {
-            var lost = await _locks.Order(kind).AcquireAsync(TimeSpan.Zero);
+            var lost = await _locks.CreateOrderLock(kind).AcquireAsync(TimeSpan.Zero);
             Should.Throw<LockLostException>(lost.ThrowIfLost);
             (await lost.ReleaseAsync()).ShouldBeFalse();
         }
 
-        var kept = await _locks.Order(kind).AcquireAsync(TimeSpan.Zero);
+        var kept = await _locks.CreateOrderLock(kind).AcquireAsync(TimeSpan.Zero);
         kept.ThrowIfLost();
     }
 

@@ -29,7 +29,7 @@ public sealed class RegistrationApp : IAsyncDisposable
 
     public Task<HttpResponseMessage> RegisterAsync(string userName) => Http.PostAsJsonAsync("users", new { userName });
 
-    public async Task<int> RowsAsync(string userName) => (await Http.GetFromJsonAsync<User[]>($"users?userName={userName}"))!.Length;
+    public async Task<int> CountUsersAsync(string userName) => (await Http.GetFromJsonAsync<User[]>($"users?userName={userName}"))!.Length;
 
     public async ValueTask DisposeAsync()
     {
@@ -38,6 +38,6 @@ public sealed class RegistrationApp : IAsyncDisposable
         await Locks.DisposeAsync();
     }
 
-    public static async Task<string?> ProblemTypeAsync(HttpResponseMessage response) =>
+    public static async Task<string?> ReadProblemTypeAsync(HttpResponseMessage response) =>
         (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("type").GetString();
 }

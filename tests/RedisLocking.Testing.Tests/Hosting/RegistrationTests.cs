@@ -18,7 +18,7 @@ public sealed class RegistrationTests
         {
             using var response = await app.RegisterAsync("Ada");
             response.StatusCode.ShouldBe(HttpStatusCode.Conflict);
-            (await RegistrationApp.ProblemTypeAsync(response)).ShouldBe(Problems.InProgressType);
+            (await RegistrationApp.ReadProblemTypeAsync(response)).ShouldBe(Problems.InProgressType);
         }
 
         using var registered = await app.RegisterAsync("Ada");
@@ -40,7 +40,7 @@ public sealed class RegistrationTests
             (await app.Http.GetAsync("health")).StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
         }
 
-        (await app.RowsAsync("Ada")).ShouldBe(0);
+        (await app.CountUsersAsync("Ada")).ShouldBe(0);
         (await app.Http.GetAsync("health")).StatusCode.ShouldBe(HttpStatusCode.OK);
     }
 
@@ -53,7 +53,7 @@ public sealed class RegistrationTests
         using var response = await app.RegisterAsync("Ada");
 
         response.StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
-        (await app.RowsAsync("Ada")).ShouldBe(0);
+        (await app.CountUsersAsync("Ada")).ShouldBe(0);
         app.Locks.History.Select(lockEvent => lockEvent.Kind).ShouldBe([LockEventKind.Acquired, LockEventKind.Lost]);
     }
 
@@ -66,7 +66,7 @@ public sealed class RegistrationTests
         using var response = await app.RegisterAsync("Ada");
 
         response.StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
-        (await app.RowsAsync("Ada")).ShouldBe(0);
+        (await app.CountUsersAsync("Ada")).ShouldBe(0);
     }
 
     /// <summary>Revokes the lock between the handler's read and its write.</summary>
@@ -83,7 +83,7 @@ public sealed class RegistrationTests
         public Task<bool> AddAsync(UserName name, User user, PointsGrant grant, RegistrationResponse registered, ILockLease lease) =>
             store.AddAsync(name, user, grant, registered, lease);
 
-        public Task<IReadOnlyList<PointsGrant>> UnsentAsync() => store.UnsentAsync();
+        public Task<IReadOnlyList<PointsGrant>> GetUnsentGrantsAsync() => store.GetUnsentGrantsAsync();
 
         public Task MarkSentAsync(PointsGrant grant) => store.MarkSentAsync(grant);
     }

@@ -30,10 +30,10 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
     }
 
     [Theory]
-    [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
+    [MemberData(nameof(LockKindData.All), MemberType = typeof(LockKindData))]
     public async Task Holder_is_notified_of_a_forced_release_before_its_next_renewal(string kind)
     {
-        var lease = await _peer.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var lease = await _peer.Locks.CreateLock(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         var forced = (await _administrator.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout()).ShouldNotBeNull();
 
@@ -61,12 +61,12 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
     }
 
     [Theory]
-    [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
+    [MemberData(nameof(LockKindData.All), MemberType = typeof(LockKindData))]
     public async Task Waiters_acquire_the_lock_after_a_forced_release_and_ignore_its_notification(string kind)
     {
-        var lease = await _peer.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = _peer.Locks.ConflictingLock(kind, Name).AcquireAsync(LongWait).AsTask();
-        var other = _administrator.Locks.ConflictingLock(kind, Name).AcquireAsync(LongWait).AsTask();
+        var lease = await _peer.Locks.CreateLock(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var waiting = _peer.Locks.CreateConflictingLock(kind, Name).AcquireAsync(LongWait).AsTask();
+        var other = _administrator.Locks.CreateConflictingLock(kind, Name).AcquireAsync(LongWait).AsTask();
         await Server.UntilQueuedAsync(Key, entries: kind == "mutex" ? 1 : 2);
 
         var forced = (await _administrator.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout()).ShouldNotBeNull();

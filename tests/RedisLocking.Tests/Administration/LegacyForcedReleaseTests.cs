@@ -37,7 +37,7 @@ public sealed class LegacyForcedReleaseTests : DedicatedRedisTestBase
     {
         await using var peer = await OpenAsync(database: 1);
         await using var lease = await peer.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var before = await Server.ScriptsRunAsync();
+        var before = await Server.CountScriptsRunAsync();
 
         await using (var administrator = await Server.ConnectAsync())
             await PublishAsync(administrator, lease);

@@ -71,8 +71,8 @@ public sealed class ConfigurationReloadTests : IAsyncLifetime
         host.Reload("Unrelated=1");
 
         host.Log.Lines.ShouldHaveSingleItem().ShouldContain("changed the Redis connection string. Restart the application");
-        await locks.LockAsync();
-        (await _server.KeysAsync()).ShouldBe(["locks:token"]);
+        await locks.AcquireAndReleaseAsync();
+        (await _server.GetKeysAsync()).ShouldBe(["locks:token"]);
     }
 
     [Theory]

@@ -78,5 +78,5 @@ public sealed class ConnectionStringTests
     }
 
     // Port 0 means that the client uses the default port.
-    private static IEnumerable<string> GetServers(string text) => ConnectionString.Read(text).EndPoints.Select(EndPointText.Format);
+    private static IEnumerable<string> GetServers(string text) => ConnectionString.Read(text).EndPoints.Select(EndPointFormatter.Format);
 }

@@ -132,6 +132,6 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
             await host.StopAsync();
         }
 
-        (await redis.Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
+        (await redis.Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
     }
 }

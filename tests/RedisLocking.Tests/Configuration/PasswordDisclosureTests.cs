@@ -77,7 +77,7 @@ public sealed class PasswordDisclosureTests(SpellingServerFixture redis) : IClas
 
         await locks.UntilUnavailableAsync(explanation);
 
-        var error = await Should.ThrowAsync<LockUnavailableException>(() => locks.LockAsync());
+        var error = await Should.ThrowAsync<LockUnavailableException>(() => locks.AcquireAndReleaseAsync());
         error.ToString().ShouldNotContain(Marker);
         log.Count(Marker).ShouldBe(0);
     }

@@ -28,7 +28,7 @@ public sealed class SettingSpellingTests(SpellingServerFixture redis) : IClassFi
             var actual = typeof(RedisLockOptions).GetProperty(name)?.GetValue(host.Options)?.ToString();
             if (spelling.Expected == SettingSpelling.Connected)
             {
-                await locks.LockAsync();
+                await locks.AcquireAndReleaseAsync();
                 actual = SettingSpelling.Connected;
             }
 

@@ -30,7 +30,7 @@ public sealed class ClientCertificateTests : IDisposable
         using var certificate = X509Certificate2.CreateFromPemFile(GetPath("client.crt"), GetPath("client.key"));
 
         await using var mutualTls = Open(Clients.LongDeadline, TrustAuthority, UseClientCertificate);
-        await mutualTls.LockAsync();
+        await mutualTls.AcquireAndReleaseAsync();
         await Eventually.BecomesTrueAsync(
             async () => (await server.GetLibraryConnectionsAsync()).Any(line => !line.Contains(" sub=0 ", StringComparison.Ordinal)),
             "the Pub/Sub connection is subscribed");
@@ -48,7 +48,7 @@ public sealed class ClientCertificateTests : IDisposable
             options =>
             {
                 options.OperationDeadline = deadline;
-                options.ConfigureClient = Clients.Configuring(client =>
+                options.ConfigureClient = Clients.CreateConfigureCallback(client =>
                 {
                     foreach (var step in steps)
                         step(client);

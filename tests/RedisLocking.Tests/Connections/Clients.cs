@@ -17,14 +17,14 @@ internal static class Clients
         RedisConnection.Create(connectionString, new MonotonicClock(TimeProvider.System), NullLogger.Instance, credentials);
 
     /// <summary>Creates an asynchronous callback for <c>ConfigureClient</c>.</summary>
-    public static Func<ConfigurationOptions, CancellationToken, Task> Configuring(Action<ConfigurationOptions> configure) => async (client, _) =>
+    public static Func<ConfigurationOptions, CancellationToken, Task> CreateConfigureCallback(Action<ConfigurationOptions> configure) => async (client, _) =>
     {
         await Task.Yield();
         configure(client);
     };
 
     /// <summary>Acquires and releases an available lock.</summary>
-    public static async Task LockAsync(this ILockProvider locks, string name = "free")
+    public static async Task AcquireAndReleaseAsync(this ILockProvider locks, string name = "free")
     {
         var lease = await locks.Mutex(name).AcquireAsync(TimeSpan.Zero);
         (await lease.ReleaseAsync()).ShouldBeTrue();
@@ -32,14 +32,14 @@ internal static class Clients
 
     /// <summary>Waits until an acquire attempt fails with a message that contains the specified text.</summary>
     public static Task UntilUnavailableAsync(this ILockProvider locks, string text) => Eventually.BecomesTrueAsync(
-        async () => (await Should.ThrowAsync<LockUnavailableException>(() => locks.LockAsync())).Message.Contains(text, StringComparison.Ordinal),
+        async () => (await Should.ThrowAsync<LockUnavailableException>(() => locks.AcquireAndReleaseAsync())).Message.Contains(text, StringComparison.Ordinal),
         $"the error contains '{text}'");
 
     /// <summary>Waits until the spare client is connected to the specified server.</summary>
     public static Task UntilSpareReachesAsync(this RedisConnection connection, RedisServer server) => Eventually.BecomesTrueAsync(
         async () =>
         {
-            var query = connection.Spare!.Connected?.GetServers()[0].InfoRawAsync("server") ?? Task.FromResult<string?>(null);
+            var query = connection.Spare!.ConnectedClient?.GetServers()[0].InfoRawAsync("server") ?? Task.FromResult<string?>(null);
             await ((Task)query).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return query.IsCompletedSuccessfully && ServerQuery.GetField(await query, "tcp_port") == $"{server.Port}";
         },

@@ -27,7 +27,7 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
 
         for (var attempt = 0; attempt < 20; attempt++)
         {
-            var exception = await Should.ThrowAsync<LockUnavailableException>(() => locks.LockAsync());
+            var exception = await Should.ThrowAsync<LockUnavailableException>(() => locks.AcquireAndReleaseAsync());
             exception.Message.ShouldContain("ConfigureClient threw HttpRequestException: The token service is down");
             exception.GetBaseException().ShouldBeSameAs(thrown);
         }
@@ -77,7 +77,7 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
     [InlineData(nameof(ConfigurationOptions.DefaultDatabase))]
     public async Task ConfigureClient_cannot_change_the_servers_or_the_database(string changed)
     {
-        await using var locks = Open(Clients.Configuring(client =>
+        await using var locks = Open(Clients.CreateConfigureCallback(client =>
         {
             if (changed == nameof(client.EndPoints))
                 client.EndPoints.Clear();
@@ -95,10 +95,10 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
         await using var locks = Providers.Open(redis.Server, options =>
         {
             options.KeyPrefix = prefix;
-            options.ConfigureClient = Clients.Configuring(client => client.ChannelPrefix = RedisChannel.Literal("shop:"));
+            options.ConfigureClient = Clients.CreateConfigureCallback(client => client.ChannelPrefix = RedisChannel.Literal("shop:"));
         });
 
-        await locks.LockAsync();
+        await locks.AcquireAndReleaseAsync();
 
         await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{prefix}:wake:forced"))
             .Items[1].Number == 1, "the provider is subscribed without the prefix");
@@ -111,7 +111,7 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
         var password = "expired";
         await using var connection = Clients.Connect(
             server.Endpoint,
-            new ClientCredentials(PasswordFile: null, Clients.Configuring(client => client.Password = Volatile.Read(ref password))));
+            new ClientCredentials(PasswordFile: null, Clients.CreateConfigureCallback(client => client.Password = Volatile.Read(ref password))));
         (await connection.OpenAsync()).IsConnected.ShouldBeFalse();
 
         Volatile.Write(ref password, "right");
@@ -129,16 +129,16 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
         await using var locks = Providers.Open(server.Endpoint, options =>
         {
             options.OperationDeadline = Clients.LongDeadline;
-            options.ConfigureClient = Clients.Configuring(client => client.Defaults = defaults);
+            options.ConfigureClient = Clients.CreateConfigureCallback(client => client.Defaults = defaults);
         });
-        await locks.LockAsync();
+        await locks.AcquireAndReleaseAsync();
         await Eventually.BecomesTrueAsync(() => defaults.Connected.Count >= 2, "the first and the spare client are known");
 
         await password.ChangeAsync();
 
         foreach (var client in defaults.Connected)
             (await client.GetServers()[0].ExecuteAsync("AUTH", RotatingPassword.User, password.Current)).ToString().ShouldBe("OK");
-        await locks.LockAsync();
+        await locks.AcquireAndReleaseAsync();
     }
 
     private RedisLockProvider Open(Func<ConfigurationOptions, CancellationToken, Task> configure, TimeSpan? deadline = null, string settings = "") =>

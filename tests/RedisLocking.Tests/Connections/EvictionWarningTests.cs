@@ -25,7 +25,7 @@ public sealed class EvictionWarningTests : IDisposable
         await using var server = await StartAsync(policy, limit);
         await using (var locks = Open(server.ConnectionString))
         {
-            await locks.LockAsync();
+            await locks.AcquireAndReleaseAsync();
 
             if (warns)
             {
@@ -49,7 +49,7 @@ public sealed class EvictionWarningTests : IDisposable
         await using var proxy = ReplyEdits.StartProxy(server.Port, ("\nmaxmemory:", "\nsomething:"));
         await using var locks = Open(proxy.Endpoint);
 
-        await locks.LockAsync();
+        await locks.AcquireAndReleaseAsync();
 
         await UntilWarnedAsync(locks);
     }
@@ -61,7 +61,7 @@ public sealed class EvictionWarningTests : IDisposable
         await using var server = await RedisServer.StartAsync();
         await using (var locks = Open(server.ConnectionString))
         {
-            await locks.LockAsync();
+            await locks.AcquireAndReleaseAsync();
             foreach (var policy in (string[])["volatile-lru", "noeviction", "volatile-lru"])
             {
                 await server.RestartAsync("--maxmemory", "100mb", "--maxmemory-policy", policy);
@@ -85,7 +85,7 @@ public sealed class EvictionWarningTests : IDisposable
         var time = new ManualTime();
         await using var server = await StartAsync("volatile-lru", "100mb");
         await using var locks = Providers.Open(server, time: time);
-        await locks.LockAsync();
+        await locks.AcquireAndReleaseAsync();
         await UntilWarnedAsync(locks);
 
         await server.CliAsync("CONFIG", "SET", "maxmemory-policy", "noeviction");
@@ -101,7 +101,7 @@ public sealed class EvictionWarningTests : IDisposable
         await server.CliAsync("ACL", "SETUSER", "locks", "on", ">secret", "~*", "&*", "+@all", "-info");
         await using (var locks = Open($"{server.Endpoint},user=locks,password=secret"))
         {
-            await locks.LockAsync();
+            await locks.AcquireAndReleaseAsync();
             (await GetEvictionWarningAsync(locks)).ShouldBeNull();
         }
 
@@ -115,7 +115,7 @@ public sealed class EvictionWarningTests : IDisposable
         await using var application = await ConnectionMultiplexer.ConnectAsync(server.ConnectionString);
         await using var locks = new RedisLockProvider(application, new RedisLockOptions { OperationDeadline = Clients.LongDeadline });
 
-        await locks.LockAsync();
+        await locks.AcquireAndReleaseAsync();
 
         await UntilWarnedAsync(locks);
     }
@@ -134,7 +134,7 @@ public sealed class EvictionWarningTests : IDisposable
         }
 
         await using var locks = Open(seed.Endpoint);
-        await locks.LockAsync();
+        await locks.AcquireAndReleaseAsync();
 
         (await UntilWarnedAsync(locks)).ShouldContain($"volatile-ttl at {primary.Endpoint}. ");
     }

@@ -10,7 +10,7 @@ public sealed class LoadingServerTests
     public async Task Calls_to_a_loading_server_report_the_cause_and_keep_their_connection()
     {
         await using var server = await RedisServer.StartAsync();
-        Assert.SkipWhen(await server.VersionAsync() < new Version(7, 0), "The enable-debug-command option requires Redis 7.0.");
+        Assert.SkipWhen(await server.GetVersionAsync() < new Version(7, 0), "The enable-debug-command option requires Redis 7.0.");
 
         // Each key is delayed by 10 ms, so loading lasts until the test stops the server.
         await server.RestartAsync("--key-load-delay", "10000", "--enable-debug-command", "yes", "--loading-process-events-interval-bytes", "1024");

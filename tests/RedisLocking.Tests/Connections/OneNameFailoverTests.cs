@@ -19,12 +19,12 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
     {
         using var log = new RecordedLog(LogLevel.Information);
         await using var locks = new RedisLockProvider(
-            new RedisLockOptions { ConnectionString = _redis.Name.Endpoint, OperationDeadline = Clients.LongDeadline }, loggerFactory: log);
-        await locks.LockAsync();
+            new RedisLockOptions { ConnectionString = _redis.Proxy.Endpoint, OperationDeadline = Clients.LongDeadline }, loggerFactory: log);
+        await locks.AcquireAndReleaseAsync();
 
         await _redis.FailoverAsync();
 
-        await locks.LockAsync();
+        await locks.AcquireAndReleaseAsync();
         await Eventually.BecomesTrueAsync(
             async () => (await _redis.InitialPrimary.GetLibraryConnectionsAsync()).Length == 0, "the previous primary has no connection left");
         await Eventually.BecomesTrueAsync(() => log.Count("was replaced, because it reached no primary") == 1, "the replacement is logged");
@@ -62,7 +62,7 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
         await _redis.InitialPrimary.CliAsync("CLIENT", "KILL", "TYPE", "normal");
         await _redis.InitialPrimary.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
         await locks.UntilUnavailableAsync("only a replica responds");
-        _redis.Name.ServerPort = _redis.InitialReplica.Port;
+        _redis.Proxy.ServerPort = _redis.InitialReplica.Port;
 
         // The search continues without further calls.
         await Eventually.BecomesTrueAsync(
@@ -73,15 +73,15 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
     [Fact]
     public async Task Attempt_to_reach_an_unresponsive_primary_does_not_delay_the_next_attempt()
     {
-        await using var locks = Providers.Open($"{_redis.Name.Endpoint},connectTimeout=120000");
+        await using var locks = Providers.Open($"{_redis.Proxy.Endpoint},connectTimeout=120000");
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "the provider is connected");
         await _redis.SwapRolesAsync();
         await using var unresponsive = await RedisServer.StartAsync();
         unresponsive.Pause();
-        _redis.Name.ServerPort = unresponsive.Port;
+        _redis.Proxy.ServerPort = unresponsive.Port;
         (await locks.CanLockAsync()).ShouldBeFalse();
 
-        _redis.Name.ServerPort = _redis.InitialReplica.Port;
+        _redis.Proxy.ServerPort = _redis.InitialReplica.Port;
 
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired");
     }
@@ -94,11 +94,11 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
             options.ReplicaAcks = 1;
             options.ReplicaTimeout = TimeSpan.FromSeconds(10);
         });
-        await locks.LockAsync();
+        await locks.AcquireAndReleaseAsync();
 
         await _redis.FailoverAsync();
 
-        await locks.LockAsync();
+        await locks.AcquireAndReleaseAsync();
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
     [Fact]
     public async Task Spare_client_follows_a_main_client_that_reconnected_to_the_new_primary()
     {
-        await using var connection = Clients.Connect(_redis.Name.Endpoint);
+        await using var connection = Clients.Connect(_redis.Proxy.Endpoint);
         var first = await connection.OpenAsync();
         var id = (long)await first.GetDatabase().ExecuteAsync("CLIENT", "ID");
         await connection.UntilSpareReachesAsync(_redis.InitialPrimary);
@@ -134,7 +134,7 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
     [Fact]
     public async Task Application_client_stays_on_the_previous_primary_and_the_error_includes_the_remedy()
     {
-        await using var application = await ConnectionMultiplexer.ConnectAsync(_redis.Name.Endpoint);
+        await using var application = await ConnectionMultiplexer.ConnectAsync(_redis.Proxy.Endpoint);
         await using var locks = new RedisLockProvider(application, new RedisLockOptions { OperationDeadline = TimeSpan.FromMilliseconds(500) });
 
         await _redis.FailoverAsync();
@@ -142,7 +142,7 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
         await locks.UntilUnavailableAsync("set ConnectionString");
     }
 
-    private RedisLockProvider Open(Action<RedisLockOptions>? configure = null) => Providers.Open(_redis.Name.Endpoint, options =>
+    private RedisLockProvider Open(Action<RedisLockOptions>? configure = null) => Providers.Open(_redis.Proxy.Endpoint, options =>
     {
         options.OperationDeadline = Clients.LongDeadline;
         configure?.Invoke(options);

@@ -50,7 +50,7 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
         for (var rotation = 0; rotation < 7; rotation++)
         {
             await RotateAsync(_password, _server);
-            await locks.LockAsync();
+            await locks.AcquireAndReleaseAsync();
             await Task.Delay(pause);
         }
 
@@ -97,13 +97,13 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
         await using var connection = Clients.Connect(ConnectionString, new ClientCredentials(PasswordFile: null, UseCurrentPassword(_password)));
         var first = await connection.OpenAsync();
         await connection.UntilSpareReachesAsync(_server);
-        var spare = connection.Spare!.Connected!;
+        var spare = connection.Spare!.ConnectedClient!;
         var id = (long)await spare.GetDatabase().ExecuteAsync("CLIENT", "ID");
 
         await _password.ChangeAsync();
         await _server.CloseAsync($"id={id}");
 
-        await Eventually.BecomesTrueAsync(() => connection.Spare.Connected is { } next && next != spare, "another spare client is connected");
+        await Eventually.BecomesTrueAsync(() => connection.Spare.ConnectedClient is { } next && next != spare, "another spare client is connected");
         connection.Current.ShouldBeSameAs(first);
     }
 
@@ -121,11 +121,11 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
             options.ReplicaTimeout = TimeSpan.FromSeconds(10);
             options.OperationDeadline = Clients.LongDeadline;
         });
-        await locks.LockAsync();
+        await locks.AcquireAndReleaseAsync();
 
         await RotateAsync(_password, _server);
 
-        await locks.LockAsync();
+        await locks.AcquireAndReleaseAsync();
     }
 
     [Fact]
@@ -136,13 +136,13 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
         await using var locks = new RedisLockProvider(application, new RedisLockOptions
         {
             OperationDeadline = Clients.LongDeadline,
-            ConfigureClient = Clients.Configuring(client =>
+            ConfigureClient = Clients.CreateConfigureCallback(client =>
             {
                 client.User = RotatingPassword.User;
                 client.Password = _password.Current;
             }),
         });
-        await locks.LockAsync();
+        await locks.AcquireAndReleaseAsync();
         await UntilSubscribedAsync();
 
         await _password.RotateAsync();
@@ -173,7 +173,7 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
 
         // Initializing requires a reply from every server.
         await locks.InitializeAsync();
-        await locks.LockAsync();
+        await locks.AcquireAndReleaseAsync();
     }
 
     [Fact]
@@ -200,7 +200,7 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
     }
 
     private static Func<ConfigurationOptions, CancellationToken, Task> UseCurrentPassword(RotatingPassword password) =>
-        Clients.Configuring(client => client.Password = password.Current);
+        Clients.CreateConfigureCallback(client => client.Password = password.Current);
 
     // Waits for a reconnect, because a call that is sent before the client detects its closed connection might have run, and therefore fails.
     private static async Task RotateAsync(RotatingPassword password, params RedisServer[] servers)

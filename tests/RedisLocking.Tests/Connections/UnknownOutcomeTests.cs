@@ -26,10 +26,10 @@ public sealed class UnknownOutcomeTests : LostReplyTestBase
         await using var locks = Open(client, isCanceled, deadline: TimeSpan.FromSeconds(30));
         _failuresLeft = 3;
 
-        var lease = await locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var lease = await locks.CreateLock(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
-        (await Server.KeysAsync()).ShouldBe(["locks:token"]);
+        (await Server.GetKeysAsync()).ShouldBe(["locks:token"]);
     }
 
     [Theory]
@@ -38,14 +38,14 @@ public sealed class UnknownOutcomeTests : LostReplyTestBase
     {
         await using var client = await ConnectAsync();
         await using var locks = Open(client, isCanceled, deadline: TimeSpan.FromSeconds(1));
-        await using var holder = await Peer.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var holder = await Peer.Locks.CreateLock(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         _failuresLeft = int.MaxValue;
 
-        await Should.ThrowAsync<LockUnavailableException>(() => locks.LockAs(kind, "job").TryAcquireAsync(TimeSpan.FromSeconds(2)).WithTestTimeout());
+        await Should.ThrowAsync<LockUnavailableException>(() => locks.CreateLock(kind, "job").TryAcquireAsync(TimeSpan.FromSeconds(2)).WithTestTimeout());
 
         _failuresLeft = 0;
         await holder.DisposeAsync();
-        await using var next = await locks.LockAs(kind, "job").AcquireAsync(Ttl).WithTestTimeout();
+        await using var next = await locks.CreateLock(kind, "job").AcquireAsync(Ttl).WithTestTimeout();
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class UnknownOutcomeTests : LostReplyTestBase
         await using var client = await ConnectAsync();
         var clock = new MonotonicClock(new ManualTime());
         var sent = 0;
-        var counted = UnreliableClient.Around(client, reply =>
+        var counted = UnreliableClient.Intercept(client, reply =>
         {
             sent++;
             return reply;
@@ -64,7 +64,7 @@ public sealed class UnknownOutcomeTests : LostReplyTestBase
         var runner = new ScriptRunner(connection, new KeySpace("locks"), clock);
 
         var failure = await Should.ThrowAsync<StoreFailure>(
-            () => runner.RunAsync(MutexScripts.All.Check, _ => ["locks:{job}"], ["id"], deadline: clock.Now));
+            () => runner.RunAsync(MutexScripts.Default.Check, _ => ["locks:{job}"], ["id"], deadline: clock.Now));
 
         failure.MayHaveRun.ShouldBeFalse();
         sent.ShouldBe(0);
@@ -77,19 +77,19 @@ public sealed class UnknownOutcomeTests : LostReplyTestBase
         await using var network = TcpProxy.Start(Server.Port);
         await using var connection = RedisConnection.Create(network.Endpoint, new MonotonicClock(TimeProvider.System), NullLogger.Instance);
         await connection.OpenAsync().WithTestTimeout();
-        await Eventually.BecomesTrueAsync(() => connection.Spare!.Connected is not null, "the spare client is connected");
-        var frozenSpare = connection.Spare!.Connected;
+        await Eventually.BecomesTrueAsync(() => connection.Spare!.ConnectedClient is not null, "the spare client is connected");
+        var frozenSpare = connection.Spare!.ConnectedClient;
 
         network.FreezeConnections();
         connection.OnNoReply();
 
-        await Eventually.BecomesTrueAsync(() => connection.Spare.Connected is { } spare && spare != frozenSpare, "there is another spare client");
+        await Eventually.BecomesTrueAsync(() => connection.Spare.ConnectedClient is { } spare && spare != frozenSpare, "there is another spare client");
     }
 
     private Task<ConnectionMultiplexer> ConnectAsync() => ConnectionMultiplexer.ConnectAsync($"{Server.Endpoint},connectTimeout=60000,asyncTimeout=60000");
 
     private RedisLockProvider Open(IConnectionMultiplexer client, bool isCanceled, TimeSpan deadline) => new(
-        UnreliableClient.Around(client, async call =>
+        UnreliableClient.Intercept(client, async call =>
         {
             var reply = await call;
             var shouldFail = Interlocked.Decrement(ref _failuresLeft) >= 0;

@@ -36,7 +36,7 @@ public sealed class UnrecognizedClusterTests : IAsyncLifetime
 
         RecognizesCluster(await connection.OpenAsync()).ShouldBeTrue();
 
-        await Eventually.BecomesTrueAsync(() => RecognizesCluster(connection.Spare!.Connected), "the spare client recognizes the Cluster");
+        await Eventually.BecomesTrueAsync(() => RecognizesCluster(connection.Spare!.ConnectedClient), "the spare client recognizes the Cluster");
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class UnrecognizedClusterTests : IAsyncLifetime
         await _node.RestartAsync();
 
         await Eventually.BecomesTrueAsync(
-            () => RecognizesCluster(connection.Current) && RecognizesCluster(connection.Spare!.Connected),
+            () => RecognizesCluster(connection.Current) && RecognizesCluster(connection.Spare!.ConnectedClient),
             "both clients recognize the Cluster");
     }
 
@@ -60,7 +60,7 @@ public sealed class UnrecognizedClusterTests : IAsyncLifetime
 
         var missesCluster = typeof(ConnectionMultiplexer).Assembly.GetName().Version!.Major < 3;
         RecognizesCluster(application).ShouldBe(!missesCluster);
-        var diagnosis = ClientView.Diagnose(application, isLibraryManaged: false) ?? "";
+        var diagnosis = ClientTopology.Diagnose(application, isLibraryManaged: false) ?? "";
         diagnosis.Contains("protocol=resp3", StringComparison.Ordinal).ShouldBe(missesCluster);
     }
 

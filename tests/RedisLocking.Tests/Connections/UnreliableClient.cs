@@ -9,7 +9,7 @@ public class UnreliableClient : DispatchProxy
     private object _inner = null!;
     private Func<Task<RedisResult>, Task<RedisResult>> _interceptReply = null!;
 
-    public static IConnectionMultiplexer Around(IConnectionMultiplexer client, Func<Task<RedisResult>, Task<RedisResult>> interceptReply) =>
+    public static IConnectionMultiplexer Intercept(IConnectionMultiplexer client, Func<Task<RedisResult>, Task<RedisResult>> interceptReply) =>
         Wrap(client, interceptReply);
 
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => targetMethod!.Invoke(_inner, args) switch

@@ -28,7 +28,7 @@ public sealed class DeadlockSearchTests
         measured.Sum("redislocking.deadlocks", "redislocking.lock.kind=mutex").ShouldBe(1);
         measured.Sum("redislocking.deadlock.victims", "redislocking.lock.kind=mutex").ShouldBe(1);
         log.Count("Deadlock: this caller holds").ShouldBe(1);
-        await Eventually.BecomesTrueAsync(async () => await server.KeysAsync() is ["locks:token"], "the reports have expired");
+        await Eventually.BecomesTrueAsync(async () => await server.GetKeysAsync() is ["locks:token"], "the reports have expired");
     }
 
     [Fact]

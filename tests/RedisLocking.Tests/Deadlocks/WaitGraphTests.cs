@@ -123,7 +123,7 @@ public sealed class WaitGraphTests
         Name = wants,
         Permits = permits,
         Rule = rule,
-        IsTry = isTry,
+        IsPreferredVictim = isTry,
         Due = due * TimeSpan.FromSeconds(1),
         Holds = [(holds, token ?? id)],
         Since = TimeSpan.FromSeconds(since ?? id),

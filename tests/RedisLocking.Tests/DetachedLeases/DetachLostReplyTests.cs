@@ -9,10 +9,10 @@ namespace RedisLocking.Tests.DetachedLeases;
 public sealed class DetachLostReplyTests : LostReplyTestBase
 {
     [Theory]
-    [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
+    [MemberData(nameof(LockKindData.All), MemberType = typeof(LockKindData))]
     public async Task Detach_recovers_from_a_lost_reply(string kind)
     {
-        var lease = await Peer.Locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var lease = await Peer.Locks.CreateLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var cut = Peer.Network.CutAfterNextRequestContaining("{document:42}");
 
         var handle = await lease.DetachAsync().WithTestTimeout();
@@ -30,7 +30,7 @@ public sealed class DetachLostReplyTests : LostReplyTestBase
     [InlineData("permit")]
     public async Task Detach_whose_lost_reply_cannot_be_recovered_loses_the_lease_and_frees_the_lock(string kind)
     {
-        var lease = await Peer.Locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var lease = await Peer.Locks.CreateLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await Peer.Network.RefuseConnectionsAsync();
         var cut = Peer.Network.CutAfterNextRequestContaining("{document:42}");
 
@@ -44,12 +44,12 @@ public sealed class DetachLostReplyTests : LostReplyTestBase
     }
 
     [Theory]
-    [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
+    [MemberData(nameof(LockKindData.All), MemberType = typeof(LockKindData))]
     public async Task Concurrent_release_and_detach_have_one_outcome_and_leave_the_lock_free(string kind)
     {
         for (var round = 0; round < 200; round++)
         {
-            var lease = await Peer.Locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.FromMinutes(1)).WithTestTimeout();
+            var lease = await Peer.Locks.CreateLock(kind, "document:42").AcquireAsync(TimeSpan.FromMinutes(1)).WithTestTimeout();
             var detaching = Task.Run(() => lease.DetachAsync().AsTask());
             await lease.ReleaseAsync().WithTestTimeout();
             try

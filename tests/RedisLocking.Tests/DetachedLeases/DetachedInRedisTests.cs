@@ -63,10 +63,10 @@ public sealed class DetachedInRedisTests : DedicatedRedisTestBase
     }
 
     [Theory]
-    [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
+    [MemberData(nameof(LockKindData.All), MemberType = typeof(LockKindData))]
     public async Task Detached_lease_uses_the_requested_TTL_and_is_not_renewed_automatically(string kind)
     {
-        var handle = await (await _peer.Locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
+        var handle = await (await _peer.Locks.CreateLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
             .DetachAsync(TimeSpan.FromHours(1)).WithTestTimeout();
 
         var first = (await _others.Locks.Attach(handle).CheckAsync().WithTestTimeout()).ShouldNotBeNull();
@@ -74,7 +74,7 @@ public sealed class DetachedInRedisTests : DedicatedRedisTestBase
         await Eventually.BecomesTrueAsync(async () => await _others.Locks.Attach(handle).CheckAsync() < first, "the remaining time decreases");
         (await _others.Locks.Attach(handle).RenewAsync().WithTestTimeout()).ShouldBeTrue();
 
-        (await _others.Locks.ConflictingLock(kind, "document:42").TryAcquireAsync()).ShouldBeNull();
+        (await _others.Locks.CreateConflictingLock(kind, "document:42").TryAcquireAsync()).ShouldBeNull();
         (await _others.Locks.Attach(handle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await Server.UntilNothingIsLeftAsync();
     }

@@ -9,7 +9,7 @@ namespace RedisLocking.Tests.DetachedLeases;
 public sealed class SecretTests
 {
     [Theory]
-    [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
+    [MemberData(nameof(LockKindData.All), MemberType = typeof(LockKindData))]
     public async Task Logs_do_not_contain_the_handle_or_its_secret(string kind)
     {
         await using var server = await RedisServer.StartAsync();
@@ -18,7 +18,7 @@ public sealed class SecretTests
         await using (var locks = new RedisLockProvider(
             new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = TestTimeouts.ServerCall }, loggerFactory: log))
         {
-            handle = await (await locks.LockAs(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
+            handle = await (await locks.CreateLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
                 .DetachAsync(TimeSpan.FromMinutes(5)).WithTestTimeout();
             await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 1,
                 "the process is subscribed to forced releases");
@@ -34,7 +34,7 @@ public sealed class SecretTests
         }
 
         log.Lines.ShouldNotBeEmpty();
-        foreach (var secret in HandleText.Read(handle).Select(grant => grant.Secret.ToArray()))
+        foreach (var secret in LeaseHandleFormat.Read(handle).Select(grant => grant.Secret.ToArray()))
         {
             foreach (var text in (string[])[handle.Value, Convert.ToHexStringLower(secret), Convert.ToBase64String(secret).TrimEnd('=')])
                 log.Lines.ShouldAllBe(line => !line.Contains(text, StringComparison.OrdinalIgnoreCase));

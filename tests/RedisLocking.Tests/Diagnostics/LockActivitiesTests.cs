@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Diagnostics;
 
-[Collection(nameof(Listeners))]
+[Collection(nameof(ActivityListenerTestGroup))]
 [Tier.Redis]
 public sealed class LockActivitiesTests(RedisServerFixture redis)
 {
@@ -83,7 +83,7 @@ public sealed class LockActivitiesTests(RedisServerFixture redis)
 
         waiterSpan.ShouldNotBeNull().Links.ShouldHaveSingleItem().Context.TraceId.ShouldBe(holderSpan.TraceId);
         await nextLease.DisposeAsync();
-        await Eventually.BecomesTrueAsync(async () => await redis.Server.KeysAsync(prefix) is [_], "only the counter is left");
+        await Eventually.BecomesTrueAsync(async () => await redis.Server.GetKeysAsync(prefix) is [_], "only the counter is left");
     }
 
     private Task UntilTracedAsync(string prefix, string name) => Eventually.BecomesTrueAsync(

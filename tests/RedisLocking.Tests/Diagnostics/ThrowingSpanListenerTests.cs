@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Diagnostics;
 
-[Collection(nameof(Listeners))]
+[Collection(nameof(ActivityListenerTestGroup))]
 [Tier.Redis]
 public sealed class ThrowingSpanListenerTests(RedisServerFixture redis)
 {

@@ -22,7 +22,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         await using var locks = Open();
         await using var leadership = await locks.Election("billing").CampaignAsync("server-1").WithTestTimeout();
 
-        (await Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token", LockKey, LeaderKey], ignoreOrder: true);
+        (await Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token", LockKey, LeaderKey], ignoreOrder: true);
         (await Server.CliAsync("GET", LockKey)).Text.ShouldBe(leadership.LeaseId);
         leadership.LeaseId.ShouldEndWith("e");
         (await Server.CliAsync("HMGET", LeaderKey, "id", "token", "value", "revision"))
@@ -36,7 +36,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         await using var locks = Open();
         await (await locks.Election("billing").CampaignAsync("server-1").WithTestTimeout()).DisposeAsync();
 
-        (await Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
+        (await Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
     }
 
     // The next renewal isn't due for 20 minutes.

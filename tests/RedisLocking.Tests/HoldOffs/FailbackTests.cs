@@ -79,7 +79,7 @@ public sealed class FailbackTests : IAsyncLifetime
     public async Task Promoted_server_that_an_earlier_release_admitted_continues_to_grant_locks()
     {
         await TakeOverAsync(_a, from: _b);
-        var run = RedisInfo.Fields(await _a.CliAsync("INFO", "server"))["run_id"];
+        var run = RedisInfo.ParseFields(await _a.CliAsync("INFO", "server"))["run_id"];
         await _a.CliAsync("MSET", "locks:token", "5", "locks:token:member", run);
 
         await AcquireAndReleaseAsync(_a);
@@ -107,7 +107,7 @@ public sealed class FailbackTests : IAsyncLifetime
     }
 
     private static async Task<string> GetReplicationFieldAsync(RedisServer server, string field) =>
-        RedisInfo.Fields(await server.CliAsync("INFO", "replication"))[field];
+        RedisInfo.ParseFields(await server.CliAsync("INFO", "replication"))[field];
 
     private static async Task ExpireHoldOffAsync(RedisServer server)
     {

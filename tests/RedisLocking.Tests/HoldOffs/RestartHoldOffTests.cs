@@ -27,7 +27,7 @@ public sealed class RestartHoldOffTests
         await UntilGrantingAsync(locks);
         foreach (var distributedLock in CreateEveryKind(locks))
             await (await distributedLock.AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
-        (await server.KeysAsync()).ShouldBe(["locks:token", "locks:token:member", "locks:token:promotion"]);
+        (await server.GetKeysAsync()).ShouldBe(["locks:token", "locks:token:member", "locks:token:promotion"]);
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed class RestartHoldOffTests
         await locks.InitializeAsync().WithTestTimeout();
         await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
 
-        (await server.KeysAsync()).ShouldBe(["locks:token"]);
+        (await server.GetKeysAsync()).ShouldBe(["locks:token"]);
     }
 
     [Fact]
@@ -216,7 +216,7 @@ public sealed class RestartHoldOffTests
         await using var server = await RedisServer.StartAsync();
         await using var client = await ConnectionMultiplexer.ConnectAsync($"{server.Endpoint},connectTimeout=60000,asyncTimeout=60000");
         var failuresLeft = 0;
-        var failing = UnreliableClient.Around(client, async call =>
+        var failing = UnreliableClient.Intercept(client, async call =>
         {
             var reply = await call;
             var shouldFail = Interlocked.Decrement(ref failuresLeft) >= 0;

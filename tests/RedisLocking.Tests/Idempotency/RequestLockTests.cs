@@ -111,7 +111,7 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
 
         await Should.ThrowAsync<LockUnavailableException>(() => TryAcquireAsync(Records));
 
-        (await redis.Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token", $"{_prefix}:{key}"]);
+        (await redis.Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token", $"{_prefix}:{key}"]);
     }
 
     [Fact]

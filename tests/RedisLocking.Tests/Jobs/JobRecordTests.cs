@@ -81,9 +81,9 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
         Task<JobOutcome> waiting = null!;
         await Job.RunOnceAsync(Monday, async (_, _) =>
         {
-            var before = await Server.ScriptsRunAsync();
+            var before = await Server.CountScriptsRunAsync();
             waiting = SeparateAsyncFlow.RunAsync(() => billing.RunOnceAsync(Monday, Succeed, CancellationToken.None));
-            await Eventually.BecomesTrueAsync(async () => await Server.ScriptsRunAsync() > before, "the other application has read the record");
+            await Eventually.BecomesTrueAsync(async () => await Server.CountScriptsRunAsync() > before, "the other application has read the record");
         }).WithTestTimeout();
 
         (await waiting.WithTestTimeout()).ShouldBe(JobOutcome.AlreadyCompleted);

@@ -65,7 +65,7 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
         _application.Block();
 
         // A large session signals the loss earlier, because canceling its cancellation tokens takes time.
-        await AdvanceAsync(Ttl - LeaseClock.Margin(Ttl) - TimeSpan.FromMilliseconds(inSession ? 100 : 0));
+        await AdvanceAsync(Ttl - LeaseClock.GetMargin(Ttl) - TimeSpan.FromMilliseconds(inSession ? 100 : 0));
 
         lostTokens.Count(token => token.IsCancellationRequested).ShouldBe(count);
         _application.Unblock();

@@ -24,7 +24,7 @@ public sealed class BackgroundMessageTests(RedisServerFixture redis)
 
         await RunAsync(locks, WhenLost.Signal, () => Task.Run(network.HoldRequests)).WithTestTimeout();
 
-        (await redis.Server.KeysAsync(_prefix)).ShouldContain(Key);
+        (await redis.Server.GetKeysAsync(_prefix)).ShouldContain(Key);
         network.PassRequests();
     }
 
@@ -40,7 +40,7 @@ public sealed class BackgroundMessageTests(RedisServerFixture redis)
     {
         var policies = new LockPolicies { Default = new LockPolicy { ReleaseInBackground = true, WhenLost = whenLost } };
         var messageLocks = MessageTypeLocks.Find(typeof(PayOrder), locks, policies, logger: null)!;
-        return messageLocks.Begin(new PayOrder(42), scope: null, CancellationToken.None).HandleAsync(
+        return messageLocks.CreateRunningMessage(new PayOrder(42), scope: null, CancellationToken.None).HandleAsync(
             async _ =>
             {
                 await work();

@@ -21,8 +21,8 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
 
     private static readonly RedisScript[] OvertakingScripts =
     [
-        MutexScripts.All.Acquire, PermitScripts.All.Acquire, PermitScripts.All.Poll,
-        ElectionScripts.For(holdOff: null).Acquire, ElectionScripts.ReadLeader, JointScripts.Acquire,
+        MutexScripts.Default.Acquire, PermitScripts.Default.Acquire, PermitScripts.Default.Poll,
+        ElectionScripts.For(holdOff: null).Acquire, ElectionScripts.ReadLeader, MultiLockScripts.Acquire,
         AdministrationScripts.Inspect,
     ];
 
@@ -63,7 +63,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
         release.IsCompleted.ShouldBeFalse();
         _network.PassRequests();
         (await release.WithTestTimeout()).ShouldBeTrue();
-        (await Server.KeysAsync()).ShouldNotContain(Key);
+        (await Server.GetKeysAsync()).ShouldNotContain(Key);
     }
 
     [Theory]
@@ -168,7 +168,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
         }))).WithTestTimeout();
 
         await _locks.DisposeAsync();
-        (await Server.KeysAsync()).ShouldBe(["locks:token"]);
+        (await Server.GetKeysAsync()).ShouldBe(["locks:token"]);
     }
 
     [Fact]
@@ -237,7 +237,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
         await lease.DisposeAsync();
 
         await Eventually.BecomesTrueAsync(() => _log.Count("could not be released") == 1, "the failure is logged");
-        await Eventually.BecomesTrueAsync(async () => !(await Server.KeysAsync()).Contains(Key), "the lock is swept");
+        await Eventually.BecomesTrueAsync(async () => !(await Server.GetKeysAsync()).Contains(Key), "the lock is swept");
         CountReleases("unavailable").ShouldBe(1);
     }
 
@@ -256,7 +256,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
         _network.PassRequests();
 
         await closing.WithTestTimeout();
-        (await Server.KeysAsync()).ShouldNotContain(Key);
+        (await Server.GetKeysAsync()).ShouldNotContain(Key);
     }
 
     [Fact]

@@ -33,9 +33,9 @@ public sealed class CheckDuringRenewalTests : IDisposable
         _host = new LeaseHost(_clock, _metrics, NullLogger.Instance);
         _store = new FakeStore(_clock, _host);
         var sessionEntry = new LockEntry(
-            new FakeStore(_clock, _host), "v1/a/1/x/1", new LeaseTerms(2 * Ttl, MaxHold: null), LeaseClock.Deadline(_clock.Now, 2 * Ttl));
+            new FakeStore(_clock, _host), "v1/a/1/x/1", new LeaseTerms(2 * Ttl, MaxHold: null), LeaseClock.GetDeadline(_clock.Now, 2 * Ttl));
         _store.Session = sessionEntry;
-        _entry = new LockEntry(_store, "v1/a/1/x/2", new LeaseTerms(Ttl, MaxHold: null), LeaseClock.Deadline(_clock.Now, Ttl));
+        _entry = new LockEntry(_store, "v1/a/1/x/2", new LeaseTerms(Ttl, MaxHold: null), LeaseClock.GetDeadline(_clock.Now, Ttl));
         _entry.AssignTo(new RedisLease(_entry, new FencingToken(1), pass: 0));
     }
 
@@ -76,7 +76,7 @@ public sealed class CheckDuringRenewalTests : IDisposable
 
         CompleteRenewal(hasReply);
         if (hasReply)
-            _entry.ExpiresAt.ShouldBe(LeaseClock.Deadline(sent, Ttl), "the TTL is measured from when the successful call was sent");
+            _entry.ExpiresAt.ShouldBe(LeaseClock.GetDeadline(sent, Ttl), "the TTL is measured from when the successful call was sent");
         _time.Advance(Slot);
 
         _store.Sent.ShouldBe(2);

@@ -24,13 +24,13 @@ public sealed class LatePacketTests : LostReplyTestBase
     {
         await using var lease = kind == "leader"
             ? await Peer.Locks.Election("job").CampaignAsync("me").WithTestTimeout()
-            : await Peer.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+            : await Peer.Locks.CreateLock(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var entry = ((RedisLease)lease).Entry;
         string[] call = kind switch
         {
-            "mutex" => [MutexScripts.All.Renew.Text, "1", Key],
+            "mutex" => [MutexScripts.Default.Renew.Text, "1", Key],
             "leader" => [ElectionScripts.For(holdOff: null).Renew.Text, "2", Key, $"{Key}:leader"],
-            _ => [PermitScripts.All.Renew.Text, "1", Key],
+            _ => [PermitScripts.Default.Renew.Text, "1", Key],
         };
 
         (await Server.CliAsync(["EVAL", .. call, "60000", entry.Id])).Text.ShouldEndWith("\u0001");
@@ -46,11 +46,11 @@ public sealed class LatePacketTests : LostReplyTestBase
     [InlineData("writer")]
     public async Task Delayed_forced_release_does_not_affect_a_later_holder(string kind)
     {
-        var first = await Others.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var late = Peer.Network.DetainNextRequestContaining(GetHash(kind == "mutex" ? MutexScripts.All.Force : PermitScripts.All.Force));
+        var first = await Others.Locks.CreateLock(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var late = Peer.Network.DetainNextRequestContaining(GetHash(kind == "mutex" ? MutexScripts.Default.Force : PermitScripts.Default.Force));
         await Should.ThrowAsync<LockUnavailableException>(() => Peer.Locks.Administration.ForceReleaseAsync("job").WithTestTimeout());
         await first.DisposeAsync();
-        var next = await Others.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var next = await Others.Locks.CreateLock(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         await late.DeliverAsync().WithTestTimeout();
 
@@ -63,7 +63,7 @@ public sealed class LatePacketTests : LostReplyTestBase
     {
         var reader = await Peer.Locks.ReadLock("job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var writer = await reader.TryUpgradeAsync(TimeSpan.Zero).WithTestTimeout();
-        var before = await Server.ScriptsRunAsync();
+        var before = await Server.CountScriptsRunAsync();
 
         await Server.CliAsync("PUBLISH", Peer.WakeChannel, $"v1 {reader.FencingToken} 1000 {reader.LeaseId} {Key}");
         await Server.UntilScriptRunAsync(before);
@@ -78,7 +78,7 @@ public sealed class LatePacketTests : LostReplyTestBase
         await lease.PinAsync().WithTestTimeout();
 
         await Server.CliAsync(
-            "EVAL", MutexScripts.All.Poll.Text, "3", Key, $"{Key}:queue", "locks:token", lease.LeaseId, "60000", "1", "0", "1000", "locks:wake:", "30000");
+            "EVAL", MutexScripts.Default.Poll.Text, "3", Key, $"{Key}:queue", "locks:token", lease.LeaseId, "60000", "1", "0", "1000", "locks:wake:", "30000");
 
         (await Server.CliAsync("GET", Key)).Text.ShouldBe($"{lease.LeaseId}+");
     }

@@ -19,7 +19,7 @@ public sealed class MaxHoldTests(RedisServerFixture redis)
 
         TimeProvider.System.GetElapsedTime(startedAt).ShouldBeGreaterThan(TimeSpan.FromSeconds(5.5));
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("maximum allowed time");
-        await Eventually.BecomesTrueAsync(async () => (await redis.Server.KeysAsync(_prefix)) is [_], "the key has expired");
+        await Eventually.BecomesTrueAsync(async () => (await redis.Server.GetKeysAsync(_prefix)) is [_], "the key has expired");
     }
 
     [Fact]

@@ -18,12 +18,12 @@ public sealed class MinHoldTests : LostReplyTestBase
     private static readonly LeaseOptions TenMinutes = new() { MinHold = TimeSpan.FromMinutes(10) };
 
     [Theory]
-    [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
+    [MemberData(nameof(LockKindData.All), MemberType = typeof(LockKindData))]
     public async Task Delayed_calls_with_the_lease_ID_do_not_change_the_MinHold_remainder(string kind)
     {
-        var lease = await Peer.Locks.LockAs(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var lease = await Peer.Locks.CreateLock(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await lease.DisposeAsync();
-        var scripts = kind == "mutex" ? MutexScripts.All : PermitScripts.All;
+        var scripts = kind == "mutex" ? MutexScripts.Default : PermitScripts.Default;
         var id = lease.LeaseId;
         var hour = "3600000";
         string[] keyArguments = ["3", Key, $"{Key}:queue", "locks:token"];
@@ -31,7 +31,7 @@ public sealed class MinHoldTests : LostReplyTestBase
         [
             [scripts.Renew.Text, "1", Key, hour, id],
             [scripts.Extend.Text, .. keyArguments, id, hour, "1"],
-            [scripts.ReleaseWithMinHold.Text, .. keyArguments, id, "1000", "locks:wake:", LeaseIdText.Released(id), hour, "0"],
+            [scripts.ReleaseWithMinHold.Text, .. keyArguments, id, "1000", "locks:wake:", LeaseIdText.ToReleasedId(id), hour, "0"],
             [scripts.Leave.Text, .. keyArguments, id, "1000", "locks:wake:"],
             [scripts.Release.Text, "3", "locks:token", Key, $"{Key}:queue", "1000", "locks:wake:", id],
         ];
@@ -50,7 +50,7 @@ public sealed class MinHoldTests : LostReplyTestBase
     [InlineData("mutex", true)]
     public async Task Lost_release_is_retried_with_the_MinHold_remainder(string kind, bool isDetached)
     {
-        var lease = await Peer.Locks.LockAs(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var lease = await Peer.Locks.CreateLock(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var detached = isDetached ? Peer.Locks.Attach(await lease.DetachAsync().WithTestTimeout()) : null;
         var lost = Peer.Network.DetainNextRequestContaining(ReleasedMarker);
 
@@ -93,7 +93,7 @@ public sealed class MinHoldTests : LostReplyTestBase
     [NotOnGarnet]
     public async Task MinHold_applies_on_a_server_at_its_memory_limit(string kind)
     {
-        var lease = await Peer.Locks.LockAs(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var lease = await Peer.Locks.CreateLock(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await Server.CliAsync("CONFIG", "SET", "maxmemory", "1");
 
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();

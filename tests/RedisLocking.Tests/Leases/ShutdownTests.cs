@@ -28,7 +28,7 @@ public sealed class ShutdownTests(RedisServerFixture redis)
 
         await owner.WaitAsync(TimeSpan.FromSeconds(20));
         released.ShouldBeTrue();
-        (await redis.Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
+        (await redis.Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
     }
 
     [Fact]

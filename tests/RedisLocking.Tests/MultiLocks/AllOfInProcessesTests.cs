@@ -22,11 +22,11 @@ public sealed class AllOfInProcessesTests(ITestOutputHelper output)
         await using var server = await RedisServer.StartAsync();
         var processes = await Task.WhenAll(Enumerable.Range(0, Processes).Select(_ => WorkerProcess.StartAsync(server)));
         var workers = await Task.WhenAll(
-            processes.Select((process, index) => LoopingWorker.BeginAsync(process, "allof:a:b", seed: index * 100, tasks: 8, RunDuration, HoldTime, Ttl)));
+            processes.Select((process, index) => LoopingWorker.StartLoopAsync(process, "allof:a:b", seed: index * 100, tasks: 8, RunDuration, HoldTime, Ttl)));
         try
         {
             // A worker finishes only when all its tasks have finished, which shows that there's no deadlock.
-            var histories = await Task.WhenAll(workers.Select(worker => worker.HistoryAsync()));
+            var histories = await Task.WhenAll(workers.Select(worker => worker.GetHistoryAsync()));
 
             var all = histories.SelectMany(history => history).ToArray();
             histories.ShouldAllBe(history => history.Count >= 8);

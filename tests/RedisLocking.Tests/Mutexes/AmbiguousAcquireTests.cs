@@ -35,7 +35,7 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
         (await Server.CliAsync("GET", "locks:{order:42}")).Text.ShouldBe(lease.LeaseId);
         (await Server.CliAsync("GET", "locks:token")).Text.ShouldBe(lease.FencingToken.ToString());
         (await lease.ReleaseAsync()).ShouldBeTrue();
-        (await Server.KeysAsync()).ShouldBe(["locks:token"]);
+        (await Server.GetKeysAsync()).ShouldBe(["locks:token"]);
     }
 
     [Fact]
@@ -47,11 +47,11 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
             async () => await _locks.Mutex("order:42").TryAcquireAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
         await cut.WithTestTimeout();
         failure.Message.ShouldContain("it is unknown whether it is free");
-        (await Server.KeysAsync()).ShouldContain("locks:{order:42}");
+        (await Server.GetKeysAsync()).ShouldContain("locks:{order:42}");
 
         _proxy.AcceptConnections();
 
-        await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()) is ["locks:token"], "the lock was swept");
+        await Eventually.BecomesTrueAsync(async () => (await Server.GetKeysAsync()) is ["locks:token"], "the lock was swept");
     }
 
     [Fact]
@@ -60,13 +60,13 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
         _proxy.HoldReplies();
         using var cancellation = new CancellationTokenSource();
         var acquire = _locks.Mutex("order:42").TryAcquireAsync(cancellation.Token).AsTask();
-        await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()).Contains("locks:{order:42}"), "the script has run");
+        await Eventually.BecomesTrueAsync(async () => (await Server.GetKeysAsync()).Contains("locks:{order:42}"), "the script has run");
 
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => acquire.WaitAsync(TimeSpan.FromSeconds(20)));
         _proxy.PassReplies();
 
-        await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()) is ["locks:token"], "the lock was released");
+        await Eventually.BecomesTrueAsync(async () => (await Server.GetKeysAsync()) is ["locks:token"], "the lock was released");
         await Eventually.BecomesTrueAsync(() => _locks.SweepCount == 0, "no sweep is pending");
     }
 
@@ -100,6 +100,6 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
         await lease.DisposeAsync();
 
         failure.Message.ShouldContain("order:42");
-        await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()) is ["locks:token"], "the lock is free");
+        await Eventually.BecomesTrueAsync(async () => (await Server.GetKeysAsync()) is ["locks:token"], "the lock is free");
     }
 }

@@ -17,7 +17,7 @@ public sealed class LayoutTests(RedisServerFixture redis)
         await using var locks = Open();
         await using var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
 
-        (await Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token", $"{_prefix}:{{order:42}}"], ignoreOrder: true);
+        (await Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token", $"{_prefix}:{{order:42}}"], ignoreOrder: true);
         var value = (await Server.CliAsync("GET", $"{_prefix}:{{order:42}}")).Text!;
         value.ShouldBe(lease.LeaseId);
         value.ShouldMatch($"^v1/[A-Za-z0-9._-]+/{Environment.ProcessId}/[a-z0-9]{{12}}/[0-9]+$");
@@ -37,7 +37,7 @@ public sealed class LayoutTests(RedisServerFixture redis)
             }
         }));
 
-        (await Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
+        (await Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
         (await Server.CliAsync("TTL", $"{_prefix}:token")).Number.ShouldBe(-1);
     }
 

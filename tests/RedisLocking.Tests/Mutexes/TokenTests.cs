@@ -93,7 +93,7 @@ public sealed class TokenTests
         var failure = await Should.ThrowAsync<LockUnavailableException>(async () => await locks.Mutex("a").TryAcquireAsync());
 
         failure.Message.ShouldContain("token counter");
-        (await server.KeysAsync()).ShouldBe(["locks:token"]);
+        (await server.GetKeysAsync()).ShouldBe(["locks:token"]);
         (await server.CliAsync("GET", "locks:token")).Text.ShouldBe(value);
     }
 

@@ -53,7 +53,7 @@ public sealed class UnusableRedisTests
         }
 
         // The call ran when the server resumed. No caller holds the resulting lock, so it's swept.
-        await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()) is ["locks:token"] or [], "the late acquisition was swept");
+        await Eventually.BecomesTrueAsync(async () => (await server.GetKeysAsync()) is ["locks:token"] or [], "the late acquisition was swept");
     }
 
     [Theory]
@@ -130,7 +130,7 @@ public sealed class UnusableRedisTests
         await using var locks = Open(server.Endpoint);
 
         (await ShouldBeUnavailableAsync(locks)).ShouldContain("maxmemory");
-        (await server.KeysAsync()).ShouldBeEmpty();
+        (await server.GetKeysAsync()).ShouldBeEmpty();
     }
 
     [Fact]
@@ -178,7 +178,7 @@ public sealed class UnusableRedisTests
         // Loading 10,000 keys, each delayed by 20 µs and a system call, causes about a second of -LOADING on connections that stay open. While
         // loading, the server responds only once per configured number of bytes.
         await using var server = await RedisServer.StartAsync();
-        Assert.SkipWhen(await server.VersionAsync() < new Version(7, 0), "A server before Redis 7.0 does not know the option enable-debug-command.");
+        Assert.SkipWhen(await server.GetVersionAsync() < new Version(7, 0), "A server before Redis 7.0 does not know the option enable-debug-command.");
         await server.RestartAsync("--key-load-delay", "20", "--enable-debug-command", "yes", "--loading-process-events-interval-bytes", "1024");
         await server.CliAsync("EVAL", "for i = 1, 10000 do redis.call('SET', 'k' .. i, i) end", "0");
         await using var locks = Open(server.Endpoint, TimeSpan.FromSeconds(30));
@@ -199,7 +199,7 @@ public sealed class UnusableRedisTests
         await reload;
         await using (var lease = await locks.Mutex("after").AcquireAsync(TimeSpan.Zero))
             lease.ThrowIfLost();
-        await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()) is ["locks:token"], "nothing is left behind");
+        await Eventually.BecomesTrueAsync(async () => (await server.GetKeysAsync()) is ["locks:token"], "nothing is left behind");
     }
 
     [Fact]

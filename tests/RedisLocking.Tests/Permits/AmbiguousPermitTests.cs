@@ -84,7 +84,7 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
         var cut = _peer.Network.CutAfterNextRequestContaining("{catalog}");
         await Should.ThrowAsync<LockUnavailableException>(() => CreateLock(_peer, kind).TryAcquireAsync().WithTestTimeout());
         await cut.WithTestTimeout();
-        (await Server.HoldersAsync(Key)).Count.ShouldBe(1);
+        (await Server.GetHoldersAsync(Key)).Count.ShouldBe(1);
 
         _peer.Network.AcceptConnections();
 
@@ -100,7 +100,7 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
             _peer.Network.HoldReplies();
             using var cancellation = new CancellationTokenSource();
             var acquiring = CreateLock(_peer, kind).TryAcquireAsync(wait, cancellation.Token).AsTask();
-            await Eventually.BecomesTrueAsync(async () => (await Server.HoldersAsync(Key)).Count == 1, "the script has run");
+            await Eventually.BecomesTrueAsync(async () => (await Server.GetHoldersAsync(Key)).Count == 1, "the script has run");
 
             await cancellation.CancelAsync();
             await Should.ThrowAsync<OperationCanceledException>(() => acquiring.WithTestTimeout());
@@ -133,7 +133,7 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
     private async Task ShouldHoldAndReleaseAsync(ILockLease lease)
     {
         lease.ThrowIfLost();
-        (await Server.HoldersAsync(Key)).ShouldBe([lease.LeaseId]);
+        (await Server.GetHoldersAsync(Key)).ShouldBe([lease.LeaseId]);
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await Server.UntilNothingIsLeftAsync();
     }

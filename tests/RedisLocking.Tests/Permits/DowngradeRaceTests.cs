@@ -21,10 +21,10 @@ public sealed class DowngradeRaceTests
             peer.Network.HoldReplies();
             var downgrading = writer.DowngradeAsync().AsTask();
             await Eventually.BecomesTrueAsync(
-                async () => (await server.HoldersAsync("locks:{catalog}")) is [var only] && only != writer.LeaseId, "the downgrade has run");
+                async () => (await server.GetHoldersAsync("locks:{catalog}")) is [var only] && only != writer.LeaseId, "the downgrade has run");
 
             // The reply is lost. After reconnecting, the writer's renewal and the downgrade's recovery can run in either order.
-            await peer.CutOffAsync();
+            await peer.DisconnectAsync();
             time.Advance(TimeSpan.FromSeconds(12));
             peer.Network.PassReplies();
             peer.Network.AcceptConnections();

@@ -4,7 +4,7 @@ namespace RedisLocking.Tests.Permits;
 internal static class HistoryChecks
 {
     /// <summary>Returns the maximum number of concurrent holders.</summary>
-    public static int MaxConcurrentHolders(this IEnumerable<LeaseInterval> history)
+    public static int GetMaxConcurrentHolders(this IEnumerable<LeaseInterval> history)
     {
         var holders = 0;
         var max = 0;

@@ -19,10 +19,10 @@ internal sealed class LoopingWorker : IAsyncDisposable
     /// <summary>Starts a new worker process. See the worker's <c>Loop.cs</c> for the meaning of the arguments.</summary>
     public static async Task<LoopingWorker> StartAsync(
         RedisServer server, string workload, int seed, int tasks, TimeSpan duration, TimeSpan holdTime, TimeSpan ttl) =>
-        await BeginAsync(await WorkerProcess.StartAsync(server), workload, seed, tasks, duration, holdTime, ttl);
+        await StartLoopAsync(await WorkerProcess.StartAsync(server), workload, seed, tasks, duration, holdTime, ttl);
 
     /// <summary>Starts the loop in a running process, so that multiple workers can start concurrently.</summary>
-    public static async Task<LoopingWorker> BeginAsync(
+    public static async Task<LoopingWorker> StartLoopAsync(
         WorkerProcess process, string workload, int seed, int tasks, TimeSpan duration, TimeSpan holdTime, TimeSpan ttl)
     {
         await process.SendAsync(FormattableString.Invariant(
@@ -38,7 +38,7 @@ internal sealed class LoopingWorker : IAsyncDisposable
     }
 
     /// <summary>Returns the leases that the worker held, after it finishes or is killed.</summary>
-    public async Task<IReadOnlyList<LeaseInterval>> HistoryAsync() => LeaseInterval.Parse(await _lines, _killedAt);
+    public async Task<IReadOnlyList<LeaseInterval>> GetHistoryAsync() => LeaseInterval.Parse(await _lines, _killedAt);
 
     public ValueTask DisposeAsync() => _process.DisposeAsync();
 

@@ -83,7 +83,7 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeersTest
         Here.Network.PassReplies();
         await Should.ThrowAsync<LockLostException>(() => changing.WithTestTimeout());
         await using var next = await waiting;
-        (await Server.HoldersAsync(Key)).ShouldBe([next.LeaseId]);
+        (await Server.GetHoldersAsync(Key)).ShouldBe([next.LeaseId]);
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeersTest
             await Should.ThrowAsync<LockUnavailableException>(waiter);
         Here.Network.PassReplies();
         await closing.WithTestTimeout();
-        (await Server.KeysAsync(Prefix)).ShouldBe([$"{Prefix}:token"]);
+        (await Server.GetKeysAsync(Prefix)).ShouldBe([$"{Prefix}:token"]);
     }
 
     [Fact]

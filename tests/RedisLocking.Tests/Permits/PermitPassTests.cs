@@ -24,7 +24,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
         FencingToken[] tokens = [.. holders.Select(holder => holder.FencingToken), .. await Task.WhenAll(waiters).WithTestTimeout()];
         tokens.ShouldBe(tokens.Distinct().Order());
         (Here.Network.ScriptCalls - before).ShouldBeLessThan(60);
-        Here.HandOffs("local", kind).ShouldBeGreaterThan(9_990);
+        Here.CountHandoffs("local", kind).ShouldBeGreaterThan(9_990);
         await UntilFreeAsync();
         (await UseAsync(WaitAsync(Elsewhere, kind, permits))).ShouldBeGreaterThan(tokens[^1]);
     }
@@ -65,7 +65,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
         (await passed.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
         var lease = await waiting;
-        Here.HandOffs("local", kind).ShouldBe(1);
+        Here.CountHandoffs("local", kind).ShouldBe(1);
         lease.LeaseId.ShouldNotBe(passed.LeaseId);
         Should.Throw<LockLostException>(passed.ThrowIfLost).Message.ShouldContain("was released");
         await passed.DisposeAsync();
@@ -108,7 +108,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
             (await CreateLock(Elsewhere, "semaphore", size).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
 
         // Each waiter arrives after the last token request, so it needs a new request.
-        for (var round = 1; round <= 3 && Here.HandOffs("local", "semaphore") == round - 1; round++)
+        for (var round = 1; round <= 3 && Here.CountHandoffs("local", "semaphore") == round - 1; round++)
         {
             var waiting = WaitAsync(Here, "semaphore", permits: 2);
             await Here.UntilJoinedAsync(round, "semaphore");
@@ -119,7 +119,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
             holder = await waiting;
         }
 
-        Here.HandOffs("local", "semaphore").ShouldBe(passes);
+        Here.CountHandoffs("local", "semaphore").ShouldBe(passes);
         await holder.DisposeAsync();
         await other.DisposeAsync();
     }
@@ -139,7 +139,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
         await holder.DisposeAsync();
 
         (await Task.WhenAll(waiters)).ShouldBeInOrder();
-        strict.HandOffs("local", "semaphore").ShouldBe(0);
+        strict.CountHandoffs("local", "semaphore").ShouldBe(0);
     }
 
     [Theory]
@@ -159,12 +159,12 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
             (await Server.CliAsync("PTTL", Key)).Number.ShouldBeInRange(500_000, 600_000);
         await using (await owned)
         {
-            (await Server.HoldersAsync(Key)).ShouldHaveSingleItem().ShouldContain("ann/");
+            (await Server.GetHoldersAsync(Key)).ShouldHaveSingleItem().ShouldContain("ann/");
             sameOptions.IsCompleted.ShouldBeFalse();
         }
 
         await UseAsync(sameOptions);
-        Here.HandOffs("local", kind).ShouldBe(0);
+        Here.CountHandoffs("local", kind).ShouldBe(0);
     }
 
     [Fact]
@@ -180,7 +180,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
         await holder.DisposeAsync();
 
         await using var lease = await waiting;
-        longBudgetPeer.HandOffs("local", "semaphore").ShouldBe(1);
+        longBudgetPeer.CountHandoffs("local", "semaphore").ShouldBe(1);
         Time.Advance(TimeSpan.FromSeconds(18));
         lease.ThrowIfLost();
         Time.Advance(TimeSpan.FromSeconds(2));
@@ -198,7 +198,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
 
         await holders[0].DisposeAsync();
 
-        (await Server.HoldersAsync(Key)).ShouldBe([holders[1].LeaseId]);
+        (await Server.GetHoldersAsync(Key)).ShouldBe([holders[1].LeaseId]);
         await holders[1].DisposeAsync();
         await UseAsync(waiting);
     }

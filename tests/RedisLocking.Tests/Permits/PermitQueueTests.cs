@@ -22,7 +22,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
         await holder.DisposeAsync();
 
         var readers = await Task.WhenAll(reading);
-        (await Server.HoldersAsync(Key)).ShouldBe(readers.Select(reader => reader.LeaseId), ignoreOrder: true);
+        (await Server.GetHoldersAsync(Key)).ShouldBe(readers.Select(reader => reader.LeaseId), ignoreOrder: true);
         var late = WaitAsync(Here, "read");
         await Server.UntilQueuedAsync(Key, entries: 2);
         var tokens = await Task.WhenAll(reading.Select(UseAsync));
@@ -99,7 +99,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
         Time.Advance(2 * ShortWait);
 
         (await Task.WhenAll(first, third).WithTestTimeout()).ShouldAllBe(lease => lease == null);
-        (await Server.QueueEntriesAsync(Key)).ShouldBe(entries);
+        (await Server.GetQueueEntriesAsync(Key)).ShouldBe(entries);
         await holder.DisposeAsync();
         (await UseAsync(second)).ShouldBeLessThan(await UseAsync(other));
     }

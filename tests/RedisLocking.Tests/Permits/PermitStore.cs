@@ -31,7 +31,7 @@ internal sealed class PermitStore : IAsyncDisposable
         _connection = RedisConnection.Create(server.ConnectionString, _clock, NullLogger.Instance);
         _host = new LeaseHost(_clock, _metrics, NullLogger.Instance);
         var keySpace = new KeySpace(Prefix);
-        _store = new LockStore(PermitScripts.All, new ScriptRunner(_connection, keySpace, _clock), _host, Deadline);
+        _store = new LockStore(PermitScripts.Default, new ScriptRunner(_connection, keySpace, _clock), _host, Deadline);
         Keys = keySpace.ForLock("catalog");
     }
 
@@ -41,7 +41,7 @@ internal sealed class PermitStore : IAsyncDisposable
 
     public LockKeys Keys { get; }
 
-    public string Counter => $"{Prefix}:token";
+    public string CounterKey => $"{Prefix}:token";
 
     public static string Id(string process, string lease) => $"v1/machine/1/{process}/{lease}";
 
@@ -49,21 +49,21 @@ internal sealed class PermitStore : IAsyncDisposable
     /// Tries to acquire the lock without joining the queue. Returns the token, or the negated number of milliseconds for which the lock is still
     /// held.
     /// </summary>
-    public Task<long> AcquireAsync(string id, int ttl = 60_000) => SendAsync(_store.Acquires, id, new BatchedTerms(ttl, Tokens: 1));
+    public Task<long> AcquireAsync(string id, int ttl = 60_000) => SendAsync(_store.Acquires, id, new BatchedTerms(ttl, TokenCount: 1));
 
     /// <summary>Acquires the lock or joins the queue for all IDs in one call, because separate calls could reach Redis in any order.</summary>
     public async Task<AcquireReply[]> JoinInOneCallAsync(params string[] ids)
     {
         var replies = await _store.RunAsync(
-            PermitScripts.All.Acquire,
-            _ => [Counter, .. ids.Select(_ => (RedisKey)Keys.Lock), .. ids.Select(_ => (RedisKey)Keys.Queue)],
+            PermitScripts.Default.Acquire,
+            _ => [CounterKey, .. ids.Select(_ => (RedisKey)Keys.Lock), .. ids.Select(_ => (RedisKey)Keys.Queue)],
             [60_000, 1, 1000, _store.Channels, 0, 30_000, .. ids.Select(id => (RedisValue)(id + "?"))]);
         return [.. ((byte[])replies!).Chunk(sizeof(long)).Select(reply => AcquireReply.From(BinaryPrimitives.ReadInt64BigEndian(reply)))];
     }
 
     public Task<long> ReleaseAsync(string id) => SendAsync(_store.Releases, id, terms: default);
 
-    public Task<long> RenewAsync(string id, int ttl = 60_000) => SendAsync(_store.Renewals, id, new BatchedTerms(ttl, Tokens: 0));
+    public Task<long> RenewAsync(string id, int ttl = 60_000) => SendAsync(_store.Renewals, id, new BatchedTerms(ttl, TokenCount: 0));
 
     public Task<AcquireReply> PollAsync(string id, bool joins = true) =>
         _store.PollAsync(Keys, id, TimeSpan.FromSeconds(60), tokens: 1, joins, _clock.Now + Deadline);
@@ -74,16 +74,16 @@ internal sealed class PermitStore : IAsyncDisposable
         _store.ExtendAsync(Keys, id, TimeSpan.FromSeconds(60), tokens: 1, _clock.Now + Deadline, otherIds);
 
     /// <summary>Returns the holders in order of expiration.</summary>
-    public async Task<string[]> HoldersAsync() =>
-        [.. await Server.HoldersAsync(Keys.Lock)];
+    public async Task<string[]> GetHoldersAsync() =>
+        [.. await Server.GetHoldersAsync(Keys.Lock)];
 
-    public async Task<string[]> WaitersAsync() => [.. await Server.QueueEntriesAsync(Keys.Lock)];
+    public async Task<string[]> GetWaitersAsync() => [.. await Server.GetQueueEntriesAsync(Keys.Lock)];
 
     /// <summary>Expires the lease on the server, as if its holder had crashed.</summary>
     public Task ExpireAsync(string id) => Server.ExpireAsync(Keys.Lock, id);
 
     /// <summary>Subscribes to the wake channel of the specified process.</summary>
-    public async Task<RespConnection> ListenAsync(string process)
+    public async Task<RespConnection> SubscribeAsync(string process)
     {
         var subscriber = await Server.ConnectAsync();
         await subscriber.SendAsync("SUBSCRIBE", $"{Prefix}:wake:{process}");

@@ -29,8 +29,8 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
         var second = await _store.AcquireAsync(ReaderB);
 
         second.ShouldBeGreaterThan(first);
-        (await _store.HoldersAsync()).ShouldBe([ReaderA, ReaderB], ignoreOrder: true);
-        (await Server.CliAsync("GET", _store.Counter)).Number.ShouldBe(second);
+        (await _store.GetHoldersAsync()).ShouldBe([ReaderA, ReaderB], ignoreOrder: true);
+        (await Server.CliAsync("GET", _store.CounterKey)).Number.ShouldBe(second);
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
 
         (await _store.AcquireAsync(ReaderC)).ShouldBeInRange(-60_000, -1);
         (await _store.AcquireAsync(WriterB)).ShouldBeInRange(-60_000, -1);
-        (await _store.HoldersAsync()).ShouldBe([WriterA]);
+        (await _store.GetHoldersAsync()).ShouldBe([WriterA]);
     }
 
     [Fact]
@@ -91,14 +91,14 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     public async Task Reader_behind_a_dead_writer_acquires_the_lock()
     {
         await _store.AcquireAsync(ReaderA);
-        await using (await _store.ListenAsync("bbb"))
+        await using (await _store.SubscribeAsync("bbb"))
             (await _store.PollAsync(WriterB)).Status.ShouldBe(AcquireStatus.Queued);
         await Eventually.BecomesTrueAsync(
             async () => (await Server.CliAsync("PUBSUB", "NUMSUB", $"{_store.Prefix}:wake:bbb")).Items[1].Number == 0, "the channel has no subscriber");
 
         (await _store.AcquireAsync(ReaderC)).ShouldBeGreaterThan(0);
 
-        (await _store.WaitersAsync()).ShouldBeEmpty();
+        (await _store.GetWaitersAsync()).ShouldBeEmpty();
     }
 
     [Fact]
@@ -111,7 +111,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
 
         (await _store.AcquireAsync(WriterA)).ShouldBeGreaterThan(0);
 
-        (await _store.HoldersAsync()).ShouldBe([WriterA]);
+        (await _store.GetHoldersAsync()).ShouldBe([WriterA]);
         (await _store.RenewAsync(ReaderA)).ShouldBe(0);
         (await _store.ReleaseAsync(ReaderB)).ShouldBe(0);
     }
@@ -127,8 +127,8 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
 
         (await _store.ReleaseAsync(WriterA)).ShouldBe(2);
 
-        (await _store.HoldersAsync()).ShouldBe([ReaderA, ReaderB], ignoreOrder: true);
-        (await _store.WaitersAsync()).ShouldBe([WriterB, ReaderC]);
+        (await _store.GetHoldersAsync()).ShouldBe([ReaderA, ReaderB], ignoreOrder: true);
+        (await _store.GetWaitersAsync()).ShouldBe([WriterB, ReaderC]);
         (await Server.CliAsync("PTTL", _store.Keys.Lock)).Number.ShouldBeInRange(1, 1_000);
     }
 
@@ -136,12 +136,12 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     public async Task Releasing_the_last_reader_sends_a_handoff_message_to_the_writer()
     {
         await _store.AcquireAsync(ReaderA);
-        await using var listening = await _store.ListenAsync("bbb");
+        await using var listening = await _store.SubscribeAsync("bbb");
         await _store.PollAsync(WriterB);
 
         (await _store.ReleaseAsync(ReaderA)).ShouldBe(2);
 
-        var token = (await Server.CliAsync("GET", _store.Counter)).Text;
+        var token = (await Server.CliAsync("GET", _store.CounterKey)).Text;
         (await listening.ReadAsync()).Texts.ShouldBe(["message", $"{_store.Prefix}:wake:bbb", $"v1 {token} 1000 {WriterB} {_store.Keys.Lock}"]);
     }
 
@@ -154,7 +154,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
         (await _store.ReleaseAsync(ReaderA)).ShouldBe(1);
         (await _store.ReleaseAsync(ReaderA)).ShouldBe(0);
 
-        (await _store.HoldersAsync()).ShouldBe([ReaderB]);
+        (await _store.GetHoldersAsync()).ShouldBe([ReaderB]);
     }
 
     [Fact]
@@ -164,7 +164,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
 
         (await _store.ReleaseAsync(ReaderA)).ShouldBe(1);
 
-        (await Server.KeysAsync(_store.Prefix)).ShouldBe([_store.Counter]);
+        (await Server.GetKeysAsync(_store.Prefix)).ShouldBe([_store.CounterKey]);
     }
 
     [Fact]
@@ -192,14 +192,14 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     [Fact]
     public async Task Joining_in_one_call_queues_in_order_and_reports_the_number_of_waiters_ahead()
     {
-        await using var listening = await _store.ListenAsync("bbb");
+        await using var listening = await _store.SubscribeAsync("bbb");
         var replies = await _store.JoinInOneCallAsync(WriterA, ReaderA, WriterB, ReaderC);
 
         replies.Select(reply => reply.Status).ShouldBe(
             [AcquireStatus.Granted, AcquireStatus.QueuedNotSubscribed, AcquireStatus.Queued, AcquireStatus.QueuedNotSubscribed]);
         replies.Select(reply => reply.WaitersAhead).ShouldBe([0, 0, 1, 2]);
         replies[1].Number.ShouldBeInRange(30_000, 60_000);
-        (await _store.WaitersAsync()).ShouldBe([ReaderA, WriterB, ReaderC]);
+        (await _store.GetWaitersAsync()).ShouldBe([ReaderA, WriterB, ReaderC]);
         (await Server.CliAsync("PTTL", _store.Keys.Queue)).Number.ShouldBeInRange(20_000, 30_000);
     }
 
@@ -214,7 +214,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
         await _store.ReleaseAsync(WriterA);
         (await _store.PollAsync(WriterB, joins: false)).Status.ShouldBe(AcquireStatus.Granted);
 
-        (await _store.WaitersAsync()).ShouldBe([ReaderC]);
+        (await _store.GetWaitersAsync()).ShouldBe([ReaderC]);
         (await Server.CliAsync("PTTL", _store.Keys.Lock)).Number.ShouldBeGreaterThan(30_000);
     }
 
@@ -232,7 +232,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
 
         (await _store.PollAsync(ReaderC, joins: false)).Status.ShouldBe(AcquireStatus.QueuedNotSubscribed);
 
-        (await _store.HoldersAsync()).ShouldBe([WriterB]);
+        (await _store.GetHoldersAsync()).ShouldBe([WriterB]);
     }
 
     [Fact]
@@ -245,7 +245,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
 
         (await _store.LeaveAsync(WriterB)).ShouldBeFalse();
 
-        (await _store.HoldersAsync()).ShouldBe([ReaderA, ReaderB, ReaderC], ignoreOrder: true);
+        (await _store.GetHoldersAsync()).ShouldBe([ReaderA, ReaderB, ReaderC], ignoreOrder: true);
         (await Server.CliAsync("EXISTS", _store.Keys.Queue)).Number.ShouldBe(0);
     }
 
@@ -258,7 +258,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
         (await _store.LeaveAsync(WriterA)).ShouldBeTrue();
         (await _store.LeaveAsync(WriterA)).ShouldBeFalse();
 
-        (await _store.HoldersAsync()).ShouldBe([WriterB]);
+        (await _store.GetHoldersAsync()).ShouldBe([WriterB]);
     }
 
     [Fact]
@@ -270,10 +270,10 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
             await Server.CliAsync("ZADD", _store.Keys.Queue, $"{reader}", PermitStore.Id("many", $"{reader}r"));
 
         await _store.ReleaseAsync(WriterA);
-        (await _store.HoldersAsync()).Length.ShouldBe(256);
+        (await _store.GetHoldersAsync()).Length.ShouldBe(256);
         await _store.PollAsync(PermitStore.Id("many", "300r"), joins: false);
 
-        (await _store.HoldersAsync()).Length.ShouldBe(300);
+        (await _store.GetHoldersAsync()).Length.ShouldBe(300);
     }
 
     [Fact]
@@ -281,11 +281,11 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     {
         await _store.AcquireAsync(WriterA);
         await _store.PollAsync(WriterB);
-        await Server.CliAsync("SET", _store.Counter, "foreign text");
+        await Server.CliAsync("SET", _store.CounterKey, "foreign text");
 
         (await _store.ReleaseAsync(WriterA)).ShouldBe(1);
 
-        (await _store.WaitersAsync()).ShouldBe([WriterB]);
+        (await _store.GetWaitersAsync()).ShouldBe([WriterB]);
     }
 
     [Theory]
@@ -302,7 +302,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
         (await _store.LeaveAsync(ReaderA)).ShouldBeFalse();
 
         (await Server.CliAsync("GET", _store.Keys.Lock)).Text.ShouldBe(value);
-        (await Server.KeysAsync(_store.Prefix)).ShouldBe([_store.Keys.Lock]);
+        (await Server.GetKeysAsync(_store.Prefix)).ShouldBe([_store.Keys.Lock]);
     }
 
     [Fact]

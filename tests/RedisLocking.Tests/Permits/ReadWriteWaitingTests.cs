@@ -35,12 +35,12 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
         var waiting = Enumerable.Range(0, 3).Select(_ => _c.Locks.ReadLock("catalog").AcquireAsync(LongWait).AsTask()).ToArray();
         await Server.UntilQueuedAsync(Key, entries: 4);
 
-        await _b.CutOffAsync();
+        await _b.DisconnectAsync();
         await Server.UntilUnsubscribedAsync(_b);
 
         var readers = await Task.WhenAll(waiting).WithTestTimeout();
         readers.ShouldAllBe(lease => lease.FencingToken > reader.FencingToken);
-        (await Server.QueueEntriesAsync(Key)).ShouldBeEmpty();
+        (await Server.GetQueueEntriesAsync(Key)).ShouldBeEmpty();
         foreach (var lease in readers)
             await lease.DisposeAsync();
     }
@@ -57,7 +57,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
         _b.Network.HoldReplies();
         var startedAt = TimeProvider.System.GetTimestamp();
         await reader.DisposeAsync();
-        await _b.CutOffAsync();
+        await _b.DisconnectAsync();
 
         await using var next = await waiting.WithTestTimeout();
         MeasureAndLog(startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(10));
@@ -169,7 +169,7 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
 
         foreach (var reader in waiting)
             await Should.ThrowAsync<LockUnavailableException>(() => reader.WithTestTimeout());
-        (await Server.QueueEntriesAsync(Key)).ShouldBeEmpty();
+        (await Server.GetQueueEntriesAsync(Key)).ShouldBeEmpty();
         holder.ThrowIfLost();
     }
 

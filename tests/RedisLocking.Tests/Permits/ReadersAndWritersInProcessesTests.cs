@@ -26,7 +26,7 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
         {
             await SendToAllAsync(workers, "acquire catalog 0 60000 read 8");
             var first = await Task.WhenAll(workers.Select(worker => ReadValuesAsync(worker, "granted ", times: 8)));
-            (await server.HoldersAsync(Key)).Count.ShouldBe(64);
+            (await server.GetHoldersAsync(Key)).Count.ShouldBe(64);
 
             var writing = peer.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.FromMinutes(5)).AsTask();
             await server.UntilQueuedAsync(Key);
@@ -36,12 +36,12 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
             await SendToAllAsync(workers, "release");
             var writer = await writing.WithTestTimeout();
 
-            (await server.HoldersAsync(Key)).ShouldBe([writer.LeaseId]);
+            (await server.GetHoldersAsync(Key)).ShouldBe([writer.LeaseId]);
             first.SelectMany(tokens => tokens).ShouldAllBe(token => FencingToken.Parse(token, provider: null) < writer.FencingToken);
             await writer.DisposeAsync();
             var later = await Task.WhenAll(workers.Select(ReadTokenAmongReleasesAsync));
             later.ShouldAllBe(token => token > writer.FencingToken);
-            (await server.HoldersAsync(Key)).Count.ShouldBe(Processes);
+            (await server.GetHoldersAsync(Key)).Count.ShouldBe(Processes);
         }
         finally
         {
@@ -56,10 +56,10 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
         var processes = await Task.WhenAll(Enumerable.Range(0, Processes).Select(_ => WorkerProcess.StartAsync(server)));
         var workers = await Task.WhenAll(
             processes.Select((process, index) =>
-                LoopingWorker.BeginAsync(process, "rw:catalog", seed: index * 100, TasksPerProcess, RunDuration, HoldTime, Ttl)));
+                LoopingWorker.StartLoopAsync(process, "rw:catalog", seed: index * 100, TasksPerProcess, RunDuration, HoldTime, Ttl)));
         try
         {
-            var histories = await Task.WhenAll(workers.Select(worker => worker.HistoryAsync()));
+            var histories = await Task.WhenAll(workers.Select(worker => worker.GetHistoryAsync()));
 
             var all = histories.SelectMany(history => history).ToArray();
             all.ShouldBeExclusive(held => held.IsWriter);
@@ -68,7 +68,7 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
             ShouldNotStarve(all);
             var readers = all.Where(held => !held.IsWriter).ToArray();
             var maxWait = all.Max(held => held.Waited);
-            output.WriteLine($"{all.Length - readers.Length} writers, {readers.Length} readers, {readers.MaxConcurrentHolders()} concurrently");
+            output.WriteLine($"{all.Length - readers.Length} writers, {readers.Length} readers, {readers.GetMaxConcurrentHolders()} concurrently");
             output.WriteLine($"longest wait {maxWait.TotalMilliseconds:0} ms");
             await server.UntilNothingIsLeftAsync();
         }

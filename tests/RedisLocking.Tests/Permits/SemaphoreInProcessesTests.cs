@@ -40,13 +40,13 @@ public sealed class SemaphoreInProcessesTests(ITestOutputHelper output)
             var killedAt = TimeProvider.System.GetTimestamp();
             await ShouldRecoverAllPermitsAsync(peer, killedAt);
 
-            var histories = await Task.WhenAll(killed.Concat(workers).Select(worker => worker.HistoryAsync()));
+            var histories = await Task.WhenAll(killed.Concat(workers).Select(worker => worker.GetHistoryAsync()));
             var all = histories.SelectMany(history => history).ToArray();
-            output.WriteLine($"{killed.Count} killed, {all.Length} leases, {all.MaxConcurrentHolders()} concurrently");
-            all.MaxConcurrentHolders().ShouldBeInRange(1, Permits);
+            output.WriteLine($"{killed.Count} killed, {all.Length} leases, {all.GetMaxConcurrentHolders()} concurrently");
+            all.GetMaxConcurrentHolders().ShouldBeInRange(1, Permits);
             all.Select(held => held.Token).ShouldBeUnique();
             await Eventually.BecomesTrueAsync(
-                async () => (await server.KeysAsync()) is ["locks:token"], "only the counter is left", TimeSpan.FromMinutes(1));
+                async () => (await server.GetKeysAsync()) is ["locks:token"], "only the counter is left", TimeSpan.FromMinutes(1));
         }
         finally
         {

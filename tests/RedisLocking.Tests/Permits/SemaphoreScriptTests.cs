@@ -33,7 +33,7 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
         var replies = await Task.WhenAll(Enumerable.Range(1, 10).Select(lease => _store.AcquireAsync(PermitId(lease, of: 3))));
 
         replies.Count(reply => reply > 0).ShouldBe(3);
-        (await _store.HoldersAsync()).Length.ShouldBe(3);
+        (await _store.GetHoldersAsync()).Length.ShouldBe(3);
     }
 
     [Theory]
@@ -72,7 +72,7 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
 
         (await _store.AcquireAsync(PermitId(3, of: 2))).ShouldBeGreaterThan(0);
 
-        (await _store.HoldersAsync()).ShouldBe([PermitId(2, of: 2), PermitId(3, of: 2)], ignoreOrder: true);
+        (await _store.GetHoldersAsync()).ShouldBe([PermitId(2, of: 2), PermitId(3, of: 2)], ignoreOrder: true);
     }
 
     [Fact]
@@ -95,8 +95,8 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
 
         (await _store.ReleaseAsync(PermitId(1, of: 2))).ShouldBe(2);
 
-        (await _store.HoldersAsync()).ShouldBe([PermitId(2, of: 2), PermitId(3, of: 2)], ignoreOrder: true);
-        (await _store.WaitersAsync()).ShouldBe([PermitId(4, of: 2), PermitId(5, of: 2)]);
+        (await _store.GetHoldersAsync()).ShouldBe([PermitId(2, of: 2), PermitId(3, of: 2)], ignoreOrder: true);
+        (await _store.GetWaitersAsync()).ShouldBe([PermitId(4, of: 2), PermitId(5, of: 2)]);
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
         (await _store.ReleaseAsync(PermitId(1, of: 2))).ShouldBe(1);
         (await _store.ReleaseAsync(PermitId(2, of: 2))).ShouldBe(1);
 
-        (await Server.KeysAsync(_store.Prefix)).ShouldBe([_store.Counter]);
+        (await Server.GetKeysAsync(_store.Prefix)).ShouldBe([_store.CounterKey]);
     }
 
     [Fact]
@@ -118,7 +118,7 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
 
         (await _store.LeaveAsync(PermitId(1, of: 2))).ShouldBeTrue();
 
-        (await Server.KeysAsync(_store.Prefix)).ShouldBe([_store.Counter]);
+        (await Server.GetKeysAsync(_store.Prefix)).ShouldBe([_store.CounterKey]);
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
 
         HasOtherPermitCount(await newer.AcquireAsync(PermitId(4, of: 1))).ShouldBeTrue();
 
-        (await _store.HoldersAsync()).Length.ShouldBe(3);
+        (await _store.GetHoldersAsync()).Length.ShouldBe(3);
         await _store.ReleaseAsync(PermitId(1, of: 3));
         HasOtherPermitCount(await _store.AcquireAsync(PermitId(5, of: 3))).ShouldBeTrue();
         await _store.ReleaseAsync(PermitId(2, of: 3));
@@ -151,7 +151,7 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
 
         reply.Status.ShouldBe(AcquireStatus.Granted);
         reply.HasOtherPermitCount.ShouldBeTrue();
-        (await _store.HoldersAsync()).Length.ShouldBe(3);
+        (await _store.GetHoldersAsync()).Length.ShouldBe(3);
     }
 
     [Fact]
@@ -166,7 +166,7 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
             reply => reply.Status.ShouldBe(AcquireStatus.QueuedNotSubscribed),
             reply => reply.HasOtherPermitCount.ShouldBeTrue());
 
-        (await _store.HoldersAsync()).ShouldBe([PermitId(1, of: 1)]);
+        (await _store.GetHoldersAsync()).ShouldBe([PermitId(1, of: 1)]);
     }
 
     [Fact]
@@ -179,7 +179,7 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
         (await Should.ThrowAsync<StoreFailure>(() => _store.PollAsync(PermitStore.Id("aaa", "1w")))).Message
             .ShouldBe("the lock is held as a semaphore and was asked for as a readers-writer lock: a name stands for one kind of lock");
 
-        (await _store.HoldersAsync()).ShouldBe([PermitId(1, of: 2)]);
+        (await _store.GetHoldersAsync()).ShouldBe([PermitId(1, of: 2)]);
     }
 
     private static string PermitId(int lease, int of) => PermitStore.Id("aaa", $"{lease}s{of}");

@@ -32,7 +32,7 @@ public sealed class SoleHolderTests(RedisServerFixture redis) : IAsyncLifetime
         (await Server.CliAsync("TYPE", _store.Keys.Lock)).Text.ShouldBe("string");
         (await _store.ReleaseAsync(id)).ShouldBe(1);
         (await _store.ReleaseAsync(id)).ShouldBe(0);
-        (await Server.KeysAsync(_store.Prefix)).ShouldBe([_store.Counter]);
+        (await Server.GetKeysAsync(_store.Prefix)).ShouldBe([_store.CounterKey]);
     }
 
     [Fact]
@@ -41,11 +41,11 @@ public sealed class SoleHolderTests(RedisServerFixture redis) : IAsyncLifetime
         await _store.AcquireAsync(ReaderA, ttl: 50_000);
         await _store.AcquireAsync(ReaderB, ttl: 9_000);
 
-        (await Server.LeftAsync(_store.Keys.Lock, ReaderA)).TotalMilliseconds.ShouldBeInRange(20_000, 50_000);
-        (await Server.LeftAsync(_store.Keys.Lock, ReaderB)).TotalMilliseconds.ShouldBeInRange(-1, 9_000);
+        (await Server.GetRemainingTtlAsync(_store.Keys.Lock, ReaderA)).TotalMilliseconds.ShouldBeInRange(20_000, 50_000);
+        (await Server.GetRemainingTtlAsync(_store.Keys.Lock, ReaderB)).TotalMilliseconds.ShouldBeInRange(-1, 9_000);
         (await _store.RenewAsync(ReaderA)).ShouldBe(1);
         (await _store.ReleaseAsync(ReaderA)).ShouldBe(1);
-        (await _store.HoldersAsync()).ShouldBe([ReaderB]);
+        (await _store.GetHoldersAsync()).ShouldBe([ReaderB]);
     }
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class SoleHolderTests(RedisServerFixture redis) : IAsyncLifetime
         (await Server.CliAsync("TYPE", _store.Keys.Lock)).Text.ShouldBe("zset");
         (await _store.RenewAsync(WriterA)).ShouldBe(1);
         (await _store.ReleaseAsync(WriterA)).ShouldBe(2);
-        (await _store.HoldersAsync()).ShouldBe([ReaderA]);
+        (await _store.GetHoldersAsync()).ShouldBe([ReaderA]);
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class SoleHolderTests(RedisServerFixture redis) : IAsyncLifetime
         (await _store.RenewAsync(ReaderB)).ShouldBe(0);
         (await _store.LeaveAsync(ReaderB)).ShouldBeFalse();
 
-        (await _store.HoldersAsync()).ShouldBe([ReaderA]);
+        (await _store.GetHoldersAsync()).ShouldBe([ReaderA]);
         (await _store.RenewAsync(ReaderA)).ShouldBe(1);
     }
 }

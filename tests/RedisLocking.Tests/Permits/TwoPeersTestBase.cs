@@ -63,5 +63,5 @@ public abstract class TwoPeersTestBase(RedisServerFixture redis) : IAsyncLifetim
     private protected void EndTurn() => Time.Advance(new RedisLockOptions().LocalPassBudget);
 
     private protected Task UntilFreeAsync() =>
-        Eventually.BecomesTrueAsync(async () => await Server.KeysAsync(Prefix) is [_], "only the token counter is left");
+        Eventually.BecomesTrueAsync(async () => await Server.GetKeysAsync(Prefix) is [_], "only the token counter is left");
 }

@@ -30,7 +30,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         using var cancellation = new CancellationTokenSource();
         _b.Network.HoldReplies();
         var upgrading = reader.TryUpgradeAsync(TimeSpan.Zero, cancellation.Token).AsTask();
-        await Eventually.BecomesTrueAsync(async () => (await Server.HoldersAsync(Key)) is [var only] && only != reader.LeaseId, "the upgrade is granted");
+        await Eventually.BecomesTrueAsync(async () => (await Server.GetHoldersAsync(Key)) is [var only] && only != reader.LeaseId, "the upgrade is granted");
 
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => upgrading.WithTestTimeout());
@@ -50,7 +50,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         await Should.ThrowAsync<OperationCanceledException>(() => upgrading.WithTestTimeout());
 
         await Server.UntilHeldAsAsync(Key, reader.LeaseId);
-        (await Server.LeftAsync(Key, reader.LeaseId))
+        (await Server.GetRemainingTtlAsync(Key, reader.LeaseId))
             .ShouldBeGreaterThan(TimeSpan.FromSeconds(5), "a TTL as short as the handoff window would expire while the reader holds the lock");
         _b.Network.PassReplies();
         await ShouldStillHoldReadLockAsync(reader);
@@ -113,7 +113,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         await _b.UntilJoinedAsync(kind: "write");
         _b.Network.HoldReplies();
         await other.DisposeAsync();
-        await Eventually.BecomesTrueAsync(async () => (await Server.HoldersAsync(Key)) is [var only] && only != reader.LeaseId, "the upgrade is granted");
+        await Eventually.BecomesTrueAsync(async () => (await Server.GetHoldersAsync(Key)) is [var only] && only != reader.LeaseId, "the upgrade is granted");
         return upgrading;
     }
 
@@ -126,7 +126,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         }
 
         reader.ThrowIfLost();
-        (await Server.HoldersAsync(Key)).ShouldBe([reader.LeaseId]);
+        (await Server.GetHoldersAsync(Key)).ShouldBe([reader.LeaseId]);
         (await _a.Locks.WriteLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         await (await AcquireReaderAsync(_a)).DisposeAsync();
         (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();

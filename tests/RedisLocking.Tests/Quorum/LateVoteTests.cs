@@ -50,9 +50,9 @@ public sealed class LateVoteTests
         await using var connection = RedisConnection.Create(redis.ConnectionString, clock, NullLogger.Instance);
         var server = new QuorumServer("one", connection, keys, host, TimeSpan.FromMinutes(1));
         await ReleaseAnotherAsync();
-        var call = new AwaitableCall(keys.ForLock("job"), id, new BatchedTerms(60_000, Tokens: 1));
+        var call = new AwaitableCall(keys.ForLock("job"), id, new BatchedTerms(60_000, TokenCount: 1));
         using var rejoin = new ServerRejoin([server], clock, holdOff: TimeSpan.FromMinutes(1));
-        var extension = new QuorumAcquire(call, [server, server, server], clock, extends: true, rejoin);
+        var extension = new QuorumAcquisition(call, [server, server, server], clock, isExtension: true, rejoin);
 
         extension.OnReply(new QuorumRequest(call, server, extension, QuorumRequestKind.Grant, id), reply: 1);
         extension.TimeOut();

@@ -134,10 +134,10 @@ public sealed class QuorumTests
         await servers.Servers[1].RestartAsync();
 
         var lease = await locks.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        (await servers.Servers[1].KeysAsync()).ShouldNotContain("locks:{order:43}");
+        (await servers.Servers[1].GetKeysAsync()).ShouldNotContain("locks:{order:43}");
         await lease.DisposeAsync();
 
-        await Eventually.BecomesTrueAsync(async () => (await servers.Servers[1].KeysAsync()).Contains("locks:token:member"), "the server is a member again");
+        await Eventually.BecomesTrueAsync(async () => (await servers.Servers[1].GetKeysAsync()).Contains("locks:token:member"), "the server is a member again");
         await using var after = await locks.Mutex("order:44").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         after.FencingToken.ShouldBeGreaterThan(before.FencingToken);
     }
@@ -163,7 +163,7 @@ public sealed class QuorumTests
     {
         foreach (var server in servers.Servers)
         {
-            if ((await server.KeysAsync()).Contains(key))
+            if ((await server.GetKeysAsync()).Contains(key))
                 return true;
         }
 

@@ -118,7 +118,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
         (await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithTestTimeout())).Message.ShouldContain("the provider was closed");
         _network.PassReplies();
         await closing.WithTestTimeout();
-        (await _servers.Primary.KeysAsync()).ShouldNotContain(Key);
+        (await _servers.Primary.GetKeysAsync()).ShouldNotContain(Key);
     }
 
     [Fact]

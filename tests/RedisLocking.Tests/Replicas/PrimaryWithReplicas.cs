@@ -36,9 +36,9 @@ internal sealed class PrimaryWithReplicas : IAsyncDisposable
     });
 
     /// <summary>Returns the number of times that the primary has executed a command.</summary>
-    public async Task<int> CallsAsync(string command)
+    public async Task<int> CountCallsAsync(string command)
     {
-        var statistics = RedisInfo.Fields(await Primary.CliAsync("INFO", "commandstats"));
+        var statistics = RedisInfo.ParseFields(await Primary.CliAsync("INFO", "commandstats"));
         if (!statistics.TryGetValue($"cmdstat_{command}", out var counts))
             return 0;
         return int.Parse(counts.Split(',')[0]["calls=".Length..], CultureInfo.InvariantCulture);
@@ -46,7 +46,7 @@ internal sealed class PrimaryWithReplicas : IAsyncDisposable
 
     /// <summary>Waits until no lock is held, waited for, or being released.</summary>
     public Task UntilNoLockIsLeftAsync() => Eventually.BecomesTrueAsync(
-        async () => (await Primary.KeysAsync()).All(key => key is "locks:token" or "locks:acks"), "no lock is left");
+        async () => (await Primary.GetKeysAsync()).All(key => key is "locks:token" or "locks:acks"), "no lock is left");
 
     /// <summary>Waits until both replicas acknowledge a write.</summary>
     public Task UntilReplicasFollowAsync() => Eventually.BecomesTrueAsync(

@@ -45,7 +45,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
         var call = locks.Job("report", new() { Lease = new() { Ttl = LongDuration } }).RunOnceAsync(DateTimeOffset.UnixEpoch.AddSeconds(7), async (_, _) =>
         {
             _servers.Replicas[1].Pause();
-            Volatile.Write(ref waits, await _servers.CallsAsync("wait"));
+            Volatile.Write(ref waits, await _servers.CountCallsAsync("wait"));
         });
         await Eventually.BecomesTrueAsync(
             async () =>
@@ -55,7 +55,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
                 var before = Volatile.Read(ref waits);
                 if (before <= 0)
                     return false;
-                return await _servers.CallsAsync("wait") >= before + 2;
+                return await _servers.CountCallsAsync("wait") >= before + 2;
             },
             "the acknowledgment is retried");
         call.IsCompleted.ShouldBeFalse();
@@ -182,7 +182,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
                 await (await _locks.Mutex($"order:{worker}").AcquireAsync(TimeSpan.Zero)).DisposeAsync();
         })).WithTestTimeout();
 
-        (await _servers.CallsAsync("wait")).ShouldBeInRange(1, workers * roundsPerWorker / 4);
+        (await _servers.CountCallsAsync("wait")).ShouldBeInRange(1, workers * roundsPerWorker / 4);
     }
 
     [Fact]
@@ -190,7 +190,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     {
         const int waiters = 100;
         var holder = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var before = await _servers.CallsAsync("wait");
+        var before = await _servers.CountCallsAsync("wait");
         var waiting = Enumerable.Range(0, waiters)
             .Select(async _ => await (await _locks.Mutex("order:42").AcquireAsync(LongDuration)).DisposeAsync())
             .ToArray();
@@ -198,19 +198,19 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
         await holder.DisposeAsync();
 
         await Task.WhenAll(waiting).WithTestTimeout();
-        (await _servers.CallsAsync("wait")).ShouldBe(before);
+        (await _servers.CountCallsAsync("wait")).ShouldBe(before);
     }
 
     [Fact]
     public async Task Without_ReplicaAcks_no_WAIT_is_sent_and_no_extra_key_is_written()
     {
         await using var locks = Providers.Open(_servers.Primary);
-        var before = await _servers.CallsAsync("wait");
+        var before = await _servers.CountCallsAsync("wait");
 
         await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
 
-        (await _servers.CallsAsync("wait")).ShouldBe(before);
-        (await _servers.Primary.KeysAsync()).ShouldBe(["locks:token"]);
+        (await _servers.CountCallsAsync("wait")).ShouldBe(before);
+        (await _servers.Primary.GetKeysAsync()).ShouldBe(["locks:token"]);
     }
 
     private RedisLockProvider OpenWithReplicaTimeout(int milliseconds) =>

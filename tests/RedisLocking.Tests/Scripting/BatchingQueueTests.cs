@@ -31,7 +31,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
         leases.ShouldAllBe(lease => lease != null);
         leases.Select(lease => lease!.FencingToken).ShouldBeUnique();
         leases.Select(lease => lease!.LeaseId).ShouldBeUnique();
-        (await Server.KeysAsync()).Length.ShouldBe(Count + 1);
+        (await Server.GetKeysAsync()).Length.ShouldBe(Count + 1);
 
         _peer.Network.HoldReplies();
         var releases = leases.Select(lease => lease!.ReleaseAsync().AsTask()).ToArray();
@@ -40,7 +40,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
         (await Task.WhenAll(releases).WithTestTimeout()).ShouldAllBe(wasHeld => wasHeld);
         GetMaxBatchSize("release").ShouldBe(64);
         (_peer.Network.ScriptCalls - before).ShouldBeLessThan(Count / 2);
-        (await Server.KeysAsync()).ShouldBe(["locks:token"]);
+        (await Server.GetKeysAsync()).ShouldBe(["locks:token"]);
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
         var leases = await Task.WhenAll(acquires.Where((_, index) => index is not (BatchedIndex or 70))).WithTestTimeout();
         leases.ShouldAllBe(lease => lease != null);
         await ReleaseAsync(leases);
-        (await Server.KeysAsync()).ShouldBe(["locks:token", BatchedKey, "locks:{n70}"]);
+        (await Server.GetKeysAsync()).ShouldBe(["locks:token", BatchedKey, "locks:{n70}"]);
     }
 
     [Fact]
@@ -81,14 +81,14 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
         using var cancellation = new CancellationTokenSource();
         var acquires = await StartBatchedAcquiresAsync(canceled: (BatchedIndex, cancellation.Token), run: async () =>
         {
-            await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()).Contains(BatchedKey), "the call has run");
+            await Eventually.BecomesTrueAsync(async () => (await Server.GetKeysAsync()).Contains(BatchedKey), "the call has run");
             await cancellation.CancelAsync();
         });
 
         await Should.ThrowAsync<OperationCanceledException>(() => acquires[BatchedIndex].WithTestTimeout());
         var leases = await Task.WhenAll(acquires.Where((_, index) => index != BatchedIndex)).WithTestTimeout();
         leases.ShouldAllBe(lease => lease != null);
-        await Eventually.BecomesTrueAsync(async () => !(await Server.KeysAsync()).Contains(BatchedKey), "the canceled acquire was released");
+        await Eventually.BecomesTrueAsync(async () => !(await Server.GetKeysAsync()).Contains(BatchedKey), "the canceled acquire was released");
         await Eventually.BecomesTrueAsync(() => _peer.Locks.SweepCount == 0, "no sweep is pending");
         foreach (var lease in leases)
             lease!.ThrowIfLost();
@@ -107,7 +107,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
         _peer.Network.PassReplies();
 
         (await Task.WhenAll(releases).WithTestTimeout()).ShouldAllBe(wasHeld => wasHeld);
-        (await Server.KeysAsync()).ShouldBe(["locks:token", BatchedKey + ":queue"]);
+        (await Server.GetKeysAsync()).ShouldBe(["locks:token", BatchedKey + ":queue"]);
     }
 
     [Fact]
@@ -142,7 +142,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
             })
             .ToArray();
 
-        await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()).Contains("locks:{n0}"), "the first call has run");
+        await Eventually.BecomesTrueAsync(async () => (await Server.GetKeysAsync()).Contains("locks:{n0}"), "the first call has run");
         _peer.Network.HoldRequests();
         _peer.Network.PassReplies();
         await Eventually.BecomesTrueAsync(() => GetMaxBatchSize("acquire") == 64, "64 locks are sent in one call");

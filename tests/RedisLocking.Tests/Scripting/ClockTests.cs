@@ -35,7 +35,7 @@ public sealed class ClockTests : IAsyncLifetime
         var now = await connection.SendAsync("EVAL", RedisScript.Load("Scripting/clock.lua").Text + "\nreturn clock_ms()", "1", key);
 
         now.Number.ShouldBeInRange(before, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        (await Server.KeysAsync()).ShouldBeEmpty();
+        (await Server.GetKeysAsync()).ShouldBeEmpty();
     }
 
     [Fact]

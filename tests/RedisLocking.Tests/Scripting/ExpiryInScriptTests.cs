@@ -19,11 +19,11 @@ public sealed class ExpiryInScriptTests(RedisServerFixture redis)
 
     [Fact]
     public Task Acquire_script_leaves_a_valid_lock_when_the_key_expires_at_any_step() =>
-        ExpireAtEachStepAsync(MutexScripts.All.Acquire.Text, [CounterKey, LockKey], [Ttl, "2", Caller]);
+        ExpireAtEachStepAsync(MutexScripts.Default.Acquire.Text, [CounterKey, LockKey], [Ttl, "2", Caller]);
 
     [Fact]
     public Task Poll_script_leaves_a_valid_lock_when_the_key_expires_at_any_step() => ExpireAtEachStepAsync(
-        MutexScripts.All.Poll.Text, [LockKey, $"{LockKey}:queue", CounterKey], [Caller, Ttl, "1", "1", Ttl, $"{_prefix}:wake:", Ttl, "0"]);
+        MutexScripts.Default.Poll.Text, [LockKey, $"{LockKey}:queue", CounterKey], [Caller, Ttl, "1", "1", Ttl, $"{_prefix}:wake:", Ttl, "0"]);
 
     [Fact]
     public Task Pin_script_leaves_a_valid_lock_when_the_key_expires_at_any_step() => ExpireAtEachStepAsync(MutexScripts.Pin.Text, [LockKey], [Holder, Ttl]);

@@ -29,7 +29,7 @@ public sealed class FlushTests
         for (var call = 0; call < 5; call++)
             calls.Add(await StartAcquireAsync($"order:{call}"));
 
-        (await server.KeysAsync()).ShouldContain("locks:{order:4}");
+        (await server.GetKeysAsync()).ShouldContain("locks:{order:4}");
         peer.Network.PassReplies();
         leases.AddRange(await Task.WhenAll(calls).WithTestTimeout());
         foreach (var lease in leases)

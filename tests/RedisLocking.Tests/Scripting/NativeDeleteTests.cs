@@ -220,7 +220,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         (await lease.ReleaseAsync()).ShouldBeFalse();
 
         _delete.Calls.ShouldBe(calls + 1);
-        (await redis.Server.KeysAsync(_prefix)).ShouldContain(Key);
+        (await redis.Server.GetKeysAsync(_prefix)).ShouldContain(Key);
     }
 
     [Fact]
@@ -234,7 +234,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         await Should.ThrowAsync<LockUnavailableException>(() => lease.ReleaseAsync().WithTestTimeout());
 
         await cut.WithTestTimeout();
-        (await redis.Server.KeysAsync(_prefix)).ShouldNotContain(Key);
+        (await redis.Server.GetKeysAsync(_prefix)).ShouldNotContain(Key);
     }
 
     [Fact]
@@ -253,7 +253,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
             _delete.Calls.ShouldBe(calls + 1);
         }
 
-        (await redis.Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
+        (await redis.Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
     }
 
     [Fact]

@@ -72,7 +72,7 @@ public sealed class ScriptLineTests
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--rename-command", "PTTL", "RENAMED"] });
         await using var locks = new RedisLockProvider(
             new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
-        await server.CliAsync("SCRIPT", "LOAD", MutexScripts.All.Acquire.Text);
+        await server.CliAsync("SCRIPT", "LOAD", MutexScripts.Default.Acquire.Text);
         await server.CliAsync("SET", "locks:{job}", "v1/other/1");
 
         var failure = await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("job").TryAcquireAsync(TimeSpan.Zero).WithTestTimeout());

@@ -71,7 +71,7 @@ public sealed class ServerErrorsTests
     [InlineData(
         "ERR Error running script (call to f_HASH): @user_script:LINE: @user_script: LINE: The user executing the script can't run this command or subcommand")]
     public void Permission_error_identifies_the_missing_permission(string reply) =>
-        ServerErrors.ToFailure(CreateServerError(WithScriptLocation(reply, MutexScripts.All.Release, "redis.call('ZPOPMIN'")))
+        ServerErrors.ToFailure(CreateServerError(WithScriptLocation(reply, MutexScripts.Default.Release, "redis.call('ZPOPMIN'")))
             .Message.ShouldStartWith("the Redis user lacks a permission, +zpopmin (docs/redis.md");
 
     [Fact]

@@ -27,7 +27,7 @@ public sealed class SlotProbeTests
         await AcquireAndReleaseAsync(libraryManaged, NameInCounterSlot);
         await AcquireAndReleaseAsync(applicationManaged, NameInCounterSlot);
 
-        (await redis.Primaries[0].KeysAsync()).ShouldBe([SlotCounterKey]);
+        (await redis.Primaries[0].GetKeysAsync()).ShouldBe([SlotCounterKey]);
     }
 
     [Fact]
@@ -40,7 +40,7 @@ public sealed class SlotProbeTests
 
         await AcquireAndReleaseAsync(locks, "order:42");
 
-        (await redis.Server.KeysAsync()).ShouldBe([CounterKey]);
+        (await redis.Server.GetKeysAsync()).ShouldBe([CounterKey]);
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class SlotProbeTests
         network.DropConnections();
         (await AcquireAndReleaseAsync(locks, "order:42")).ShouldBeGreaterThan(held.FencingToken);
         await AcquireAndReleaseAsync(locks, NameInCounterSlot);
-        (await server.KeysAsync()).ShouldContain(SlotCounterKey);
+        (await server.GetKeysAsync()).ShouldContain(SlotCounterKey);
 
         await server.CliAsync("DEL", CounterKey);
         network.ServerPort = server.Port;
@@ -80,7 +80,7 @@ public sealed class SlotProbeTests
             async () =>
             {
                 await AcquireAndReleaseAsync(locks, "order:42");
-                return (await server.KeysAsync()).Contains(CounterKey);
+                return (await server.GetKeysAsync()).Contains(CounterKey);
             },
             "the counter of a single server is used again");
         (await held.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
@@ -122,7 +122,7 @@ public sealed class SlotProbeTests
         (await Should.ThrowAsync<LockUnavailableException>(() => AcquireAndReleaseAsync(locks, "order:42"))).Message.ShouldSatisfyAllConditions(
             message => message.ShouldContain("single slot"), message => message.ShouldContain("twemproxy is not supported"));
 
-        (await server.KeysAsync()).ShouldBeEmpty();
+        (await server.GetKeysAsync()).ShouldBeEmpty();
     }
 
     [Fact]

@@ -17,15 +17,15 @@ public sealed class UndeclaredKeyTests
     [Fact]
     public void Undeclared_keys_flag_is_the_first_line_and_frequent_scripts_omit_it()
     {
-        MutexScripts.All.Poll.Text.ShouldStartWith(UndeclaredKeysFlag);
+        MutexScripts.Default.Poll.Text.ShouldStartWith(UndeclaredKeysFlag);
         MutexScripts.For(holdOff: TimeSpan.FromSeconds(5)).Acquire.Text.ShouldStartWith(UndeclaredKeysFlag);
-        foreach (var scripts in new[] { MutexScripts.All, PermitScripts.All })
+        foreach (var scripts in new[] { MutexScripts.Default, PermitScripts.Default })
         {
             foreach (var script in new[] { scripts.Acquire, scripts.Release, scripts.Renew })
                 script.Text.ShouldNotContain(UndeclaredKeysFlag);
         }
 
-        MutexScripts.All.Acquire.Flagged!.Text.ShouldBe(UndeclaredKeysFlag + MutexScripts.All.Acquire.Text);
+        MutexScripts.Default.Acquire.Flagged!.Text.ShouldBe(UndeclaredKeysFlag + MutexScripts.Default.Acquire.Text);
     }
 
     [Fact]

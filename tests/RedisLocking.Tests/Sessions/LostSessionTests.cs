@@ -61,7 +61,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
         next.FencingToken.ShouldBeGreaterThan(leases[7].FencingToken);
         (await session.CloseAsync().WithTestTimeout()).ShouldBeFalse();
         next.ThrowIfLost();
-        (await Server.KeysAsync()).ShouldBe(["locks:token", "locks:{order:7}"]);
+        (await Server.GetKeysAsync()).ShouldBe(["locks:token", "locks:{order:7}"]);
     }
 
     [Fact]
@@ -83,11 +83,11 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     {
         var session = await _here.Locks.OpenSessionAsync(ShortTtl).AsTask().WithTestTimeout();
         var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var key = await Server.SessionKeyAsync();
+        var key = await Server.GetSessionKeyAsync();
 
         var late = _here.Network.DetainNextRequestContaining(key);
         await late.Caught.WithTestTimeout();
-        await _here.CutOffAsync();
+        await _here.DisconnectAsync();
         await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", key)).Number == 0, "the session has expired");
         await using var next = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await late.DeliverAsync().WithTestTimeout();
@@ -105,7 +105,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
         var holder = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var unreachableWaiter = session.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
         await Server.UntilQueuedAsync("locks:{order:42}");
-        var key = await Server.SessionKeyAsync();
+        var key = await Server.GetSessionKeyAsync();
         await using var third = await Peer.OpenAsync(Server);
         var next = third.Locks.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
         await Server.UntilQueuedAsync("locks:{order:42}", entries: 2);
@@ -188,7 +188,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
         (await _here.Locks.Mutex("order:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         lease.ThrowIfLost();
         (await session.CloseAsync().WithTestTimeout()).ShouldBeTrue();
-        await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()) is ["locks:token"], "only the counter is left");
+        await Eventually.BecomesTrueAsync(async () => (await Server.GetKeysAsync()) is ["locks:token"], "only the counter is left");
     }
 
     [Fact]
@@ -196,7 +196,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     {
         var session = await _here.Locks.OpenSessionAsync(LongDuration).AsTask().WithTestTimeout();
         var leases = await AcquireAsync(session, count: 300);
-        await _here.CutOffAsync();
+        await _here.DisconnectAsync();
 
         await Should.ThrowAsync<LockUnavailableException>(() => session.CloseAsync().WithTestTimeout());
         foreach (var lease in leases)

@@ -141,7 +141,7 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
         Should.Throw<LockLostException>(_orphan.ThrowIfLost).Message.ShouldContain("its session is over");
         (await Server.CliAsync("EXISTS", $"{_prefix}:{{order:43}}", $"{_prefix}:{{order:43}}:queue")).Number.ShouldBe(0);
         (await _session.CloseAsync().WithTestTimeout()).ShouldBeFalse();
-        (await Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
+        (await Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
     }
 
     [Fact]
@@ -165,7 +165,7 @@ public sealed class OrphanTests(RedisServerFixture redis) : IAsyncLifetime
         var key = $"{_prefix}:{{order:43}}";
 
         // Simulate an abandoned queue entry whose process is gone and never subscribed.
-        var sessionId = (await Server.SessionKeyAsync(_prefix)).Split(':')[^1];
+        var sessionId = (await Server.GetSessionKeyAsync(_prefix)).Split(':')[^1];
         await Server.CliAsync("ZADD", $"{key}:queue", "1", $"v1/other/1/zzz/7@{sessionId}");
         var next = _locks.Mutex("order:43").AcquireAsync(LongDuration).AsTask();
         await Server.UntilQueuedAsync(key, entries: 2);

@@ -6,13 +6,13 @@ namespace RedisLocking.Tests.Sessions;
 internal static class SessionKeys
 {
     /// <summary>Returns the key of the only session.</summary>
-    public static async Task<string> SessionKeyAsync(this RedisServer server, string prefix = "locks") =>
+    public static async Task<string> GetSessionKeyAsync(this RedisServer server, string prefix = "locks") =>
         (await server.CliAsync("KEYS", $"{prefix}:session:*")).Texts.ShouldHaveSingleItem()!;
 
     /// <summary>Deletes the only session. Its process detects the loss at the next renewal or acquire.</summary>
     public static async Task DeleteSessionAsync(this RedisServer server, string prefix = "locks")
     {
-        var key = await server.SessionKeyAsync(prefix);
+        var key = await server.GetSessionKeyAsync(prefix);
         (await server.CliAsync("DEL", key)).Number.ShouldBe(1);
     }
 }

@@ -49,7 +49,7 @@ public sealed class SessionProcessTests(ITestOutputHelper output)
             await last[number].DisposeAsync();
         }
 
-        await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()) is ["locks:token"], "only the counter is left");
+        await Eventually.BecomesTrueAsync(async () => (await server.GetKeysAsync()) is ["locks:token"], "only the counter is left");
     }
 
     [Fact]

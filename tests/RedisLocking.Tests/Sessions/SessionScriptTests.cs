@@ -38,7 +38,7 @@ public sealed class SessionScriptTests : IAsyncLifetime
         _host = new LeaseHost(_clock, _metrics, NullLogger.Instance);
         var keySpace = new KeySpace(_prefix);
         _runner = new ScriptRunner(_connection, keySpace, _clock);
-        _plainStore = new LockStore(MutexScripts.All, _runner, _host, TestTimeouts.ServerCall);
+        _plainStore = new LockStore(MutexScripts.Default, _runner, _host, TestTimeouts.ServerCall);
         _sessionStore = new LockStore(SessionScripts.All, _runner, _host, TestTimeouts.ServerCall, session: GetSessionKey(LocalId));
         _keys = keySpace.ForLock("order:42");
     }
@@ -119,7 +119,7 @@ public sealed class SessionScriptTests : IAsyncLifetime
     {
         (await Should.ThrowAsync<StoreFailure>(() => PollAsync(_sessionStore, LocalId))).IsSessionOver.ShouldBeTrue();
 
-        (await Server.KeysAsync(_prefix)).ShouldBeEmpty();
+        (await Server.GetKeysAsync(_prefix)).ShouldBeEmpty();
     }
 
     [Fact]

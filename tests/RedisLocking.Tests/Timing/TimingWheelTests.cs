@@ -139,7 +139,7 @@ public sealed class TimingWheelTests : IDisposable
             _wheel.Schedule(entry, TimeSpan.FromMilliseconds(20));
         _wheel.Cancel(entries[1]);
 
-        _wheel.Entries().ShouldBe([entries[0], entries[2]], ignoreOrder: true);
+        _wheel.GetEntries().ShouldBe([entries[0], entries[2]], ignoreOrder: true);
     }
 
     [Fact]

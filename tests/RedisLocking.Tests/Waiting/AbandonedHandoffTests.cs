@@ -124,11 +124,11 @@ public sealed class AbandonedHandoffTests : DedicatedRedisTestBase
         using var cancellation = new CancellationTokenSource();
         var leaving = _c.Locks.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
         await Server.UntilQueuedAsync(Key);
-        await _c.CutOffAsync();
+        await _c.DisconnectAsync();
 
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithTestTimeout());
-        (await Server.QueueEntriesAsync(Key)).Count.ShouldBe(1);
+        (await Server.GetQueueEntriesAsync(Key)).Count.ShouldBe(1);
         _c.Network.AcceptConnections();
 
         await Server.UntilQueuedAsync(Key, entries: 0);
@@ -160,6 +160,6 @@ public sealed class AbandonedHandoffTests : DedicatedRedisTestBase
         await Eventually.BecomesTrueAsync(() => _b.Locks.SweepCount == 0, "no sweep is pending");
         lease.ThrowIfLost();
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
-        (await Server.KeysAsync()).ShouldBe(["locks:token"]);
+        (await Server.GetKeysAsync()).ShouldBe(["locks:token"]);
     }
 }

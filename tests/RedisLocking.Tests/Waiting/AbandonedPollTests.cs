@@ -51,7 +51,7 @@ public sealed class AbandonedPollTests : DedicatedRedisTestBase
 
         // Load only the leave script, so that the join fails with NOSCRIPT and must be resent.
         await Server.CliAsync("SCRIPT", "FLUSH");
-        await Server.CliAsync("SCRIPT", "LOAD", MutexScripts.All.Leave.Text);
+        await Server.CliAsync("SCRIPT", "LOAD", MutexScripts.Default.Leave.Text);
         _b.Network.HoldReplies();
         var before = _b.Network.ScriptCalls;
         _time.Advance(TimeSpan.FromMinutes(10));
@@ -62,7 +62,7 @@ public sealed class AbandonedPollTests : DedicatedRedisTestBase
         await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
         await Eventually.BecomesTrueAsync(() => _b.Network.ScriptCalls > before, "the leave was sent before the join ran");
 
-        var scriptsRun = await Server.ScriptsRunAsync();
+        var scriptsRun = await Server.CountScriptsRunAsync();
         _b.Network.PassReplies();
 
         await Server.UntilScriptRunAsync(scriptsRun);
@@ -78,7 +78,7 @@ public sealed class AbandonedPollTests : DedicatedRedisTestBase
         await Server.CliAsync("SET", Key, id, "PX", "600000");
 
         await Server.CliAsync(
-            "EVAL", MutexScripts.All.Poll.Text, "3", Key, $"{Key}:queue", "locks:token", id, "60000", "1", "0", "1000", "locks:wake:", "30000");
+            "EVAL", MutexScripts.Default.Poll.Text, "3", Key, $"{Key}:queue", "locks:token", id, "60000", "1", "0", "1000", "locks:wake:", "30000");
 
         (await Server.CliAsync("PTTL", Key)).Number.ShouldBeInRange(1, 60_000);
     }

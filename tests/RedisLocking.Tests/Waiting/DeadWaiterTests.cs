@@ -28,16 +28,16 @@ public sealed class DeadWaiterTests(ITestOutputHelper output)
         await b.UntilJoinedAsync();
         var next = c.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         var entries = await server.UntilQueuedAsync(Key, entries: 2);
-        await b.CutOffAsync();
+        await b.DisconnectAsync();
         await server.UntilUnsubscribedAsync(b);
 
         await holder.DisposeAsync();
         await using var lease = await next.WithTestTimeout();
 
         // C's clock is frozen, so C would never have detected the end of the dead waiter's handoff window.
-        c.HandOffs("remote").ShouldBe(1);
+        c.CountHandoffs("remote").ShouldBe(1);
         lease.LeaseId.ShouldBe(entries[1]);
-        (await server.QueueEntriesAsync(Key)).ShouldBeEmpty();
+        (await server.GetQueueEntriesAsync(Key)).ShouldBeEmpty();
     }
 
     [Fact]
@@ -49,12 +49,12 @@ public sealed class DeadWaiterTests(ITestOutputHelper output)
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         _ = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await b.UntilJoinedAsync();
-        await b.CutOffAsync();
+        await b.DisconnectAsync();
         await server.UntilUnsubscribedAsync(b);
 
         (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
-        (await server.KeysAsync()).ShouldBe(["locks:token"]);
+        (await server.GetKeysAsync()).ShouldBe(["locks:token"]);
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class DeadWaiterTests(ITestOutputHelper output)
         b.Network.HoldReplies();
         var startedAt = TimeProvider.System.GetTimestamp();
         await holder.DisposeAsync();
-        await b.CutOffAsync();
+        await b.DisconnectAsync();
         await using var lease = await next.WithTestTimeout();
 
         var waited = TimeProvider.System.GetElapsedTime(startedAt);

@@ -34,7 +34,7 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
         await using var peer = await Peer.OpenAsync(Server, _prefix);
         await using var next = await Peer.OpenAsync(Server, _prefix);
         var key = $"{_prefix}:{{order:42}}";
-        var id = $"v1/x/1/{peer.Random}/999";
+        var id = $"v1/x/1/{peer.ProviderId}/999";
         await Server.CliAsync("SET", key, id, "PX", "60000");
         var waiting = next.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await Server.UntilQueuedAsync(key);
@@ -52,7 +52,7 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
         await using var holder = await peer.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var key = $"{_prefix}:{{order:42}}";
 
-        (await Server.CliAsync("PUBLISH", peer.WakeChannel, $"v1 5 1000 v1/x/1/{peer.Random}/999 {key}")).Number.ShouldBe(1);
+        (await Server.CliAsync("PUBLISH", peer.WakeChannel, $"v1 5 1000 v1/x/1/{peer.ProviderId}/999 {key}")).Number.ShouldBe(1);
         await ShouldReleaseUnexpectedHandoffAsync(peer);
 
         (await Server.CliAsync("GET", key)).Text.ShouldBe(holder.LeaseId);
@@ -76,7 +76,7 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
     public async Task Malformed_handoff_message_is_ignored(string message)
     {
         await using var peer = await Peer.OpenAsync(Server, _prefix);
-        var id = $"v1/x/1/{peer.Random}/998";
+        var id = $"v1/x/1/{peer.ProviderId}/998";
         var key = $"{_prefix}:{{order:42}}";
         await Server.CliAsync("SET", key, id, "PX", "60000");
         message = message.Replace("ID", id).Replace("KEY", key).Replace("PREFIX", _prefix);
@@ -98,7 +98,7 @@ public sealed class ForeignMessageTests(RedisServerFixture redis)
 
     private async Task<string> SendHandoffAsync(Peer peer, string key)
     {
-        var id = $"v1/x/1/{peer.Random}/999";
+        var id = $"v1/x/1/{peer.ProviderId}/999";
         await Server.CliAsync("SET", key, id, "PX", "60000");
         (await Server.CliAsync("PUBLISH", peer.WakeChannel, $"v1 5 1000 {id} {key}")).Number.ShouldBe(1);
         return id;

@@ -28,7 +28,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
         (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
         await using var lease = await waiting.WithTestTimeout();
-        b.HandOffs("remote").ShouldBe(1);
+        b.CountHandoffs("remote").ShouldBe(1);
         lease.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
         (await Server.CliAsync("GET", Key)).Text.ShouldBe(lease.LeaseId);
         (await Server.CliAsync("PTTL", Key)).Number.ShouldBeGreaterThan(5_000);
@@ -47,7 +47,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
         (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
         await using var lease = await waiting.WithTestTimeout();
-        b.HandOffs("remote").ShouldBe(1);
+        b.CountHandoffs("remote").ShouldBe(1);
 
         static void WithChannelPrefix(RedisLockOptions options) => options.ConnectionString += ",channelPrefix=shop:";
     }
@@ -118,7 +118,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
 
             served.Select(turn => turn.Peer).ShouldBe([1, 2, 3, 4]);
             served.Select(turn => turn.Token).ShouldBeInOrder(SortDirection.Ascending);
-            (await Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
+            (await Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
 
             async Task WaitAndLeaveAsync(int peer)
             {
@@ -149,7 +149,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
 
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => first.WithTestTimeout());
-        (await Server.QueueEntriesAsync(Key)).ShouldBe(entries);
+        (await Server.GetQueueEntriesAsync(Key)).ShouldBe(entries);
         await holder.DisposeAsync();
 
         var inherited = await nextLocal.WithTestTimeout();
@@ -174,9 +174,9 @@ public sealed class HandOffTests(RedisServerFixture redis)
         await cancellation.CancelAsync();
 
         await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
-        await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync(_prefix)).Length == 2, "the queue is gone");
+        await Eventually.BecomesTrueAsync(async () => (await Server.GetKeysAsync(_prefix)).Length == 2, "the queue is gone");
         (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
-        (await Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
+        (await Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
     }
 
     private Task<Peer> OpenAsync() => Peer.OpenAsync(Server, _prefix);

@@ -12,13 +12,13 @@ public sealed class HandedLeaseTests : LostReplyTestBase
 
     [Theory]
     [Tier.System]
-    [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
+    [MemberData(nameof(LockKindData.All), MemberType = typeof(LockKindData))]
     public async Task Pause_right_after_a_handoff_does_not_lose_the_lease(string kind)
     {
         var time = new ManualTime();
         await using var next = await Peer.OpenAsync(Server, configure: options => options.Ttl = Ttl, time: time);
-        var holder = await Others.Locks.ConflictingLock(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = next.Locks.LockAs(kind, "job").AcquireAsync(Ttl).AsTask();
+        var holder = await Others.Locks.CreateConflictingLock(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var waiting = next.Locks.CreateLock(kind, "job").AcquireAsync(Ttl).AsTask();
         await Server.UntilQueuedAsync(Key);
         await holder.DisposeAsync();
         var lease = await waiting.WithTestTimeout();
@@ -38,17 +38,17 @@ public sealed class HandedLeaseTests : LostReplyTestBase
     public async Task Waiter_that_missed_its_turn_rejoins_at_the_head_of_the_queue(string kind)
     {
         await using var last = await Peer.OpenAsync(Server);
-        var holder = await Others.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var slow = Peer.Locks.LockAs(kind, "job").AcquireAsync(Ttl).AsTask();
+        var holder = await Others.Locks.CreateLock(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var slow = Peer.Locks.CreateLock(kind, "job").AcquireAsync(Ttl).AsTask();
         await Peer.UntilJoinedAsync(kind: kind == "permit" ? "semaphore" : kind);
         var id = (await Server.UntilQueuedAsync(Key))[0];
-        var behind = last.Locks.LockAs(kind, "job").AcquireAsync(Ttl).AsTask();
+        var behind = last.Locks.CreateLock(kind, "job").AcquireAsync(Ttl).AsTask();
         await Server.UntilQueuedAsync(Key, entries: 2);
 
         // Simulate an expired handoff window, after which the lock has gone to the next waiter.
         await Server.CliAsync("ZREM", $"{Key}:queue", id);
 
-        (await Server.UntilQueuedAsync(Key, entries: 2))[0].ShouldContain(Peer.Random);
+        (await Server.UntilQueuedAsync(Key, entries: 2))[0].ShouldContain(Peer.ProviderId);
         await holder.DisposeAsync();
         await Task.WhenAll(new[] { slow, behind }.Select(async waiting => await (await waiting).DisposeAsync())).WithTestTimeout();
     }
@@ -74,6 +74,6 @@ public sealed class HandedLeaseTests : LostReplyTestBase
         await lease.DisposeAsync();
 
         await using var next = (RedisLease)await second.WithTestTimeout();
-        (next.Entry.ExpiresAt - next.GrantedAt).ShouldBe(maxHold - LeaseClock.Margin(maxHold));
+        (next.Entry.ExpiresAt - next.GrantedAt).ShouldBe(maxHold - LeaseClock.GetMargin(maxHold));
     }
 }

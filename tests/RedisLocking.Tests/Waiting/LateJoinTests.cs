@@ -32,7 +32,7 @@ public sealed class LateJoinTests : DedicatedRedisTestBase
         await Server.UntilQueuedAsync(Key);
         await holder.DisposeAsync();
         await (await waiting.WithTestTimeout()).DisposeAsync();
-        (await Server.KeysAsync()).ShouldBe(["locks:token"]);
+        (await Server.GetKeysAsync()).ShouldBe(["locks:token"]);
 
         await ShouldAcquireAndBeSweptAsync(late);
     }
@@ -78,7 +78,7 @@ public sealed class LateJoinTests : DedicatedRedisTestBase
 
         // A token was issued, so the late join acquired the lock. Its TTL is an hour, so only the sweep can free it.
         (await GetLastTokenAsync()).ShouldBeGreaterThan(before);
-        await Eventually.BecomesTrueAsync(async () => (await Server.KeysAsync()) is ["locks:token"], "the lock was released");
+        await Eventually.BecomesTrueAsync(async () => (await Server.GetKeysAsync()) is ["locks:token"], "the lock was released");
     }
 
     private async Task<long> GetLastTokenAsync() => (await Server.CliAsync("GET", "locks:token")).Number;

@@ -28,8 +28,8 @@ public sealed class LocalPassBudgetTests(RedisServerFixture redis, ITestOutputHe
         await Task.WhenAll(waiters).WithTestTimeout();
 
         served.ShouldBe(Enumerable.Range(0, 12).Select(turn => turn % 2 == 0 ? b : a));
-        a.HandOffs("local").ShouldBe(0);
-        b.HandOffs("local").ShouldBe(0);
+        a.CountHandoffs("local").ShouldBe(0);
+        b.CountHandoffs("local").ShouldBe(0);
 
         async Task WaitAndLeaveAsync(Peer peer)
         {

@@ -39,8 +39,8 @@ public sealed class LocalPassTests(RedisServerFixture redis)
         tokens.ShouldBeUnique();
         string[] leaseIds = [holder.LeaseId, .. served.Select(turn => turn.LeaseId)];
         leaseIds.ShouldBeUnique();
-        here.HandOffs("local").ShouldBe(count);
-        (await Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
+        here.CountHandoffs("local").ShouldBe(count);
+        (await Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
 
         async Task WaitAndLeaveAsync(int waiter)
         {
@@ -127,7 +127,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
             (await Server.CliAsync("PTTL", Key)).Number.ShouldBeInRange(1, 5_000);
         }
 
-        here.HandOffs("local").ShouldBe(0);
+        here.CountHandoffs("local").ShouldBe(0);
     }
 
     [Fact]
@@ -141,7 +141,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
         await holder.DisposeAsync();
 
         await using var lease = await limited.WithTestTimeout();
-        here.HandOffs("local").ShouldBe(0);
+        here.CountHandoffs("local").ShouldBe(0);
         await lease.UntilLostAsync(TimeSpan.FromSeconds(30));
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("maximum allowed time");
     }

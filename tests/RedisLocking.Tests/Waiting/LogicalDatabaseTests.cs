@@ -46,15 +46,15 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
 
         (await productionHolder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await using var next = await waiting.WithTestTimeout();
-        waiter.HandOffs("remote").ShouldBe(1);
+        waiter.CountHandoffs("remote").ShouldBe(1);
     }
 
     [Theory]
-    [MemberData(nameof(KindsOfLocks.All), MemberType = typeof(KindsOfLocks))]
+    [MemberData(nameof(LockKindData.All), MemberType = typeof(LockKindData))]
     public async Task Forced_release_revokes_only_the_lease_in_its_own_database(string kind)
     {
-        await using var stagingHolder = await _staging.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        await using var productionHolder = await _production.Locks.LockAs(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var stagingHolder = await _staging.Locks.CreateLock(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var productionHolder = await _production.Locks.CreateLock(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         (await _staging.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout()).ShouldNotBeNull();
 

@@ -26,7 +26,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         await b.Network.RefuseConnectionsAsync();
         await server.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
         await holder.DisposeAsync();
-        (await server.KeysAsync()).ShouldBe(["locks:token"]);
+        (await server.GetKeysAsync()).ShouldBe(["locks:token"]);
 
         await Eventually.BecomesTrueAsync(
             () =>
@@ -60,7 +60,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         await using var lease = await waiting.WithTestTimeout();
         LogElapsed("served after", startedAt);
         lease.LeaseId.ShouldBe(queuedId);
-        await Eventually.BecomesTrueAsync(() => b.HandOffs("promoted") == 1, "the handoff was counted");
+        await Eventually.BecomesTrueAsync(() => b.CountHandoffs("promoted") == 1, "the handoff was counted");
     }
 
     [Fact]
@@ -110,14 +110,14 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         await holder.DisposeAsync();
         await using var lease = await waiting.WithTestTimeout();
         lease.LeaseId.ShouldBe(queuedId);
-        b.HandOffs("remote").ShouldBe(1);
+        b.CountHandoffs("remote").ShouldBe(1);
     }
 
     [Fact]
     public async Task Subscription_that_was_dropped_without_the_client_noticing_is_restored()
     {
         await using var server = await RedisServer.StartAsync();
-        Assert.SkipWhen(await server.VersionAsync() < new Version(7, 0), "Before Redis 7.0, revoking a channel permission keeps the subscription.");
+        Assert.SkipWhen(await server.GetVersionAsync() < new Version(7, 0), "Before Redis 7.0, revoking a channel permission keeps the subscription.");
         await using var a = await Peer.OpenAsync(server);
         await using var b = await Peer.OpenAsync(server);
         await using var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
@@ -175,7 +175,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
             tokens.Count.ShouldBe(65);
             tokens.ShouldBeInOrder(SortDirection.Ascending);
             tokens.ShouldBeUnique();
-            await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()) is ["locks:token"], "nothing is left");
+            await Eventually.BecomesTrueAsync(async () => (await server.GetKeysAsync()) is ["locks:token"], "nothing is left");
 
             async Task WaitAndLeaveAsync(Peer peer)
             {

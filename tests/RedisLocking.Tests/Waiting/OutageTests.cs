@@ -23,7 +23,7 @@ public sealed class OutageTests
 
         await b.DisposeAsync();
 
-        (await server.QueueEntriesAsync(Key)).ShouldBeEmpty();
+        (await server.GetQueueEntriesAsync(Key)).ShouldBeEmpty();
         (await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithTestTimeout())).Message.ShouldContain("provider was closed");
     }
 
@@ -59,14 +59,14 @@ public sealed class OutageTests
         await using var b = await Peer.OpenAsync(server);
         b.Network.HoldReplies();
         var inFlight = b.Locks.Mutex("order:42").TryAcquireAsync().AsTask();
-        await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()).Contains(Key), "the acquire has run");
+        await Eventually.BecomesTrueAsync(async () => (await server.GetKeysAsync()).Contains(Key), "the acquire has run");
 
         var closing = b.Locks.DisposeAsync();
         await Should.ThrowAsync<LockUnavailableException>(() => inFlight.WithTestTimeout());
         b.Network.PassReplies();
         await closing;
 
-        await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()) is ["locks:token"], "the lock was released", TimeSpan.FromSeconds(10));
+        await Eventually.BecomesTrueAsync(async () => (await server.GetKeysAsync()) is ["locks:token"], "the lock was released", TimeSpan.FromSeconds(10));
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class OutageTests
         await using var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         var before = await server.UntilQueuedAsync(Key);
-        await b.CutOffAsync();
+        await b.DisconnectAsync();
         await server.RestartAsync();
         await server.CliAsync("SET", Key, "v1/other/1/zzz/1", "PX", "60000");
         b.Network.AcceptConnections();
@@ -113,7 +113,7 @@ public sealed class OutageTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var peer = await Peer.OpenAsync(server, configure: options => options.OperationDeadline = TimeSpan.FromSeconds(8));
-        await peer.CutOffAsync();
+        await peer.DisconnectAsync();
         await Eventually.BecomesTrueAsync(
             async () =>
                 (await Should.ThrowAsync<LockUnavailableException>(() => peer.Locks.Mutex("first").AcquireAsync(TimeSpan.Zero).AsTask()))

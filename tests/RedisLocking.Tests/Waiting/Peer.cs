@@ -14,26 +14,26 @@ internal sealed class Peer : IAsyncDisposable
 
     private static readonly RedisScript[] Scripts =
     [
-        MutexScripts.All.Acquire, MutexScripts.All.Poll, MutexScripts.All.Extend,
-        MutexScripts.All.Leave, MutexScripts.All.Release, MutexScripts.All.Renew,
-        PermitScripts.All.Acquire, PermitScripts.All.Poll, PermitScripts.All.Extend,
-        PermitScripts.All.Leave, PermitScripts.All.Release, PermitScripts.All.Renew,
-        MutexScripts.All.Detach, MutexScripts.All.Force, PermitScripts.All.Detach, PermitScripts.All.Force,
-        MutexScripts.All.ReleaseWithMinHold, PermitScripts.All.ReleaseWithMinHold,
-        MutexScripts.All.KeepAlive, PermitScripts.All.KeepAlive, SessionScripts.All.KeepAlive,
-        PermitScripts.Downgrade, JointScripts.Acquire, SessionScripts.All.Acquire, SessionScripts.All.Poll,
+        MutexScripts.Default.Acquire, MutexScripts.Default.Poll, MutexScripts.Default.Extend,
+        MutexScripts.Default.Leave, MutexScripts.Default.Release, MutexScripts.Default.Renew,
+        PermitScripts.Default.Acquire, PermitScripts.Default.Poll, PermitScripts.Default.Extend,
+        PermitScripts.Default.Leave, PermitScripts.Default.Release, PermitScripts.Default.Renew,
+        MutexScripts.Default.Detach, MutexScripts.Default.Force, PermitScripts.Default.Detach, PermitScripts.Default.Force,
+        MutexScripts.Default.ReleaseWithMinHold, PermitScripts.Default.ReleaseWithMinHold,
+        MutexScripts.Default.KeepAlive, PermitScripts.Default.KeepAlive, SessionScripts.All.KeepAlive,
+        PermitScripts.Downgrade, MultiLockScripts.Acquire, SessionScripts.All.Acquire, SessionScripts.All.Poll,
     ];
 
     private readonly ManualTime? _time;
 
-    private Peer(RedisLockProvider locks, Measurements measured, TcpProxy network, ManualTime? time, string random, string prefix)
+    private Peer(RedisLockProvider locks, Measurements measured, TcpProxy network, ManualTime? time, string providerId, string prefix)
     {
         _time = time;
         Locks = locks;
         Measured = measured;
         Network = network;
-        Random = random;
-        WakeChannel = $"{prefix}:wake:{random}";
+        ProviderId = providerId;
+        WakeChannel = $"{prefix}:wake:{providerId}";
     }
 
     public RedisLockProvider Locks { get; }
@@ -43,7 +43,7 @@ internal sealed class Peer : IAsyncDisposable
     public TcpProxy Network { get; }
 
     /// <summary>Gets the random part of the lease IDs that identifies this process.</summary>
-    public string Random { get; }
+    public string ProviderId { get; }
 
     public string WakeChannel { get; }
 
@@ -71,7 +71,7 @@ internal sealed class Peer : IAsyncDisposable
     }
 
     /// <summary>Returns the number of handoffs of the specified type to waiters in this process: local, remote, or promoted.</summary>
-    public double HandOffs(string handoffType, string kind = "mutex") =>
+    public double CountHandoffs(string handoffType, string kind = "mutex") =>
         Measured.Sum("redislocking.handoffs", $"redislocking.handoff={handoffType} redislocking.lock.kind={kind}");
 
     /// <summary>Waits until the process has recorded that it joined a queue the specified number of times.</summary>
@@ -97,7 +97,7 @@ internal sealed class Peer : IAsyncDisposable
     }
 
     /// <summary>Simulates an unreachable host by dropping its connections and rejecting new ones.</summary>
-    public async Task CutOffAsync()
+    public async Task DisconnectAsync()
     {
         await Network.RefuseConnectionsAsync();
         Network.DropConnections();

@@ -23,7 +23,7 @@ public sealed class PendingPollTests
         proxy.PassReplies();
 
         (await waiting.WaitAsync(TimeSpan.FromSeconds(30))).ShouldBeNull();
-        await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()) is ["locks:token", "locks:{order:42}"], "the queue entry is removed");
+        await Eventually.BecomesTrueAsync(async () => (await server.GetKeysAsync()) is ["locks:token", "locks:{order:42}"], "the queue entry is removed");
         held.ThrowIfLost();
     }
 }

@@ -31,7 +31,7 @@ public sealed class PollScriptTests : IAsyncLifetime
         _connection = RedisConnection.Create(redis.Server.ConnectionString, _clock, NullLogger.Instance);
         _host = new LeaseHost(_clock, _metrics, NullLogger.Instance);
         var keySpace = new KeySpace(_prefix);
-        _store = new LockStore(MutexScripts.All, new ScriptRunner(_connection, keySpace, _clock), _host, TestTimeouts.ServerCall);
+        _store = new LockStore(MutexScripts.Default, new ScriptRunner(_connection, keySpace, _clock), _host, TestTimeouts.ServerCall);
         _keys = keySpace.ForLock("order:42");
     }
 
@@ -88,7 +88,7 @@ public sealed class PollScriptTests : IAsyncLifetime
         for (var again = 0; again < 5; again++)
             (await PollAsync(CreateId("aaa", 1), joins: false)).WaitersAhead.ShouldBe(0);
 
-        (await Server.QueueEntriesAsync(_keys.Lock)).ShouldBe([CreateId("aaa", 1), CreateId("bbb", 1)]);
+        (await Server.GetQueueEntriesAsync(_keys.Lock)).ShouldBe([CreateId("aaa", 1), CreateId("bbb", 1)]);
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class PollScriptTests : IAsyncLifetime
     {
         (await PollAsync(CreateId("aaa", 1), joins: false)).Status.ShouldBe(AcquireStatus.NotInQueue);
 
-        (await Server.KeysAsync(_prefix)).ShouldBeEmpty();
+        (await Server.GetKeysAsync(_prefix)).ShouldBeEmpty();
     }
 
     [Fact]
@@ -174,7 +174,7 @@ public sealed class PollScriptTests : IAsyncLifetime
         (await Server.CliAsync("EXISTS", _keys.Lock)).Number.ShouldBe(0);
         (await PollAsync(CreateId("aaa", 1), joins: false)).Status.ShouldBe(AcquireStatus.Granted);
 
-        (await Server.QueueEntriesAsync(_keys.Lock)).ShouldBeEmpty();
+        (await Server.GetQueueEntriesAsync(_keys.Lock)).ShouldBeEmpty();
     }
 
     [Fact]
@@ -228,7 +228,7 @@ public sealed class PollScriptTests : IAsyncLifetime
         (await Should.ThrowAsync<StoreFailure>(() => PollAsync(CreateId("aaa", 1), joins: true))).Message.ShouldContain("version 1");
 
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe("v2/other/1/zzz/1");
-        (await Server.KeysAsync(_prefix)).ShouldBe([_keys.Lock]);
+        (await Server.GetKeysAsync(_prefix)).ShouldBe([_keys.Lock]);
     }
 
     [Fact]
@@ -246,7 +246,7 @@ public sealed class PollScriptTests : IAsyncLifetime
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(CreateId("bbb", 1));
         (await _store.LeaveAsync(_keys, CreateId("bbb", 1))).ShouldBeTrue();
 
-        (await Server.KeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
+        (await Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
     }
 
     [Fact]
@@ -258,7 +258,7 @@ public sealed class PollScriptTests : IAsyncLifetime
 
         (await _store.LeaveAsync(_keys, CreateId("aaa", 1))).ShouldBeFalse();
 
-        (await Server.QueueEntriesAsync(_keys.Lock)).ShouldBe([CreateId("bbb", 1)]);
+        (await Server.GetQueueEntriesAsync(_keys.Lock)).ShouldBe([CreateId("bbb", 1)]);
     }
 
     [Fact]
@@ -271,7 +271,7 @@ public sealed class PollScriptTests : IAsyncLifetime
         await ReleaseAsync();
 
         (await Server.CliAsync("EXISTS", _keys.Lock)).Number.ShouldBe(0);
-        (await Server.QueueEntriesAsync(_keys.Lock)).ShouldBe([CreateId("aaa", 1)]);
+        (await Server.GetQueueEntriesAsync(_keys.Lock)).ShouldBe([CreateId("aaa", 1)]);
         await Server.CliAsync("DEL", $"{_prefix}:token");
         (await PollAsync(CreateId("aaa", 1), joins: false)).Status.ShouldBe(AcquireStatus.Granted);
     }
@@ -307,7 +307,7 @@ public sealed class PollScriptTests : IAsyncLifetime
 
         await server.CliAsync("CONFIG", "RESETSTAT");
         await server.CliAsync(
-            ["EVAL", MutexScripts.All.KeepAlive.Text, "513", "locks:token", .. locks, .. locks.Select(key => $"{key}:queue"), "locks:wake:", "30000",
+            ["EVAL", MutexScripts.Default.KeepAlive.Text, "513", "locks:token", .. locks, .. locks.Select(key => $"{key}:queue"), "locks:wake:", "30000",
                 .. locks.Select(_ => CreateId("oaa", 1))]);
 
         // The four additional commands are RESETSTAT, EVAL, MGET, and PUBSUB.

@@ -59,7 +59,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
 
         await using var lease = await AdvanceUntilAcquiredAsync(waiting, TimeSpan.FromSeconds(1.01));
         lease.FencingToken.ShouldBeGreaterThan(held.FencingToken);
-        await stopped.CutOffAsync();
+        await stopped.DisconnectAsync();
     }
 
     [Theory]
@@ -148,7 +148,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         await using var orphan = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
         await UntilQuietAsync();
-        await Server.CliAsync("DEL", (await Server.KeysAsync("locks:session")).Single());
+        await Server.CliAsync("DEL", (await Server.GetKeysAsync("locks:session")).Single());
 
         await using var other = await Peer.OpenAsync(Server);
         var mutex = other.Locks.Mutex("order:42");
@@ -172,7 +172,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         for (var call = 0; call < 6; call++)
             await UntilNextCallAsync();
 
-        await killed.CutOffAsync();
+        await killed.DisconnectAsync();
         await Server.UntilUnsubscribedAsync(killed);
 
         await using var lease = await AdvanceUntilAcquiredAsync(waiting, TimeSpan.FromSeconds(1.01));

@@ -120,7 +120,7 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
         await waiter.KillAsync();
         await holder.KillAsync();
 
-        await Eventually.BecomesTrueAsync(async () => (await server.KeysAsync()) is ["locks:token"], "only the counter is left", TimeSpan.FromMinutes(1));
+        await Eventually.BecomesTrueAsync(async () => (await server.GetKeysAsync()) is ["locks:token"], "only the counter is left", TimeSpan.FromMinutes(1));
     }
 
     private static FencingToken ParseToken(string line)

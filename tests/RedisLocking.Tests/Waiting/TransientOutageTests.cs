@@ -37,7 +37,7 @@ public sealed class TransientOutageTests : LostReplyTestBase
             await Server.RestartAsync();
 
         await waiting.WithTestTimeout();
-        await Eventually.BecomesTrueAsync(async () => await Server.KeysAsync() is ["locks:token"], "no lock is left");
+        await Eventually.BecomesTrueAsync(async () => await Server.GetKeysAsync() is ["locks:token"], "no lock is left");
     }
 
     [Theory]
@@ -46,17 +46,17 @@ public sealed class TransientOutageTests : LostReplyTestBase
     public async Task Waiter_keeps_its_queue_position_through_a_stall(string kind)
     {
         await using var locks = await OpenAsync();
-        var holder = await Peer.Locks.LockAs(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = locks.LockAs(kind, "job").AcquireAsync(Ttl).AsTask();
+        var holder = await Peer.Locks.CreateLock(kind, "job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var waiting = locks.CreateLock(kind, "job").AcquireAsync(Ttl).AsTask();
         var queueEntries = await Server.UntilQueuedAsync(Key);
 
         Server.Pause();
         await OutlastDeadlineAsync(locks);
-        await Should.ThrowAsync<LockUnavailableException>(() => locks.LockAs(kind, "job").TryAcquireAsync().WithTestTimeout());
+        await Should.ThrowAsync<LockUnavailableException>(() => locks.CreateLock(kind, "job").TryAcquireAsync().WithTestTimeout());
         Server.Resume();
 
         await Server.UntilScriptRunAsync();
-        (await Server.QueueEntriesAsync(Key)).ShouldBe(queueEntries);
+        (await Server.GetQueueEntriesAsync(Key)).ShouldBe(queueEntries);
         await holder.DisposeAsync();
         await using var lease = await waiting.WithTestTimeout();
     }
@@ -140,7 +140,7 @@ public sealed class TransientOutageTests : LostReplyTestBase
             "multi-lock" => await locks.AllOf("a", "b").AcquireAsync(Ttl),
             "detached" => await locks.Attach((await locks.Mutex("job").TryAcquireDetachedAsync(Ttl))!).HoldAsync(),
             "leader" => await locks.Election("job").CampaignAsync("me"),
-            _ => await locks.LockAs(kind, "job").AcquireAsync(Ttl),
+            _ => await locks.CreateLock(kind, "job").AcquireAsync(Ttl),
         };
         lease.ThrowIfLost();
     }

@@ -45,26 +45,26 @@ if (args is [var shared, "migrate", var deployment])
 
 if (args is [var old, "migrate", "starved", var expiry])
 {
-    await StarvedMigrant.RunAsync(old, Milliseconds(expiry));
+    await StarvedMigrant.RunAsync(old, ParseMilliseconds(expiry));
     return;
 }
 
 if (args is [var store, "job", var scheduler, var ahead, var first])
 {
     var firstOccurrence = DateTimeOffset.FromUnixTimeSeconds(long.Parse(first, CultureInfo.InvariantCulture));
-    await JobWorker.RunAsync(store, scheduler, Milliseconds(ahead), firstOccurrence);
+    await JobWorker.RunAsync(store, scheduler, ParseMilliseconds(ahead), firstOccurrence);
     return;
 }
 
-if (args is [var servers, "blocking", var setUp])
+if (args is [var servers, "blocking", var setup])
 {
-    BlockingCallers.Run(servers, setUp);
+    BlockingCallers.Run(servers, setup);
     return;
 }
 
 if (args is [var server, "starved", var client, var leaseTtl, var blocked])
 {
-    await StarvedHolder.RunAsync(server, client, Milliseconds(leaseTtl), Milliseconds(blocked));
+    await StarvedHolder.RunAsync(server, client, ParseMilliseconds(leaseTtl), ParseMilliseconds(blocked));
     return;
 }
 
@@ -81,31 +81,31 @@ while (await Console.In.ReadLineAsync() is { } line)
     switch (line.Split(' '))
     {
         case ["acquire", var name, var wait, var ttl]:
-            worker.Acquire(WorkerLocks.Create(locks, "mutex", name, Milliseconds(ttl)), Milliseconds(wait));
+            worker.Acquire(WorkerLocks.Create(locks, "mutex", name, ParseMilliseconds(ttl)), ParseMilliseconds(wait));
             break;
         case ["session", var ttl]:
-            session = await locks.OpenSessionAsync(Milliseconds(ttl));
+            session = await locks.OpenSessionAsync(ParseMilliseconds(ttl));
             worker.Write("opened");
             break;
         case ["acquire", var name, var wait, _, "session"]:
-            worker.Acquire(session!.Mutex(name), Milliseconds(wait));
+            worker.Acquire(session!.Mutex(name), ParseMilliseconds(wait));
             break;
         case ["acquire", var name, var wait, var ttl, var kind, .. var times]:
-            var repetitions = times is [var count] ? Number(count) : 1;
+            var repetitions = times is [var count] ? ParseInt32(count) : 1;
             for (var left = repetitions; left > 0; left--)
-                worker.Acquire(WorkerLocks.Create(locks, kind, name, Milliseconds(ttl)), Milliseconds(wait));
+                worker.Acquire(WorkerLocks.Create(locks, kind, name, ParseMilliseconds(ttl)), ParseMilliseconds(wait));
             break;
         case ["loop", var target, var seed, var tasks, var length, var hold, var ttl]:
-            var loop = new LockLoop(locks, worker.Write, Milliseconds(hold), Milliseconds(ttl));
-            _ = loop.RunAsync(target, Number(seed), Number(tasks), Milliseconds(length));
+            var loop = new LockLoop(locks, worker.Write, ParseMilliseconds(hold), ParseMilliseconds(ttl));
+            _ = loop.RunAsync(target, ParseInt32(seed), ParseInt32(tasks), ParseMilliseconds(length));
             break;
         case ["campaign", var name, var value, var ttl]:
-            worker.Campaign(locks.Election(name, new LeaseOptions { Ttl = Milliseconds(ttl) }), value);
+            worker.Campaign(locks.Election(name, new LeaseOptions { Ttl = ParseMilliseconds(ttl) }), value);
             break;
         case ["elect", var name, var value, var list, var ttl]:
             var connection = await ConnectionMultiplexer.ConnectAsync(args[0] + ",abortConnect=false");
             candidate = new Candidate(locks, connection, worker.Write);
-            _ = candidate.RunAsync(name, value, list, Milliseconds(ttl));
+            _ = candidate.RunAsync(name, value, list, ParseMilliseconds(ttl));
             break;
         case ["resign", var token]:
             _ = candidate!.ResignAsync(FencingToken.Parse(token, CultureInfo.InvariantCulture));
@@ -132,6 +132,6 @@ void PauseAfterLeaseCheck()
     Console.In.ReadLine();
 }
 
-static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
+static int ParseInt32(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 
-static TimeSpan Milliseconds(string number) => TimeSpan.FromMilliseconds(Number(number));
+static TimeSpan ParseMilliseconds(string number) => TimeSpan.FromMilliseconds(ParseInt32(number));

@@ -56,7 +56,7 @@ internal sealed record Crash(StopPoint Point, Fault Fault, Follower Follower)
             await late.ShouldThrowAsync<HttpRequestException>();
         }
 
-        await site.LocksEndedAsync();
+        await site.WaitUntilLocksAreFreeAsync();
         var next = survivor.RegisterAsync(Follower == Follower.Retry ? first : competitor);
         if (Fault == Fault.Stopped)
         {

@@ -35,9 +35,9 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task Deadlock_between_two_providers_fails_one_caller()
     {
-        static void Search(RedisLockOptions options) => options.Deadlocks.SearchAfter = TimeSpan.FromMilliseconds(50);
-        var locks = OpenLocks(Search);
-        var others = OpenLocks(Search);
+        static void ConfigureDeadlockSearch(RedisLockOptions options) => options.Deadlocks.SearchAfter = TimeSpan.FromMilliseconds(50);
+        var locks = OpenLocks(ConfigureDeadlockSearch);
+        var others = OpenLocks(ConfigureDeadlockSearch);
         var first = await HoldingFlow.StartAsync(() => locks.Mutex("a").AcquireAsync(TimeSpan.Zero));
         var second = await HoldingFlow.StartAsync(() => others.Mutex("b").AcquireAsync(TimeSpan.Zero));
 
@@ -69,12 +69,12 @@ public abstract partial class FeatureChecks
     [Fact]
     public async Task Job_occurrence_runs_once()
     {
-        var night = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds());
+        var occurrence = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds());
 
-        (await OpenLocks().Job("report").RunOnceAsync(night, (_, _) => Task.CompletedTask)).ShouldBe(JobOutcome.Completed);
+        (await OpenLocks().Job("report").RunOnceAsync(occurrence, (_, _) => Task.CompletedTask)).ShouldBe(JobOutcome.Completed);
 
         var other = OpenLocks().Job("report");
-        (await other.RunOnceAsync(night, (_, _) => Task.CompletedTask)).ShouldBe(JobOutcome.AlreadyCompleted);
-        (await other.GetStatusAsync()).LastSuccess.ShouldNotBeNull().ShouldBe(night, tolerance: LongDuration);
+        (await other.RunOnceAsync(occurrence, (_, _) => Task.CompletedTask)).ShouldBe(JobOutcome.AlreadyCompleted);
+        (await other.GetStatusAsync()).LastSuccess.ShouldNotBeNull().ShouldBe(occurrence, tolerance: LongDuration);
     }
 }

@@ -76,16 +76,16 @@ public abstract partial class FeatureChecks
 
     private protected async Task CheckInitializationAndPromotionAsync()
     {
-        static void HoldOff(RedisLockOptions options) => options.RestartHoldOff = LongDuration;
+        static void ConfigureHoldOff(RedisLockOptions options) => options.RestartHoldOff = LongDuration;
         await UseReplicasAsync();
-        var locks = OpenLocks(HoldOff);
+        var locks = OpenLocks(ConfigureHoldOff);
         await locks.InitializeAsync();
         foreach (var name in OnEveryPrimary)
             await (await locks.Mutex(name).AcquireAsync(TimeSpan.Zero)).ReleaseAsync();
 
         await _vendor.FailOverAsync();
 
-        foreach (var provider in (RedisLockProvider[])[locks, OpenLocks(HoldOff)])
+        foreach (var provider in (RedisLockProvider[])[locks, OpenLocks(ConfigureHoldOff)])
         {
             foreach (var name in OnEveryPrimary)
                 (await GetUnavailableMessageAsync(provider, name)).ShouldMatch("grants nothing for another");

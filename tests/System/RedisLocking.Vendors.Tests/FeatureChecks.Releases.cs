@@ -68,5 +68,5 @@ public abstract partial class FeatureChecks
 
     private async Task<long> CountNativeDeletesAsync() =>
         (await Task.WhenAll(_vendor.Primaries.Select(primary => primary.CliAsync("INFO", "commandstats"))))
-            .Sum(reply => CommandStatistics.NativeDeletes(reply.Text!));
+            .Sum(reply => CommandStatistics.CountNativeDeletes(reply.Text!));
 }

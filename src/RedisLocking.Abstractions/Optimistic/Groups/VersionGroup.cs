@@ -83,8 +83,8 @@ public sealed class VersionGroup
         if (changes.FirstOrDefault(change => EntryNames.FindGroup(change.Key) != Name) is { } nonMember)
         {
             throw new ArgumentException(
-                $"'{Printable.Text(nonMember.Key)}' is not a member of the group '{Printable.Text(Name)}'. "
-                + $"The key of a member must start with '{{{Printable.Text(Name)}}}'.",
+                $"'{Printable.Escape(nonMember.Key)}' is not a member of the group '{Printable.Escape(Name)}'. "
+                + $"The key of a member must start with '{{{Printable.Escape(Name)}}}'.",
                 nameof(changes));
         }
 
@@ -118,7 +118,7 @@ public sealed class VersionGroup
         EntryKey.Validate(name, "group name", nameof(name));
         if (name.AsSpan().ContainsAny('{', '}'))
         {
-            var quotedName = Printable.Text(name, EntryKey.MaxQuotedLength);
+            var quotedName = Printable.Escape(name, EntryKey.MaxQuotedLength);
             throw new ArgumentException(
                 $"A group name must not contain braces, because braces enclose it in the keys of its members; this one is '{quotedName}'.", nameof(name));
         }

@@ -53,9 +53,9 @@ public sealed class KeyRange
     /// <inheritdoc/>
     public override string ToString() => KeyPrefix switch
     {
-        null => $"the group '{Printable.Text(GroupName!, EntryKey.MaxQuotedLength)}'",
+        null => $"the group '{Printable.Escape(GroupName!, EntryKey.MaxQuotedLength)}'",
         "" => "all entries",
-        _ when IsSingle => $"the entry '{Printable.Text(KeyPrefix, EntryKey.MaxQuotedLength)}'",
-        _ => $"the keys that begin with '{Printable.Text(KeyPrefix, EntryKey.MaxQuotedLength)}'",
+        _ when IsSingle => $"the entry '{Printable.Escape(KeyPrefix, EntryKey.MaxQuotedLength)}'",
+        _ => $"the keys that begin with '{Printable.Escape(KeyPrefix, EntryKey.MaxQuotedLength)}'",
     };
 }

@@ -18,7 +18,7 @@ public sealed class RangeRequest
         if (after is not null && !range.Contains(EntryKey.Validate(after, "key", nameof(after))))
         {
             throw new ArgumentException(
-                $"'{Printable.Text(after, EntryKey.MaxQuotedLength)}' does not belong to {range}. "
+                $"'{Printable.Escape(after, EntryKey.MaxQuotedLength)}' does not belong to {range}. "
                 + $"Pass the {nameof(EntryPage<int>.Next)} of a page of the same range.",
                 nameof(after));
         }

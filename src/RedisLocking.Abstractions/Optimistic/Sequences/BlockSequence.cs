@@ -31,7 +31,7 @@ internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
         lock (_gate)
         {
             if (count <= _block.Count - _taken)
-                return new(Take(count));
+                return new(Take_NeedsGate(count));
         }
 
         return WaitAsync(count, cancellationToken);
@@ -97,7 +97,7 @@ internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
             {
                 var remaining = _block.Count - _taken;
                 if (count <= remaining)
-                    return Take(count);
+                    return Take_NeedsGate(count);
                 if (remaining > 0)
                     break;
                 if (_fetch is null)
@@ -170,7 +170,7 @@ internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
             _fetch = null;
     }
 
-    private SequenceRange Take(int count)
+    private SequenceRange Take_NeedsGate(int count)
     {
         var part = _block.Slice(_taken, count);
         _taken += count;

@@ -15,7 +15,7 @@ public sealed class SequenceExhaustedException : Exception
         : base(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"The sequence '{Printable.Text(name)}' ({options}) has {left} numbers left, and {asked} were requested. No number was allocated."))
+                $"The sequence '{Printable.Escape(name)}' ({options}) has {left} numbers left, and {asked} were requested. No number was allocated."))
     {
         Name = name;
         Left = left;

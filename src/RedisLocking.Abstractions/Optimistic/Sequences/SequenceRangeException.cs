@@ -12,7 +12,7 @@ public sealed class SequenceRangeException : InvalidOperationException
     /// <param name="range">See <see cref="Range"/>.</param>
     public SequenceRangeException(string name, SequenceOptions range)
         : base(
-            $"The sequence '{Printable.Text(name)}' has the range {range} in the store, but this call specifies a different range. Nothing was changed. "
+            $"The sequence '{Printable.Escape(name)}' has the range {range} in the store, but this call specifies a different range. Nothing was changed. "
             + $"Omit the range, or change the stored range with {nameof(ISequence.SetRangeAsync)}.")
     {
         Name = name;

@@ -25,8 +25,8 @@ internal sealed class StmCache(TimeProvider time)
 
     private static readonly ConditionalWeakTable<IVersionedStore, StmCache> Caches = [];
 
-    private ConcurrentDictionary<StmKey, CachedEntry> _young = new();
-    private ConcurrentDictionary<StmKey, CachedEntry> _old = new();
+    private ConcurrentDictionary<StmKey, CachedEntry> _currentGeneration = new();
+    private ConcurrentDictionary<StmKey, CachedEntry> _previousGeneration = new();
     private int _count;
 
     /// <summary>Gets the commits in progress.</summary>
@@ -37,7 +37,7 @@ internal sealed class StmCache(TimeProvider time)
     /// <summary>Gets an entry if it was seen recently.</summary>
     public bool TryGet(StmKey key, [NotNullWhen(true)] out CachedEntry? cached)
     {
-        if (!_young.TryGetValue(key, out cached) && !_old.TryGetValue(key, out cached))
+        if (!_currentGeneration.TryGetValue(key, out cached) && !_previousGeneration.TryGetValue(key, out cached))
             return false;
         return time.GetElapsedTime(cached.Timestamp) < MaxAge;
     }
@@ -51,17 +51,17 @@ internal sealed class StmCache(TimeProvider time)
             return;
         }
 
-        _young[key] = new CachedEntry(state, revision, time.GetTimestamp());
+        _currentGeneration[key] = new CachedEntry(state, revision, time.GetTimestamp());
         var count = Interlocked.Increment(ref _count);
         if (count % GenerationSize == 0)
         {
-            _old = _young;
-            _young = new();
+            _previousGeneration = _currentGeneration;
+            _currentGeneration = new();
         }
     }
 
     /// <summary>Removes the group of an entry from the cache, because writing the entry has changed the version of the group.</summary>
-    public void RemoveGroupOf(string key)
+    public void RemoveContainingGroup(string key)
     {
         if (EntryNames.FindGroup(key) is { } group)
             Remove(StmKey.Group(group));
@@ -69,8 +69,8 @@ internal sealed class StmCache(TimeProvider time)
 
     private void Remove(StmKey key)
     {
-        _young.TryRemove(key, out _);
-        _old.TryRemove(key, out _);
+        _currentGeneration.TryRemove(key, out _);
+        _previousGeneration.TryRemove(key, out _);
     }
 
     /// <summary>Represents a cached state, with the revision and the timestamp at which it was read.</summary>

@@ -18,7 +18,7 @@ public sealed class StmConflictException : Exception
             string.Create(
                 CultureInfo.InvariantCulture,
                 $"The transaction was run {attempts} times, and each time another caller changed an entry that it had read. "
-                + $"'{Printable.Text(hottestKey)}' caused {conflicts} of the conflicts. Nothing was written. "
+                + $"'{Printable.Escape(hottestKey)}' caused {conflicts} of the conflicts. Nothing was written. "
                 + $"Use a lock for an entry with this much contention."))
     {
         Attempts = attempts;

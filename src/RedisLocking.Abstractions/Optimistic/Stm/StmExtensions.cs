@@ -74,6 +74,6 @@ public static class StmExtensions
         ArgumentNullException.ThrowIfNull(body);
         ArgumentNullException.ThrowIfNull(options);
         options.ThrowIfInvalid();
-        return new StmRun(store, options).RunAsync(body, cancellationToken);
+        return new StmRunner(store, options).RunAsync(body, cancellationToken);
     }
 }

@@ -26,7 +26,7 @@ internal readonly record struct StmKey(OperationKind Kind, string Name, Sequence
     /// Returns a comparison that checks whether the item still has the version in the state. For a sequence, it checks the next number, and
     /// the store throws <see cref="SequenceRangeException"/> if the range has changed.
     /// </summary>
-    public Comparison HasState(StmState state) => Kind switch
+    public Comparison CreateUnchangedComparison(StmState state) => Kind switch
     {
         OperationKind.Get => Compare.Version(Name).Equal(state.Version),
         OperationKind.GetGroup => Compare.Group(Name).Equal(state.Version),
@@ -37,10 +37,10 @@ internal readonly record struct StmKey(OperationKind Kind, string Name, Sequence
     /// Returns a comparison that checks whether an entry or group has the specified state or a later one. If the item was absent, it must
     /// still be absent.
     /// </summary>
-    public Comparison IsNotOlderThan(StmState state)
+    public Comparison CreateNotOlderComparison(StmState state)
     {
         if (state.Version == 0)
-            return HasState(state);
+            return CreateUnchangedComparison(state);
         var revision = Kind == OperationKind.GetGroup ? Compare.Group(Name) : Compare.ModifyRevision(Name);
         return revision.Greater(state.ModifyRevision - 1);
     }

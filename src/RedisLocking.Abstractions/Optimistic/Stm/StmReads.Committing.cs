@@ -14,13 +14,13 @@ internal sealed partial class StmReads
         // All reads were consistent at one revision. A transaction that writes nothing can be regarded as having run at
         // that revision.
         var isReadOnly = writes.Count == 0 && leases.Count == 0;
-        var mightBeInconsistent = _isolation == StmIsolation.RepeatableReads && _spansRevisions && _seen.Count > 1;
+        var mightBeInconsistent = _isolation == StmIsolation.RepeatableReads && _spansRevisions && _readByBody.Count > 1;
         var mustValidateReads = IsUnconfirmed || mightBeInconsistent;
         if (isReadOnly && !mustValidateReads)
             return true;
 
-        StmKey[] read = [.. _seen];
-        if (!KeepsOneRevision)
+        StmKey[] read = [.. _readByBody];
+        if (!UsesSnapshot)
             return await WriteOrRestartAsync(read, writes, leases, cancellationToken).ConfigureAwait(false);
 
         // A read-only body bypasses the local conflict check, because the store's reply gives its next attempt a complete snapshot.
@@ -69,9 +69,9 @@ internal sealed partial class StmReads
         StmKey[] read, IReadOnlyDictionary<StmKey, StmWrite> writes, IReadOnlyList<ILockLease> leases, CancellationToken cancellationToken)
     {
         var checksBlindWrites = _isolation == StmIsolation.SerializableSnapshot && _firstRevision is not null;
-        StmKey[] blindWrites = checksBlindWrites ? [.. writes.Keys.Where(key => !_seen.Contains(key))] : [];
+        StmKey[] blindWrites = checksBlindWrites ? [.. writes.Keys.Where(key => !_readByBody.Contains(key))] : [];
         StmLimits.ThrowIfTooManyChecks(read.Length + blindWrites.Length + leases.Count);
-        var request = HeldLeases.WrapRequest(
+        var request = StmLeaseConditions.WrapRequest(
             leases,
             [.. read.Select(CompareUnchanged), .. blindWrites.Select(key => Compare.ModifyRevision(key.Name).Less(_firstRevision!.Value + 1))],
             [.. writes.Values.Select(write => write.Operation)],
@@ -79,13 +79,13 @@ internal sealed partial class StmReads
         var outerReply = await TryExecuteAsync(request, cancellationToken).ConfigureAwait(false);
         if (outerReply is null)
             return false;
-        var reply = HeldLeases.UnwrapReply(leases, outerReply);
+        var reply = StmLeaseConditions.UnwrapReply(leases, outerReply);
         if (reply.Succeeded)
         {
             foreach (var ((key, write), operationReply) in writes.Zip(reply.Replies))
             {
-                UpdateCache(key, write.StateAfter(key, operationReply));
-                _cache.RemoveGroupOf(key.Name);
+                UpdateCache(key, write.GetStateAfterCommit(key, operationReply));
+                _cache.RemoveContainingGroup(key.Name);
                 if (operationReply.Entry is { } entry)
                     write.OnWritten?.Invoke(entry);
             }

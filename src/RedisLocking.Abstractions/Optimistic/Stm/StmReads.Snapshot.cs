@@ -40,7 +40,7 @@ internal sealed partial class StmReads
     // Keys that only previous attempts have read must not count toward the size limit of a request.
     private void RemoveUnusedKeys(IReadOnlyList<StmKey> requested)
     {
-        foreach (var key in _known.Keys.Except(_seen).Except(requested).ToList())
+        foreach (var key in _known.Keys.Except(_readByBody).Except(requested).ToList())
             _known.Remove(key);
         _newestKey = null;
     }
@@ -87,7 +87,7 @@ internal sealed partial class StmReads
         if (newest.Kind == OperationKind.Next)
             return false;
 
-        var request = new TransactionRequest([newest.IsNotOlderThan(_known[newest])], GetReadOperations(keys), []);
+        var request = new TransactionRequest([newest.CreateNotOlderComparison(_known[newest])], GetReadOperations(keys), []);
         var reply = await _store.ExecuteAsync(request, cancellationToken).ConfigureAwait(false);
         if (!reply.Succeeded || reply.Revision < _revision)
             return false;

@@ -20,7 +20,7 @@ internal sealed partial class StmReads
     private readonly StmIsolation _isolation;
     private readonly StmCache _cache;
     private readonly Dictionary<StmKey, StmState> _known;
-    private readonly HashSet<StmKey> _seen = [];
+    private readonly HashSet<StmKey> _readByBody = [];
     private readonly HashSet<StmKey> _changed = [];
     private long _revision;
     private long? _firstRevision;
@@ -44,7 +44,7 @@ internal sealed partial class StmReads
         _isolation = isolation;
         _known = snapshot is not null ? new(snapshot.States) : [];
         _revision = snapshot?.Revision ?? 0;
-        _canUseCache = KeepsOneRevision && snapshot is null;
+        _canUseCache = UsesSnapshot && snapshot is null;
     }
 
     /// <summary>Gets a value indicating whether the body has read an entry that has since changed.</summary>
@@ -66,9 +66,9 @@ internal sealed partial class StmReads
     public IReadOnlyCollection<StmKey> Changed => _changed;
 
     /// <summary>Gets the known entries for the next attempt, or null if it must read them again.</summary>
-    public StmSnapshot? Snapshot => KeepsOneRevision || _isReadOnlyConflict ? new(_revision, _known) : null;
+    public StmSnapshot? Snapshot => UsesSnapshot || _isReadOnlyConflict ? new(_revision, _known) : null;
 
-    private bool KeepsOneRevision => _isolation is StmIsolation.SerializableSnapshot or StmIsolation.Serializable;
+    private bool UsesSnapshot => _isolation is StmIsolation.SerializableSnapshot or StmIsolation.Serializable;
 
     /// <summary>Gets the state of a key that was passed to <see cref="ReadAsync"/>.</summary>
     public StmState GetState(StmKey key) => _known[key];
@@ -91,13 +91,13 @@ internal sealed partial class StmReads
             return;
         }
 
-        StmLimits.ThrowIfTooManyReads(_seen.Count + keys.Count(key => !_seen.Contains(key)));
-        if (KeepsOneRevision)
+        StmLimits.ThrowIfTooManyReads(_readByBody.Count + keys.Count(key => !_readByBody.Contains(key)));
+        if (UsesSnapshot)
             await ReadAtOneRevisionAsync(keys, cancellationToken).ConfigureAwait(false);
         else if (GetUnknown(keys) is { Count: > 0 } unknown)
             await FetchAsync(unknown, cancellationToken).ConfigureAwait(false);
 
-        _seen.UnionWith(keys);
+        _readByBody.UnionWith(keys);
         _firstRevision ??= _revision;
     }
 
@@ -118,7 +118,7 @@ internal sealed partial class StmReads
 
     private static Operation[] GetReadOperations(IEnumerable<StmKey> keys) => [.. keys.Select(key => key.ReadOperation)];
 
-    private Comparison CompareUnchanged(StmKey key) => key.HasState(_known[key]);
+    private Comparison CompareUnchanged(StmKey key) => key.CreateUnchangedComparison(_known[key]);
 
     // All entries in the reply are at the reply's revision.
     private void AddKnown(IEnumerable<StmKey> keys, TransactionReply reply)
@@ -126,7 +126,7 @@ internal sealed partial class StmReads
         foreach (var (key, result) in keys.Zip(reply.Replies))
         {
             var state = key.GetState(result);
-            var hasChanged = _seen.Contains(key)
+            var hasChanged = _readByBody.Contains(key)
                 && _known.TryGetValue(key, out var previous)
                 && (previous.Version != state.Version || previous.Range != state.Range);
             if (hasChanged)
@@ -174,7 +174,7 @@ internal sealed partial class StmReads
 
     private void UpdateCache(StmKey key, StmState state)
     {
-        if (KeepsOneRevision)
+        if (UsesSnapshot)
             _cache.Set(key, state, _revision);
     }
 }

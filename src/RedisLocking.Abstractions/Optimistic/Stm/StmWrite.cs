@@ -8,7 +8,7 @@ namespace RedisLocking.Optimistic;
 internal sealed record StmWrite(Operation Operation, Action<StoredEntry>? OnWritten = null)
 {
     /// <summary>Returns the state after the commit.</summary>
-    public StmState StateAfter(StmKey key, OperationReply reply)
+    public StmState GetStateAfterCommit(StmKey key, OperationReply reply)
     {
         var state = key.GetState(reply);
         return state.Range is { } range ? state with { Version = SequenceSteps.Advance(range, state.Version, Operation.Count)!.Value } : state;

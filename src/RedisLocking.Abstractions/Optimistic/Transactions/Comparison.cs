@@ -118,7 +118,7 @@ public sealed class Comparison
     internal static Comparison FromLease(ILockLease lease) => new(ComparisonTarget.Lease, lease.Name.Value, ComparisonOperator.Equal, lease.LeaseId, lease);
 
     /// <inheritdoc/>
-    public override string ToString() => $"{Target} of '{Printable.Text(Key)}' {Operator} {Printable.Text(Operand, EntryKey.MaxQuotedLength)}";
+    public override string ToString() => $"{Target} of '{Printable.Escape(Key)}' {Operator} {Printable.Escape(Operand, EntryKey.MaxQuotedLength)}";
 
     private void ThrowIfInvalid()
     {
@@ -131,13 +131,13 @@ public sealed class Comparison
                 if (!long.TryParse(Operand, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number > StoreLimits.MaxNumber)
                 {
                     throw new ArgumentOutOfRangeException(
-                        "operand", Operand, $"The {Target} of '{Printable.Text(Key)}' must be compared with an integer from 0 to 2^53 − 1.");
+                        "operand", Operand, $"The {Target} of '{Printable.Escape(Key)}' must be compared with an integer from 0 to 2^53 − 1.");
                 }
 
                 break;
             case ComparisonTarget.Number:
                 if (!double.TryParse(Operand, NumberStyles.Float, CultureInfo.InvariantCulture, out var real) || !double.IsFinite(real))
-                    throw new ArgumentOutOfRangeException("operand", Operand, $"The value of '{Printable.Text(Key)}' must be compared with a finite number.");
+                    throw new ArgumentOutOfRangeException("operand", Operand, $"The value of '{Printable.Escape(Key)}' must be compared with a finite number.");
 
                 // A larger integer was rounded when it was converted to a double, so it would compare equal to adjacent integers.
                 if (Math.Abs(real) > StoreLimits.MaxNumber && Math.Floor(real) == real)
@@ -145,7 +145,7 @@ public sealed class Comparison
                     throw new ArgumentOutOfRangeException(
                         "operand",
                         Operand,
-                        $"The value of '{Printable.Text(Key)}' is compared as a double, which cannot represent integers beyond 2^53 − 1 exactly.");
+                        $"The value of '{Printable.Escape(Key)}' is compared as a double, which cannot represent integers beyond 2^53 − 1 exactly.");
                 }
 
                 break;
@@ -153,14 +153,14 @@ public sealed class Comparison
                 if (Operator is ComparisonOperator.Greater or ComparisonOperator.Less)
                 {
                     throw new ArgumentException(
-                        $"The value of '{Printable.Text(Key)}' is compared as JSON, which supports only Equal and NotEqual.", "operator");
+                        $"The value of '{Printable.Escape(Key)}' is compared as JSON, which supports only Equal and NotEqual.", "operator");
                 }
 
                 if (!JsonValues.IsJson(Operand))
                 {
                     throw new ArgumentException(
-                        $"The value of '{Printable.Text(Key)}' is compared as JSON, but the operand is not valid JSON: "
-                        + $"'{Printable.Text(Operand, EntryKey.MaxQuotedLength)}'.",
+                        $"The value of '{Printable.Escape(Key)}' is compared as JSON, but the operand is not valid JSON: "
+                        + $"'{Printable.Escape(Operand, EntryKey.MaxQuotedLength)}'.",
                         "operand");
                 }
 

@@ -99,7 +99,7 @@ public sealed class Operation
     public static Operation Put(string key, ReadOnlyMemory<byte> value, long? expectedVersion, Lifetime? lifetime)
     {
         if (value.IsEmpty)
-            throw new ArgumentException($"The value of '{Printable.Text(key)}' is empty; it must be JSON.", nameof(value));
+            throw new ArgumentException($"The value of '{Printable.Escape(key)}' is empty; it must be JSON.", nameof(value));
         JsonValues.ThrowIfTooLarge(key, value.Length);
         if (expectedVersion is < 0 or > StoreLimits.MaxNumber)
         {

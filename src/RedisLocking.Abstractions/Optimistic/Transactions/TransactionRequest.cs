@@ -24,7 +24,7 @@ public sealed class TransactionRequest
             if (comparisons[index].NeedsSerialization)
             {
                 throw new ArgumentException(
-                    $"'{Printable.Text(comparisons[index].Key)}' is compared with a value of an application-defined type. "
+                    $"'{Printable.Escape(comparisons[index].Key)}' is compared with a value of an application-defined type. "
                     + "Use store.Txn(), which converts it to JSON.",
                     nameof(comparisons));
             }

@@ -13,7 +13,7 @@ internal static class JsonValues
     public static byte[] Write<T>(string key, T value, JsonSerializerOptions options)
     {
         var type = GetTypeInfo<T>(options);
-        var resolver = VersionPropertyResolver.For(type);
+        var resolver = VersionPropertyResolver.GetOrCreate(type);
         var bytes = resolver.Find(value)?.JsonName is { } versionName
             ? WriteWithoutVersion(value, type, versionName, isDeclared: resolver.DeclaredJsonName is not null)
             : JsonSerializer.SerializeToUtf8Bytes(value, type);
@@ -31,7 +31,7 @@ internal static class JsonValues
         catch (JsonException exception)
         {
             throw new JsonException(
-                $"The value of '{Printable.Text(entry.Key)}' cannot be read as {typeof(T).Name}: {exception.Message}",
+                $"The value of '{Printable.Escape(entry.Key)}' cannot be read as {typeof(T).Name}: {exception.Message}",
                 exception.Path,
                 exception.LineNumber,
                 exception.BytePositionInLine,
@@ -89,13 +89,13 @@ internal static class JsonValues
         if (bytes > StoreLimits.MaxValueBytes)
         {
             throw new ArgumentException(
-                $"The value of '{Printable.Text(key)}' has {bytes:N0} bytes as JSON; at most {StoreLimits.MaxValueBytes:N0} (1 MB) are allowed.", "value");
+                $"The value of '{Printable.Escape(key)}' has {bytes:N0} bytes as JSON; at most {StoreLimits.MaxValueBytes:N0} (1 MB) are allowed.", "value");
         }
     }
 
     private static T Read<T>(StoredEntry entry, JsonTypeInfo<T> type, JsonSerializerOptions options)
     {
-        var resolver = VersionPropertyResolver.For(type);
+        var resolver = VersionPropertyResolver.GetOrCreate(type);
         var value = Deserialize(entry, type, resolver.DeclaredJsonName, options);
         if (resolver.Find(value) is not { } property)
             return value;
@@ -137,7 +137,7 @@ internal static class JsonValues
     }
 
     private static VersionProperty? FindVersionProperty<T>(T value, JsonSerializerOptions options) =>
-        value is null ? null : VersionPropertyResolver.For(GetTypeInfo<T>(options)).Find(value);
+        value is null ? null : VersionPropertyResolver.GetOrCreate(GetTypeInfo<T>(options)).Find(value);
 
     private static Entry<T> CreateEntry<T>(StoredEntry entry, T value) => new(entry.Key, value, entry.Version, entry.CreateRevision, entry.ModifyRevision);
 

@@ -36,9 +36,9 @@ public sealed class VersionConflictException : Exception
     {
         var prefix = conflict.IsGroup ? "The group " : "";
         var actual = conflict.Current is { } current ? $"version {current.Version}" : "absent";
-        var changedMember = conflict.ChangedMember is { } member ? $": '{Printable.Text(member)}' was changed last" : "";
+        var changedMember = conflict.ChangedMember is { } member ? $": '{Printable.Escape(member)}' was changed last" : "";
         return string.Create(
-            CultureInfo.InvariantCulture, $"{prefix}'{Printable.Text(conflict.Key)}' was expected to be {conflict.Expected} and is {actual}{changedMember}.");
+            CultureInfo.InvariantCulture, $"{prefix}'{Printable.Escape(conflict.Key)}' was expected to be {conflict.Expected} and is {actual}{changedMember}.");
     }
 }
 

@@ -38,7 +38,7 @@ internal sealed class VersionPropertyResolver
     public string? DeclaredJsonName => _declared?.Name;
 
     /// <exception cref="InvalidOperationException">The declared type uses the attribute incorrectly.</exception>
-    public static VersionPropertyResolver For(JsonTypeInfo contract) => Resolvers.GetOrAdd(contract, static contract => new(contract));
+    public static VersionPropertyResolver GetOrCreate(JsonTypeInfo contract) => Resolvers.GetOrAdd(contract, static contract => new(contract));
 
     /// <summary>Returns the version property of a value, or null if it has none.</summary>
     /// <exception cref="InvalidOperationException">The type of the value uses the attribute incorrectly.</exception>

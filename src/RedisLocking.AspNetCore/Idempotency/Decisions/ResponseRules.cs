@@ -12,15 +12,15 @@ internal static class ResponseRules
         { Stage: ResponseStage.Suppressed or ResponseStage.Committing } => false,
 
         // Middleware can still change the representation of a committed response.
-        { Copy: DataCopy.FencedResponse } => response is { IsSuccess: true, Body: not null },
-        { Copy: DataCopy.FencedStatus } => response.IsSuccess,
+        { WithData: StoredWithData.FencedResponse } => response is { IsSuccess: true, Body: not null },
+        { WithData: StoredWithData.FencedStatus } => response.IsSuccess,
 
         // A success or redirect that bypassed the handler comes from middleware or a filter, which might have done the work instead.
         { Stage: ResponseStage.BeforeHandler or ResponseStage.CommittedBeforeHandler } =>
             state.Reason is DiscardReason.None && response.IsSuccess && policy.ShouldStore(response.Status),
 
         // A failure after the endpoint's own commit must not replace the committed response.
-        _ when policy.AtMostOnce => state.Copy is DataCopy.None || policy.ShouldStore(response.Status),
+        _ when policy.AtMostOnce => state.WithData is StoredWithData.None || policy.ShouldStore(response.Status),
         _ => state.Reason is DiscardReason.None && policy.ShouldStore(response.Status),
     };
 
@@ -30,7 +30,7 @@ internal static class ResponseRules
     /// </summary>
     public static bool ShouldStoreInTransaction(ResponseState state, IdempotencyPolicy policy, StoredResponse response)
     {
-        var effectiveState = state.Stage is ResponseStage.Committing ? new ResponseState(ResponseStage.InHandler, state.Reason, DataCopy.None) : state;
+        var effectiveState = state.Stage is ResponseStage.Committing ? new ResponseState(ResponseStage.InHandler, state.Reason, StoredWithData.None) : state;
         return ShouldStore(effectiveState, policy, response);
     }
 
@@ -38,7 +38,7 @@ internal static class ResponseRules
     public static Delivery GetDelivery(ResponseState state, IdempotencyPolicy policy, RunOutcome outcome)
     {
         var isFinal = outcome.Reply is not StoreReply.NotAttempted;
-        var isStoredSeparately = isFinal && state.Copy is DataCopy.None;
+        var isStoredSeparately = isFinal && state.WithData is StoredWithData.None;
         var reply = outcome switch
         {
             { IsAborted: true } or { IsForwarded: true, IsStopped: true } => ClientResponse.Abort,

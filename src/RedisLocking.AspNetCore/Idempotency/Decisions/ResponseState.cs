@@ -37,7 +37,7 @@ internal enum DiscardReason : byte
 }
 
 /// <summary>Specifies what was written together with the endpoint's data.</summary>
-internal enum DataCopy : byte
+internal enum StoredWithData : byte
 {
     None,
 
@@ -61,7 +61,7 @@ internal enum DataCopy : byte
 /// A stage can be skipped, and each stage can be followed by Suppressed, which is final. Middleware that calls the endpoint again
 /// does not move the stage back.
 /// </remarks>
-internal readonly record struct ResponseState(ResponseStage Stage, DiscardReason Reason, DataCopy Copy)
+internal readonly record struct ResponseState(ResponseStage Stage, DiscardReason Reason, StoredWithData WithData)
 {
     // The tests set this switch to enable the assertions in the release build. Without the switch, the JIT removes them.
     private static readonly bool AssertionsEnabled = AppContext.TryGetSwitch("RedisLocking.Asserts", out var isOn) && isOn;
@@ -70,7 +70,7 @@ internal readonly record struct ResponseState(ResponseStage Stage, DiscardReason
 
     public bool IsCommitted => Stage is ResponseStage.Committed or ResponseStage.CommittedBeforeHandler;
 
-    public bool IsInTransaction => Copy is DataCopy.FencedResponse or DataCopy.FencedStatus;
+    public bool IsInTransaction => WithData is StoredWithData.FencedResponse or StoredWithData.FencedStatus;
 
     private bool IsConsistent
     {
@@ -93,12 +93,12 @@ internal readonly record struct ResponseState(ResponseStage Stage, DiscardReason
 
     public ResponseState Discard() => IsSuppressed ? this : MoveTo(this with { Reason = DiscardReason.NoEffect });
 
-    public ResponseState MarkStoredByEndpoint() => IsInTransaction ? this : MoveTo(this with { Copy = DataCopy.ByEndpoint });
+    public ResponseState MarkStoredByEndpoint() => IsInTransaction ? this : MoveTo(this with { WithData = StoredWithData.ByEndpoint });
 
     public ResponseState WriteInTransaction(bool hasBody) => MoveTo(this with
     {
         Stage = IsCommitted ? ResponseStage.Committed : ResponseStage.Committing,
-        Copy = hasBody ? DataCopy.FencedResponse : DataCopy.FencedStatus,
+        WithData = hasBody ? StoredWithData.FencedResponse : StoredWithData.FencedStatus,
     });
 
     public ResponseState Commit() => MoveTo(this with

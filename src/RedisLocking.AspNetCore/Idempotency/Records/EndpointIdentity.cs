@@ -23,13 +23,13 @@ internal sealed class EndpointIdentity
     {
         var route = EndpointLocks.GetRawRoute(endpoint);
         var twins = all
-            .Where(other => EndpointLocks.GetRawRoute(other) == route && ShareMethod(endpoint, other))
+            .Where(other => EndpointLocks.GetRawRoute(other) == route && HaveCommonHttpMethod(endpoint, other))
             .ToLookup(Describe, StringComparer.Ordinal);
         _application = application;
         _name = GetName(endpoint);
         _twins = [.. twins.SelectMany(static described => described).Select(GetName).Where(name => name != _name)];
         RecordScope = _twins.Count == 0 ? application : $"{application} {_name}";
-        HasLookalike = twins[Describe(endpoint)].Skip(1).Any();
+        HasIndistinguishableTwin = twins[Describe(endpoint)].Skip(1).Any();
 
         // Twins with the same description are distinguished only by their order, and only if they have different handlers.
         string GetName(Endpoint candidate)
@@ -45,7 +45,7 @@ internal sealed class EndpointIdentity
     public string RecordScope { get; }
 
     /// <summary>Gets a value indicating whether a twin has the same names, hosts, and content types, such as a lambda for another API version.</summary>
-    public bool HasLookalike { get; }
+    public bool HasIndistinguishableTwin { get; }
 
     public ResponseOrigin CreateOrigin(string content) => new(_application, _name, content);
 
@@ -65,7 +65,7 @@ internal sealed class EndpointIdentity
     private static MethodInfo? FindHandler(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<MethodInfo>() ?? endpoint.Metadata.GetMetadata<ControllerActionDescriptor>()?.MethodInfo;
 
-    private static bool ShareMethod(Endpoint candidate, Endpoint other)
+    private static bool HaveCommonHttpMethod(Endpoint candidate, Endpoint other)
     {
         // An endpoint that lists no HTTP methods serves all of them.
         if (GetHttpMethods(candidate) is not [_, ..] methods || GetHttpMethods(other) is not [_, ..] otherMethods)

@@ -39,24 +39,24 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
         this with { Type = type, Read = Read is { } outer ? arguments => Apply(step, outer(arguments)) : null };
 
     /// <summary>Gets the input for all elements of this list. Its value is a <see cref="ListElements"/>.</summary>
-    public HandlerInput AllElements(Type elementType) =>
+    public HandlerInput ForAllElements(Type elementType) =>
         ForNestedValue(elementType, static list => new ListElements([.. ((IEnumerable)list).OfType<object>()]));
 
     /// <summary>Applies the attributes that change the name or the source of the input.</summary>
-    public HandlerInput With(IEnumerable<object> attributes) => attributes.Aggregate(this, static (input, attribute) => attribute switch
+    public HandlerInput WithAttributes(IEnumerable<object> attributes) => attributes.Aggregate(this, static (input, attribute) => attribute switch
     {
-        IFromRouteMetadata route => input.From("route", route.Name),
-        IFromQueryMetadata query => input.From("query", query.Name),
-        IFromHeaderMetadata header => input.From("header", header.Name),
-        IFromFormMetadata form => input.From("form", form.Name),
-        IFromBodyMetadata => input.From("body", name: null),
-        SupplyParameterFromQueryAttribute query => input.From("query", query.Name),
-        SupplyParameterFromFormAttribute form => input.From("form", form.Name),
-        IFromServiceMetadata => input.From(Other, name: null),
+        IFromRouteMetadata route => input.WithSource("route", route.Name),
+        IFromQueryMetadata query => input.WithSource("query", query.Name),
+        IFromHeaderMetadata header => input.WithSource("header", header.Name),
+        IFromFormMetadata form => input.WithSource("form", form.Name),
+        IFromBodyMetadata => input.WithSource("body", name: null),
+        SupplyParameterFromQueryAttribute query => input.WithSource("query", query.Name),
+        SupplyParameterFromFormAttribute form => input.WithSource("form", form.Name),
+        IFromServiceMetadata => input.WithSource(Other, name: null),
         IBinderTypeProviderMetadata { BinderType: not null } =>
-            input.From(input.Source, (attribute as IModelNameProvider)?.Name) with { HasCustomBinder = true },
-        IModelNameProvider named => input.From(input.Source, named.Name),
-        DataMemberAttribute member => input.From(input.Source, member.Name),
+            input.WithSource(input.Source, (attribute as IModelNameProvider)?.Name) with { HasCustomBinder = true },
+        IModelNameProvider named => input.WithSource(input.Source, named.Name),
+        DataMemberAttribute member => input.WithSource(input.Source, member.Name),
         _ => input,
     });
 
@@ -96,17 +96,17 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
         _ => [value],
     };
 
-    private HandlerInput From(string? source, string? name) => this with { Name = name ?? Name, Source = source };
+    private HandlerInput WithSource(string? source, string? name) => this with { Name = name ?? Name, Source = source };
 
     // A key without an index refers to all elements of a list.
-    private HandlerInput Element(string index)
+    private HandlerInput ForElement(string index)
     {
         if (FindElementType() is not { } elementType)
             return this;
 
         return int.TryParse(index, CultureInfo.InvariantCulture, out var position)
             ? ForNestedValue(elementType, list => ((IEnumerable)list).Cast<object?>().ElementAtOrDefault(position))
-            : AllElements(elementType);
+            : ForAllElements(elementType);
     }
 
     private Type? FindElementType() => Type switch
@@ -128,10 +128,10 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
         if (rest.Length == 0)
         {
             var isInSource = Source is null ? source is not "header" : Source == source;
-            return isInSource ? Element(index.Trim('[', ']')) : null;
+            return isInSource ? ForElement(index.Trim('[', ']')) : null;
         }
 
-        return rest.StartsWith('.') ? Element(index.Trim('[', ']')).FindProperty(source, rest[1..]) : null;
+        return rest.StartsWith('.') ? ForElement(index.Trim('[', ']')).FindProperty(source, rest[1..]) : null;
     }
 
     // An object from a custom binder, such as the current user, can have an Id property that doesn't come from the request.
@@ -147,8 +147,8 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
             .ToLookup(static member => member.Name, StringComparer.Ordinal);
         return Type.GetProperties(BindingFlags.Instance | BindingFlags.Public)
             .Select(property => ForProperty(property)
-                .With(parameters[property.Name].SelectMany(static parameter => parameter.GetCustomAttributes(inherit: true)))
-                .With(property.GetCustomAttributes(inherit: true)))
+                .WithAttributes(parameters[property.Name].SelectMany(static parameter => parameter.GetCustomAttributes(inherit: true)))
+                .WithAttributes(property.GetCustomAttributes(inherit: true)))
             .Select(part => part.FindUnderName(source, key))
             .FirstOrDefault(static found => found is not null);
     }

@@ -64,7 +64,7 @@ internal static class HandlerInputs
     private static IEnumerable<HandlerInput> FromComponent(Type page) =>
         page.GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic).Select(static property =>
             new HandlerInput(property.Name, property.PropertyType, property.IsDefined(typeof(ParameterAttribute)) ? "route" : HandlerInput.Other)
-                .With(property.GetCustomAttributes(inherit: true)));
+                .WithAttributes(property.GetCustomAttributes(inherit: true)));
 
     // Without an attribute, a parameter comes from the route or the query string only if it's a string, or has TryParse or BindAsync.
     private static IEnumerable<HandlerInput> FromMinimalApi(EndpointMetadataCollection metadata)
@@ -79,7 +79,7 @@ internal static class HandlerInputs
                 Read = arguments.Find(candidate => candidate.Type == type && candidate.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase))?.Read,
                 HasCustomBinder = parameter.HasBindAsync,
             };
-            yield return input.With(parameter.ParameterInfo.GetCustomAttributes(inherit: true));
+            yield return input.WithAttributes(parameter.ParameterInfo.GetCustomAttributes(inherit: true));
         }
 
         if (metadata.GetMetadata<IAcceptsMetadata>()?.RequestType is { } body)

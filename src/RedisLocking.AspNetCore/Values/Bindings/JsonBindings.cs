@@ -45,7 +45,7 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
         if (names is not [var name, .. var rest])
         {
             return FindElementType(input, owner) is { } elementType
-                ? DescribeValue(input.AllElements(elementType), property: null)
+                ? DescribeValue(input.ForAllElements(elementType), property: null)
                 : DescribeValue(input, owner);
         }
 

@@ -21,7 +21,7 @@ internal sealed class FailoverTrials(Sandbox sandbox)
         {
             try
             {
-                await using var lease = await _providerWithAcks.Mutex(sandbox.LockOn(primary)).AcquireAsync(sandbox.Timeout, cancellationToken);
+                await using var lease = await _providerWithAcks.Mutex(sandbox.RegisterLockOn(primary)).AcquireAsync(sandbox.Timeout, cancellationToken);
             }
             catch (LockUnavailableException rejection) when (rejection.Message.Contains("replicas acknowledged it within", StringComparison.Ordinal))
             {
@@ -30,7 +30,7 @@ internal sealed class FailoverTrials(Sandbox sandbox)
         }
 
         if (lateCount == 0)
-            return Features.Works;
+            return FeatureTester.Succeeded;
         if (lateCount == AttemptCount && primary.ReplicaCount is null)
             return Verdict.Unknown("No replica acknowledged an acquisition, but there might be none.", "Use ReplicaAcks only if the server has replicas.");
         return Verdict.Warning(
@@ -46,7 +46,7 @@ internal sealed class FailoverTrials(Sandbox sandbox)
             options.RestartHoldOff = HoldOff;
             options.Ttl = HoldOff;
         });
-        var mutex = provider.Mutex(sandbox.Lock("hold-off"));
+        var mutex = provider.Mutex(sandbox.RegisterLock("hold-off"));
         try
         {
             await using var early = await Expect.AcquiredAsync(mutex, cancellationToken);

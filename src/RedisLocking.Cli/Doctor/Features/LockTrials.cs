@@ -9,7 +9,7 @@ internal sealed class LockTrials(Sandbox sandbox)
 
     public async Task MutexAsync(Node primary, CancellationToken cancellationToken)
     {
-        var name = sandbox.LockOn(primary);
+        var name = sandbox.RegisterLockOn(primary);
         await using var first = await Expect.AcquiredAsync(First.Mutex(name), cancellationToken);
         await Expect.NotAcquiredAsync(Second.Mutex(name), cancellationToken);
         await Expect.ReleaseAsync(first);
@@ -20,7 +20,7 @@ internal sealed class LockTrials(Sandbox sandbox)
 
     public async Task ReadWriteAsync(CancellationToken cancellationToken)
     {
-        var name = sandbox.Lock("read-write");
+        var name = sandbox.RegisterLock("read-write");
         await using var reader = await Expect.AcquiredAsync(First.ReadLock(name), cancellationToken);
         await using var secondReader = await Expect.AcquiredAsync(Second.ReadLock(name), cancellationToken);
         await Expect.ReleaseAsync(secondReader);
@@ -33,7 +33,7 @@ internal sealed class LockTrials(Sandbox sandbox)
 
     public async Task SemaphoreAsync(CancellationToken cancellationToken)
     {
-        var name = sandbox.Lock("semaphore");
+        var name = sandbox.RegisterLock("semaphore");
         await using var first = await Expect.AcquiredAsync(First.Semaphore(name, permits: 2), cancellationToken);
         await using var second = await Expect.AcquiredAsync(First.Semaphore(name, permits: 2), cancellationToken);
         await Expect.NotAcquiredAsync(Second.Semaphore(name, permits: 2), cancellationToken);
@@ -44,8 +44,8 @@ internal sealed class LockTrials(Sandbox sandbox)
     // The names are in different hash slots.
     public async Task AllOfAsync(CancellationToken cancellationToken)
     {
-        var nameA = sandbox.Lock("all-of:a");
-        var nameB = sandbox.Lock("all-of:b");
+        var nameA = sandbox.RegisterLock("all-of:a");
+        var nameB = sandbox.RegisterLock("all-of:b");
         await using var both = await Expect.AcquiredAsync(First.AllOf(First.Mutex(nameA), First.Mutex(nameB)), cancellationToken);
         await Expect.NotAcquiredAsync(Second.Mutex(nameA), cancellationToken);
         await Expect.NotAcquiredAsync(Second.Mutex(nameB), cancellationToken);
@@ -54,7 +54,7 @@ internal sealed class LockTrials(Sandbox sandbox)
 
     public async Task DetachedAsync(CancellationToken cancellationToken)
     {
-        await using var lease = await Expect.AcquiredAsync(First.Mutex(sandbox.Lock("detached")), cancellationToken);
+        await using var lease = await Expect.AcquiredAsync(First.Mutex(sandbox.RegisterLock("detached")), cancellationToken);
         var handle = await lease.DetachAsync(cancellationToken: cancellationToken);
         var detached = Second.Attach(handle);
 
@@ -70,7 +70,7 @@ internal sealed class LockTrials(Sandbox sandbox)
 
     public async Task ElectionAsync(CancellationToken cancellationToken)
     {
-        var name = sandbox.Lock("election");
+        var name = sandbox.RegisterLock("election");
         await using var leadership = await First.Election(name).TryCampaignAsync("first", TimeSpan.Zero, cancellationToken);
         if (leadership is null)
             throw new InvalidOperationException("The only candidate was not elected.");
@@ -83,8 +83,8 @@ internal sealed class LockTrials(Sandbox sandbox)
 
     public async Task SessionAsync(CancellationToken cancellationToken)
     {
-        var nameA = sandbox.Lock("session:a");
-        var nameB = sandbox.Lock("session:b");
+        var nameA = sandbox.RegisterLock("session:a");
+        var nameB = sandbox.RegisterLock("session:b");
         await using var session = await First.OpenSessionAsync(cancellationToken);
         await using var first = await Expect.AcquiredAsync(session.Mutex(nameA), cancellationToken);
         await using var second = await Expect.AcquiredAsync(session.Mutex(nameB), cancellationToken);
@@ -96,7 +96,7 @@ internal sealed class LockTrials(Sandbox sandbox)
 
     public async Task AdministrationAsync(CancellationToken cancellationToken)
     {
-        var name = sandbox.Lock("administration");
+        var name = sandbox.RegisterLock("administration");
         await using var lease = await Expect.AcquiredAsync(First.Mutex(name), cancellationToken);
 
         var found = await Second.Administration.FindAsync(name, cancellationToken);
@@ -111,7 +111,7 @@ internal sealed class LockTrials(Sandbox sandbox)
 
     public async Task StoredResponsesAsync(CancellationToken cancellationToken)
     {
-        var name = sandbox.Lock("answer");
+        var name = sandbox.RegisterLock("answer");
         var token = new FencingToken(1);
         var keepFor = TimeSpan.FromMinutes(1);
         byte[] request = [1];

@@ -11,7 +11,7 @@ internal sealed class StoreTrials(Sandbox sandbox)
 
     public async Task ValuesAsync(CancellationToken cancellationToken)
     {
-        var key = sandbox.Entry("value");
+        var key = sandbox.RegisterEntry("value");
         var first = await Store.PutAsync(key, 1, Expected.Absent, cancellationToken);
         await Store.PutAsync(key, 2, first.Version, cancellationToken);
         await Store.Txn().If(Compare.Version(key).Equal(first.Version)).Then(Op.Put(key, 3)).CommitAsync(cancellationToken);
@@ -24,7 +24,7 @@ internal sealed class StoreTrials(Sandbox sandbox)
 
     public async Task ListingAsync(CancellationToken cancellationToken)
     {
-        string[] keys = [sandbox.Entry("listed:a"), sandbox.Entry("listed:b")];
+        string[] keys = [sandbox.RegisterEntry("listed:a"), sandbox.RegisterEntry("listed:b")];
         foreach (var key in keys)
             await Store.PutAsync(key, 1, cancellationToken);
         var page = await Store.ListAsync<int>(KeyRange.Prefix("listed:"), cancellationToken: cancellationToken);
@@ -33,15 +33,15 @@ internal sealed class StoreTrials(Sandbox sandbox)
 
     public async Task LifetimesAsync(CancellationToken cancellationToken)
     {
-        var timed = sandbox.Entry("timed");
-        var leased = sandbox.Entry("leased");
+        var timed = sandbox.RegisterEntry("timed");
+        var leased = sandbox.RegisterEntry("leased");
         await Store.PutAsync(timed, 1, Lifetime.Of(ShortTtl), cancellationToken);
         await Task.Delay(2 * ShortTtl, sandbox.Clock, cancellationToken);
         var afterTtl = await Store.GetAsync<int>(timed, cancellationToken);
         Expect.That(afterTtl is null, "An entry outlived its TTL.");
 
         // In Redis Cluster, only the lock with the partition's name is in the same hash slot as the entries.
-        await using var lease = await Expect.AcquiredAsync(sandbox.First.Mutex(sandbox.Lock(Sandbox.Partition)), cancellationToken);
+        await using var lease = await Expect.AcquiredAsync(sandbox.First.Mutex(sandbox.RegisterLock(Sandbox.Partition)), cancellationToken);
         await Store.PutAsync(leased, 1, Lifetime.Of(lease), cancellationToken);
         var beforeRelease = await Store.GetAsync<int>(leased, cancellationToken);
         Expect.That(beforeRelease is not null, "An entry disappeared before its lease ended.");
@@ -53,7 +53,7 @@ internal sealed class StoreTrials(Sandbox sandbox)
 
     public async Task HistoryAsync(CancellationToken cancellationToken)
     {
-        var key = sandbox.Entry("changed");
+        var key = sandbox.RegisterEntry("changed");
         await Store.History.EnableAsync(new HistoryLimits { MaxVersions = 10 }, cancellationToken);
         var first = await Store.PutAsync(key, 1, cancellationToken);
         await Store.PutAsync(key, 2, cancellationToken);
@@ -66,7 +66,7 @@ internal sealed class StoreTrials(Sandbox sandbox)
 
     public async Task SequenceAsync(CancellationToken cancellationToken)
     {
-        var sequence = Store.Sequence(sandbox.Sequence(Sandbox.Partition));
+        var sequence = Store.Sequence(sandbox.RegisterSequence(Sandbox.Partition));
         var first = await sequence.NextAsync(2, cancellationToken);
         var second = await sequence.NextAsync(1, cancellationToken);
         Expect.That(second.First == first.Last + 1, "A sequence repeated or skipped a number.");

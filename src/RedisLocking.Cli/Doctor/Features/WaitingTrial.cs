@@ -14,7 +14,7 @@ internal sealed class WaitingTrial(Sandbox sandbox, DoctorClient client)
 
     public async Task<Verdict> RunAsync(CancellationToken cancellationToken)
     {
-        var name = sandbox.Lock("waiting");
+        var name = sandbox.RegisterLock("waiting");
         var channel = await GetWaiterChannelAsync(name, cancellationToken);
         var rejection = await client.FindRejectionAsync(multiplexer => multiplexer.GetSubscriber().SubscribeAsync(channel, (_, _) => _message.TrySetResult()));
         var isListening = rejection is null;
@@ -24,7 +24,7 @@ internal sealed class WaitingTrial(Sandbox sandbox, DoctorClient client)
 
         cancellationToken.ThrowIfCancellationRequested();
         return _message.Task.IsCompleted
-            ? Features.Works
+            ? FeatureTester.Succeeded
             : Verdict.Warning(
                 "A waiter acquires the lock, but is not notified. It detects the handoff by polling, up to 250 ms later.",
                 $"Allow SUBSCRIBE, and PUBLISH in scripts: {sandbox.LockArea.ChannelRule} +subscribe +unsubscribe +publish +pubsub");

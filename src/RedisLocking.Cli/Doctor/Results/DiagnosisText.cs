@@ -9,7 +9,7 @@ internal static class DiagnosisText
     /// <summary>Formats the diagnosis for a pipe: one line for each check, with the status, ID, summary and advice separated by tabs.</summary>
     public static string FormatLines(Diagnosis diagnosis)
     {
-        var lines = WorstFirst(diagnosis).Select(check => $"{FormatStatus(check.Status)}\t{check.Id}\t{check.Summary}\t{check.Advice}");
+        var lines = GetChecksWorstFirst(diagnosis).Select(check => $"{FormatStatus(check.Status)}\t{check.Id}\t{check.Summary}\t{check.Advice}");
         return string.Join(Environment.NewLine, lines);
     }
 
@@ -17,7 +17,7 @@ internal static class DiagnosisText
     public static IRenderable Render(Diagnosis diagnosis)
     {
         var grid = new Grid().AddColumn(new GridColumn().NoWrap()).AddColumn();
-        foreach (var group in WorstFirst(diagnosis).GroupBy(check => (check.Status, check.Summary, check.Advice), check => check.Id))
+        foreach (var group in GetChecksWorstFirst(diagnosis).GroupBy(check => (check.Status, check.Summary, check.Advice), check => check.Id))
         {
             var (status, summary, advice) = group.Key;
             var style = new Style(GetColor(status), decoration: status > Status.Ok ? Decoration.Bold : Decoration.None);
@@ -27,13 +27,13 @@ internal static class DiagnosisText
                 grid.AddRow(Text.Empty, new Text($"-> {advice}"));
         }
 
-        var counts = WorstFirst(diagnosis)
+        var counts = GetChecksWorstFirst(diagnosis)
             .GroupBy(check => check.Status)
             .Select(group => $"{FormatStatus(group.Key)}: {group.Count()}");
         return new Rows(grid, Text.Empty, new Text(string.Join(", ", counts)));
     }
 
-    private static IEnumerable<Check> WorstFirst(Diagnosis diagnosis) => diagnosis.Checks.OrderByDescending(check => check.Status);
+    private static IEnumerable<Check> GetChecksWorstFirst(Diagnosis diagnosis) => diagnosis.Checks.OrderByDescending(check => check.Status);
 
     private static string FormatStatus(Status status) => status.ToString().ToLowerInvariant();
 

@@ -11,5 +11,5 @@ internal static class Sentence
         return line.Length == 0 ? "" : $"{char.ToUpperInvariant(line[0])}{line[1..]}.";
     }
 
-    public static string Count(int count, string singular, string plural) => $"{count} {(count == 1 ? singular : plural)}";
+    public static string FormatCount(int count, string singular, string plural) => $"{count} {(count == 1 ? singular : plural)}";
 }

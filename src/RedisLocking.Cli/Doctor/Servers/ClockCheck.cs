@@ -19,13 +19,13 @@ internal static class ClockCheck
         if (known.Count == 0)
             return CreateUnknownVerdict(nodes[0]);
 
-        var mostAhead = known.MaxBy(node => node.Offset.Ahead - node.Offset.Error);
-        var mostBehind = known.MinBy(node => node.Offset.Ahead + node.Offset.Error);
-        var difference = mostAhead.Offset.Ahead - mostBehind.Offset.Ahead;
-        if (difference - mostAhead.Offset.Error - mostBehind.Offset.Error > Tolerance)
+        var leading = known.MaxBy(node => node.Offset.Ahead - node.Offset.Error);
+        var lagging = known.MinBy(node => node.Offset.Ahead + node.Offset.Error);
+        var difference = leading.Offset.Ahead - lagging.Offset.Ahead;
+        if (difference - leading.Offset.Error - lagging.Offset.Error > Tolerance)
         {
             return Verdict.Warning(
-                $"The clock of {mostAhead.Address} is {DurationText.Rounded(difference)} ahead of the clock of {mostBehind.Address}. "
+                $"The clock of {leading.Address} is {DurationText.Rounded(difference)} ahead of the clock of {lagging.Address}. "
                 + "After a failover, locks can expire early and fencing tokens can decrease.",
                 Advice);
         }

@@ -10,16 +10,16 @@ internal static class LatencyCheck
 
     public static Verdict Check(IReadOnlyList<Node> primaries)
     {
-        var slowest = primaries.MaxBy(Median)!;
+        var slowest = primaries.MaxBy(GetMedian)!;
         var target = primaries.Count > 1 ? $" to {slowest.Address}, the slowest primary," : "";
-        var summary = $"A round trip{target} takes {DurationText.Rounded(Median(slowest))} "
+        var summary = $"A round trip{target} takes {DurationText.Rounded(GetMedian(slowest))} "
             + $"(the longest of {slowest.RoundTrips.Count}: {DurationText.Rounded(slowest.RoundTrips[^1])}).";
-        return Median(slowest) > WarningThreshold
+        return GetMedian(slowest) > WarningThreshold
             ? Verdict.Warning(
                 $"{summary} Each acquire and each release takes at least that long.",
                 "Run the lock holders closer to the server. 'redislock bench' recommends a TTL.")
             : Verdict.Ok(summary);
     }
 
-    private static TimeSpan Median(Node node) => node.RoundTrips[node.RoundTrips.Count / 2];
+    private static TimeSpan GetMedian(Node node) => node.RoundTrips[node.RoundTrips.Count / 2];
 }

@@ -58,9 +58,9 @@ internal sealed class MissingRules(IReadOnlyList<TriedCommand> tried)
         // Redis rejects an entire ACL SETUSER that adds a pattern to allkeys or allchannels, so these patterns get separate commands.
         var patternCommands = hiddenPatterns
             .GroupBy(pattern => pattern.StartsWith('~') ? "allkeys" : "allchannels", StringComparer.Ordinal)
-            .Select(group => $"unless the user has {group.Key}, also: {SetUser(group)}");
-        return string.Join("; ", patternCommands.Prepend(SetUser(rules)));
+            .Select(group => $"unless the user has {group.Key}, also: {FormatSetUser(group)}");
+        return string.Join("; ", patternCommands.Prepend(FormatSetUser(rules)));
 
-        string SetUser(IEnumerable<string> aclRules) => $"ACL SETUSER {user} {string.Join(' ', aclRules)}";
+        string FormatSetUser(IEnumerable<string> aclRules) => $"ACL SETUSER {user} {string.Join(' ', aclRules)}";
     }
 }

@@ -8,7 +8,7 @@ namespace RedisLocking.Cli.Doctor;
 /// <summary>Represents the information that one server reports. Information that it doesn't provide is missing or null.</summary>
 internal sealed record Node(EndPoint EndPoint, bool IsPrimary)
 {
-    public string Address => EndPointText.Format(EndPoint);
+    public string Address => EndPointFormatter.Format(EndPoint);
 
     /// <summary>Gets a hash slot that this node serves, if it's a primary in Redis Cluster.</summary>
     public int? Slot { get; init; }

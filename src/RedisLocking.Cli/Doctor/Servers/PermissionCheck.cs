@@ -7,7 +7,7 @@ namespace RedisLocking.Cli.Doctor;
 /// Sends every command that a feature needs, and reports all that the ACL denies. The feature tests alone would reveal one missing command at a time, and
 /// would miss the commands that a script calls only rarely.
 /// </summary>
-internal sealed class PermissionCheck(DoctorClient client, Sandbox sandbox, Topology survey)
+internal sealed class PermissionCheck(DoctorClient client, Sandbox sandbox, Topology topology)
 {
     private const string ReplicaAdvice = "Each server has its own users, so change the replicas too.";
     private const string Name = "rights";
@@ -27,7 +27,7 @@ internal sealed class PermissionCheck(DoctorClient client, Sandbox sandbox, Topo
         }
 
         var primaries = new List<(string Address, MissingRules Rules)>();
-        foreach (var primary in survey.Primaries)
+        foreach (var primary in topology.Primaries)
         {
             var missingRules = await FindMissingAsync(primary, cancellationToken);
             primaries.Add((primary.Address, missingRules));
@@ -54,7 +54,7 @@ internal sealed class PermissionCheck(DoctorClient client, Sandbox sandbox, Topo
         var commands = primaries.Count == 1
             ? $": {groups[0].Key}"
             : $", {string.Join("; ", groups.Select(group => $"on {string.Join(", ", group)}: {group.Key}"))}";
-        var hasReplicas = survey.Nodes.Any(node => !node.IsPrimary || node.ReplicaCount > 0);
+        var hasReplicas = topology.Nodes.Any(node => !node.IsPrimary || node.ReplicaCount > 0);
         var replicaNote = hasReplicas ? $"{ReplicaAdvice} " : "";
         return $"Add the rules for the features that you use. {replicaNote}For all{commands}";
     }
@@ -65,7 +65,7 @@ internal sealed class PermissionCheck(DoctorClient client, Sandbox sandbox, Topo
         foreach (var permissions in Permissions.All.Where(feature => !feature.NeedsReplicas || primary.ReplicaCount is not 0))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var pending = permissions.TestCommands.Select(words => TryAsync(primary, permissions, words)).ToList();
+            var pending = permissions.TestCommands.Select(words => TestCommandAsync(primary, permissions, words)).ToList();
             var results = await Task.WhenAll(pending);
             tried.AddRange(results);
         }
@@ -73,13 +73,13 @@ internal sealed class PermissionCheck(DoctorClient client, Sandbox sandbox, Topo
         return new MissingRules(tried);
     }
 
-    private async Task<TriedCommand> TryAsync(Node primary, Permissions permissions, string[] words)
+    private async Task<TriedCommand> TestCommandAsync(Node primary, Permissions permissions, string[] words)
     {
         var area = permissions.IsForStore ? sandbox.StoreArea : sandbox.LockArea;
         var channel = RedisChannel.Literal($"{area.Prefix}:{Name}");
         object[] arguments = [.. words.Skip(1).Select(word => word switch
         {
-            "KEY" => (object)sandbox.ScratchKey(area, primary),
+            "KEY" => (object)sandbox.RegisterScratchKey(area, primary),
             "CHANNEL" => channel.ToString(),
             "PATTERN" => area.Pattern,
             _ => word,

@@ -16,7 +16,7 @@ internal static class ReplicationCheck
                 $"Look it up in the settings of your server or service. {AsyncReplicationNote}");
         }
 
-        var replicas = $"The primary has {Sentence.Count(count, "replica", "replicas")}";
+        var replicas = $"The primary has {Sentence.FormatCount(count, "replica", "replicas")}";
         var required = GetRequiredReplicas(primary);
         if (required > count)
             return Verdict.Failed($"{replicas}, but min-replicas-to-write is {required}. It rejects all writes.", TooFewReplicasAdvice);

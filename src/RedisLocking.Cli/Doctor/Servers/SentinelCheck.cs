@@ -14,7 +14,7 @@ internal static class SentinelCheck
     // A 30-second lease survives an outage of 19 seconds, and the election and promotion also take a few seconds.
     private static readonly TimeSpan MaxDownAfter = TimeSpan.FromSeconds(15);
 
-    public static async Task<Verdict> CheckAsync(DoctorClient client, Topology survey)
+    public static async Task<Verdict> CheckAsync(DoctorClient client, Topology topology)
     {
         if (client.Options.ServiceName is not { Length: > 0 } service)
             return Verdict.Skipped("The connection string specifies no Sentinels.");
@@ -23,11 +23,11 @@ internal static class SentinelCheck
         {
             var verdict = await client.QueryServerAsync<Verdict>(
                 ClientOptions.ForSentinel(client.Options, sentinel),
-                async server => await QueryAsync(server, service, client, survey).WaitAsync(client.Timeout, client.Clock));
+                async server => await QueryAsync(server, service, client, topology).WaitAsync(client.Timeout, client.Clock));
             verdict ??= Verdict.Warning(
                 "The Sentinel does not respond, or does not monitor the service.",
                 "Check that it is running and that the user has +@connection there, or remove it from the connection string.");
-            return (EndPointText.Format(sentinel), verdict);
+            return (EndPointFormatter.Format(sentinel), verdict);
         }));
         return Verdict.Combine(verdicts);
     }
@@ -57,12 +57,12 @@ internal static class SentinelCheck
                 "Set down-after-milliseconds to a few seconds, or use a longer TTL.");
         }
 
-        return Verdict.Ok($"{Sentence.Count((int)count, "Sentinel is", "Sentinels are")} known. A failover starts after {DurationText.Format(downAfter)}.");
+        return Verdict.Ok($"{Sentence.FormatCount((int)count, "Sentinel is", "Sentinels are")} known. A failover starts after {DurationText.Format(downAfter)}.");
 
         long ReadNumber(string field) => Node.ParseNumber(service.GetValueOrDefault(field)) ?? 0;
     }
 
-    private static async Task<Verdict> QueryAsync(IServer sentinel, string service, DoctorClient client, Topology survey)
+    private static async Task<Verdict> QueryAsync(IServer sentinel, string service, DoctorClient client, Topology topology)
     {
         try
         {
@@ -74,7 +74,7 @@ internal static class SentinelCheck
                 .Append(primary)
                 .Where(fields => fields.GetValueOrDefault("flags", "").Contains("s_down", StringComparison.Ordinal))
                 .Select(Node.ParseEndPoint);
-            var unreachable = survey.Responding
+            var unreachable = topology.Responding
                 .IntersectBy(downEndPoints, node => node.EndPoint)
                 .Select(node => node.Address);
             return Check(primary, [.. unreachable]);

@@ -31,7 +31,7 @@ internal sealed record Topology(string Setup, IReadOnlyList<Node> Nodes)
         var multiplexer = await client.ConnectAsync();
         var servers = multiplexer.GetServers();
         Topology topology;
-        if (Connections.ClientView.RecognizesCluster(multiplexer))
+        if (Connections.ClientTopology.RecognizesCluster(multiplexer))
             topology = await DiscoverClusterAsync(client, servers);
         else
             topology = await DiscoverPrimaryAsync(client, servers);

@@ -8,7 +8,7 @@ using RedisLocking.Core.Attributes.Transactions;
 namespace RedisLocking.Core.Attributes.Messages;
 
 /// <summary>Contains the lock settings of a message type. They're read once, and validated as far as possible without a message instance.</summary>
-[RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
+[RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
 internal sealed record LockedMessage
 {
     // The property paths of each template's placeholders. An element is null if the value comes from the HTTP request.
@@ -151,7 +151,7 @@ internal sealed record LockedMessage
     private Func<string?> GetReader(LockPlaceholder placeholder, IServiceProvider? services)
     {
         var caller = services?.GetService(typeof(HttpCaller)) as HttpCaller;
-        if (caller is null && services is not null && TestHost.SkipsHost(services))
+        if (caller is null && services is not null && TestHost.IsTestWithoutHost(services))
             return static () => null;
 
         try
@@ -167,9 +167,9 @@ internal sealed record LockedMessage
 
     private static LockedMessage CreateForWrapper(Type type, LockedAttribute attribute, string inner)
     {
-        var isBare = attribute is { Templates.Count: 0, Policy: null, Wait: null, Ttl: null, MinHoldMilliseconds: 0, Permits: 0 }
+        var hasOnlyInner = attribute is { Templates.Count: 0, Policy: null, Wait: null, Ttl: null, MinHoldMilliseconds: 0, Permits: 0 }
             and { ShareHeld: false, Methods: null, Mode: LockMode.Exclusive, WhenValueIsMissing: WhenValueIsMissing.Reject, OptionalValues: null };
-        if (!isBare || type.IsAssignableTo(typeof(ILockedMessage)) || type.IsFenced())
+        if (!hasOnlyInner || type.IsAssignableTo(typeof(ILockedMessage)) || type.IsFenced())
             throw new LockedMessageException(type, "a wrapper uses the locks of its inner message, so names, settings and [Fenced] belong on that message");
 
         var property = PlaceholderPath.GetProperty(type, type, inner, $"{nameof(LockedAttribute.Inner)} of [Locked]");
@@ -184,11 +184,11 @@ internal sealed record LockedMessage
         if (attributes.Length == 0)
             return null;
         if (attributes.Length > 1)
-            throw new LockedMessageException(type, FencingRules.TwoDatabases);
+            throw new LockedMessageException(type, FencingRules.MultipleDatabasesError);
         if (!policy.CanGuard())
-            throw new LockedMessageException(type, FencingRules.ManyHolders);
+            throw new LockedMessageException(type, FencingRules.MultipleHoldersError);
         if (policy.WhenUnavailable == WhenUnavailable.Proceed)
-            throw new LockedMessageException(type, FencingRules.Proceeds);
+            throw new LockedMessageException(type, FencingRules.ProceedPolicyError);
         return (IFencedWork)attributes[0];
     }
 }

@@ -8,11 +8,11 @@ using RedisLocking.Core.Locks.MultiLocks;
 namespace RedisLocking.Core.Attributes.Messages;
 
 /// <summary>Obtains the leases of a message from its async flow, from the enclosing transaction, or from the provider.</summary>
-[RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
+[RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
 internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider provider, ILogger? logger)
 {
     private readonly LockSet _locks = new(provider, settings.Policy);
-    private readonly LockLeaseAccessor _flow = new();
+    private readonly LockLeaseAccessor _leaseAccessor = new();
 
     private LockPolicy Policy => settings.Policy;
 
@@ -71,7 +71,7 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
         List<ILockLease>? held = null;
         foreach (var name in names.All)
         {
-            if (_flow.Find(name) is not { } lease)
+            if (_leaseAccessor.Find(name) is not { } lease)
                 continue;
             if (!settings.ShareHeld && !IsHeldByWrapper(name))
             {
@@ -110,21 +110,21 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
             if (GetMissingNames() is { Length: > 0 } others)
             {
                 foreach (var lender in lenders)
-                    lender.LendToFlow();
+                    lender.AddToCurrentFlow();
 
                 var attempt = await _locks.TryAcquireAsync(others, cancellationToken).ConfigureAwait(false);
                 if (attempt.Lease is null)
                     return attempt;
                 foreach (var single in attempt.Lease.Flatten())
                 {
-                    var requestLease = deferredLeases is null ? single : deferredLeases.Keep(single, Policy);
+                    var requestLease = deferredLeases is null ? single : deferredLeases.TakeOverSingle(single, Policy);
                     leases.Add(requestLease);
                 }
             }
 
             // Order the leases by the list of names, as if they had been acquired together.
             ILockLease[] parts = [.. names.Select(name => leases.First(lease => lease.Name == name))];
-            combined = parts is [var only] ? only : new JointLease(parts);
+            combined = parts is [var only] ? only : new MultiLockLease(parts);
             return new LockSetAttempt(combined, ConflictingName: null);
         }
         finally
@@ -143,7 +143,7 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
     {
         try
         {
-            await transaction.NestAsync(lease, Policy.CanGuard(), cancellationToken).ConfigureAwait(false);
+            await transaction.DependOnNestedLeaseAsync(lease, Policy.CanGuard(), cancellationToken).ConfigureAwait(false);
             lease.ThrowIfLost(); // A borrowed lease might have been lost in the meantime, and isn't checked again.
         }
         catch

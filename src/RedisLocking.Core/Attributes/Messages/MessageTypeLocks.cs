@@ -6,7 +6,7 @@ using RedisLocking.Core.Attributes.Policies;
 namespace RedisLocking.Core.Attributes.Messages;
 
 /// <summary>Manages the locks for messages of one type.</summary>
-[RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
+[RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
 internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider provider, LockPolicies? policies, ILogger? logger, IServiceProvider? root)
 {
     private readonly ConcurrentDictionary<Type, MessageTypeLocks?> _innerLocks = new();
@@ -27,7 +27,7 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
         LockedMessage.Find(type, policies ?? new LockPolicies()) is { } settings ? new MessageTypeLocks(settings, locks, policies, logger, root) : null;
 
     /// <summary>Creates the object that runs one message. A wrapper uses the locks of its inner message.</summary>
-    public RunningMessage Begin(object message, IServiceProvider? scope, CancellationToken cancellationToken)
+    public RunningMessage CreateRunningMessage(object message, IServiceProvider? scope, CancellationToken cancellationToken)
     {
         if (settings.Inner is null)
             return new RunningMessage(this, message, scope, cancellationToken);
@@ -36,7 +36,7 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
         {
             var innerLocks = _innerLocks.GetOrAdd(inner.GetType(), FindForInner);
             if (innerLocks is not null)
-                return innerLocks.Begin(inner, scope, cancellationToken);
+                return innerLocks.CreateRunningMessage(inner, scope, cancellationToken);
         }
 
         // The inner message is null or has no lock.
@@ -53,7 +53,7 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
         MessageMetrics.CountSkippedLock(messageType, missingValues[0].Placeholder.Text);
 
         // Without AcceptAnyValue, the application has explicitly set WhenValueIsMissing to Proceed.
-        if (!settings.Rules.AcceptsAny)
+        if (!settings.Rules.AcceptsAnyValue)
             return;
 
         foreach (var (placeholder, _) in missingValues)

@@ -12,7 +12,7 @@ internal static class MessageTypes
     /// <summary>
     /// Determines whether a lock name might need a value from the HTTP request. That's always true for a wrapper, whose inner message is unknown.
     /// </summary>
-    public static bool MayNeedCaller(this Type type)
+    public static bool MayNeedHttpRequest(this Type type)
     {
         if (type.GetCustomAttribute<LockedAttribute>(inherit: true) is not { } locked)
             return false;

@@ -9,10 +9,10 @@ namespace RedisLocking.Core.Attributes.Messages;
 /// Reads the value of a placeholder from a message. For example, <c>{User.Email}</c> reads <c>message.User?.Email</c>. The value is formatted with
 /// the invariant culture. No code is generated, so this class also works with Native AOT.
 /// </summary>
-[RequiresUnreferencedCode(ReadsProperties)]
+[RequiresUnreferencedCode(TrimmingWarning)]
 internal sealed class PlaceholderPath
 {
-    public const string ReadsProperties = "Lock templates read message properties by reflection.";
+    public const string TrimmingWarning = "Lock templates read message properties by reflection.";
 
     private static readonly Type[] DateTypes = [typeof(DateTime), typeof(DateTimeOffset), typeof(DateOnly), typeof(TimeOnly)];
     private static readonly Type[] TypesWithCanonicalForm =

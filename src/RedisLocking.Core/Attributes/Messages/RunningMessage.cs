@@ -9,13 +9,13 @@ namespace RedisLocking.Core.Attributes.Messages;
 /// Represents a message while it's being handled. It acquires the message's locks, runs the handler (in a transaction if the message is fenced), and
 /// applies the lock policy if the lease is lost.
 /// </summary>
-[RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
+[RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
 internal sealed class RunningMessage : RunningRequest
 {
     private readonly MessageTypeLocks _locks;
     private readonly object? _message;
-    private readonly CancellationToken _caller;
-    private CancellationTokenSource? _stop;
+    private readonly CancellationToken _callerToken;
+    private CancellationTokenSource? _handlerCancellation;
     private IReadOnlyList<MissingValue>? _missingValues;
     private bool _hasSucceeded;
 
@@ -23,14 +23,14 @@ internal sealed class RunningMessage : RunningRequest
     /// <param name="locks">The locks of the message type.</param>
     /// <param name="message">The message that provides the values for the lock names, or null for a wrapper whose inner message has no lock.</param>
     /// <param name="scope">The service scope of the handler, or null if it's unknown. A fenced message requires a scope.</param>
-    /// <param name="caller">The sender's cancellation token, which cancels both the wait for the locks and the handler.</param>
-    public RunningMessage(MessageTypeLocks locks, object? message, IServiceProvider? scope, CancellationToken caller)
+    /// <param name="callerToken">The sender's cancellation token, which cancels both the wait for the locks and the handler.</param>
+    public RunningMessage(MessageTypeLocks locks, object? message, IServiceProvider? scope, CancellationToken callerToken)
         : base(locks.Settings.Type.FullName!, locks.Logger)
     {
         _locks = locks;
         _message = message;
-        _caller = caller;
-        Token = caller;
+        _callerToken = callerToken;
+        Token = callerToken;
         MessageType = locks.Settings.Type;
         Policy = locks.Settings.Policy;
         IsFenced = locks.IsFenced;
@@ -44,9 +44,9 @@ internal sealed class RunningMessage : RunningRequest
     /// <summary>Gets the cancellation token for the handler. It's canceled when the sender's token is canceled or the lease is lost.</summary>
     public CancellationToken Token { get; private set; }
 
-    private bool IsLost => Lease?.LostWithReplacements().IsCancellationRequested is true;
+    private bool IsLost => Lease?.GetLostWithReplacements().IsCancellationRequested is true;
 
-    private bool IsStoppedByLoss => IsLost && !_caller.IsCancellationRequested;
+    private bool IsCanceledByLoss => IsLost && !_callerToken.IsCancellationRequested;
 
     // A fenced request is excluded, because it must not be reported as failed if its lease is lost after the commit.
     private bool AbortsOnLoss => Policy!.WhenLost == WhenLost.Abort && !IsFenced;
@@ -59,7 +59,7 @@ internal sealed class RunningMessage : RunningRequest
         {
             if (_message is not null)
             {
-                var sender = await TakeTurnAsync(Scope, _caller).ConfigureAwait(false);
+                var sender = await TakeTurnAsync(Scope, _callerToken).ConfigureAwait(false);
                 if (sender is not null)
                     Join(sender.Transaction!, sender);
             }
@@ -78,9 +78,9 @@ internal sealed class RunningMessage : RunningRequest
                 RecordSuccess();
                 return result;
             }
-            catch (OperationCanceledException stopped) when (IsStoppedByLoss)
+            catch (OperationCanceledException cancellation) when (IsCanceledByLoss)
             {
-                throw Loss(stopped);
+                throw CreateLostException(cancellation);
             }
         });
 
@@ -88,7 +88,7 @@ internal sealed class RunningMessage : RunningRequest
     /// Acquires the locks and enumerates the items of a stream handler. The stream holds its turn in the enclosing transaction only while it acquires
     /// the locks, because its consumer might send other requests between two items.
     /// </summary>
-    public IAsyncEnumerable<TItem> HandleAsync<TItem>(Func<IAsyncEnumerable<TItem>> work) => StreamAsync(ItemsAsync(work), _caller);
+    public IAsyncEnumerable<TItem> HandleAsync<TItem>(Func<IAsyncEnumerable<TItem>> work) => StreamAsync(EnumerateItemsAsync(work), _callerToken);
 
     protected override async ValueTask ReleaseAsync(ILockLease? lease)
     {
@@ -97,11 +97,11 @@ internal sealed class RunningMessage : RunningRequest
             if (lease is not null && _hasSucceeded && AbortsOnLoss)
             {
                 if (IsLost)
-                    throw Loss(stopped: null);
+                    throw CreateLostException(cancellation: null);
 
                 var wasHeld = await lease.ReleaseAsync().ConfigureAwait(false);
                 if (!wasHeld)
-                    throw Loss(stopped: null);
+                    throw CreateLostException(cancellation: null);
             }
         }
         catch (LockUnavailableException)
@@ -110,32 +110,32 @@ internal sealed class RunningMessage : RunningRequest
         }
         finally
         {
-            _stop?.Dispose();
+            _handlerCancellation?.Dispose();
             await base.ReleaseAsync(lease).ConfigureAwait(false);
         }
     }
 
-    private async ValueTask<LockConflictException?> AcquireAsync(OpenTransaction? around)
+    private async ValueTask<LockConflictException?> AcquireAsync(OpenTransaction? enclosingTransaction)
     {
         var names = _message is null ? null : _locks.GetNames(_message, Scope);
         _missingValues = names?.MissingValues;
         if (names is not { All.Count: > 0 })
             return null;
 
-        var attempt = await _locks.Acquirer.TryAcquireAsync(names, around, Transactions, _caller).ConfigureAwait(false);
+        var attempt = await _locks.Acquirer.TryAcquireAsync(names, enclosingTransaction, Transactions, _callerToken).ConfigureAwait(false);
         if (attempt.Lease is { } lease)
         {
             AddLease(names, lease);
-            _stop = CancellationTokenSource.CreateLinkedTokenSource(lease.LostWithReplacements(), _caller);
-            Token = _stop.Token;
-            await BeforeHandlerAsync(_caller).ConfigureAwait(false);
+            _handlerCancellation = CancellationTokenSource.CreateLinkedTokenSource(lease.GetLostWithReplacements(), _callerToken);
+            Token = _handlerCancellation.Token;
+            await BeforeHandlerAsync(_callerToken).ConfigureAwait(false);
         }
 
         if (attempt.ConflictingName is not { } name)
             return null;
 
-        if (Policy!.Wait != TimeSpan.Zero && Transactions?.Lenders.FirstOrDefault(static lender => lender.HasFreeLease) is { } kept)
-            WarnOnce(TransactionLog.WaitedWithKeptLock, kept.IsForSave ? "its unsaved changes" : "its transaction");
+        if (Policy!.Wait != TimeSpan.Zero && Transactions?.Lenders.FirstOrDefault(static lender => lender.HasFreeLease) is { } deferredLeases)
+            WarnOnce(TransactionLog.WaitedWithKeptLock, deferredLeases.IsForSave ? "its unsaved changes" : "its transaction");
         return attempt.Deadlock ?? new LockConflictException(name, Policy.Wait, Policy.RetryAfter);
     }
 
@@ -147,7 +147,7 @@ internal sealed class RunningMessage : RunningRequest
 
         _locks.ValidateSetupOnce(Scope!);
         var run = new FencedRun(fenced, Scope!, Transaction);
-        return run.RunAsync(Lease, other: null, WorkAndCommitAsync, Token);
+        return run.RunAsync(Lease, additionalLease: null, WorkAndCommitAsync, Token);
 
         async Task<TResult> WorkAndCommitAsync()
         {
@@ -155,18 +155,18 @@ internal sealed class RunningMessage : RunningRequest
 
             // The work of a successful handler is still committed if the HTTP client has disconnected.
             var isCanceled = Token.IsCancellationRequested && !HttpCaller.HasClientDisconnected(Scope!);
-            await run.CommitAsync(answer: null, isCanceled ? Token : CancellationToken.None).ConfigureAwait(false);
+            await run.CommitAsync(response: null, isCanceled ? Token : CancellationToken.None).ConfigureAwait(false);
             foreach (var request in InCurrentFlow())
                 request.CommittedMessage ??= _message!.GetType();
             return result;
         }
     }
 
-    private async IAsyncEnumerable<TItem> ItemsAsync<TItem>(Func<IAsyncEnumerable<TItem>> work)
+    private async IAsyncEnumerable<TItem> EnumerateItemsAsync<TItem>(Func<IAsyncEnumerable<TItem>> work)
     {
         RunningRequest? sender = null;
         if (_message is not null)
-            sender = await TakeTurnAsync(Scope, _caller).ConfigureAwait(false);
+            sender = await TakeTurnAsync(Scope, _callerToken).ConfigureAwait(false);
 
         try
         {
@@ -202,17 +202,17 @@ internal sealed class RunningMessage : RunningRequest
         {
             var moved = await items.MoveNextAsync().ConfigureAwait(false);
             if (AbortsOnLoss && IsLost)
-                throw Loss(stopped: null);
+                throw CreateLostException(cancellation: null);
             return moved;
         }
-        catch (OperationCanceledException stopped) when (IsStoppedByLoss)
+        catch (OperationCanceledException cancellation) when (IsCanceledByLoss)
         {
-            throw Loss(stopped);
+            throw CreateLostException(cancellation);
         }
     }
 
-    private LockLostException Loss(OperationCanceledException? stopped) => new(
+    private LockLostException CreateLostException(OperationCanceledException? cancellation) => new(
         Lease!.Name,
-        $"The lease of lock '{Lease.Name}' was lost while its request was handled{(stopped is null ? "" : ", and the handler stopped")}.",
-        stopped);
+        $"The lease of lock '{Lease.Name}' was lost while its request was handled{(cancellation is null ? "" : ", and the handler stopped")}.",
+        cancellation);
 }

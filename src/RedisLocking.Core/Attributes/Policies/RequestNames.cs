@@ -31,14 +31,14 @@ internal sealed class RequestNames(ValueRules rules)
     public IReadOnlyList<MissingValue> MissingValues => (IReadOnlyList<MissingValue>?)_missingValues ?? [];
 
     /// <summary>Gets the placeholder of the first of <see cref="MissingValues"/>, or null.</summary>
-    public LockPlaceholder? Missing => _missingValues?[0].Placeholder;
+    public LockPlaceholder? FirstMissingPlaceholder => _missingValues?[0].Placeholder;
 
     /// <summary>Determines whether a previous version used a different name, or no name, instead of this one.</summary>
     public bool IsRespelled(LockName name) => _respelled?.Contains(name) is true;
 
     /// <summary>Gets the lease for the handler. It excludes the legacy names, because upgrades and comparisons require the lease of a single lock.</summary>
     /// <param name="all">The lease of <see cref="All"/>.</param>
-    public ILockLease ForHandler(ILockLease all)
+    public ILockLease GetHandlerLease(ILockLease all)
     {
         if (_respelled is null || all.Parts.Count < 2)
             return all;
@@ -47,7 +47,7 @@ internal sealed class RequestNames(ValueRules rules)
             .Where(part => _all.IndexOf(part.Name) < _currentCount)
             .OrderBy(part => _all.IndexOf(part.Name))
             .ToArray();
-        return current is [var only] ? only : new JointLease(current);
+        return current is [var only] ? only : new MultiLockLease(current);
     }
 
     /// <summary>Adds the names that the request acquired before model binding, and treats them as legacy names.</summary>

@@ -2,11 +2,11 @@ namespace RedisLocking.Core.Attributes.Policies;
 
 /// <summary>Specifies how a request handles a missing or unusual placeholder value.</summary>
 /// <param name="WhenMissing">The setting of the policy.</param>
-/// <param name="AcceptsAny">See <see cref="LockPolicies.AcceptAnyValue"/>.</param>
-internal readonly record struct ValueRules(WhenValueIsMissing WhenMissing, bool AcceptsAny = false)
+/// <param name="AcceptsAnyValue">See <see cref="LockPolicies.AcceptAnyValue"/>.</param>
+internal readonly record struct ValueRules(WhenValueIsMissing WhenMissing, bool AcceptsAnyValue = false)
 {
     /// <summary>Gets a value indicating whether a request without a valid lock name is left to the application's model binding and validation.</summary>
-    public bool NeverRejects => AcceptsAny && WhenMissing is WhenValueIsMissing.Proceed;
+    public bool NeverRejects => AcceptsAnyValue && WhenMissing is WhenValueIsMissing.Proceed;
 
     /// <summary>Gets the placeholders that <see cref="LockedAttribute.OptionalValues"/> specifies, or null.</summary>
     public IReadOnlyList<string>? OptionalValues { get; init; }
@@ -26,7 +26,7 @@ internal readonly record struct ValueRules(WhenValueIsMissing WhenMissing, bool 
         }
     }
 
-    public LockName Format(LockTemplate template, string?[] texts) => AcceptsAny ? template.FormatAnyValue(texts) : template.Format(texts);
+    public LockName Format(LockTemplate template, string?[] texts) => AcceptsAnyValue ? template.FormatAnyValue(texts) : template.Format(texts);
 
     private static string GetName(LockPlaceholder placeholder) => placeholder.Source is null ? placeholder.Path : $"{placeholder.Source}:{placeholder.Path}";
 }

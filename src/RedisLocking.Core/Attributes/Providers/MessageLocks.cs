@@ -12,19 +12,19 @@ internal sealed class MessageLocks(IServiceProvider root, ILockProvider locks, L
     private readonly ConcurrentDictionary<Type, MessageTypeLocks?> _byType = new();
     private readonly ILogger? _logger = loggers?.CreateLogger("RedisLocking.Messages");
 
-    [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
+    [RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
     public Task RunAsync(object message, Func<CancellationToken, Task> work, CancellationToken cancellationToken = default) =>
-        RunAsync(message, WithResult(work), cancellationToken);
+        RunAsync(message, WrapWithResult(work), cancellationToken);
 
-    [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
+    [RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
     public Task<TResult> RunAsync<TResult>(object message, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken = default) =>
         RunCoreAsync(message, scope: null, work, cancellationToken);
 
-    [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
+    [RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
     public Task RunAsync(object message, IServiceProvider scope, Func<CancellationToken, Task> work, CancellationToken cancellationToken = default) =>
-        RunAsync(message, scope, WithResult(work), cancellationToken);
+        RunAsync(message, scope, WrapWithResult(work), cancellationToken);
 
-    [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
+    [RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
     public Task<TResult> RunAsync<TResult>(
         object message, IServiceProvider scope, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken = default)
     {
@@ -35,7 +35,7 @@ internal sealed class MessageLocks(IServiceProvider root, ILockProvider locks, L
         return RunCoreAsync(message, isRoot ? null : scope, work, cancellationToken);
     }
 
-    private static Func<CancellationToken, Task<bool>> WithResult(Func<CancellationToken, Task> work)
+    private static Func<CancellationToken, Task<bool>> WrapWithResult(Func<CancellationToken, Task> work)
     {
         ArgumentNullException.ThrowIfNull(work);
         return async token =>
@@ -45,7 +45,7 @@ internal sealed class MessageLocks(IServiceProvider root, ILockProvider locks, L
         };
     }
 
-    [RequiresUnreferencedCode(PlaceholderPath.ReadsProperties)]
+    [RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
     private Task<TResult> RunCoreAsync<TResult>(
         object message, IServiceProvider? scope, Func<CancellationToken, Task<TResult>> work, CancellationToken cancellationToken)
     {
@@ -69,7 +69,7 @@ internal sealed class MessageLocks(IServiceProvider root, ILockProvider locks, L
         if (typeLocks is null)
             return work(cancellationToken);
 
-        var runningMessage = typeLocks.Begin(message, scope, cancellationToken);
+        var runningMessage = typeLocks.CreateRunningMessage(message, scope, cancellationToken);
         return runningMessage.HandleAsync(work, onConflict: null);
     }
 }

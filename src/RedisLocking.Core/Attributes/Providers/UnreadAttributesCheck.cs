@@ -62,7 +62,7 @@ internal sealed class UnreadAttributesCheck(
         from entry in GetEndpointMetadata(services)
         where entry.Item is LockedAttribute or IFencedWork
         let name = entry.Item is IFencedWork ? AttributeWithoutReader.Fenced : AttributeWithoutReader.Locked
-        select AttributeWithoutReader.OnEndpoint(name, entry.Endpoint, FormatRemedy(services, AttributeWithoutReader.AddEndpoints, "RedisLocking.AspNetCore"));
+        select AttributeWithoutReader.ForEndpoint(name, entry.Endpoint, FormatRemedy(services, AttributeWithoutReader.EndpointRemedy, "RedisLocking.AspNetCore"));
 
     private static IEnumerable<AttributeWithoutReader> FindOnRequests(IServiceCollection registrations, IServiceProvider services) =>
         from registration in registrations
@@ -71,7 +71,7 @@ internal sealed class UnreadAttributesCheck(
         where handler.Name is "IRequestHandler`1" or "IRequestHandler`2" or "IStreamRequestHandler`2"
         let request = handler.GenericTypeArguments[0]
         where request.HasLock()
-        select AttributeWithoutReader.OnRequest(request, FormatRemedy(services, AttributeWithoutReader.AddRequests, "RedisLocking.MediatR"));
+        select AttributeWithoutReader.ForRequest(request, FormatRemedy(services, AttributeWithoutReader.RequestRemedy, "RedisLocking.MediatR"));
 
     private static string FormatRemedy(IServiceProvider services, string call, string package) =>
         RecommendedSetUp.IsRegistered(services) ? $"Add the package {package}." : $"{call} Both require the package {package}.";

@@ -10,20 +10,20 @@ internal sealed class AssemblyUses
 {
     private static readonly ConditionalWeakTable<Assembly, AssemblyUses?> Cache = [];
 
-    private readonly Dictionary<EntityHandle, string> _referenced;
-    private readonly HashSet<string> _read;
+    private readonly Dictionary<EntityHandle, string> _referencedTypes;
+    private readonly HashSet<string> _readTypes;
 
     private AssemblyUses(MetadataReader metadata)
     {
-        _referenced = metadata.TypeReferences
+        _referencedTypes = metadata.TypeReferences
             .Where(type => metadata.StringComparer.Equals(metadata.GetTypeReference(type).Namespace, "RedisLocking"))
             .ToDictionary(EntityHandle (type) => type, type => metadata.GetString(metadata.GetTypeReference(type).Name));
-        _read = _referenced.Count == 0 ? [] : FindReadTypes(metadata);
-        Openers = FindOpeners(metadata);
+        _readTypes = _referencedTypes.Count == 0 ? [] : FindReadTypes(metadata);
+        ConnectionApis = FindConnectionApis(metadata);
     }
 
     /// <summary>Gets the driver methods and classes that the assembly references and that can open a database connection.</summary>
-    public IReadOnlyList<string> Openers { get; }
+    public IReadOnlyList<string> ConnectionApis { get; }
 
     /// <summary>Gets the cached result for an assembly. Returns null under Native AOT, which doesn't retain this metadata.</summary>
     public static unsafe AssemblyUses? Get(Assembly assembly)
@@ -35,22 +35,22 @@ internal sealed class AssemblyUses
             assembly, static assembly => assembly.TryGetRawMetadata(out var bytes, out var length) ? new(new MetadataReader(bytes, length)) : null);
     }
 
-    public bool References(string type) => _referenced.ContainsValue(type);
+    public bool References(string type) => _referencedTypes.ContainsValue(type);
 
     /// <summary>
     /// Determines whether the assembly reads a property of the type, or uses it as a type argument, as in <c>GetMetadata&lt;T&gt;()</c>. Applying an
     /// attribute does neither.
     /// </summary>
-    public bool Reads(string type) => _read.Contains(type);
+    public bool Reads(string type) => _readTypes.Contains(type);
 
     private HashSet<string> FindReadTypes(MetadataReader metadata)
     {
         var readTypes = GetGetterDeclaringTypes(metadata).Concat(GetTypeArguments(metadata));
-        return [.. readTypes.Where(_referenced.ContainsKey).Select(type => _referenced[type])];
+        return [.. readTypes.Where(_referencedTypes.ContainsKey).Select(type => _referencedTypes[type])];
     }
 
     // An application also references a data source type just to configure EF Core, so only calls to its methods are included.
-    private static string[] FindOpeners(MetadataReader metadata)
+    private static string[] FindConnectionApis(MetadataReader metadata)
     {
         var methods =
             from member in metadata.MemberReferences.Select(metadata.GetMemberReference)

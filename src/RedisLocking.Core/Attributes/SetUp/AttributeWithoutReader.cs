@@ -14,13 +14,13 @@ internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name
     public const string Idempotent = "Idempotent";
     public const string Fenced = "Fenced";
 
-    public const string AddEndpoints = "Call builder.AddRedisLocks(). With another provider registration, call builder.Services.AddEndpointLocking().";
-    public const string AddRequests = "Call builder.AddRedisLocks(). With another provider registration, call builder.Services.AddMediatRLocking().";
+    public const string EndpointRemedy = "Call builder.AddRedisLocks(). With another provider registration, call builder.Services.AddEndpointLocking().";
+    public const string RequestRemedy = "Call builder.AddRedisLocks(). With another provider registration, call builder.Services.AddMediatRLocking().";
 
-    public static AttributeWithoutReader OnEndpoint(string name, object? endpoint, string remedy = AddEndpoints) =>
+    public static AttributeWithoutReader ForEndpoint(string name, object? endpoint, string remedy = EndpointRemedy) =>
         new(AttributePlaces.Endpoints, name, $"The endpoint '{endpoint}' is [{name}], but nothing is registered that reads the attribute. {remedy}");
 
-    public static AttributeWithoutReader OnRequest(Type request, string remedy = AddRequests) => new(
+    public static AttributeWithoutReader ForRequest(Type request, string remedy = RequestRemedy) => new(
         AttributePlaces.MediatRRequests, GetAttributeName(request),
         $"The request {request.FullName} is [{GetAttributeName(request)}], but the pipeline of MediatR takes no locks. {remedy}");
 

@@ -7,7 +7,7 @@ internal static class MissingProvider
 {
     /// <summary>Gets the registered lock provider.</summary>
     /// <exception cref="InvalidOperationException">No provider is registered. The message includes the call to add.</exception>
-    public static ILockProvider Require(IServiceProvider services) =>
+    public static ILockProvider GetProviderOrThrow(IServiceProvider services) =>
         services.GetService<ILockProvider>()
         ?? throw new InvalidOperationException(
             "No lock provider is registered: call builder.AddRedisLocks(). In a test, call services.AddTestLocking(). "

@@ -17,7 +17,7 @@ internal sealed class ProviderCreation(object? key, bool callsApplication)
     /// Runs a startup step that resolves the provider or its store. The step is skipped if it would call or wait for the application's factory, and
     /// during build-time document generation, when Redis might not exist.
     /// </summary>
-    public static void IfReady(IServiceProvider services, Action step, object? key = null)
+    public static void RunIfReady(IServiceProvider services, Action step, object? key = null)
     {
         var isSkipped = Find(services, key) is { } creation && (creation._mayBlock || BuildTime.IsGeneratingDocument);
         if (!isSkipped)

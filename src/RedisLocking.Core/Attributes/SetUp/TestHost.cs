@@ -11,7 +11,7 @@ internal sealed class TestHost
     public static bool HasTestLocks(IServiceProvider services) => services.GetService<TestHost>() is not null;
 
     /// <summary>Determines whether a test built the services without a host, so that the calls on the host builder haven't run.</summary>
-    public static bool SkipsHost(IServiceProvider services) => HasTestLocks(services) && services.GetService<IHostEnvironment>() is null;
+    public static bool IsTestWithoutHost(IServiceProvider services) => HasTestLocks(services) && services.GetService<IHostEnvironment>() is null;
 
     /// <summary>Determines whether the host uses ASP.NET Core's <c>TestServer</c>, which can't be reached from outside the process.</summary>
     /// <remarks>If the <c>TestServer</c> type isn't available, as in production, the server isn't resolved.</remarks>

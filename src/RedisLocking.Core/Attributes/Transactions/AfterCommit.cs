@@ -12,7 +12,7 @@ internal sealed class AfterCommit(ILoggerFactory? loggers = null) : IAfterCommit
     {
         ArgumentNullException.ThrowIfNull(work);
         var transaction = RunningRequest.CurrentTransaction;
-        var isApplicationManaged = transaction?.IsJoined ?? (IsInScope() || RunningRequest.Innermost is { Transactions.IsAnyOpen: true });
+        var isApplicationManaged = transaction?.IsJoined ?? (IsInTransactionScope() || RunningRequest.Innermost is { Transactions.IsAnyOpen: true });
         if (isApplicationManaged)
         {
             throw new InvalidOperationException(
@@ -26,7 +26,7 @@ internal sealed class AfterCommit(ILoggerFactory? loggers = null) : IAfterCommit
     }
 
     // Transaction.Current throws in a scope that is completed but not yet disposed. Such a scope hasn't committed yet.
-    private static bool IsInScope()
+    private static bool IsInTransactionScope()
     {
         try
         {

@@ -3,7 +3,7 @@ namespace RedisLocking.Core.Attributes.Transactions;
 /// <summary>Holds the callbacks that wait for the commit of one fenced transaction.</summary>
 internal sealed class AfterCommitCallbacks
 {
-    private readonly List<Func<Task>> _waiting = [];
+    private readonly List<Func<Task>> _callbacks = [];
     private TransactionState _state = TransactionState.Open;
 
     private enum TransactionState
@@ -19,10 +19,10 @@ internal sealed class AfterCommitCallbacks
     /// </summary>
     public Task AddAsync(Func<Task> work)
     {
-        lock (_waiting)
+        lock (_callbacks)
         {
             if (_state == TransactionState.Open)
-                _waiting.Add(work);
+                _callbacks.Add(work);
             if (_state != TransactionState.Committed)
                 return Task.CompletedTask;
         }
@@ -31,14 +31,14 @@ internal sealed class AfterCommitCallbacks
     }
 
     /// <summary>Runs the callbacks in order if the transaction has committed, and otherwise discards them.</summary>
-    public async Task EndAsync(bool hasCommitted)
+    public async Task CompleteAsync(bool hasCommitted)
     {
-        lock (_waiting)
+        lock (_callbacks)
             _state = hasCommitted ? TransactionState.Committed : TransactionState.RolledBack;
 
         if (!hasCommitted)
             return;
-        foreach (var work in _waiting)
+        foreach (var work in _callbacks)
             await work().ConfigureAwait(false);
     }
 }

@@ -31,7 +31,7 @@ internal abstract class ApplicationTransactions(TimeProvider time)
     }
 
     /// <summary>Gets the collection to which a completing request transfers its leases, or null if no open transaction is known.</summary>
-    public DeferredLeaseSet? DeferredLeases => GetTracked().LastOrDefault(kept => !kept.IsForSave) ?? DeferredByScope;
+    public DeferredLeaseSet? DeferredLeases => GetTracked().LastOrDefault(leases => !leases.IsForSave) ?? DeferredByScope;
 
     /// <summary>Gets the leases whose release is deferred until the current <see cref="TransactionScope"/> ends, or null if there is no scope.</summary>
     public static DeferredLeaseSet? DeferredByScope => Ambient is { } ambient ? GetOrCreateForScope(ambient) : null;
@@ -56,22 +56,22 @@ internal abstract class ApplicationTransactions(TimeProvider time)
     public abstract Task BeforeHandlerAsync(CancellationToken cancellationToken);
 
     /// <summary>Tracks a collection to which a request has transferred its lease, so that later requests for the same lock can borrow it.</summary>
-    public void Track(DeferredLeaseSet kept) =>
-        ImmutableInterlocked.Update(ref _tracked, static (tracked, added) => tracked.RemoveAll(other => other == added || other.HasEnded).Add(added), kept);
+    public void Track(DeferredLeaseSet leases) =>
+        ImmutableInterlocked.Update(ref _tracked, static (tracked, added) => tracked.RemoveAll(other => other == added || other.HasEnded).Add(added), leases);
 
     /// <summary>Releases the leases that are waiting for a save. Used when no more saves can follow, even though the scope isn't disposed yet.</summary>
     public Task ReleaseUnsavedAsync()
     {
-        var waitingForSave = GetTracked().Where(kept => kept.IsForSave);
-        return Task.WhenAll(waitingForSave.Select(kept => kept.ReleaseAsync()));
+        var waitingForSave = GetTracked().Where(leases => leases.IsForSave);
+        return Task.WhenAll(waitingForSave.Select(leases => leases.ReleaseAsync()));
     }
 
     /// <summary>Creates a collection for leases that wait for a save. The wait is limited, because a scope can last for hours without saving.</summary>
     public DeferredLeaseSet DeferUntilSave(TimeSpan limit)
     {
-        var kept = DeferredLeaseSet.ForSave(time, limit);
-        Track(kept);
-        return kept;
+        var leases = DeferredLeaseSet.CreateForSave(time, limit);
+        Track(leases);
+        return leases;
     }
 
     protected static object? Find(IServiceProvider? scope, Type type)
@@ -86,22 +86,22 @@ internal abstract class ApplicationTransactions(TimeProvider time)
         }
     }
 
-    private IEnumerable<DeferredLeaseSet> GetTracked() => _tracked.IsEmpty ? [] : _tracked.Where(kept => !kept.HasEnded);
+    private IEnumerable<DeferredLeaseSet> GetTracked() => _tracked.IsEmpty ? [] : _tracked.Where(leases => !leases.HasEnded);
 
     private static DeferredLeaseSet GetOrCreateForScope(Transaction ambient)
     {
         var added = new DeferredLeaseSet();
-        var kept = LeasesByTransaction.GetOrAdd(ambient, added);
-        if (kept == added)
+        var leases = LeasesByTransaction.GetOrAdd(ambient, added);
+        if (leases == added)
         {
             // Don't wait for the release, because the event is raised while the transaction holds an internal lock.
             ambient.TransactionCompleted += (sender, completed) =>
             {
                 LeasesByTransaction.TryRemove(ambient, out _);
-                _ = kept.ReleaseAsync();
+                _ = leases.ReleaseAsync();
             };
         }
 
-        return kept;
+        return leases;
     }
 }

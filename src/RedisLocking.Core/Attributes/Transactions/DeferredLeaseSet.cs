@@ -14,31 +14,31 @@ internal sealed class DeferredLeaseSet
     private readonly Lock _gate = new();
     private readonly List<DeferredLease> _entries = [];
     private volatile bool _hasEnded;
-    private ITimer? _limit;
+    private ITimer? _releaseTimer;
 
     public bool HasEnded => _hasEnded;
 
     /// <summary>Gets a value indicating whether the leases are waiting for a save rather than for a transaction.</summary>
-    public bool IsForSave => _limit is not null;
+    public bool IsForSave => _releaseTimer is not null;
 
     /// <summary>Gets a value indicating whether a request is using one of the leases.</summary>
-    public bool IsLent => Any(static kept => !kept.IsFree);
+    public bool IsLent => HasEntry(static entry => !entry.IsFree);
 
     /// <summary>Gets a value indicating whether the collection has a lease that no request is using.</summary>
-    public bool HasFreeLease => Any(static kept => kept.IsFree);
+    public bool HasFreeLease => HasEntry(static entry => entry.IsFree);
 
     /// <summary>
     /// Gets or sets the collection that inherits the leases when this one ends, unless it has also ended. A save can follow a transaction, and a transaction
     /// can follow a save.
     /// </summary>
-    public DeferredLeaseSet? Heir { get; set; }
+    public DeferredLeaseSet? Successor { get; set; }
 
     /// <summary>Creates a collection for leases that wait for a save. It releases them automatically when <paramref name="limit"/> elapses.</summary>
-    public static DeferredLeaseSet ForSave(TimeProvider time, TimeSpan limit)
+    public static DeferredLeaseSet CreateForSave(TimeProvider time, TimeSpan limit)
     {
         var leases = new DeferredLeaseSet();
         using (ExecutionContext.SuppressFlow())
-            leases._limit = time.CreateTimer(static state => _ = ((DeferredLeaseSet)state!).ReleaseAsync(), leases, limit, Timeout.InfiniteTimeSpan);
+            leases._releaseTimer = time.CreateTimer(static state => _ = ((DeferredLeaseSet)state!).ReleaseAsync(), leases, limit, Timeout.InfiniteTimeSpan);
         return leases;
     }
 
@@ -48,14 +48,14 @@ internal sealed class DeferredLeaseSet
         if (lease is SharedLease)
             return lease;
         if (lease.Parts is not { Count: > 0 })
-            return Keep(lease, policy);
+            return TakeOverSingle(lease, policy);
 
         ILockLease[] parts = [.. lease.Parts.Select(part => TakeOver(part, policy))];
-        return new JointLease(parts);
+        return new MultiLockLease(parts);
     }
 
     /// <summary>Takes ownership of the lease of a single lock, and lends it to the request that acquired it.</summary>
-    public ILockLease Keep(ILockLease single, LockPolicy policy)
+    public ILockLease TakeOverSingle(ILockLease single, LockPolicy policy)
     {
         lock (_gate)
         {
@@ -72,28 +72,28 @@ internal sealed class DeferredLeaseSet
     /// <remarks>A lease with a <c>MinHold</c> is never lent, because each request must count toward the rate limit.</remarks>
     public async ValueTask<ILockLease?> TryBorrowAsync(LockName name, LockPolicy policy)
     {
-        var wanted = LockAccess.From(policy);
+        var requested = LockAccess.From(policy);
         List<DeferredLease> conflicting;
         lock (_gate)
         {
-            var free = _entries.FindAll(kept => kept.IsFree && kept.Lease.Name == name && kept.Access.Permits == wanted.Permits);
-            var reusable = free.Find(kept => !HasMinHold(kept.Access) && !HasMinHold(wanted) && LockAccess.From(kept.Lease).Excludes(wanted));
+            var free = _entries.FindAll(entry => entry.IsFree && entry.Lease.Name == name && entry.Access.Permits == requested.Permits);
+            var reusable = free.Find(entry => !HasMinHold(entry.Access) && !HasMinHold(requested) && LockAccess.From(entry.Lease).Excludes(requested));
             if (reusable is not null)
                 return reusable.Lend();
 
-            conflicting = free.FindAll(kept => (kept.Access.Mode == LockMode.Exclusive) == (wanted.Mode == LockMode.Exclusive));
+            conflicting = free.FindAll(entry => (entry.Access.Mode == LockMode.Exclusive) == (requested.Mode == LockMode.Exclusive));
             _entries.RemoveAll(conflicting.Contains);
         }
 
-        foreach (var kept in conflicting)
-            await kept.RemoveUserAsync().ConfigureAwait(false);
+        foreach (var entry in conflicting)
+            await entry.RemoveUserAsync().ConfigureAwait(false);
         return null;
 
         static bool HasMinHold(LockAccess access) => access.MinHold > TimeSpan.Zero;
     }
 
     /// <summary>Makes the leases visible to deadlock detection until the calling <c>async</c> method returns.</summary>
-    public void LendToFlow()
+    public void AddToCurrentFlow()
     {
         lock (_gate)
         {
@@ -103,7 +103,7 @@ internal sealed class DeferredLeaseSet
     }
 
     /// <summary>
-    /// Releases the leases, or passes them to the <see cref="Heir"/>. Call this after the transaction completes. A borrowed lease is released when it's
+    /// Releases the leases, or passes them to the <see cref="Successor"/>. Call this after the transaction completes. A borrowed lease is released when it's
     /// returned.
     /// </summary>
     public Task ReleaseAsync()
@@ -116,20 +116,20 @@ internal sealed class DeferredLeaseSet
             _entries.Clear();
         }
 
-        _limit?.Dispose();
-        var isInherited = Heir?.Inherit(all) is true;
+        _releaseTimer?.Dispose();
+        var isInherited = Successor?.TryInherit(all) is true;
         if (isInherited)
             return Task.CompletedTask;
-        return Task.WhenAll(all.Select(static kept => kept.RemoveUserAsync().AsTask()));
+        return Task.WhenAll(all.Select(static entry => entry.RemoveUserAsync().AsTask()));
     }
 
-    private bool Any(Predicate<DeferredLease> matches)
+    private bool HasEntry(Predicate<DeferredLease> matches)
     {
         lock (_gate)
             return _entries.Exists(matches);
     }
 
-    private bool Inherit(DeferredLease[] leases)
+    private bool TryInherit(DeferredLease[] leases)
     {
         lock (_gate)
         {

@@ -17,12 +17,12 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
     /// Begins and guards the transaction, and calls the handler. The transaction is rolled back unless the handler calls <see cref="CommitAsync"/>.
     /// </summary>
     /// <param name="guard">The lease that guards the transaction, or null if only nested requests guard it.</param>
-    /// <param name="other">Another lease, whose loss also prevents the commit.</param>
+    /// <param name="additionalLease">Another lease, whose loss also prevents the commit.</param>
     /// <param name="handler">The handler.</param>
     /// <param name="cancellationToken">A token that cancels the start of the transaction and the guard.</param>
     /// <exception cref="LockLostException">A lease was lost or rejected. Nothing is committed.</exception>
     /// <exception cref="LockUnavailableException">The database failed, and the request can be retried.</exception>
-    public async Task<TResult> RunAsync<TResult>(ILockLease? guard, ILockLease? other, Func<Task<TResult>> handler, CancellationToken cancellationToken)
+    public async Task<TResult> RunAsync<TResult>(ILockLease? guard, ILockLease? additionalLease, Func<Task<TResult>> handler, CancellationToken cancellationToken)
     {
         if (guard is not null)
             ThrowIfGuardsOtherScope(guard);
@@ -42,11 +42,11 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
         }
         finally
         {
-            if (Transaction is { } ended)
+            if (Transaction is { } completedTransaction)
             {
                 // The handler's request completes last, so that a task that outlives the handler encounters neither the transaction nor its locks.
-                await _handler!.RunAsync(() => outer is null ? ended.DeferredLeases.ReleaseAsync() : Task.CompletedTask).ConfigureAwait(false);
-                await ended.AfterCommitCallbacks.EndAsync(ended.HasCommitted).ConfigureAwait(false);
+                await _handler!.RunAsync(() => outer is null ? completedTransaction.DeferredLeases.ReleaseAsync() : Task.CompletedTask).ConfigureAwait(false);
+                await completedTransaction.AfterCommitCallbacks.CompleteAsync(completedTransaction.HasCommitted).ConfigureAwait(false);
             }
         }
 
@@ -59,9 +59,9 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
             try
             {
                 if (guard is not null)
-                    await transaction.DependOnAsync(guard, guards: true, cancellationToken).ConfigureAwait(false);
-                if (other is not null)
-                    await transaction.DependOnAsync(other, guards: false, cancellationToken).ConfigureAwait(false);
+                    await transaction.DependOnAsync(guard, isGuard: true, cancellationToken).ConfigureAwait(false);
+                if (additionalLease is not null)
+                    await transaction.DependOnAsync(additionalLease, isGuard: false, cancellationToken).ConfigureAwait(false);
                 return await handler().ConfigureAwait(false);
             }
             finally
@@ -71,14 +71,14 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
         }
     }
 
-    /// <inheritdoc cref="IUnknownOutcomeMarker.MarkAsync"/>
-    public Task MarkAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken) => Transaction!.MarkAsync(outcomeUnknown, cancellationToken);
+    /// <inheritdoc cref="IUnknownOutcomeMarker.MarkOutcomeUnknownAsync"/>
+    public Task MarkOutcomeUnknownAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken) => Transaction!.MarkOutcomeUnknownAsync(outcomeUnknown, cancellationToken);
 
     /// <inheritdoc cref="OpenTransaction.CommitAsync"/>
-    public async Task CommitAsync(AnswerToKeep? answer, CancellationToken cancellationToken)
+    public async Task CommitAsync(AnswerToKeep? response, CancellationToken cancellationToken)
     {
         await _handler!.WaitForNestedAsync().ConfigureAwait(false);
-        await Transaction!.CommitAsync(answer, cancellationToken).ConfigureAwait(false);
+        await Transaction!.CommitAsync(response, cancellationToken).ConfigureAwait(false);
     }
 
     // A second transaction with the same guard would deadlock: it would wait for the first one, which is waiting for it.

@@ -11,5 +11,5 @@ internal interface IUnknownOutcomeMarker
     /// </summary>
     /// <exception cref="LockLostException">A newer request with the same idempotency key has started.</exception>
     /// <exception cref="InvalidOperationException">The transaction isn't in the database that duplicate requests read.</exception>
-    Task MarkAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken);
+    Task MarkOutcomeUnknownAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken);
 }

@@ -46,23 +46,23 @@ internal sealed class OpenTransaction
 
     /// <summary>Makes this transaction and all enclosing ones depend on the lease of a nested request.</summary>
     /// <inheritdoc cref="DependOnAsync"/>
-    public async Task NestAsync(ILockLease lease, bool guards, CancellationToken cancellationToken)
+    public async Task DependOnNestedLeaseAsync(ILockLease lease, bool isGuard, CancellationToken cancellationToken)
     {
         if (_outer is not null)
-            await _outer.NestAsync(lease, guards, cancellationToken).ConfigureAwait(false);
-        await DependOnAsync(lease, guards, cancellationToken).ConfigureAwait(false);
+            await _outer.DependOnNestedLeaseAsync(lease, isGuard, cancellationToken).ConfigureAwait(false);
+        await DependOnAsync(lease, isGuard, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Makes the commit fail if the lease is lost before it.</summary>
     /// <param name="lease">The lease.</param>
-    /// <param name="guards"><see langword="true"/> if the database must also check the lease's fencing token.</param>
+    /// <param name="isGuard"><see langword="true"/> if the database must also check the lease's fencing token.</param>
     /// <param name="cancellationToken">A token that cancels the wait for a previous transaction of the same lock.</param>
-    public async Task DependOnAsync(ILockLease lease, bool guards, CancellationToken cancellationToken)
+    public async Task DependOnAsync(ILockLease lease, bool isGuard, CancellationToken cancellationToken)
     {
         ThrowIfFailed();
         var singles = lease.Flatten();
         _leases.AddRange(singles.Except(_leases).ToArray());
-        if (!guards || singles.All(IsGuardedBy))
+        if (!isGuard || singles.All(IsGuardedBy))
             return;
 
         try
@@ -77,13 +77,13 @@ internal sealed class OpenTransaction
         }
     }
 
-    /// <inheritdoc cref="IUnknownOutcomeMarker.MarkAsync"/>
-    public async Task MarkAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken)
+    /// <inheritdoc cref="IUnknownOutcomeMarker.MarkOutcomeUnknownAsync"/>
+    public async Task MarkOutcomeUnknownAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken)
     {
         try
         {
             if (_database is IUnknownOutcomeMarker marker)
-                await marker.MarkAsync(outcomeUnknown, cancellationToken).ConfigureAwait(false);
+                await marker.MarkOutcomeUnknownAsync(outcomeUnknown, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (DatabaseErrors.IsOutage(failure) && _leases is [var lease, ..])
         {
@@ -119,11 +119,11 @@ internal sealed class OpenTransaction
         ThrowIfFailed();
         try
         {
-            ThrowIfStopped();
+            ThrowIfLostOrCanceled();
             if (response is not null)
             {
                 await _database.KeepAsync(response, cancellationToken).ConfigureAwait(false);
-                ThrowIfStopped();
+                ThrowIfLostOrCanceled();
             }
 
             _isCommitSent = true;
@@ -137,9 +137,9 @@ internal sealed class OpenTransaction
 
         bool IsRetryableOutage(Exception failure) => DatabaseErrors.IsOutage(failure) && (!_isCommitSent || CanRetry(failure, response));
 
-        void ThrowIfStopped()
+        void ThrowIfLostOrCanceled()
         {
-            FindLost()?.ThrowIfLost();
+            FindLostLease()?.ThrowIfLost();
             cancellationToken.ThrowIfCancellationRequested();
         }
     }
@@ -148,7 +148,7 @@ internal sealed class OpenTransaction
     /// Returns the lost lease that explains a failure, or null. The database terminates the transaction of a paused holder, which can then fail with any
     /// driver exception.
     /// </summary>
-    public ILockLease? FindCausingLoss(Exception failure) => _isCommitSent || failure is LockLostException ? null : FindLost();
+    public ILockLease? FindCausingLoss(Exception failure) => _isCommitSent || failure is LockLostException ? null : FindLostLease();
 
     // A commit without a reply might have succeeded, so a retry is safe only if it would find the stored response. SQLSTATE class 40 indicates a rollback,
     // except for 40002 (constraint violation) and 40003 (completion unknown).
@@ -159,7 +159,7 @@ internal sealed class OpenTransaction
         return isRolledBack || (response is not null && !isPermanent);
     }
 
-    private ILockLease? FindLost() => _leases.Find(static lease => lease.Lost.IsCancellationRequested);
+    private ILockLease? FindLostLease() => _leases.Find(static lease => lease.Lost.IsCancellationRequested);
 
     private void ThrowIfFailed()
     {

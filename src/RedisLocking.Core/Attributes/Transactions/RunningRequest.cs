@@ -14,7 +14,7 @@ namespace RedisLocking.Core.Attributes.Transactions;
 /// <param name="logger">The logger of the request's adapter.</param>
 internal partial class RunningRequest(string name, ILogger? logger = null)
 {
-    private static readonly ConditionalWeakTable<ILogger, ConcurrentDictionary<(string Request, object Warning), bool>> Warned = [];
+    private static readonly ConditionalWeakTable<ILogger, ConcurrentDictionary<(string Request, object Warning), bool>> LoggedWarnings = [];
 
     private ImmutableList<Action> _completionCallbacks = [];
     private DeferredLeaseSet? _deferredTo;
@@ -22,7 +22,7 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     /// <summary>Gets all leases of the request combined into one, or null if it has none.</summary>
     public ILockLease? Lease { get; private set; }
 
-    /// <summary>Gets the lease without its <see cref="RequestNames.ForHandler">legacy names</see>.</summary>
+    /// <summary>Gets the lease without its <see cref="RequestNames.GetHandlerLease">legacy names</see>.</summary>
     public ILockLease? HandlerLease { get; private set; }
 
     /// <summary>Gets a value indicating whether an endpoint can still acquire a lock after model binding.</summary>
@@ -75,10 +75,10 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
         }
         finally
         {
-            var lease = Lease?.Latest(); // After an upgrade or a downgrade, that is the new lease.
+            var lease = Lease?.GetLatest(); // After an upgrade or a downgrade, that is the new lease.
             try
             {
-                lease = End(lease);
+                lease = Complete(lease);
             }
             finally
             {
@@ -128,18 +128,18 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     /// Defers the release of the lease to the given collection. If both a transaction and a save need the lease, the transaction gets it first and passes it
     /// on.
     /// </summary>
-    public void DeferReleaseTo(DeferredLeaseSet kept)
+    public void DeferReleaseTo(DeferredLeaseSet deferredLeases)
     {
-        var first = kept;
+        var first = deferredLeases;
         var next = _deferredTo;
         if (_deferredTo is { HasEnded: false, IsForSave: false } openTransaction)
         {
             first = openTransaction;
-            next = kept;
+            next = deferredLeases;
         }
 
         if (next is { HasEnded: false, IsForSave: true } && next != first)
-            first.Heir = next;
+            first.Successor = next;
         _deferredTo = first;
     }
 
@@ -160,7 +160,7 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
         if (logger is null)
             return;
 
-        var isFirstWarning = Warned.GetOrCreateValue(logger).TryAdd((name, warning), true);
+        var isFirstWarning = LoggedWarnings.GetOrCreateValue(logger).TryAdd((name, warning), true);
         if (isFirstWarning)
             warning(logger, name, detail);
     }
@@ -172,11 +172,11 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     {
         Names = names;
         if (added is not null)
-            Lease = Lease is null ? added : new JointLease([Lease, added]);
+            Lease = Lease is null ? added : new MultiLockLease([Lease, added]);
 
         if (Lease is { } all)
         {
-            HandlerLease = names.ForHandler(all);
+            HandlerLease = names.GetHandlerLease(all);
             Parts = all.Parts is { Count: > 1 } ? all.Flatten() : all.Parts;
         }
 
@@ -196,7 +196,7 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
 
     // Returns the lease that the request must release. An open application-managed transaction takes ownership of the original lease, and the result is then
     // a borrowed one.
-    private ILockLease? End(ILockLease? lease)
+    private ILockLease? Complete(ILockLease? lease)
     {
         _hasEnded = Transaction is null;
         var callbacks = Interlocked.Exchange(ref _completionCallbacks, []);

@@ -22,7 +22,7 @@ internal sealed class RecentDeadlocks
     private volatile Dictionary<LockName, BlockedLock> _blocked = [];
 
     // The locks that victims release to the other callers in their cycles, each with the time at which the victim is aborted.
-    private volatile Dictionary<LockName, TimeSpan> _freed = [];
+    private volatile Dictionary<LockName, TimeSpan> _releasedByVictims = [];
 
     /// <summary>Records the result of a search.</summary>
     /// <param name="waits">All waits that the search has seen.</param>
@@ -40,11 +40,11 @@ internal sealed class RecentDeadlocks
             foreach (var (name, (cycle, holders)) in WaitGraph.FindBlockedLocks(waits, cycles))
                 blocked[name] = new BlockedLock(cycle, holders, recordTime, now);
 
-            var freed = _freed.Where(pair => now - pair.Value <= HandoffPeriod && blocked.ContainsKey(pair.Key)).ToDictionary();
+            var releasedByVictims = _releasedByVictims.Where(pair => now - pair.Value <= HandoffPeriod && blocked.ContainsKey(pair.Key)).ToDictionary();
             foreach (var cycle in cycles.Where(cycle => cycle.IsLate))
-                freed[cycle.FreedByVictim] = cycle.Due > recordTime ? now + (cycle.Due - recordTime) : now;
+                releasedByVictims[cycle.LockReleasedByVictim] = cycle.Due > recordTime ? now + (cycle.Due - recordTime) : now;
             _blocked = blocked;
-            _freed = freed;
+            _releasedByVictims = releasedByVictims;
         }
     }
 
@@ -54,7 +54,7 @@ internal sealed class RecentDeadlocks
     /// <param name="waited">The length of the wait.</param>
     /// <param name="retryAfter">The suggested delay before a retry.</param>
     /// <param name="now">The current time.</param>
-    public LockDeadlockException? ExplainTimeout(LockName name, int permits, TimeSpan waited, TimeSpan? retryAfter, TimeSpan now)
+    public LockDeadlockException? FindDeadlockException(LockName name, int permits, TimeSpan waited, TimeSpan? retryAfter, TimeSpan now)
     {
         if (!_blocked.TryGetValue(name, out var blocked))
             return null;
@@ -65,7 +65,7 @@ internal sealed class RecentDeadlocks
     }
 
     /// <summary>Determines whether a victim was just aborted, so that the other waits in its cycle might be about to time out.</summary>
-    public bool IsInHandoff(TimeSpan now) => _freed is { Count: > 0 } freed && freed.Values.Any(abortedAt => IsInHandoff(abortedAt, now));
+    public bool IsInHandoff(TimeSpan now) => _releasedByVictims is { Count: > 0 } releasedByVictims && releasedByVictims.Values.Any(abortedAt => IsInHandoff(abortedAt, now));
 
     /// <summary>
     /// Determines whether the current async flow holds a lock that a victim just released for the other callers in its cycle. Such a flow
@@ -78,7 +78,7 @@ internal sealed class RecentDeadlocks
             return false;
 
         var held = FlowLeases.GetHeld(rules);
-        return Array.Exists(held, lease => _freed.TryGetValue(lease.Name, out var abortedAt) && IsInHandoff(abortedAt, now));
+        return Array.Exists(held, lease => _releasedByVictims.TryGetValue(lease.Name, out var abortedAt) && IsInHandoff(abortedAt, now));
     }
 
     private static bool IsInHandoff(TimeSpan abortedAt, TimeSpan now) => abortedAt <= now && now - abortedAt <= HandoffPeriod;

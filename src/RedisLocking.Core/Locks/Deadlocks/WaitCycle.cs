@@ -25,7 +25,7 @@ internal sealed class WaitCycle(WaitRecord[] waits)
     public bool IsLate => Array.TrueForAll(waits, wait => wait.Rule == VictimRule.Late);
 
     /// <summary>Gets the lock that the victim holds and that another caller in the cycle waits for.</summary>
-    public LockName FreedByVictim => waits[^1].Name;
+    public LockName LockReleasedByVictim => waits[^1].Name;
 
     /// <summary>
     /// Gets the time at which the victim is aborted. A cycle is due immediately if any of its waits uses <see cref="VictimRule.Quick"/>, or

@@ -44,7 +44,7 @@ internal sealed class WaitGraph
         var inOrder = byAge
             .Except(aborted)
             .OrderBy(wait => wait.Rule)
-            .ThenBy(wait => wait.IsTry)
+            .ThenBy(wait => wait.IsPreferredVictim)
             .ThenByDescending(wait => wait is { Rule: VictimRule.Late, Due: { } due } ? due : TimeSpan.MaxValue);
         return graph.AddInOrder(inOrder, isAborted: cycle => cycle.IsDue(now));
     }

@@ -39,7 +39,7 @@ internal sealed class WaitRecord
     /// Gets a value indicating whether the wait is preferred as the victim, because its caller gets null instead of an exception or must
     /// yield to a previous cycle (see <see cref="RecentDeadlocks.MustYield"/>).
     /// </summary>
-    public bool IsTry { get; init; }
+    public bool IsPreferredVictim { get; init; }
 
     /// <summary>Gets the time by which a cycle must be broken so that this wait doesn't time out, or null if the wait has no timeout.</summary>
     public TimeSpan? Due { get; init; }
@@ -57,7 +57,7 @@ internal sealed class WaitRecord
     /// A tenth of the timeout, clamped to between 250 ms and 1 s, is reserved for the victim to release its locks. A timeout of 100 years
     /// or more is treated as infinite.
     /// </remarks>
-    public static TimeSpan? DueAfter(TimeSpan wait)
+    public static TimeSpan? GetTimeUntilDue(TimeSpan wait)
     {
         if (wait == Timeout.InfiniteTimeSpan || wait.TotalDays >= MaxFiniteWaitDays)
             return null;
@@ -73,7 +73,7 @@ internal sealed class WaitRecord
     /// The ID of the lease that the waiter upgrades, or null. During an upgrade, other leases on the same lock are assumed to belong to
     /// other tasks.
     /// </param>
-    public static (LockName Name, long Token)[] StillHeld(IEnumerable<LockLease> leases, LockName wanted, string? readerId) =>
+    public static (LockName Name, long Token)[] GetHeldLocks(IEnumerable<LockLease> leases, LockName wanted, string? readerId) =>
     [
         .. leases
             .Where(lease => lease.IsHeld && (readerId is null || lease.Name != wanted || lease.LeaseId == readerId))

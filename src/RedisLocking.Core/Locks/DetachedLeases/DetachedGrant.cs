@@ -40,7 +40,7 @@ internal sealed record DetachedGrant(
     /// <summary>Gets the settings of the lease while a process holds it.</summary>
     public LeaseTerms Terms => new(Ttl, MaxHold: null, Owner) { MinHold = MinHold };
 
-    public static byte[] NewSecret() => RandomNumberGenerator.GetBytes(SecretBytes);
+    public static byte[] CreateSecret() => RandomNumberGenerator.GetBytes(SecretBytes);
 
     /// <summary>Returns the part of the ID before the token. The store appends the token.</summary>
     public static string CreateIdPrefix(LockName name, string? owner, TimeSpan ttl, TimeSpan? minHold, ReadOnlySpan<byte> secret)
@@ -52,6 +52,6 @@ internal sealed record DetachedGrant(
         SHA256.HashData([.. version, .. secret, .. BitConverter.GetBytes(ttl.Ticks), .. Encoding.UTF8.GetBytes(name.Value)], hash);
         var verifier = Convert.ToHexStringLower(hash[..VerifierBytes]);
         var ownerSegment = owner is null ? "" : LeaseIdText.Escape(owner) + "/";
-        return $"{LeaseIdText.Detached}{ownerSegment}{verifier}/";
+        return $"{LeaseIdText.DetachedPrefix}{ownerSegment}{verifier}/";
     }
 }

@@ -19,7 +19,7 @@ internal static class KindSuffix
     // This letter is followed by the number of permits.
     private const char SemaphoreLetter = 's';
 
-    public static string Semaphore(int permits) => string.Create(CultureInfo.InvariantCulture, $"{SemaphoreLetter}{permits}");
+    public static string ForSemaphore(int permits) => string.Create(CultureInfo.InvariantCulture, $"{SemaphoreLetter}{permits}");
 
     /// <summary>Returns the number of permits of a semaphore, or null for other kinds.</summary>
     public static int? ParsePermits(string suffix)

@@ -24,12 +24,12 @@ internal sealed class FlowEntry
     private FlowEntry(FlowEntry? previous) => _previous = previous;
 
     /// <summary>Gets a value indicating whether the current flow holds a lease that it has acquired.</summary>
-    public static bool HasLeases => FirstHeld(Latest.Value) is not null;
+    public static bool HasLeases => FindFirstHeld(Latest.Value) is not null;
 
     /// <summary>Returns the leases of the current flow, the latest first. A lease of multiple locks is returned as its parts.</summary>
     public static IEnumerable<ILockLease> GetLeases()
     {
-        for (var entry = FirstHeld(Latest.Value); entry is not null; entry = FirstHeld(entry._previous))
+        for (var entry = FindFirstHeld(Latest.Value); entry is not null; entry = FindFirstHeld(entry._previous))
         {
             var individualLeases = entry._lease!.Parts is { Count: > 0 } parts ? parts : [entry._lease];
             foreach (var lease in individualLeases)
@@ -44,13 +44,13 @@ internal sealed class FlowEntry
     /// </param>
     public static FlowEntry Add(DistributedLock? passedOn = null)
     {
-        var previous = FirstHeld(Latest.Value);
+        var previous = FindFirstHeld(Latest.Value);
         var count = 0;
         for (var entry = previous; entry is not null; entry = entry._previous)
         {
             // Other flows can read or shorten the list concurrently. That's safe, because a lease that is no longer held never becomes held
             // again.
-            entry._previous = FirstHeld(entry._previous);
+            entry._previous = FindFirstHeld(entry._previous);
             count++;
             if (passedOn is not null && Holds(entry._lease, passedOn))
             {
@@ -77,7 +77,7 @@ internal sealed class FlowEntry
         return lease;
     }
 
-    private static FlowEntry? FirstHeld(FlowEntry? entry)
+    private static FlowEntry? FindFirstHeld(FlowEntry? entry)
     {
         while (entry is not null && !Holds(entry._lease, wanted: null))
             entry = entry._previous;

@@ -8,12 +8,12 @@ internal static class FlowLeases
     private static readonly LockLeaseAccessor Scopes = new();
 
     /// <summary>Gets a value indicating whether the current async flow holds a lease of any provider. This property doesn't allocate.</summary>
-    public static bool Any => FlowEntry.HasLeases || Scopes.Lease is not null;
+    public static bool HasLeases => FlowEntry.HasLeases || Scopes.Lease is not null;
 
     /// <summary>Returns the leases of the current async flow that belong to the provider with the specified rules.</summary>
     public static LockLease[] GetHeld(FlowRules rules)
     {
-        if (!Any)
+        if (!HasLeases)
             return [];
 
         var leases = FlowEntry.GetLeases()

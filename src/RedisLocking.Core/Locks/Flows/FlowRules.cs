@@ -10,10 +10,10 @@ namespace RedisLocking.Core.Locks.Flows;
 /// </summary>
 /// <param name="options">The validated options, which are read only once.</param>
 /// <param name="logger">The provider's logger.</param>
-/// <param name="watch">See <see cref="Watch"/>.</param>
-internal sealed class FlowRules(DeadlockOptions options, ILogger logger, FlowWatch? watch = null)
+/// <param name="orderMonitor">See <see cref="OrderMonitor"/>.</param>
+internal sealed class FlowRules(DeadlockOptions options, ILogger logger, LockOrderMonitor? orderMonitor = null)
 {
-    private readonly LockRuleAction _recursion = options.Recursion ?? GetDefaultRecursionAction(watch);
+    private readonly LockRuleAction _recursion = options.Recursion ?? GetDefaultRecursionAction(orderMonitor);
     private readonly LockRuleAction _outOfOrder = options.OutOfOrder ?? GetDefaultOutOfOrderAction(options);
     private readonly LockOrder _order = new([.. options.Order]);
 
@@ -27,7 +27,7 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, FlowWat
     /// Gets the object that records where and in which order locks are acquired, or null if the provider's DevelopmentHelp option is
     /// disabled.
     /// </summary>
-    public FlowWatch? Watch => watch;
+    public LockOrderMonitor? OrderMonitor => orderMonitor;
 
     public ILogger Logger => logger;
 
@@ -38,10 +38,10 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, FlowWat
     public bool HasQuickVictims { get; } = options.QuickVictim;
 
     /// <summary>Gets a value indicating whether any enabled feature needs to track the leases that an async flow acquires.</summary>
-    public bool TracksLeases => SearchAfter is not null || watch is not null || _recursion != LockRuleAction.Allow || _outOfOrder != LockRuleAction.Allow;
+    public bool TracksLeases => SearchAfter is not null || orderMonitor is not null || _recursion != LockRuleAction.Allow || _outOfOrder != LockRuleAction.Allow;
 
     /// <summary>Determines whether a wait of this length can last long enough to search for a deadlock.</summary>
-    public bool Searches(TimeSpan wait) => SearchAfter is { } after && (wait > after || wait == Timeout.InfiniteTimeSpan);
+    public bool MaySearchForDeadlock(TimeSpan wait) => SearchAfter is { } after && (wait > after || wait == Timeout.InfiniteTimeSpan);
 
     /// <summary>Adds a request to the current flow.</summary>
     /// <remarks>
@@ -73,7 +73,7 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, FlowWat
         if (requested.SharesHeld)
             logger.CannotShare(held.Name);
         else if (wait != TimeSpan.Zero)
-            logger.RequestedAgain(held.Name, CallSite.Capture(), watch?.GetCallSite(held) ?? "an unknown location (enable DevelopmentHelp to record it)");
+            logger.RequestedAgain(held.Name, CallSite.Capture(), orderMonitor?.GetCallSite(held) ?? "an unknown location (enable DevelopmentHelp to record it)");
     }
 
     /// <summary>Checks the order of the locks. A request that does not wait cannot deadlock, so it may have any order.</summary>
@@ -92,11 +92,11 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, FlowWat
         logger.OutOfOrder(name, held, CallSite.Capture());
     }
 
-    private static LockRuleAction GetDefaultRecursionAction(FlowWatch? watch) => watch is null ? LockRuleAction.Allow : LockRuleAction.Log;
+    private static LockRuleAction GetDefaultRecursionAction(LockOrderMonitor? orderMonitor) => orderMonitor is null ? LockRuleAction.Allow : LockRuleAction.Log;
 
     private static LockRuleAction GetDefaultOutOfOrderAction(DeadlockOptions options) =>
         options.Order.Count == 0 ? LockRuleAction.Allow : LockRuleAction.Refuse;
 
     private LockHeldByFlowException CreateHeldByFlowException(LockLease held) =>
-        new(held.Name, watch is null ? null : $"It was acquired at {watch.GetCallSite(held)} and requested again at {CallSite.Capture()}.");
+        new(held.Name, orderMonitor is null ? null : $"It was acquired at {orderMonitor.GetCallSite(held)} and requested again at {CallSite.Capture()}.");
 }

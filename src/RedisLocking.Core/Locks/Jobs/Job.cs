@@ -105,7 +105,7 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
         // The start isn't cancelable, because the store could count the attempt without this method being able to revert it.
         var jobLease = JobLease.From(lease);
         var ttl = lease.Ttl ?? LeaseOptions.DefaultTtl;
-        var start = await JobStep.RetryAsync(
+        var start = await JobStoreRetry.RetryAsync(
             () => records.BeginAsync(jobLease, occurrence, _options.MaxAttempts, Scheduler, CancellationToken.None).AsTask(), ttl, time, lease.Lost)
             .ConfigureAwait(false);
         if (start.Rejection is { } rejection)
@@ -133,7 +133,7 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
         }
 
         lease.ThrowIfLost();
-        var completed = await JobStep.RetryAsync(
+        var completed = await JobStoreRetry.RetryAsync(
             () => records.CompleteAsync(jobLease, occurrence, CancellationToken.None).AsTask(), ttl, time, lease.Lost)
             .ConfigureAwait(false);
         if (completed)

@@ -7,5 +7,5 @@ internal readonly record struct JobLease(LockName Name, string LeaseId, FencingT
 
     public static JobLease From(IDetachedLease lease) => new(lease.Name, lease.LeaseId, lease.FencingToken);
 
-    public static LockLostException LostBeforeRun(LockName job) => new(job, $"The lease of job '{job}' was lost before its run started.");
+    public static LockLostException CreateLostBeforeRunException(LockName job) => new(job, $"The lease of job '{job}' was lost before its run started.");
 }

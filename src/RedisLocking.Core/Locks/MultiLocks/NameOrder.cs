@@ -11,8 +11,8 @@ internal static class NameOrder
         var commonLength = left.AsSpan().CommonPrefixLength(right);
         return commonLength == left.Length || commonLength == right.Length
             ? left.Length.CompareTo(right.Length)
-            : Rank(left[commonLength]).CompareTo(Rank(right[commonLength]));
+            : GetSortKey(left[commonLength]).CompareTo(GetSortKey(right[commonLength]));
     }
 
-    private static int Rank(char unit) => char.IsSurrogate(unit) ? unit + char.MaxValue : unit;
+    private static int GetSortKey(char unit) => char.IsSurrogate(unit) ? unit + char.MaxValue : unit;
 }

@@ -79,7 +79,7 @@ internal abstract class PolledLease : IOldLease
 
     protected abstract ValueTask ReleaseCoreAsync();
 
-    protected void Lose()
+    protected void SignalLoss()
     {
         if (TryEnd())
             LossThreads.Cancel(_lost);
@@ -110,7 +110,7 @@ internal abstract class PolledLease : IOldLease
             }
         }
 
-        Lose();
+        SignalLoss();
     }
 
     private void Arm_NeedsGate(ITimer timer, TimeSpan after)

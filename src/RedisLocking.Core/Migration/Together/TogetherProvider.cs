@@ -42,8 +42,8 @@ internal sealed class TogetherProvider(ILockProvider inner, IOldLibrary old, Tim
 
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
-        var parts = JointParts.Flatten<TogetherLock, TogetherProvider>(locks, this, static (part, provider) => part.BelongsTo(provider));
-        return parts is [var only] ? only : new TogetherJointLock(parts, time);
+        var parts = MultiLockParts.Flatten<TogetherLock, TogetherProvider>(locks, this, static (part, provider) => part.BelongsTo(provider));
+        return parts is [var only] ? only : new TogetherMultiLock(parts, time);
     }
 
     public object? GetService(Type serviceType) => serviceType == typeof(TogetherProvider) ? this : (_inner as IServiceProvider)?.GetService(serviceType);

@@ -25,7 +25,7 @@ internal static class TogetherRegistration
         services.Remove(replaced);
         services.Add(WithKey(replaced, innerKey));
         services.AddKeyedSingleton(innerKey, (provider, _) => createOld(provider));
-        services.Add(Singleton(key, provider =>
+        services.Add(CreateSingleton(key, provider =>
         {
             var locks = provider.GetRequiredKeyedService<ILockProvider>(innerKey);
             var old = provider.GetRequiredKeyedService<TOld>(innerKey);
@@ -51,13 +51,13 @@ internal static class TogetherRegistration
 
         // Replace the descriptor in place, so that a later registration by the application still takes precedence.
         var factory = FindFactory(service)!;
-        services[services.IndexOf(service)] = Singleton(key, provider => (T)factory(new InnerServiceProvider(provider, key, innerKey)));
+        services[services.IndexOf(service)] = CreateSingleton(key, provider => (T)factory(new InnerServiceProvider(provider, key, innerKey)));
     }
 
     private static ServiceDescriptor? FindLast<T>(IServiceCollection services, Func<ServiceDescriptor, bool> condition) =>
         services.LastOrDefault(descriptor => descriptor.ServiceType == typeof(T) && condition(descriptor));
 
-    private static ServiceDescriptor Singleton<T>(object? key, Func<IServiceProvider, T> create)
+    private static ServiceDescriptor CreateSingleton<T>(object? key, Func<IServiceProvider, T> create)
         where T : class =>
         key is null ? ServiceDescriptor.Singleton(create) : ServiceDescriptor.KeyedSingleton(key, (provider, _) => create(provider));
 

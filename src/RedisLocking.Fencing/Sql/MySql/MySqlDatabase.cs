@@ -44,7 +44,7 @@ internal sealed class MySqlDatabase : SqlDatabase
 
     public override string LockMatchingRow => $"{FindMatchingRow} LOCK IN SHARE MODE";
 
-    public override string TouchRow => $"UPDATE {{table}} SET {AdvanceTime} WHERE {MatchesLease};\n{LockMatchingRow}";
+    public override string UpdateMatchingRow => $"UPDATE {{table}} SET {AdvanceTime} WHERE {MatchesLease};\n{LockMatchingRow}";
 
     // No error aborts a whole transaction, and after a plain rollback, each later statement would autocommit.
     public override string Abort => "ROLLBACK; START TRANSACTION READ ONLY";

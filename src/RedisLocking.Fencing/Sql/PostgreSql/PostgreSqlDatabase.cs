@@ -33,7 +33,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     public override string LockMatchingRow => $"{FindMatchingRow} FOR SHARE";
 
     // SERIALIZABLE tracks reads by page or table, so the update would make transactions of unrelated locks fail each other.
-    public override string TouchRow =>
+    public override string UpdateMatchingRow =>
         $"UPDATE {{table}} SET guarded_at = now() WHERE {MatchesLease} AND current_setting('transaction_isolation') <> 'serializable';\n{LockMatchingRow}";
 
     // A compatible database might not list any sessions, in which case this returns no row. The second statement clears the statistics snapshot, which would

@@ -50,7 +50,7 @@ internal sealed class SqlServerDatabase : SqlDatabase
 
     public override string LockMatchingRow => $"SELECT token FROM {{table}} WITH (REPEATABLEREAD, ROWLOCK) WHERE {MatchesLease}";
 
-    public override string TouchRow => $"UPDATE {{table}} SET guarded_at = SYSUTCDATETIME() WHERE {MatchesLease};\n{LockMatchingRow}";
+    public override string UpdateMatchingRow => $"UPDATE {{table}} SET guarded_at = SYSUTCDATETIME() WHERE {MatchesLease};\n{LockMatchingRow}";
 
     public override string FindNewerRow => $"SELECT token FROM {{table}} WITH (READUNCOMMITTED) WHERE {HasNewerToken}";
 

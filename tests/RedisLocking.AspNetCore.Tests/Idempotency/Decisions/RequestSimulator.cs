@@ -125,7 +125,7 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
         if (situation.Transaction is TransactionKind.HandlerThrows)
             throw new FormatException();
         if (situation.Transaction is TransactionKind.FilterHidesFailure)
-            new HandlerFailure().OnException(new ExceptionContext(new ActionContext(context, new(), new()), []) { Exception = new FormatException() });
+            new HandlerFailureFilter().OnException(new ExceptionContext(new ActionContext(context, new(), new()), []) { Exception = new FormatException() });
 
         context.Response.StatusCode = situation.Transaction switch { TransactionKind.Commits203 => 203, TransactionKind.Returns422 => 422, _ => 201 };
         await context.Response.Body.WriteAsync(new byte[situation.Transaction is TransactionKind.CommitsLarge ? MaxResponseBytes + 1 : 1]);

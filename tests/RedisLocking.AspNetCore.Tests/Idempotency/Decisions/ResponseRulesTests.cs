@@ -99,12 +99,12 @@ public sealed class ResponseRulesTests
     public void Only_a_separately_stored_success_is_withdrawable_and_only_without_UseIdempotency() =>
         Deliveries.Where(row => row.Delivery.Reply is ClientResponse.WithdrawableResponse)
             .ShouldAllBe(row => row.Outcome.IsInnermost && row.Outcome.Response!.Status < 400
-                && row.Outcome.Reply != StoreReply.NotAttempted && row.State.Copy == DataCopy.None);
+                && row.Outcome.Reply != StoreReply.NotAttempted && row.State.WithData == StoredWithData.None);
 
     [Fact]
     public void Message_commit_is_reported_only_if_a_crash_would_run_the_work_again() =>
         Deliveries.Where(row => row.Delivery.IsStoredAfterCommit)
-            .ShouldAllBe(row => row.Outcome.HasMessageCommitted && !row.Policy.AtMostOnce && row.State.Copy == DataCopy.None && !row.Delivery.AwaitsRelease);
+            .ShouldAllBe(row => row.Outcome.HasMessageCommitted && !row.Policy.AtMostOnce && row.State.WithData == StoredWithData.None && !row.Delivery.AwaitsRelease);
 
     [Fact]
     public void Every_rejection_and_every_result_other_than_executed_is_logged() =>

@@ -25,12 +25,12 @@ public sealed class AmbientStateTests
             app =>
             {
                 app.MapControllers();
-                app.MapPost("minimal", [Locked("{body:name}")] (LowerCase user) => SetStateAndQuery());
+                app.MapPost("minimal", [Locked("{body:name}")] (LowerCaseModel user) => SetStateAndQuery());
             },
             services => OneController.Add<TenantController>(services));
         app.Locks.AcquiresAsynchronously = true;
 
-        var response = await app.Http.PostJsonAsync(path, $$"""{"name":"{{name}}"}""").TextAsync();
+        var response = await app.Http.PostJsonAsync(path, $$"""{"name":"{{name}}"}""").ReadTextAsync();
 
         response.ShouldBe($"[\"{expected}\"]");
         app.Locks.Attempts.Count.ShouldBe(acquisitions);
@@ -41,7 +41,7 @@ public sealed class AmbientStateTests
     {
         await using var app = await IdempotentApp.StartAsync(app => app.MapControllers(), services: services => OneController.Add<PaymentController>(services));
 
-        var response = await app.Http.PostAsync("pay", ["key"]).TextAsync();
+        var response = await app.Http.PostAsync("pay", ["key"]).ReadTextAsync();
 
         response.ShouldBe("""["-handler"]""");
     }
@@ -61,12 +61,12 @@ public sealed class AmbientStateTests
     public sealed class TenantController : Controller
     {
         [HttpPost("action"), Locked("{body:name}")]
-        public IActionResult Query([FromBody] LowerCase user) => Ok(SetStateAndQuery());
+        public IActionResult Query([FromBody] LowerCaseModel user) => Ok(SetStateAndQuery());
 
         public override void OnActionExecuting(ActionExecutingContext context)
         {
             FilterState.Value = "filter";
-            var user = (LowerCase)context.ActionArguments["user"]!;
+            var user = (LowerCaseModel)context.ActionArguments["user"]!;
             user.Name = user.Name!.Trim();
         }
     }

@@ -23,9 +23,9 @@ public sealed class EarlyReadTests
     {
         await using var app = await StartControllerAsync();
 
-        (await PostAsync("ann").StatusAsync()).ShouldBe(200);
+        (await PostAsync("ann").GetStatusAsync()).ShouldBe(200);
         app.Logs.Lines.Where(line => line.Level >= LogLevel.Warning && line.Category.Contains("Mvc", StringComparison.Ordinal)).ShouldBeEmpty();
-        (await PostAsync(new string('x', 200)).StatusAsync()).ShouldBeOneOf(400, 413);
+        (await PostAsync(new string('x', 200)).GetStatusAsync()).ShouldBeOneOf(400, 413);
 
         Task<HttpResponseMessage> PostAsync(string name) => path is "json"
             ? app.Http.PostJsonAsync(path, $$"""{"name":"{{name}}"}""")
@@ -37,7 +37,7 @@ public sealed class EarlyReadTests
     {
         await using var app = await StartControllerAsync();
 
-        var response = await app.Http.PostAsync("notes/7", new FormUrlEncodedContent([new("note", new string('x', 40_000))])).TextAsync();
+        var response = await app.Http.PostAsync("notes/7", new FormUrlEncodedContent([new("note", new string('x', 40_000))])).ReadTextAsync();
 
         response.ShouldBe("in memory");
     }
@@ -52,20 +52,20 @@ public sealed class EarlyReadTests
                 context.Request.Body = new ResetStream();
                 return next(context);
             });
-            app.MapPost("/", [Locked("{body:name}")] (LowerCase user) => "ran");
+            app.MapPost("/", [Locked("{body:name}")] (LowerCaseModel user) => "ran");
         });
 
-        (await app.Http.PostJsonAsync("", """{"name":"ann"}""").StatusAsync()).ShouldBe(400);
+        (await app.Http.PostJsonAsync("", """{"name":"ann"}""").GetStatusAsync()).ShouldBe(400);
     }
 
     [Fact]
     public async Task Reject_passes_a_large_body_to_model_binding_if_any_value_is_accepted()
     {
         await using var app = await TestApp.StartAcceptingAnyValueAsync(
-            app => app.MapPost("/", [Locked("{body:name}", WhenValueIsMissing = WhenValueIsMissing.Reject)] (LowerCase user) => "ran"));
+            app => app.MapPost("/", [Locked("{body:name}", WhenValueIsMissing = WhenValueIsMissing.Reject)] (LowerCaseModel user) => "ran"));
 
-        (await app.Http.PostJsonAsync("", LargeBody).StatusAsync()).ShouldBe(200);
-        (await app.Http.PostJsonAsync("", LargeBody.Replace("name", "other", StringComparison.Ordinal)).StatusAsync()).ShouldBe(400);
+        (await app.Http.PostJsonAsync("", LargeBody).GetStatusAsync()).ShouldBe(200);
+        (await app.Http.PostJsonAsync("", LargeBody.Replace("name", "other", StringComparison.Ordinal)).GetStatusAsync()).ShouldBe(400);
 
         app.Locks.Acquired.ShouldBe(["ann"]);
     }
@@ -78,7 +78,7 @@ public sealed class EarlyReadTests
     {
         await using var app = await TestApp.StartAsync(MapLeaseUsers, services: AddLeaseUsers);
 
-        await (await app.Http.PostJsonAsync(path, json)).ProblemAsync(HttpStatusCode.BadRequest);
+        await (await app.Http.PostJsonAsync(path, json)).ShouldBeProblemAsync(HttpStatusCode.BadRequest);
     }
 
     [Theory]
@@ -88,7 +88,7 @@ public sealed class EarlyReadTests
     {
         await using var app = await TestApp.StartAcceptingAnyValueAsync(MapLeaseUsers, AddLeaseUsers);
 
-        await (await app.Http.PostJsonAsync(path, LargeBody)).ProblemAsync(HttpStatusCode.RequestEntityTooLarge);
+        await (await app.Http.PostJsonAsync(path, LargeBody)).ShouldBeProblemAsync(HttpStatusCode.RequestEntityTooLarge);
     }
 
     private static Task<TestApp> StartControllerAsync() =>
@@ -99,7 +99,7 @@ public sealed class EarlyReadTests
     private static void MapLeaseUsers(WebApplication app)
     {
         app.MapControllers();
-        app.MapPost("minimal", [Locked("{body:name}")] (LowerCase user, TokenReader reader) => reader.Token.ToString());
+        app.MapPost("minimal", [Locked("{body:name}")] (LowerCaseModel user, TokenReader reader) => reader.Token.ToString());
     }
 
     public sealed class TokenReader(ILockLease lease)
@@ -110,13 +110,13 @@ public sealed class EarlyReadTests
     public sealed class LeaseController(TokenReader reader) : ControllerBase
     {
         [HttpPost("action"), Locked("{body:name}")]
-        public IActionResult Run([FromBody] LowerCase user) => Ok(reader.Token.ToString());
+        public IActionResult Run([FromBody] LowerCaseModel user) => Ok(reader.Token.ToString());
     }
 
     public sealed class LimitedController : ControllerBase
     {
         [HttpPost("json"), Locked("{body:name}"), RequestSizeLimit(100)]
-        public IActionResult Json([FromBody] LowerCase user) => Ok();
+        public IActionResult Json([FromBody] LowerCaseModel user) => Ok();
 
         [HttpPost("form"), Locked("{form:name}"), RequestFormLimits(ValueLengthLimit = 100)]
         public IActionResult Form(string name) => ModelState.IsValid ? Ok() : BadRequest();

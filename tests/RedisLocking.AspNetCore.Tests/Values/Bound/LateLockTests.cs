@@ -33,11 +33,11 @@ public sealed class LateLockTests
                 await next(context);
                 afterHandler = new LockLeaseAccessor().Find("ann")?.Name.Value;
             });
-            app.MapPost("/", [Locked("{body:name}")] (LowerCase user, ILockLease lease, ILockLeaseAccessor held, HttpContext context) =>
+            app.MapPost("/", [Locked("{body:name}")] (LowerCaseModel user, ILockLease lease, ILockLeaseAccessor held, HttpContext context) =>
                 $"{lease.Name} {held.Lease!.Name} {context.Features.Get<ILockLeaseFeature>()!.Lease!.Name}");
         });
 
-        var response = await app.Http.PostAsync("", new StringContent(Ann, Encoding.GetEncoding(charset), "application/json")).TextAsync();
+        var response = await app.Http.PostAsync("", new StringContent(Ann, Encoding.GetEncoding(charset), "application/json")).ReadTextAsync();
 
         (response, afterHandler, app.Locks.Released).ShouldBe(("ann ann ann", "ann", expectedLocks.Length));
         app.Locks.Acquired.ShouldBe(expectedLocks);
@@ -50,7 +50,7 @@ public sealed class LateLockTests
     {
         await using var app = await StartEditAsync(new LockedAttribute("{id}") { WaitMilliseconds = 60_000 });
 
-        await app.Http.PostAsync($"movie?id={sent}", new FormUrlEncodedContent([new("Movie.Id", bound)])).TextAsync();
+        await app.Http.PostAsync($"movie?id={sent}", new FormUrlEncodedContent([new("Movie.Id", bound)])).ReadTextAsync();
 
         app.Locks.Acquired.ShouldBe([sent, bound]);
         Math.Ceiling(app.Locks.Attempts.Last().Wait.TotalMinutes).ShouldBe(seconds / 60);
@@ -61,8 +61,8 @@ public sealed class LateLockTests
     {
         await using var app = await StartEditAsync(new LockedAttribute("{id}"));
 
-        await app.Http.PostAsync("movie?id=1", new FormUrlEncodedContent([new("Movie.Title", "Up")])).TextAsync();
-        await app.Http.PostAsync("movie?id=2", new FormUrlEncodedContent([new("Movie.Id", "0")])).TextAsync();
+        await app.Http.PostAsync("movie?id=1", new FormUrlEncodedContent([new("Movie.Title", "Up")])).ReadTextAsync();
+        await app.Http.PostAsync("movie?id=2", new FormUrlEncodedContent([new("Movie.Id", "0")])).ReadTextAsync();
 
         app.Locks.Acquired.ShouldBe(["1", "2", "0"]);
     }
@@ -85,7 +85,7 @@ public sealed class LateLockTests
     {
         await using var app = await TestApp.StartAsync(app => app.MapControllers(), services: services => OneController.Add<TrimmingController>(services));
 
-        (await app.Http.PostAsync("trim?name=+ann", content: null).TextAsync()).ShouldBe("ann");
+        (await app.Http.PostAsync("trim?name=+ann", content: null).ReadTextAsync()).ShouldBe("ann");
 
         app.Locks.Acquired.ShouldBe([" ann", "ann"]);
     }
@@ -98,7 +98,7 @@ public sealed class LateLockTests
     {
         await using var app = await TestApp.StartAsync(app => app.MapControllers(), services: services => OneController.Add<ChoosingController>(services));
 
-        (await app.Http.PostAsync(path, content: null).TextAsync()).ShouldBe(value);
+        (await app.Http.PostAsync(path, content: null).ReadTextAsync()).ShouldBe(value);
 
         app.Locks.Acquired.Last().ShouldBe(value);
     }
@@ -107,17 +107,17 @@ public sealed class LateLockTests
     public async Task Lock_acquired_after_binding_fences_the_transaction()
     {
         await using var app = await FencedApp.StartAsync(app =>
-            app.MapPost("/", [Locked("{body:name}"), Fenced] (LowerCase user, RecordedDatabase database) => FencedApp.CreateAsync(database)));
+            app.MapPost("/", [Locked("{body:name}"), Fenced] (LowerCaseModel user, RecordedDatabase database) => FencedApp.CreateAsync(database)));
 
-        await app.Http.PostJsonAsync("", Ann).TextAsync();
+        await app.Http.PostJsonAsync("", Ann).ReadTextAsync();
 
-        app.Database().Steps.ShouldBe("begin, guard Ann, guard ann, write, commit");
+        app.GetDatabase().Steps.ShouldBe("begin, guard Ann, guard ann, write, commit");
     }
 
     [Fact]
     public async Task Loss_of_a_lock_acquired_after_binding_aborts_the_request()
     {
-        await using var app = await TestApp.StartAsync(app => app.MapPost("/", async (LowerCase user, HttpContext context, ILockProvider locks) =>
+        await using var app = await TestApp.StartAsync(app => app.MapPost("/", async (LowerCaseModel user, HttpContext context, ILockProvider locks) =>
         {
             ((FakeLockProvider)locks).Lose("ann");
             await context.RequestAborted.WaitForCancellationAsync();
@@ -132,12 +132,12 @@ public sealed class LateLockTests
     public async Task Conflict_after_binding_is_not_stored_as_the_idempotent_response(bool atMostOnce)
     {
         await using var app = await IdempotentApp.StartAsync(app =>
-            app.MapPost("/", [Locked("{body:name}")] (LowerCase user) => "ran").RequireIdempotency(new IdempotencyPolicy { AtMostOnce = atMostOnce }));
+            app.MapPost("/", [Locked("{body:name}")] (LowerCaseModel user) => "ran").RequireIdempotency(new IdempotencyPolicy { AtMostOnce = atMostOnce }));
 
         await using (await app.Locks.Mutex("ann").AcquireAsync(TimeSpan.Zero))
-            (await app.Http.PostAsync("", ["k"], Ann).StatusAsync()).ShouldBe(409);
+            (await app.Http.PostAsync("", ["k"], Ann).GetStatusAsync()).ShouldBe(409);
 
-        (await app.Http.PostAsync("", ["k"], Ann).TextAsync()).ShouldBe("ran");
+        (await app.Http.PostAsync("", ["k"], Ann).ReadTextAsync()).ShouldBe("ran");
         (await app.Http.PostAsync("", ["k"], Ann)).IsReplay().ShouldBeTrue();
     }
 
@@ -145,11 +145,11 @@ public sealed class LateLockTests
     public async Task Message_with_the_same_lock_name_runs_under_the_lock_acquired_after_binding()
     {
         await using var app = await TestApp.StartBareAsync(
-            app => app.MapPost("/", [Locked("{body:name}")] (LowerCase user, IMessageLocks locks) =>
+            app => app.MapPost("/", [Locked("{body:name}")] (LowerCaseModel user, IMessageLocks locks) =>
                 locks.RunAsync(new Register(user.Name!), _ => Task.FromResult("ran"))),
             services => services.AddEndpointLocking().AddInMemoryLocking());
 
-        (await app.Http.PostJsonAsync("", Ann).TextAsync()).ShouldBe("ran");
+        (await app.Http.PostJsonAsync("", Ann).ReadTextAsync()).ShouldBe("ran");
         app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }
 

@@ -16,7 +16,7 @@ public sealed class ListTests
     {
         await using var app = await StartAsync();
 
-        await app.Http.PostAsync($"orders{query}", content: null).TextAsync();
+        await app.Http.PostAsync($"orders{query}", content: null).ReadTextAsync();
 
         app.Locks.Acquired.Order(StringComparer.Ordinal).ShouldBe(expected);
         app.Locks.Attempts.Count.ShouldBe(1);
@@ -28,7 +28,7 @@ public sealed class ListTests
     {
         await using var app = await StartAsync();
 
-        await app.Http.PostAsync("seats?row=1&row=2&seat=3&seat=4", content: null).TextAsync();
+        await app.Http.PostAsync("seats?row=1&row=2&seat=3&seat=4", content: null).ReadTextAsync();
 
         app.Locks.Acquired.Order(StringComparer.Ordinal).ShouldBe(["1:3", "1:4", "2:3", "2:4"]);
     }
@@ -38,11 +38,11 @@ public sealed class ListTests
     {
         await using var app = await StartAsync();
 
-        await PostIdsAsync(500).TextAsync();
-        var problem = await (await PostIdsAsync(501)).ProblemAsync(HttpStatusCode.BadRequest);
+        await PostIdsAsync(500).ReadTextAsync();
+        var problem = await (await PostIdsAsync(501)).ShouldBeProblemAsync(HttpStatusCode.BadRequest);
 
         app.Locks.Acquired.Count.ShouldBe(500);
-        problem.Detail().ShouldBe("The value of {body:ids} has too many elements: a request can lock at most 500.");
+        problem.GetDetail().ShouldBe("The value of {body:ids} has too many elements: a request can lock at most 500.");
 
         Task<HttpResponseMessage> PostIdsAsync(int count) =>
             app.Http.PostJsonAsync("batch", $$"""{"ids":[{{string.Join(',', Enumerable.Range(0, count))}}]}""");
@@ -60,7 +60,7 @@ public sealed class ListTests
         };
         await using var app = await TestApp.StartAcceptingAnyValueAsync(app => app.MapPost("/", (Batch batch) => "ran").RequireLock(locked));
 
-        await app.Http.PostJsonAsync("", """{"ids":[7,8]}""").TextAsync();
+        await app.Http.PostJsonAsync("", """{"ids":[7,8]}""").ReadTextAsync();
 
         app.Locks.Acquired.Order(StringComparer.Ordinal).ShouldBe(["order:7", "order:8"]);
     }
@@ -71,9 +71,9 @@ public sealed class ListTests
         await using var app = await TestApp.StartAsync(
             app => app.MapPost("/", [Locked("order:{body:ids}", "coupon:{body:coupon}")] (Batch batch) => "ran"));
 
-        var problem = await (await app.Http.PostJsonAsync("", """{"ids":[7,8]}""")).ProblemAsync(HttpStatusCode.BadRequest);
+        var problem = await (await app.Http.PostJsonAsync("", """{"ids":[7,8]}""")).ShouldBeProblemAsync(HttpStatusCode.BadRequest);
 
-        problem.Detail().ShouldBe("The value of {body:coupon} is missing or empty.");
+        problem.GetDetail().ShouldBe("The value of {body:coupon} is missing or empty.");
     }
 
     private static Task<TestApp> StartAsync() => TestApp.StartAcceptingAnyValueAsync(app =>

@@ -85,7 +85,7 @@ public sealed class MinimalApiTests
 
         var response = await app.Http.PostAsync("", content: null);
 
-        (await response.ProblemAsync(HttpStatusCode.BadRequest)).Detail().ShouldBe("The value of {id} is missing or empty.");
+        (await response.ShouldBeProblemAsync(HttpStatusCode.BadRequest)).GetDetail().ShouldBe("The value of {id} is missing or empty.");
     }
 
     [Fact]
@@ -94,10 +94,10 @@ public sealed class MinimalApiTests
         await using var app = await TestApp.StartAsync(app =>
         {
             foreach (var host in (string[])["a.example", "b.example"])
-                app.MapPost("/", [Locked("{body:name}")] (LowerCase user) => host).RequireHost(host);
+                app.MapPost("/", [Locked("{body:name}")] (LowerCaseModel user) => host).RequireHost(host);
         });
 
-        (await app.Http.PostJsonAsync("http://b.example/", """{"name":"Ann"}""").TextAsync()).ShouldBe("b.example");
+        (await app.Http.PostJsonAsync("http://b.example/", """{"name":"Ann"}""").ReadTextAsync()).ShouldBe("b.example");
         app.Locks.Acquired.ShouldBe(["Ann", "ann"]);
         app.Logs.FromLibrary(LogLevel.Information).ShouldBeEmpty();
     }

@@ -64,7 +64,7 @@ public sealed class SpellingTests
             app => app.MapPost("{id}", [Locked("{id}"), Fenced] (int id, ILockLeaseAccessor held) => held.Lease!.Parts.Count));
 
         (await (await app.Http.PostAsync("07", content: null)).Content.ReadAsStringAsync()).ShouldBe("0");
-        app.Database().Steps.ShouldBe("begin, guard 7+07, commit");
+        app.GetDatabase().Steps.ShouldBe("begin, guard 7+07, commit");
     }
 
     [Fact]

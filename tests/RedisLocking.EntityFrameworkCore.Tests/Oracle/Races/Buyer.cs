@@ -103,7 +103,7 @@ internal sealed class Buyer(Purchase purchase, RaceServer server, int orderId)
         {
             await ReadAsync(style);
         }
-        catch (Exception failure) when (style == ReadStyle.FromSql && !IsInTransaction && Outcome.Causes(failure).Any(Drivers.IsLockTimeout))
+        catch (Exception failure) when (style == ReadStyle.FromSql && !IsInTransaction && Outcome.GetCauses(failure).Any(Drivers.IsLockTimeout))
         {
             // A raw query locks the fence row, so it waits for a newer holder's open transaction. Only these test connections fail instead.
         }
@@ -161,7 +161,7 @@ internal sealed class Buyer(Purchase purchase, RaceServer server, int orderId)
 
     private async Task<int> ReadOnSeparateConnectionAsync()
     {
-        await using var connection = Drivers.Connect(server.Database.Provider, Db.Database.GetConnectionString()!);
+        await using var connection = Drivers.CreateConnection(server.Database.Provider, Db.Database.GetConnectionString()!);
         await connection.OpenAsync();
         await RaceServer.PrepareAsync(connection);
         await using var command = connection.CreateCommand();

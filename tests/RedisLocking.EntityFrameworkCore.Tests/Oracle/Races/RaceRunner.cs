@@ -44,7 +44,7 @@ internal sealed class RaceRunner : IAsyncDisposable
         var runner = new RaceRunner(await databases.NewAsync(provider));
         await runner._observer.Database.EnsureCreatedAsync();
         await runner._observer.Database.OpenConnectionAsync();
-        MomentWatcher.SkipDisk(runner._observer.Database.GetDbConnection());
+        MomentWatcher.DisableDiskSync(runner._observer.Database.GetDbConnection());
         return runner;
     }
 
@@ -76,9 +76,9 @@ internal sealed class RaceRunner : IAsyncDisposable
     }
 
     private static bool HasSqlState(Exception? failure, string state) =>
-        Outcome.Causes(failure).Any(cause => cause is DbException { SqlState: var actual } && actual == state);
+        Outcome.GetCauses(failure).Any(cause => cause is DbException { SqlState: var actual } && actual == state);
 
-    private static bool WouldHaveWaited(Exception? failure) => Outcome.Causes(failure).Any(Drivers.IsLockTimeout);
+    private static bool WouldHaveWaited(Exception? failure) => Outcome.GetCauses(failure).Any(Drivers.IsLockTimeout);
 
     // The cases that docs/fencing/ef-core-details.md lists under warning 122.
     private bool MayLeaveRowUnchanged(Race race)

@@ -42,12 +42,12 @@ internal sealed class RaceServer : IAsyncDisposable
     /// <summary>Applies the settings that a connection string can't contain.</summary>
     public static async Task PrepareAsync(DbConnection connection)
     {
-        MomentWatcher.SkipDisk(connection);
+        MomentWatcher.DisableDiskSync(connection);
         if (connection is not MySqlConnector.MySqlConnection)
             return;
 
         await using var command = connection.CreateCommand();
-        command.CommandText = Drivers.NeverWait(Provider.MySqlConnector);
+        command.CommandText = Drivers.GetNoWaitSql(Provider.MySqlConnector);
         await command.ExecuteNonQueryAsync();
     }
 

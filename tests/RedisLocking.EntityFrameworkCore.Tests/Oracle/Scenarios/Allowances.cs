@@ -35,7 +35,7 @@ internal static class Allowances
         || (!acquisition.Request.IsExclusive && scenario.AllSteps.Any(step => step.Act == Act.DapperExecute))
 
         // A write under a read lock or a permit may be fenced by another lock.
-        || (!acquisition.Request.IsExclusive && run.Holds.Exists(other => other.Request.IsExclusive));
+        || (!acquisition.Request.IsExclusive && run.Acquisitions.Exists(other => other.Request.IsExclusive));
 
     /// <summary>Returns whether a step can fail without a newer holder, because its lease is known to be lost.</summary>
     /// <remarks><c>SqlFence</c> and <c>[Fenced]</c> check the lease in addition to the fence row.</remarks>

@@ -14,7 +14,7 @@ internal sealed class LockAcquisition(LockedRequest request, ILockLease lease, S
     public HashSet<int> Rows { get; } = [];
 
     /// <summary>Gets the numbers of the databases that the request has read from.</summary>
-    public SortedSet<int> PlacesRead { get; } = [];
+    public SortedSet<int> DatabasesRead { get; } = [];
 
     /// <summary>Gets whether Dapper has written outside of a transaction that it obtained from EF Core.</summary>
     public bool HasDirectWrite { get; private set; }

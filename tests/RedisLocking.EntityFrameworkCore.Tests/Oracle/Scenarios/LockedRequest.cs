@@ -29,7 +29,7 @@ internal sealed record LockedRequest(string Name, object Message, bool IsExclusi
     public static LockedRequest? Find(Act act) => ByAct.GetValueOrDefault(act);
 
     /// <summary>Returns a message that acquires the lock exclusively.</summary>
-    public static object Excluding(string name) => name == ReadWriteName ? new UnderWriteLock(name) : new UnderMutex(name);
+    public static object CreateExclusiveMessage(string name) => name == ReadWriteName ? new UnderWriteLock(name) : new UnderMutex(name);
 
     [Locked("{Name}")]
     private sealed record UnderMutex(string Name);

@@ -72,26 +72,26 @@ internal enum Setup
 /// <param name="Act">What the step does.</param>
 /// <param name="IsAsync">Whether it calls the asynchronous methods.</param>
 /// <param name="Body">The steps inside it, if it is a block.</param>
-internal sealed record Node(Act Act, bool IsAsync, IReadOnlyList<Node> Body)
+internal sealed record ScenarioStep(Act Act, bool IsAsync, IReadOnlyList<ScenarioStep> Body)
 {
     public bool IsBlock => Act >= Act.SendMutex;
 
-    public bool IsMove => Act is >= Act.SetConnectionString and <= Act.SetConfig;
+    public bool SwitchesTenant => Act is >= Act.SetConnectionString and <= Act.SetConfig;
 
     public override string ToString() => IsAsync ? $"await {Act}" : $"{Act}";
 }
 
 /// <summary>Represents what an application does in one scope: its locked requests, and the code around them.</summary>
-internal sealed record Scenario(Setup Setup, IReadOnlyList<Node> Steps)
+internal sealed record Scenario(Setup Setup, IReadOnlyList<ScenarioStep> Steps)
 {
-    public IEnumerable<Node> AllSteps => Flatten(Steps);
+    public IEnumerable<ScenarioStep> AllSteps => Flatten(Steps);
 
     public bool Has(Setup setup) => Setup.HasFlag(setup);
 
     /// <summary>Returns the scenarios that have one step or one setting fewer.</summary>
-    public IEnumerable<Scenario> Smaller()
+    public IEnumerable<Scenario> GetSmallerVariants()
     {
-        foreach (var steps in Smaller(Steps))
+        foreach (var steps in GetSmallerVariants(Steps))
             yield return this with { Steps = steps };
 
         Setup[] removable = [Setup.PoolOfOne, Setup.FenceRowsExist];
@@ -105,7 +105,7 @@ internal sealed record Scenario(Setup Setup, IReadOnlyList<Node> Steps)
         Print(Steps, "");
         return text.ToString();
 
-        void Print(IReadOnlyList<Node> steps, string indent)
+        void Print(IReadOnlyList<ScenarioStep> steps, string indent)
         {
             foreach (var step in steps)
             {
@@ -117,22 +117,22 @@ internal sealed record Scenario(Setup Setup, IReadOnlyList<Node> Steps)
         }
     }
 
-    private static IEnumerable<Node> Flatten(IReadOnlyList<Node> steps) => steps.SelectMany(step => Flatten(step.Body).Prepend(step));
+    private static IEnumerable<ScenarioStep> Flatten(IReadOnlyList<ScenarioStep> steps) => steps.SelectMany(step => Flatten(step.Body).Prepend(step));
 
-    private static IEnumerable<Node[]> Smaller(IReadOnlyList<Node> steps) =>
+    private static IEnumerable<ScenarioStep[]> GetSmallerVariants(IReadOnlyList<ScenarioStep> steps) =>
         steps.Select((_, index) => Replace(steps, index, []))
-            .Concat(steps.SelectMany((step, index) => Replacements(step).Select(others => Replace(steps, index, others))));
+            .Concat(steps.SelectMany((step, index) => GetReplacements(step).Select(others => Replace(steps, index, others))));
 
-    private static IEnumerable<IReadOnlyList<Node>> Replacements(Node step)
+    private static IEnumerable<IReadOnlyList<ScenarioStep>> GetReplacements(ScenarioStep step)
     {
         if (step.Body.Count == 0)
             yield break;
 
         yield return step.Body;
-        foreach (var body in Smaller(step.Body))
+        foreach (var body in GetSmallerVariants(step.Body))
             yield return [step with { Body = body }];
     }
 
-    private static Node[] Replace(IReadOnlyList<Node> steps, int index, IReadOnlyList<Node> others) =>
+    private static ScenarioStep[] Replace(IReadOnlyList<ScenarioStep> steps, int index, IReadOnlyList<ScenarioStep> others) =>
         [.. steps.Take(index), .. others, .. steps.Skip(index + 1)];
 }

@@ -9,7 +9,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 internal sealed class ScenarioDatabase : IAsyncDisposable
 {
     private static readonly string ResetSql =
-        $"DELETE FROM lock_fence; DELETE FROM articles WHERE id > {StoreDb.Rows}; "
+        $"DELETE FROM lock_fence; DELETE FROM articles WHERE id > {StoreDb.RowCount}; "
         + $"UPDATE articles SET stock = {StoreDb.FullStock} WHERE stock <> {StoreDb.FullStock};";
 
     private static readonly string InsertOldFencesSql = "INSERT INTO lock_fence (resource, token, lease_id, guarded_at) VALUES "
@@ -21,7 +21,7 @@ internal sealed class ScenarioDatabase : IAsyncDisposable
     {
         Database = database;
         Number = number;
-        _connection = Drivers.Connect(database.Provider, database.ConnectionString);
+        _connection = Drivers.CreateConnection(database.Provider, database.ConnectionString);
     }
 
     public TestDatabase Database { get; }
@@ -75,14 +75,14 @@ internal sealed class ScenarioDatabase : IAsyncDisposable
     /// <summary>
     /// Returns the application's connection string. Nothing else runs during its steps, so these timeouts affect only a request that deadlocks itself.
     /// </summary>
-    public string ConnectionString(bool isPoolOfOne) => Database.ConnectionString + Database.Provider switch
+    public string GetConnectionString(bool isPoolOfOne) => Database.ConnectionString + Database.Provider switch
     {
         Provider.Sqlite => ";Default Timeout=1",
         Provider.PostgreSql => $";Options=-c lock_timeout=1000{(isPoolOfOne ? ";Maximum Pool Size=1;Timeout=3" : "")}",
         _ => $";Command Timeout=5{(isPoolOfOne ? ";Max Pool Size=1;Connect Timeout=3" : "")}",
     };
 
-    public void Reset(bool withFences) => Execute($"{Database.Begin}; {ResetSql} {(withFences ? InsertOldFencesSql : "")} COMMIT");
+    public void Reset(bool withFences) => Execute($"{Database.BeginTransactionSql}; {ResetSql} {(withFences ? InsertOldFencesSql : "")} COMMIT");
 
     public void DropTables()
     {
@@ -95,7 +95,7 @@ internal sealed class ScenarioDatabase : IAsyncDisposable
     public SortedDictionary<int, int>? ReadChanges()
     {
         using var command = _connection.CreateCommand();
-        command.CommandText = $"SELECT id, stock FROM articles WHERE stock <> {StoreDb.FullStock} AND id <> {StoreDb.RowOfVisitor}";
+        command.CommandText = $"SELECT id, stock FROM articles WHERE stock <> {StoreDb.FullStock} AND id <> {StoreDb.VisitorRowId}";
         try
         {
             using var reader = command.ExecuteReader();
@@ -120,7 +120,7 @@ internal sealed class ScenarioDatabase : IAsyncDisposable
             await creator.CreateAsync();
 
         await _connection.OpenAsync();
-        MomentWatcher.SkipDisk(_connection);
+        MomentWatcher.DisableDiskSync(_connection);
         if (Database.Provider == Provider.PostgreSql)
             Execute($"CREATE SCHEMA {Name}");
         await creator.CreateTablesAsync();

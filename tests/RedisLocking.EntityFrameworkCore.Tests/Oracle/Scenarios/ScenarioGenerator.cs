@@ -37,25 +37,25 @@ internal sealed class ScenarioGenerator
         };
     }
 
-    private Node[] Caller(Func<Node[]> requests) =>
+    private ScenarioStep[] Caller(Func<ScenarioStep[]> requests) =>
     [
         .. OneOf((3, Nothing), (1, Statement)),
         .. OneOf((6, requests), (4, () => InTransaction([.. requests(), .. Maybe(LateSave)])), (1, () => Step(Act.OpenConnection, requests()))),
         .. OneOf((1, Nothing), (3, LateSave)),
     ];
 
-    private Node[] Requests() => OneOf(
+    private ScenarioStep[] Requests() => OneOf(
         (5, () => Send(depth: 2)), (2, () => [.. Send(depth: 1), .. Send(depth: 1)]), (1, () => Step(Act.CatchAndClear, Send(depth: 2))));
 
-    private Node[] LateSave() => OneOf((3, Save), (1, () => InTransaction(Save())));
+    private ScenarioStep[] LateSave() => OneOf((3, Save), (1, () => InTransaction(Save())));
 
-    private Node[] Send(int depth) => Step(AnyLock(), [.. Body(depth, max: 3), .. OneOf((2, Nothing), (1, Change))]);
+    private ScenarioStep[] Send(int depth) => Step(AnyLock(), [.. Body(depth, max: 3), .. OneOf((2, Nothing), (1, Change))]);
 
     private Act AnyLock() => Pick(
         (10, Act.SendMutex), (4, Act.SendOtherMutex), (3, Act.SendWrite), (2, Act.SendRead), (1, Act.SendPermits), (1, Act.SendMutexWithMinHold),
         (1, Act.SendPermitsWithMinHold));
 
-    private Node[] Body(int depth, int max) => Repeat(1, max, () => depth == 0 ? Statement() : OneOf(
+    private ScenarioStep[] Body(int depth, int max) => Repeat(1, max, () => depth == 0 ? Statement() : OneOf(
         (12, Statement),
         (3, () => InTransaction(Body(depth - 1, 2))),
         (3, () => SecondContext(Body(depth - 1, 2))),
@@ -65,41 +65,41 @@ internal sealed class ScenarioGenerator
         (1, () => Step(Act.OpenConnection, Body(depth - 1, 2))),
         (1, () => Step(Act.CatchAndClear, [.. Body(depth - 1, 2), .. Maybe(() => Step(Act.Throw))]))));
 
-    private Node[] Statement() => OneOf(
+    private ScenarioStep[] Statement() => OneOf(
         (30, SavedStatement), (3, Change), (1, Save), (1, () => Step(Act.Throw)), (1, () => Step(Act.ExecuteSqlWithOwnCommit)),
         (1, () => [.. Step(Act.QueryOnReadOnlyConnection), .. Write()]));
 
-    private Node[] SavedStatement() => OneOf((2, Read), (3, Write), (2, () => [.. Read(), .. Write()]));
+    private ScenarioStep[] SavedStatement() => OneOf((2, Read), (3, Write), (2, () => [.. Read(), .. Write()]));
 
-    private Node[] Read() => Step(Pick((3, Act.Query), (1, Act.FromSql), (2, Act.DapperQuery)));
+    private ScenarioStep[] Read() => Step(Pick((3, Act.Query), (1, Act.FromSql), (2, Act.DapperQuery)));
 
-    private Node[] Write() => OneOf(
+    private ScenarioStep[] Write() => OneOf(
         (1, () => [.. Change(), .. Save()]),
         (1, () => Step(PickAny(Act.ExecuteUpdate, Act.ExecuteSql, Act.DapperExecute))));
 
-    private Node[] Change() => Step(Pick((4, Act.LoadAndChange), (1, Act.Add)));
+    private ScenarioStep[] Change() => Step(Pick((4, Act.LoadAndChange), (1, Act.Add)));
 
-    private Node[] Save() => Step(Act.SaveChanges);
+    private ScenarioStep[] Save() => Step(Act.SaveChanges);
 
-    private Node[] SecondContext(Node[] body) => Step(PickAny(Act.ContextOfFactory, Act.ContextOfNewScope), body);
+    private ScenarioStep[] SecondContext(ScenarioStep[] body) => Step(PickAny(Act.ContextOfFactory, Act.ContextOfNewScope), body);
 
-    private Node[] InTransaction(Node[] body) =>
+    private ScenarioStep[] InTransaction(ScenarioStep[] body) =>
         Step(Pick((4, Act.Transaction), (1, Act.TransactionRolledBack), (3 * ServerWeight, Act.TransactionScope)), body);
 
-    private Node[] Tenant()
+    private ScenarioStep[] Tenant()
     {
         var tenantSwitch = Pick(
             (2, Act.SetConnectionString), (3, Act.SetStringOfDbConnection), (3 * ServerWeight, Act.SetSearchPathOrUse),
             (ServerWeight, Act.SetSearchPathOrUseByDapper), (3 * PostgreSqlWeight, Act.SetLocalSearchPath), (2 * PostgreSqlWeight, Act.SetConfig));
-        Node[] work = [.. Read(), .. Body(depth: 1, max: 1), .. Write()];
-        Node[] send = OneOf(
+        ScenarioStep[] work = [.. Read(), .. Body(depth: 1, max: 1), .. Write()];
+        ScenarioStep[] send = OneOf(
             (4, () => Step(Act.SendMutex, [.. Maybe(Read), .. InSwitchedSession([.. Maybe(Read), .. Step(tenantSwitch), .. work])])),
             (2, () => InSwitchedSession(Step(Act.SendMutex, [.. Maybe(Read), .. Step(tenantSwitch), .. work]))),
             (1, () => InSwitchedSession([.. Step(tenantSwitch), .. Step(Act.SendMutex, work)])));
         return [.. send, .. Maybe(LateSave)];
 
         // A schema that SQL has selected applies only to its transaction or its open connection.
-        Node[] InSwitchedSession(Node[] steps) => tenantSwitch switch
+        ScenarioStep[] InSwitchedSession(ScenarioStep[] steps) => tenantSwitch switch
         {
             Act.SetConnectionString or Act.SetStringOfDbConnection => steps,
             Act.SetLocalSearchPath => InTransaction(steps),
@@ -108,7 +108,7 @@ internal sealed class ScenarioGenerator
     }
 
     // Generates only the steps whose behavior [Fenced] must not change. HandlerGenerator covers the rest.
-    private Node[] Fenced()
+    private ScenarioStep[] Fenced()
     {
         var body = Repeat(1, 4, () => OneOf(
             (6, SavedStatement),
@@ -124,7 +124,7 @@ internal sealed class ScenarioGenerator
     }
 
     // Consecutive requests for one lock encounter the leases that the previous ones have left held.
-    private Node[] Series()
+    private ScenarioStep[] Series()
     {
         var locks = PickAny<Act[]>(
             [Act.SendPermitsWithMinHold], [Act.SendPermitsWithMinHold], [Act.SendMutexWithMinHold], [Act.SendRead, Act.SendWrite], [Act.SendPermits],
@@ -133,38 +133,38 @@ internal sealed class ScenarioGenerator
         return [.. OneOf((3, () => InTransaction(sends)), (1, () => sends)), .. Maybe(LateSave)];
     }
 
-    private Node[] ContextsInTurn()
+    private ScenarioStep[] ContextsInTurn()
     {
-        Node[] work = [.. SavedStatement(), .. SecondContext(SavedStatement()), .. Maybe(SavedStatement)];
+        ScenarioStep[] work = [.. SavedStatement(), .. SecondContext(SavedStatement()), .. Maybe(SavedStatement)];
         return OneOf(
             (2, () => Step(Act.SendMutex, Step(Act.TransactionScope, work))),
             (1, () => Step(Act.TransactionScope, [.. Maybe(Read), .. Step(Act.SendMutex, work)])));
     }
 
-    private Node[] NewTenant()
+    private ScenarioStep[] NewTenant()
     {
-        Node[] create = OneOf(
+        ScenarioStep[] create = OneOf(
             (3, () => Step(Act.Migrate)), (1, () => Step(Act.EnsureCreated)), (2, () => Step(PickAny(Act.RunCreateScript, Act.CreateTables))),
             (1, () => Step(Act.Transaction, Step(PickAny(Act.RunCreateScript, Act.CreateTables)))));
-        Node[] work = [.. Maybe(() => Step(Act.QueryCatalog)), .. create, .. Maybe(SavedStatement)];
+        ScenarioStep[] work = [.. Maybe(() => Step(Act.QueryCatalog)), .. create, .. Maybe(SavedStatement)];
         return OneOf(
             (1, () => [.. Step(Act.SetConnectionString), .. Step(Act.SendMutex, work)]),
             (1, () => Step(Act.SendMutex, [.. Maybe(Read), .. Step(Act.SetConnectionString), .. work])));
     }
 
-    private static Node[] Nothing() => [];
+    private static ScenarioStep[] Nothing() => [];
 
-    private Node[] Step(Act act, Node[]? body = null) => [new Node(act, IsAsync: _random.Next(2) == 0, body ?? [])];
+    private ScenarioStep[] Step(Act act, ScenarioStep[]? body = null) => [new ScenarioStep(act, IsAsync: _random.Next(2) == 0, body ?? [])];
 
-    private Node[] Maybe(Func<Node[]> steps) => OneOf((1, steps), (1, Nothing));
+    private ScenarioStep[] Maybe(Func<ScenarioStep[]> steps) => OneOf((1, steps), (1, Nothing));
 
-    private Node[] Repeat(int min, int max, Func<Node[]> steps)
+    private ScenarioStep[] Repeat(int min, int max, Func<ScenarioStep[]> steps)
     {
         var count = min + (int)_random.Next((uint)(max - min + 1));
         return [.. Enumerable.Range(0, count).SelectMany(_ => steps())];
     }
 
-    private Node[] OneOf(params (int Weight, Func<Node[]> Steps)[] choices) => Pick(choices)();
+    private ScenarioStep[] OneOf(params (int Weight, Func<ScenarioStep[]> Steps)[] choices) => Pick(choices)();
 
     private T PickAny<T>(params T[] choices) => choices[_random.Next((uint)choices.Length)];
 

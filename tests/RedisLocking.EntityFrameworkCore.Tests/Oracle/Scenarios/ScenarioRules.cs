@@ -40,7 +40,7 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
     /// <summary>Removes parts of a scenario for as long as it still violates the same rule at some moment.</summary>
     public async Task<Violation> ShrinkAsync(Violation violation)
     {
-        foreach (var smaller in violation.Scenario.Smaller())
+        foreach (var smaller in violation.Scenario.GetSmallerVariants())
         {
             var found = await CheckAsync(smaller, visits => visits.Where(visit => visit.Kind == violation.Visit));
             if (found is not null && found.Rule == violation.Rule)
@@ -50,14 +50,14 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
         return violation;
     }
 
-    private static bool ReportsLoss(Exception? failure) => Outcome.Causes(failure).Any(cause => cause is LockLostException);
+    private static bool ReportsLoss(Exception? failure) => Outcome.GetCauses(failure).Any(cause => cause is LockLostException);
 
     // See warning 122 in docs/fencing/ef-core-details.md. Without the failure, the earlier holder's update would be lost.
     private static bool IsRejectedForMissedCommit(ScenarioRun visited, ScenarioRun plain)
     {
         var hasEarlierHolderCommitted = visited.Visitor is { Visit.Kind: VisitKind.EarlierHolder, HasRun: true };
-        var failure = visited.FirstDifference(plain)?.Actual?.Failure;
-        return hasEarlierHolderCommitted && Outcome.Causes(failure).Any(cause => cause is DbException { SqlState: "40001" });
+        var failure = visited.FindFirstDifference(plain)?.Actual?.Failure;
+        return hasEarlierHolderCommitted && Outcome.GetCauses(failure).Any(cause => cause is DbException { SqlState: "40001" });
     }
 
     // A visitor needs the tables to exist from the beginning.
@@ -66,7 +66,7 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
     private async Task<Violation?> CheckAsync(Scenario scenario, Func<Visit[], IEnumerable<Visit>> choose)
     {
         var plain = await runner.RunAsync(scenario, hasFencing: false);
-        if (plain.Results.Find(result => Outcome.Causes(result.Failure).Any(cause => cause is DbException)) is { } invalid)
+        if (plain.Results.Find(result => Outcome.GetCauses(result.Failure).Any(cause => cause is DbException)) is { } invalid)
         {
             TestContext.Current.TestOutputHelper!.WriteLine($"Left out, because plain EF Core fails:\n{scenario}{invalid}");
             Invalid++;
@@ -105,7 +105,7 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
             StoppedHolders++;
         if (visited.Compare(plain) is { } difference && !IsRejectedForMissedCommit(visited, plain))
         {
-            if (visited.FirstDifference(plain)?.Actual is not { } first || !ReportsLoss(first.Failure))
+            if (visited.FindFirstDifference(plain)?.Actual is not { } first || !ReportsLoss(first.Failure))
                 return ("It differs from plain EF Core without a LockLostException.", difference);
             var hasLaterHolderRun = (kind is VisitKind.LaterHolder or VisitKind.LaterHolderAfterLoss) && visitor.HasRun;
             var isLeaseLost = kind is VisitKind.LossWithoutOtherHolder or VisitKind.LaterHolderAfterLoss;
@@ -121,10 +121,10 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
     private async Task<(string Rule, string Evidence)?> FindSilentGapAsync(Scenario scenario, ScenarioRun visited)
     {
         var visit = visited.Visitor!.Visit;
-        var gaps = visited.Visitor.Interleaved(visited).Where(gap => !Allowances.NeedsNoWarning(gap.Acquisition, visited, scenario));
+        var gaps = visited.Visitor.FindInterleavedRequests(visited).Where(gap => !Allowances.NeedsNoWarning(gap.Acquisition, visited, scenario));
         foreach (var (acquisition, evidence) in gaps)
         {
-            var warnings = await runner.WarningsAsync(scenario, visit);
+            var warnings = await runner.CollectWarningsAsync(scenario, visit);
             if (warnings.Any(warning => Allowances.ExplainsGap(warning, visit.Kind, acquisition, scenario)))
             {
                 ExplainedGaps++;

@@ -6,13 +6,13 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 
 internal sealed partial class ScenarioRun
 {
-    private static readonly Node Save = new(Act.SaveChanges, IsAsync: true, []);
-    private static readonly Node Change = new(Act.LoadAndChange, IsAsync: true, []);
+    private static readonly ScenarioStep Save = new(Act.SaveChanges, IsAsync: true, []);
+    private static readonly ScenarioStep Change = new(Act.LoadAndChange, IsAsync: true, []);
 
     // HandlerGenerator covers the stricter isolation levels, at which a transaction from before the lock can fail.
     private IsolationLevel Level => main.IsSqlite ? IsolationLevel.Unspecified : IsolationLevel.ReadCommitted;
 
-    private async Task<object?> RunBlockAsync(Node step, Frame frame)
+    private async Task<object?> RunBlockAsync(ScenarioStep step, Frame frame)
     {
         if (LockedRequest.Find(step.Act) is { } request)
             return await SendAsync(step, frame, request);
@@ -30,7 +30,7 @@ internal sealed partial class ScenarioRun
         return null;
     }
 
-    private async Task<object?> SendAsync(Node step, Frame frame, LockedRequest request)
+    private async Task<object?> SendAsync(ScenarioStep step, Frame frame, LockedRequest request)
     {
         var session = frame.Session;
         var isFenced = step.Act == Act.SendFenced;
@@ -39,15 +39,15 @@ internal sealed partial class ScenarioRun
         LockAcquisition? acquisition = null;
         try
         {
-            var message = isFenced && !server.HasFencing ? LockedRequest.Excluding(request.Name) : request.Message;
+            var message = isFenced && !server.HasFencing ? LockedRequest.CreateExclusiveMessage(request.Name) : request.Message;
             await _scope.GetRequiredService<IMessageLocks>().RunAsync(message, _scope, async _ =>
             {
                 var lease = _scope.GetRequiredService<ILockLeaseAccessor>().Lease!;
                 acquisition = new LockAcquisition(request, lease, openBefore: session.HoldsConnection ? session.Db : null);
-                Holds.Add(acquisition);
+                Acquisitions.Add(acquisition);
                 session.IsInTransaction |= isFenced;
-                var inside = WithNewRow(frame with { Holds = [.. frame.Holds, acquisition] });
-                Reach($"when the lock '{request.Name}' is granted");
+                var inside = WithNewRow(frame with { Acquisitions = [.. frame.Acquisitions, acquisition] });
+                ReachMoment($"when the lock '{request.Name}' is granted");
                 await RunAsync(isFenced ? [.. step.Body, Save] : step.Body, inside);
 
                 // A read lock or a permit is released with its handler, so a later save doesn't run under it.
@@ -72,7 +72,7 @@ internal sealed partial class ScenarioRun
         }
     }
 
-    private async Task InTransactionAsync(Node step, Frame frame)
+    private async Task InTransactionAsync(ScenarioStep step, Frame frame)
     {
         var database = frame.Session.Db.Database;
         var transaction = step.IsAsync ? await database.BeginTransactionAsync(Level) : database.BeginTransaction(Level);
@@ -91,7 +91,7 @@ internal sealed partial class ScenarioRun
         }
     }
 
-    private async Task InScopeAsync(Node step, Frame frame)
+    private async Task InScopeAsync(ScenarioStep step, Frame frame)
     {
         var options = new TransactionOptions { IsolationLevel = System.Transactions.IsolationLevel.ReadCommitted };
         using var scope = new TransactionScope(TransactionScopeOption.Required, options, TransactionScopeAsyncFlowOption.Enabled);
@@ -99,7 +99,7 @@ internal sealed partial class ScenarioRun
         scope.Complete();
     }
 
-    private async Task WhileOpenAsync(Node step, Frame frame)
+    private async Task WhileOpenAsync(ScenarioStep step, Frame frame)
     {
         var database = frame.Session.Db.Database;
         await DoAsync(step, database.OpenConnection, database.OpenConnectionAsync);
@@ -115,13 +115,13 @@ internal sealed partial class ScenarioRun
         }
     }
 
-    private async Task InSecondContextAsync(Node step, Frame frame)
+    private async Task InSecondContextAsync(ScenarioStep step, Frame frame)
     {
         await using var scope = server.Services.CreateAsyncScope();
         await using var db = step.Act == Act.ContextOfNewScope
             ? scope.ServiceProvider.GetRequiredService<StoreDb>()
             : await _scope.GetRequiredService<IDbContextFactory<StoreDb>>().CreateDbContextAsync();
-        var session = NewSession(db, frame.Session.Place);
+        var session = NewSession(db, frame.Session.Database);
         _sessions.Add(session);
         try
         {
@@ -133,18 +133,18 @@ internal sealed partial class ScenarioRun
         }
     }
 
-    private async Task InSqlFenceAsync(Node step, Frame frame)
+    private async Task InSqlFenceAsync(ScenarioStep step, Frame frame)
     {
         var fence = new SqlFence(dialect: main.Dialect);
-        await using var connection = Drivers.Connect(main.Database.Provider, frame.Session.Place.ConnectionString(isPoolOfOne: false));
+        await using var connection = Drivers.CreateConnection(main.Database.Provider, frame.Session.Database.GetConnectionString(isPoolOfOne: false));
         await connection.OpenAsync();
-        MomentWatcher.SkipDisk(connection);
+        MomentWatcher.DisableDiskSync(connection);
         await using var transaction = await connection.BeginTransactionAsync(Level);
 
         // Only the innermost lease is guarded, so no other lock protects this row.
-        var acquisition = frame.Holds[^1];
+        var acquisition = frame.Acquisitions[^1];
         await fence.GuardAsync(transaction, acquisition.Lease);
-        await ScalarAsync(step, connection, transaction, UpdateSql(WithNewRow(frame with { Holds = [acquisition] }).Row));
+        await ScalarAsync(step, connection, transaction, GetUpdateSql(WithNewRow(frame with { Acquisitions = [acquisition] }).Row));
         _isInSqlFence = true;
         try
         {
@@ -158,14 +158,14 @@ internal sealed partial class ScenarioRun
     }
 
     // The task runs its body immediately, and saves after the request's scope is disposed. No lock protects its row.
-    private async Task StartInBackgroundAsync(Node step, Frame frame)
+    private async Task StartInBackgroundAsync(ScenarioStep step, Frame frame)
     {
         var paused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var resume = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var task = Task.Run(async () =>
         {
             await using var scope = server.Services.CreateAsyncScope();
-            var session = NewSession(scope.ServiceProvider.GetRequiredService<StoreDb>(), frame.Session.Place);
+            var session = NewSession(scope.ServiceProvider.GetRequiredService<StoreDb>(), frame.Session.Database);
             var inside = WithNewRow(new Frame(session, frame.Row, [], IsInBackground: true));
             var failure = await Record.ExceptionAsync(() => RunAsync(step.Body, inside));
 
@@ -183,7 +183,7 @@ internal sealed partial class ScenarioRun
         await firstCompleted;
     }
 
-    private async Task CatchAsync(Node step, Frame frame)
+    private async Task CatchAsync(ScenarioStep step, Frame frame)
     {
         var failure = await Record.ExceptionAsync(() => RunAsync(step.Body, frame));
         if (failure is null)

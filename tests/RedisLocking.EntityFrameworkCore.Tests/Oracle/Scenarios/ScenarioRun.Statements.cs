@@ -9,14 +9,14 @@ internal sealed partial class ScenarioRun
 {
     private string SwitchTenantSql => main.Database.Provider == Provider.PostgreSql ? $"SET search_path TO {tenant.Name}" : $"USE {tenant.Name}";
 
-    private static string UpdateSql(int row) => $"UPDATE articles SET stock = stock - 10 WHERE id = {row}";
+    private static string GetUpdateSql(int row) => $"UPDATE articles SET stock = stock - 10 WHERE id = {row}";
 
     // GO in the SQL Server script is a command for its client tools, and isn't valid T-SQL.
     private static string CreateScript(StoreDb db) => string.Join('\n', db.Database.GenerateCreateScript().Split('\n').Where(line => line.Trim() != "GO"));
 
-    private static async Task<object?> EvaluateAsync<T>(Node step, Func<T> run, Func<Task<T>> runAsync) => step.IsAsync ? await runAsync() : run();
+    private static async Task<object?> EvaluateAsync<T>(ScenarioStep step, Func<T> run, Func<Task<T>> runAsync) => step.IsAsync ? await runAsync() : run();
 
-    private static async Task<object?> DoAsync(Node step, Action run, Func<CancellationToken, Task> runAsync)
+    private static async Task<object?> DoAsync(ScenarioStep step, Action run, Func<CancellationToken, Task> runAsync)
     {
         if (step.IsAsync)
             await runAsync(CancellationToken.None);
@@ -25,14 +25,14 @@ internal sealed partial class ScenarioRun
         return null;
     }
 
-    private static Task<object?> ExecuteAsync(Node step, StoreDb db, string sql) =>
+    private static Task<object?> ExecuteAsync(ScenarioStep step, StoreDb db, string sql) =>
         EvaluateAsync(step, () => db.Database.ExecuteSqlRaw(sql), () => db.Database.ExecuteSqlRawAsync(sql));
 
     // The row count is ignored, because for each statement without one, the SQLite driver adds the count of the connection's last write.
-    private static Task<object?> RunScriptAsync(Node step, StoreDb db, string sql) =>
+    private static Task<object?> RunScriptAsync(ScenarioStep step, StoreDb db, string sql) =>
         DoAsync(step, () => db.Database.ExecuteSqlRaw(sql), token => db.Database.ExecuteSqlRawAsync(sql, token));
 
-    private static async Task<Article> ReadAsync(Node step, Frame frame, IQueryable<Article> articles)
+    private static async Task<Article> ReadAsync(ScenarioStep step, Frame frame, IQueryable<Article> articles)
     {
         var row = frame.Row;
         var query = articles.Where(article => article.Id == row);
@@ -43,19 +43,19 @@ internal sealed partial class ScenarioRun
 
     private static void RecordRead(Frame frame, int place)
     {
-        foreach (var acquisition in frame.Holds)
-            acquisition.PlacesRead.Add(place);
+        foreach (var acquisition in frame.Acquisitions)
+            acquisition.DatabasesRead.Add(place);
     }
 
     // Dapper opens a closed connection for one command, and closes it again.
-    private static async Task<object?> ExecuteLikeDapperAsync(Node step, Frame frame, string sql)
+    private static async Task<object?> ExecuteLikeDapperAsync(ScenarioStep step, Frame frame, string sql)
     {
         var db = frame.Session.Db;
         var connection = db.Database.GetDbConnection();
         var transaction = db.Database.CurrentTransaction?.GetDbTransaction();
         if (transaction is null)
         {
-            foreach (var acquisition in frame.Holds)
+            foreach (var acquisition in frame.Acquisitions)
                 acquisition.OnDirectCommand(db, isWrite: step.Act == Act.DapperExecute);
         }
 
@@ -73,7 +73,7 @@ internal sealed partial class ScenarioRun
         }
     }
 
-    private static async Task<object?> ScalarAsync(Node step, DbConnection connection, DbTransaction? transaction, string sql)
+    private static async Task<object?> ScalarAsync(ScenarioStep step, DbConnection connection, DbTransaction? transaction, string sql)
     {
         await using var command = connection.CreateCommand();
         command.Transaction = transaction;
@@ -81,7 +81,7 @@ internal sealed partial class ScenarioRun
         return await EvaluateAsync(step, command.ExecuteScalar, command.ExecuteScalarAsync);
     }
 
-    private async Task<object?> RunStatementAsync(Node step, Frame frame)
+    private async Task<object?> RunStatementAsync(ScenarioStep step, Frame frame)
     {
         var session = frame.Session;
         var db = session.Db;
@@ -95,7 +95,7 @@ internal sealed partial class ScenarioRun
             case Act.QueryOnReadOnlyConnection:
                 await using (var reader = await _scope.GetRequiredService<IDbContextFactory<StoreDb>>().CreateDbContextAsync())
                 {
-                    reader.Database.SetConnectionString(session.Place.ReadOnlyConnectionString);
+                    reader.Database.SetConnectionString(session.Database.ReadOnlyConnectionString);
                     return (await ReadAsync(step, frame, reader.Articles)).Stock;
                 }
 
@@ -107,7 +107,7 @@ internal sealed partial class ScenarioRun
             case Act.Add:
                 session.HasChanges = true;
                 _added++;
-                return db.Add(new Article { Id = StoreDb.Rows + _added }).State;
+                return db.Add(new Article { Id = StoreDb.RowCount + _added }).State;
             case Act.SaveChanges:
                 var saved = await EvaluateAsync(step, db.SaveChanges, () => db.SaveChangesAsync());
                 session.HasChanges = false;
@@ -119,9 +119,9 @@ internal sealed partial class ScenarioRun
                     () => matching.ExecuteUpdate(set => set.SetProperty(article => article.Stock, article => article.Stock - 10)),
                     () => matching.ExecuteUpdateAsync(set => set.SetProperty(article => article.Stock, article => article.Stock - 10)));
             case Act.ExecuteSql:
-                return await ExecuteAsync(step, db, UpdateSql(row));
+                return await ExecuteAsync(step, db, GetUpdateSql(row));
             case Act.ExecuteSqlWithOwnCommit:
-                return await RunScriptAsync(step, db, $"{main.Database.Begin}; {UpdateSql(row)}; COMMIT");
+                return await RunScriptAsync(step, db, $"{main.Database.BeginTransactionSql}; {GetUpdateSql(row)}; COMMIT");
             case Act.DapperQuery:
                 // One scalar contains both values: its last digit is the number of the database.
                 var scalar = await ExecuteLikeDapperAsync(step, frame, $"SELECT stock * 10 + place FROM articles WHERE id = {row}");
@@ -129,26 +129,26 @@ internal sealed partial class ScenarioRun
                 RecordRead(frame, stockAndDatabase % 10);
                 return stockAndDatabase / 10;
             case Act.DapperExecute:
-                return await ExecuteLikeDapperAsync(step, frame, UpdateSql(row));
+                return await ExecuteLikeDapperAsync(step, frame, GetUpdateSql(row));
             case Act.Throw:
                 throw new HandlerException();
             default:
-                return await (step.IsMove ? SwitchTenantAsync(step, frame) : CreateAsync(step, db));
+                return await (step.SwitchesTenant ? SwitchTenantAsync(step, frame) : CreateAsync(step, db));
         }
     }
 
-    private async Task<object?> SwitchTenantAsync(Node step, Frame frame)
+    private async Task<object?> SwitchTenantAsync(ScenarioStep step, Frame frame)
     {
         var db = frame.Session.Db;
         switch (step.Act)
         {
             case Act.SetConnectionString:
-                frame.Session.Place = tenant;
-                db.Database.SetConnectionString(ConnectionString(tenant));
+                frame.Session.Database = tenant;
+                db.Database.SetConnectionString(GetConnectionString(tenant));
                 return null;
             case Act.SetStringOfDbConnection:
-                frame.Session.Place = tenant;
-                db.Database.GetDbConnection().ConnectionString = ConnectionString(tenant);
+                frame.Session.Database = tenant;
+                db.Database.GetDbConnection().ConnectionString = GetConnectionString(tenant);
                 return null;
             case Act.SetSearchPathOrUse:
                 return await ExecuteAsync(step, db, SwitchTenantSql);
@@ -161,7 +161,7 @@ internal sealed partial class ScenarioRun
         }
     }
 
-    private async Task<object?> CreateAsync(Node step, StoreDb db)
+    private async Task<object?> CreateAsync(ScenarioStep step, StoreDb db)
     {
         var creator = db.GetService<IRelationalDatabaseCreator>();
         switch (step.Act)

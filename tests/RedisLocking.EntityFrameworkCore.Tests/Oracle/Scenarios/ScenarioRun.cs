@@ -12,7 +12,7 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
     private readonly List<Session> _sessions = [];
     private readonly List<(TaskCompletionSource Resume, Task Task)> _background = [];
     private IServiceProvider _scope = null!;
-    private int _lastRow = StoreDb.RowOfCaller;
+    private int _lastRow = StoreDb.CallerRowId;
     private int _added;
     private bool _isInSqlFence;
     private bool _hasDroppedChanges;
@@ -22,7 +22,7 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
 
     public List<Result> Results { get; } = [];
 
-    public List<LockAcquisition> Holds { get; } = [];
+    public List<LockAcquisition> Acquisitions { get; } = [];
 
     /// <summary>Gets the visits that are possible at each moment of this run.</summary>
     public List<Visit> PossibleVisits { get; } = [];
@@ -46,11 +46,11 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
 
     private bool HasTransaction => IsInScope || _isInSqlFence || _sessions.Exists(session => session.IsInTransaction);
 
-    private IEnumerable<ScenarioDatabase> Places => scenario.AllSteps.Any(step => step.IsMove) ? [main, tenant] : [main];
+    private IEnumerable<ScenarioDatabase> UsedDatabases => scenario.AllSteps.Any(step => step.SwitchesTenant) ? [main, tenant] : [main];
 
     public async Task RunAsync()
     {
-        foreach (var place in Places)
+        foreach (var place in UsedDatabases)
         {
             if (place == tenant && scenario.Has(Setup.TenantIsEmpty))
                 place.DropTables();
@@ -64,13 +64,13 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
         {
             _scope = scope.ServiceProvider;
             _sessions.Add(NewSession(_scope.GetRequiredService<StoreDb>(), main));
-            _ = await Record.ExceptionAsync(() => RunAsync(scenario.Steps, new Frame(_sessions[0], StoreDb.RowOfCaller, [])));
+            _ = await Record.ExceptionAsync(() => RunAsync(scenario.Steps, new Frame(_sessions[0], StoreDb.CallerRowId, [])));
         }
 
         _sessions.Clear();
         _lastStep = "the end of the scope";
         RecordLateRelease(server.Locks.Held);
-        Reach("between two steps");
+        ReachMoment("between two steps");
         foreach (var (resume, task) in _background)
         {
             resume.SetResult();
@@ -80,25 +80,25 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
         if (visitor is not null)
             await visitor.EndAsync(this);
         LeftHeld = server.Locks.Held;
-        foreach (var place in Places)
+        foreach (var place in UsedDatabases)
             Changes[place.Number] = place.ReadChanges();
     }
 
     /// <summary>Describes the first difference in the results or the rows. Returns null if there is none.</summary>
-    public string? Compare(ScenarioRun expected) => FirstDifference(expected) is var (actual, wanted)
+    public string? Compare(ScenarioRun expected) => FindFirstDifference(expected) is var (actual, wanted)
         ? $"expected: {wanted}\nactual:   {actual}"
         : Run.CompareRows(expected.DescribeRows(), DescribeRows());
 
-    public (Result? Actual, Result? Expected)? FirstDifference(ScenarioRun expected) => Enumerable.Range(0, Math.Max(Results.Count, expected.Results.Count))
+    public (Result? Actual, Result? Expected)? FindFirstDifference(ScenarioRun expected) => Enumerable.Range(0, Math.Max(Results.Count, expected.Results.Count))
         .Select(index => (Actual: Results.ElementAtOrDefault(index), Expected: expected.Results.ElementAtOrDefault(index)))
-        .Where(pair => pair.Actual?.IsLike(pair.Expected) != true)
+        .Where(pair => pair.Actual?.Matches(pair.Expected) != true)
         .Select(pair => ((Result?, Result?)?)pair)
         .FirstOrDefault();
 
     private string DescribeRows() =>
         string.Join("; ", Changes.Select(place => $"place {place.Key}: {(place.Value is null ? "no table" : string.Join(", ", place.Value))}"));
 
-    private async Task RunAsync(IReadOnlyList<Node> steps, Frame frame)
+    private async Task RunAsync(IReadOnlyList<ScenarioStep> steps, Frame frame)
     {
         foreach (var step in steps)
         {
@@ -117,18 +117,18 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
             finally
             {
                 _lastStep = $"step {Results.Count}, `{step}`";
-                if (frame.Holds.Length == 0 && !frame.IsInBackground)
+                if (frame.Acquisitions.Length == 0 && !frame.IsInBackground)
                     RecordLateRelease(server.Locks.Held.Where(name => !MayRemainHeld(name)));
-                Reach("between two steps");
+                ReachMoment("between two steps");
             }
         }
     }
 
-    private bool CanRun(Node step, Frame frame)
+    private bool CanRun(ScenarioStep step, Frame frame)
     {
         var session = frame.Session;
         var mayWrite = !main.IsSqlite || !(_isInSqlFence || _sessions.Exists(other => other != session && other.IsInTransaction));
-        var mayConnect = _lastRow < StoreDb.Rows && !(HoldsConnection && (IsInScope || scenario.Has(Setup.PoolOfOne)));
+        var mayConnect = _lastRow < StoreDb.RowCount && !(HoldsConnection && (IsInScope || scenario.Has(Setup.PoolOfOne)));
         var isInTransaction = session.IsInTransaction || IsInScope;
         return step.Act switch
         {
@@ -145,16 +145,16 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
             Act.OpenConnection => !session.HoldsConnection,
             Act.ContextOfFactory or Act.ContextOfNewScope => mayConnect,
             Act.BackgroundTaskThatSavesLater => mayConnect && !IsInScope,
-            Act.SqlFenceOnOwnConnection => _lastRow < StoreDb.Rows && frame.Holds is [.., { Request.IsExclusive: true }]
+            Act.SqlFenceOnOwnConnection => _lastRow < StoreDb.RowCount && frame.Acquisitions is [.., { Request.IsExclusive: true }]
                 && !_isInSqlFence && !IsInScope && !(main.IsSqlite && HasTransaction),
             _ => LockedRequest.Find(step.Act) is not { } request
-                || (_lastRow < StoreDb.Rows && session == _sessions[0] && !frame.Holds.Any(acquisition => acquisition.Request.Name == request.Name)),
+                || (_lastRow < StoreDb.RowCount && session == _sessions[0] && !frame.Acquisitions.Any(acquisition => acquisition.Request.Name == request.Name)),
         };
     }
 
     // Changes that the caller has discarded can defer the release of a lease until the scope is disposed.
     private bool MayRemainHeld(LockName name) => (HasTransaction || _sessions[0].HasChanges || _hasDroppedChanges)
-        && Holds.Exists(acquisition => acquisition.Request.IsExclusive && name == acquisition.Request.Name);
+        && Acquisitions.Exists(acquisition => acquisition.Request.IsExclusive && name == acquisition.Request.Name);
 
     private void RecordLateRelease(IEnumerable<LockName> held)
     {
@@ -162,35 +162,35 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
             LateRelease = $"The lock '{name}' is held after {_lastStep}.";
     }
 
-    private void Reach(string moment)
+    private void ReachMoment(string moment)
     {
         if (visitor is null)
-            PossibleVisits.AddRange(Visit.Offered(Moments, Holds, [.. Places], server));
+            PossibleVisits.AddRange(Visit.GetPossibleVisits(Moments, Acquisitions, [.. UsedDatabases], server));
         else
-            visitor.Reach(this, Moments, $"{moment}, after {_lastStep}");
+            visitor.OnMoment(this, Moments, $"{moment}, after {_lastStep}");
         Moments++;
     }
 
     private Session NewSession(StoreDb db, ScenarioDatabase place)
     {
-        db.OnMoment = Reach;
+        db.OnMoment = ReachMoment;
         if (place != main)
-            db.Database.SetConnectionString(ConnectionString(place));
-        return new Session(db) { Place = place };
+            db.Database.SetConnectionString(GetConnectionString(place));
+        return new Session(db) { Database = place };
     }
 
-    private string ConnectionString(ScenarioDatabase place) => place.ConnectionString(scenario.Has(Setup.PoolOfOne));
+    private string GetConnectionString(ScenarioDatabase place) => place.GetConnectionString(scenario.Has(Setup.PoolOfOne));
 
     private Frame WithNewRow(Frame frame)
     {
         _lastRow++;
-        foreach (var acquisition in frame.Holds)
+        foreach (var acquisition in frame.Acquisitions)
             acquisition.Rows.Add(_lastRow);
         return frame with { Row = _lastRow };
     }
 
     /// <summary>Represents the environment of a step: its context, its row, and the enclosing requests that protect that row.</summary>
-    private sealed record Frame(Session Session, int Row, LockAcquisition[] Holds, bool IsInBackground = false);
+    private sealed record Frame(Session Session, int Row, LockAcquisition[] Acquisitions, bool IsInBackground = false);
 
     /// <summary>Represents a context, and what the steps have done with it.</summary>
     private sealed class Session(StoreDb db)
@@ -198,7 +198,7 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
         public StoreDb Db => db;
 
         /// <summary>Gets or sets the database that the context's connection string refers to.</summary>
-        public required ScenarioDatabase Place { get; set; }
+        public required ScenarioDatabase Database { get; set; }
 
         public bool IsOpen { get; set; }
 
@@ -211,9 +211,9 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
 }
 
 /// <summary>Represents the result of a step. A block completes after its body.</summary>
-internal sealed record Result(Node Step, string? Value, Exception? Failure)
+internal sealed record Result(ScenarioStep Step, string? Value, Exception? Failure)
 {
-    public bool IsLike(Result? other) =>
+    public bool Matches(Result? other) =>
         other is not null && Step.Act == other.Step.Act && Failure?.GetType() == other.Failure?.GetType() && Value == other.Value;
 
     public override string ToString() => $"{Step} {(Failure is null ? $"gives {Value ?? "nothing"}" : $"throws {Outcome.Describe(Failure)}")}";

@@ -34,7 +34,7 @@ internal sealed class ScenarioRunner : IAsyncDisposable
         RunAsync(scenario, GetOrCreateServer(_locks, hasFencing, scenario.Has(Setup.PoolOfOne)), visit);
 
     /// <summary>Runs the scenario again in a new simulated process, which hasn't logged any warning yet, and returns the event IDs of its warnings.</summary>
-    public async Task<int[]> WarningsAsync(Scenario scenario, Visit visit)
+    public async Task<int[]> CollectWarningsAsync(Scenario scenario, Visit visit)
     {
         await using var server = NewServer(_locks, hasFencing: true, scenario.Has(Setup.PoolOfOne));
         await RunAsync(scenario, server, visit);
@@ -79,5 +79,5 @@ internal sealed class ScenarioRunner : IAsyncDisposable
     }
 
     private Server NewServer(TestLocks locks, bool hasFencing, bool isPoolOfOne) =>
-        new(locks, _databases[0].Database with { ConnectionString = _databases[0].ConnectionString(isPoolOfOne) }, hasFencing);
+        new(locks, _databases[0].Database with { ConnectionString = _databases[0].GetConnectionString(isPoolOfOne) }, hasFencing);
 }

@@ -9,10 +9,10 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 internal sealed class StoreDb(DbContextOptions<StoreDb> options) : DbContext(options)
 {
     /// <summary>The initial number of rows. The first is used by visitors, and the second by the code outside of any request.</summary>
-    public const int Rows = 16;
+    public const int RowCount = 16;
 
-    public const int RowOfVisitor = 1;
-    public const int RowOfCaller = 2;
+    public const int VisitorRowId = 1;
+    public const int CallerRowId = 2;
     public const int FullStock = 1_000;
 
     public DbSet<Article> Articles => Set<Article>();
@@ -27,7 +27,7 @@ internal sealed class StoreDb(DbContextOptions<StoreDb> options) : DbContext(opt
         articles.Property(article => article.Id).HasColumnName("id").ValueGeneratedNever();
         articles.Property(article => article.Stock).HasColumnName("stock");
         articles.Property(article => article.Place).HasColumnName("place");
-        articles.HasData(Enumerable.Range(1, Rows).Select(id => new Article { Id = id, Stock = FullStock }));
+        articles.HasData(Enumerable.Range(1, RowCount).Select(id => new Article { Id = id, Stock = FullStock }));
     }
 }
 
@@ -57,7 +57,7 @@ internal sealed class MomentWatcher : IDbCommandInterceptor, IDbTransactionInter
     public static MomentWatcher Instance { get; } = new();
 
     // SQLite has no connection string option that stops a commit from waiting for the disk.
-    public static void SkipDisk(DbConnection connection)
+    public static void DisableDiskSync(DbConnection connection)
     {
         if (connection is SqliteConnection sqlite)
             _ = SQLitePCL.raw.sqlite3_exec(sqlite.Handle, "PRAGMA synchronous = OFF");
@@ -84,11 +84,11 @@ internal sealed class MomentWatcher : IDbCommandInterceptor, IDbTransactionInter
         DbTransaction transaction, TransactionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default) =>
         new(NotifyMoment(eventData, "a commit", result));
 
-    public void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData) => SkipDisk(connection);
+    public void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData) => DisableDiskSync(connection);
 
     public Task ConnectionOpenedAsync(DbConnection connection, ConnectionEndEventData eventData, CancellationToken cancellationToken = default)
     {
-        SkipDisk(connection);
+        DisableDiskSync(connection);
         return Task.CompletedTask;
     }
 

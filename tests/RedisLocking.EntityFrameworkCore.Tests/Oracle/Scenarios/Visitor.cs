@@ -23,19 +23,19 @@ internal enum VisitKind
 /// <summary>Represents what happens to one of a scenario's locks at one moment.</summary>
 internal sealed record Visit(VisitKind Kind, int Moment, string Name, ScenarioDatabase Place)
 {
-    public static IEnumerable<Visit> Offered(int moment, List<LockAcquisition> acquisitions, ScenarioDatabase[] databases, Server server) =>
+    public static IEnumerable<Visit> GetPossibleVisits(int moment, List<LockAcquisition> acquisitions, ScenarioDatabase[] databases, Server server) =>
         from acquisition in acquisitions
         from database in databases
         from kind in Enum.GetValues<VisitKind>()
-        where IsOffered(kind, acquisition, database, server)
+        where IsPossible(kind, acquisition, database, server)
         select new Visit(kind, moment, acquisition.Request.Name, database);
 
     // Losing a lease with a MinHold would make its lock available to the later requests of the scenario.
-    private static bool IsOffered(VisitKind kind, LockAcquisition acquisition, ScenarioDatabase database, Server server) => kind switch
+    private static bool IsPossible(VisitKind kind, LockAcquisition acquisition, ScenarioDatabase database, Server server) => kind switch
     {
         VisitKind.Waiter => acquisition.Request is { IsExclusive: true, HasMinHold: false } && server.Holds(acquisition.Request.Name),
         VisitKind.LossWithoutOtherHolder or VisitKind.LaterHolderAfterLoss => !acquisition.Request.HasMinHold && server.Holds(acquisition.Request.Name),
-        VisitKind.EarlierHolder => acquisition.Request.IsExclusive && acquisition.PlacesRead.Contains(database.Number),
+        VisitKind.EarlierHolder => acquisition.Request.IsExclusive && acquisition.DatabasesRead.Contains(database.Number),
         _ => true,
     };
 }
@@ -65,7 +65,7 @@ internal sealed class Visitor(Visit visit, Server server)
     public Exception? Failure { get; private set; }
 
     /// <summary>Returns the requests that this one has interleaved with, which are those whose rows have changed since the visit.</summary>
-    public IEnumerable<(LockAcquisition Acquisition, string Evidence)> Interleaved(ScenarioRun run) =>
+    public IEnumerable<(LockAcquisition Acquisition, string Evidence)> FindInterleavedRequests(ScenarioRun run) =>
         from acquisition in _overtaken
         let evidence = Run.CompareRows(acquisition.Describe(_seenChanges), acquisition.Describe(run.Changes[visit.Place.Number]))
         where evidence is not null
@@ -81,7 +81,7 @@ internal sealed class Visitor(Visit visit, Server server)
         await firstCompleted;
     }
 
-    public void Reach(ScenarioRun run, int moment, string description)
+    public void OnMoment(ScenarioRun run, int moment, string description)
     {
         var isDue = visit.Kind == VisitKind.Waiter
             ? moment >= visit.Moment && !HasRun && !run.Server.Holds(visit.Name)
@@ -103,13 +103,13 @@ internal sealed class Visitor(Visit visit, Server server)
             return;
 
         _seenChanges = SeparateAsyncFlow.RunAsync(() => Task.FromResult(visit.Place.ReadChanges())).GetAwaiter().GetResult();
-        var ofSameLock = run.Holds.Where(acquisition => acquisition.Request.Name == visit.Name);
-        _overtaken = [.. ofSameLock.Where(acquisition => !isEarlier || acquisition.PlacesRead.Contains(visit.Place.Number))];
+        var ofSameLock = run.Acquisitions.Where(acquisition => acquisition.Request.Name == visit.Name);
+        _overtaken = [.. ofSameLock.Where(acquisition => !isEarlier || acquisition.DatabasesRead.Contains(visit.Place.Number))];
     }
 
     public async Task EndAsync(ScenarioRun run)
     {
-        Reach(run, int.MaxValue, "at the end");
+        OnMoment(run, int.MaxValue, "at the end");
         _mayWrite.TrySetResult(false);
         await _earlierRequest;
     }
@@ -121,16 +121,16 @@ internal sealed class Visitor(Visit visit, Server server)
         db.Database.SetConnectionString(visit.Place.Database.ConnectionString);
         await db.Database.OpenConnectionAsync();
         if (!visit.Place.IsSqlite)
-            await TestDatabase.ScalarAsync(db, Drivers.NeverWait(visit.Place.Database.Provider));
+            await TestDatabase.ExecuteScalarAsync(db, Drivers.GetNoWaitSql(visit.Place.Database.Provider));
 
         try
         {
             var locks = scope.ServiceProvider.GetRequiredService<IMessageLocks>();
-            return await locks.RunAsync(LockedRequest.Excluding(visit.Name), scope.ServiceProvider, _ => HandleAsync(db));
+            return await locks.RunAsync(LockedRequest.CreateExclusiveMessage(visit.Name), scope.ServiceProvider, _ => HandleAsync(db));
         }
         catch (Exception failure)
         {
-            var isExpected = Outcome.Causes(failure).Any(Drivers.IsLockTimeout) || (visit.Kind == VisitKind.EarlierHolder && failure is LockLostException);
+            var isExpected = Outcome.GetCauses(failure).Any(Drivers.IsLockTimeout) || (visit.Kind == VisitKind.EarlierHolder && failure is LockLostException);
             Failure = isExpected ? null : failure;
             return false;
         }
@@ -139,7 +139,7 @@ internal sealed class Visitor(Visit visit, Server server)
     // A newer holder only reads, because recording its token must be enough to stop the scenario.
     private async Task<bool> HandleAsync(StoreDb db)
     {
-        var article = await db.Articles.SingleAsync(article => article.Id == StoreDb.RowOfVisitor);
+        var article = await db.Articles.SingleAsync(article => article.Id == StoreDb.VisitorRowId);
         _hasRead.TrySetResult();
         var mayWrite = await _mayWrite.Task;
         if (!mayWrite)

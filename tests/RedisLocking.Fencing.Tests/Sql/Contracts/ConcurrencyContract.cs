@@ -24,7 +24,7 @@ public abstract class ConcurrencyContract(Driver driver)
         await database.Fence.GuardAsync(older.Transaction, Older).WithTestTimeout();
 
         var guarded = database.Fence.GuardAsync(newer.Transaction, Newer);
-        await database.UntilWaitingAsync();
+        await database.WaitUntilBlockedAsync();
         await older.WriteAsync(Older);
         await older.CommitAsync();
         await guarded.WithTestTimeout();
@@ -32,7 +32,7 @@ public abstract class ConcurrencyContract(Driver driver)
         (await newer.CountAsync()).ShouldBe(1);
         await newer.WriteAsync(Newer);
         await newer.CommitAsync();
-        (await database.TokensAsync()).ShouldBe([3, 4]);
+        (await database.ReadTokensAsync()).ShouldBe([3, 4]);
     }
 
     [Theory]
@@ -45,12 +45,12 @@ public abstract class ConcurrencyContract(Driver driver)
         await database.Fence.GuardAsync(newer.Transaction, Newer).WithTestTimeout();
 
         var guarded = database.Fence.GuardAsync(older.Transaction, Older);
-        await database.UntilWaitingAsync();
+        await database.WaitUntilBlockedAsync();
         await newer.WriteAsync(Newer);
         await newer.CommitAsync();
 
         await guarded.WithTestTimeout().ShouldThrowAsync<LockLostException>();
-        (await database.TokensAsync()).ShouldBe([4]);
+        (await database.ReadTokensAsync()).ShouldBe([4]);
     }
 
     [Theory]
@@ -63,13 +63,13 @@ public abstract class ConcurrencyContract(Driver driver)
         await database.Fence.GuardAsync(newer.Transaction, Newer).WithTestTimeout();
 
         var guarded = database.Fence.GuardAsync(older.Transaction, Older);
-        await database.UntilWaitingAsync();
+        await database.WaitUntilBlockedAsync();
         await newer.RollbackAsync();
         await guarded.WithTestTimeout();
 
         await older.WriteAsync(Older);
         await older.CommitAsync();
-        (await database.TokensAsync()).ShouldBe([3]);
+        (await database.ReadTokensAsync()).ShouldBe([3]);
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public abstract class ConcurrencyContract(Driver driver)
         await database.Fence.GuardAsync(first.Transaction, new TestLease("order:42", 5)).WithTestTimeout();
 
         var guarded = database.Fence.GuardAsync(second.Transaction, new TestLease("order:42", 5));
-        await database.UntilWaitingAsync();
+        await database.WaitUntilBlockedAsync();
         await first.CommitAsync();
 
         await guarded.WithTestTimeout().ShouldThrowAsync<LockLostException>();
@@ -113,7 +113,7 @@ public abstract class ConcurrencyContract(Driver driver)
         await database.Fence.GuardAsync(older.Transaction, Older).WithTestTimeout();
 
         var guarded = database.Fence.GuardAsync(newer.Transaction, new TestLease("order:42", 4) { Parts = [Newer, new TestLease("account:a", 1)] });
-        await database.UntilWaitingAsync();
+        await database.WaitUntilBlockedAsync();
         await older.WriteAsync(Older);
         await older.CommitAsync();
         await guarded.WithTestTimeout();
@@ -130,13 +130,13 @@ public abstract class ConcurrencyContract(Driver driver)
         await database.Fence.GuardAsync(older.Transaction, Older);
         using var stop = new CancellationTokenSource();
         var guarded = database.Fence.GuardAsync(newer.Transaction, Newer, stop.Token);
-        await database.UntilWaitingAsync();
+        await database.WaitUntilBlockedAsync();
 
         await stop.CancelAsync();
 
         await guarded.WithTestTimeout().ShouldThrowAsync<OperationCanceledException>();
         await newer.ContinueAfterFailureAsync(Newer);
-        (await database.TokensAsync()).ShouldBeEmpty();
+        (await database.ReadTokensAsync()).ShouldBeEmpty();
     }
 
     [Fact]
@@ -151,7 +151,7 @@ public abstract class ConcurrencyContract(Driver driver)
         await database.Fence.GuardAsync(newer.Transaction, Newer).WithTestTimeout().ShouldThrowAsync<DbException>();
 
         await newer.ContinueAfterFailureAsync(Newer);
-        (await database.TokensAsync()).ShouldBeEmpty();
+        (await database.ReadTokensAsync()).ShouldBeEmpty();
     }
 
     [Theory]
@@ -165,7 +165,7 @@ public abstract class ConcurrencyContract(Driver driver)
         await database.ResponseStore.KeepAsync(writer.Transaction, new AnswerToKeep("key", new(5), Request, Response, Day));
 
         var next = database.ResponseStore.BeginAsync("key", new(6), Request, Day).AsTask();
-        await database.UntilWaitingAsync();
+        await database.WaitUntilBlockedAsync();
         await writer.CommitAsync();
 
         (await next.WithTestTimeout()).Answer!.Value.ToArray().ShouldBe(Response);
@@ -180,7 +180,7 @@ public abstract class ConcurrencyContract(Driver driver)
         await database.ResponseStore.KeepAsync(writer.Transaction, new AnswerToKeep("key", new(5), Request, Response, Day));
         var next = Task.WhenAll(
             database.ResponseStore.BeginAsync("key", new(6), Request, Day).AsTask(), database.ResponseStore.BeginAsync("key", new(7), Request, Day).AsTask());
-        await database.UntilWaitingAsync(count: 2);
+        await database.WaitUntilBlockedAsync(count: 2);
 
         await writer.RollbackAsync();
 
@@ -206,10 +206,10 @@ public abstract class ConcurrencyContract(Driver driver)
         (await database.ResponseStore.RemoveOldRowsAsync().WithTestTimeout()).ShouldBe(2);
 
         await writer.CommitAsync();
-        (await database.FencesAsync()).ShouldBe(["new 1 open", "order:42 4 open"]);
+        (await database.ReadFencesAsync()).ShouldBe(["new 1 open", "order:42 4 open"]);
         (await database.ResponseStore.FindAsync("key")).ShouldNotBeNull();
     }
 
     /// <summary>Creates a database with or without the fence row of a previous holder. Without it, the second transaction waits for an insert.</summary>
-    private Task<TestDatabase> CreateAsync(bool hasRow) => hasRow ? TestDatabase.CreateUsedAsync(driver) : TestDatabase.CreateAsync(driver);
+    private Task<TestDatabase> CreateAsync(bool hasRow) => hasRow ? TestDatabase.CreateWithFenceRowAsync(driver) : TestDatabase.CreateAsync(driver);
 }

@@ -15,7 +15,7 @@ public abstract class GuardContract(Driver driver)
 
         exception.Name.ShouldBe(new LockName("order:42"));
         exception.Message.ShouldContain("lock_fence");
-        (await database.TokensAsync()).ShouldBe([2]);
+        (await database.ReadTokensAsync()).ShouldBe([2]);
     }
 
     [Fact]
@@ -27,7 +27,7 @@ public abstract class GuardContract(Driver driver)
         await database.WriteAsync(new TestLease("order:42", 2, "second"));
         await database.WriteAsync(new TestLease("order:43", 1, "other"));
 
-        (await database.FencesAsync()).ShouldBe(["order:42 2 second", "order:43 1 other"]);
+        (await database.ReadFencesAsync()).ShouldBe(["order:42 2 second", "order:43 1 other"]);
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public abstract class GuardContract(Driver driver)
         await database.WriteAsync(lease);
         await database.WriteAsync(lease);
 
-        (await database.TokensAsync()).ShouldBe([7, 7]);
+        (await database.ReadTokensAsync()).ShouldBe([7, 7]);
     }
 
     // A failover to a Redis server whose clock is behind can issue a token again.
@@ -51,7 +51,7 @@ public abstract class GuardContract(Driver driver)
 
         await database.WriteAsync(new TestLease("order:42", 7, "FIRST")).ShouldThrowAsync<LockLostException>();
 
-        (await database.FencesAsync()).ShouldBe(["order:42 7 first"]);
+        (await database.ReadFencesAsync()).ShouldBe(["order:42 7 first"]);
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public abstract class GuardContract(Driver driver)
         await database.WriteAsync(new TestLease("order:42", 10, "next"));
         await RaiseAsync(database, 8);
 
-        (await database.FencesAsync()).ShouldBe(["order:42 10 next"]);
+        (await database.ReadFencesAsync()).ShouldBe(["order:42 10 next"]);
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public abstract class GuardContract(Driver driver)
 
         await database.WriteAsync(new TestLease("order:42", 8));
 
-        (await database.TokensAsync()).ShouldBe([8]);
+        (await database.ReadTokensAsync()).ShouldBe([8]);
     }
 
     [Fact]
@@ -117,11 +117,11 @@ public abstract class GuardContract(Driver driver)
         var b = new TestLease("account:b", 5, "b5");
 
         await database.WriteAsync(new TestLease("account:a", 5) { Parts = [a, b] });
-        (await database.FencesAsync()).ShouldBe(["account:a 5 a5", "account:b 5 b5"]);
+        (await database.ReadFencesAsync()).ShouldBe(["account:a 5 a5", "account:b 5 b5"]);
 
         var late = new TestLease("account:a", 6) { Parts = [new TestLease("account:a", 6), new TestLease("account:b", 4)] };
         (await database.WriteAsync(late).ShouldThrowAsync<LockLostException>()).Name.ShouldBe(b.Name);
-        (await database.FencesAsync()).ShouldBe(["account:a 5 a5", "account:b 5 b5"]);
+        (await database.ReadFencesAsync()).ShouldBe(["account:a 5 a5", "account:b 5 b5"]);
     }
 
     [Theory]
@@ -142,7 +142,7 @@ public abstract class GuardContract(Driver driver)
         var exception = await Should.ThrowAsync<ArgumentException>(() => database.Fence.GuardAsync(writer.Transaction, new TestLease("order:42", 1)));
 
         exception.ParamName.ShouldBe("transaction");
-        (await database.FencesAsync()).ShouldBeEmpty();
+        (await database.ReadFencesAsync()).ShouldBeEmpty();
     }
 
     private static async Task RaiseAsync(TestDatabase database, long token)

@@ -9,7 +9,7 @@ public abstract class HistoryContract(Driver driver)
     private const int TransactionCount = 200;
     private const int MaxConcurrency = 20;
     private const int ResourceCount = 4;
-    private const int Tokens = 60;
+    private const int TokenRange = 60;
     private const int MySqlDeadlockError = 1213;
 
     [Fact]
@@ -39,7 +39,7 @@ public abstract class HistoryContract(Driver driver)
         outcomes.ShouldContain(Outcome.Committed);
         for (var resource = 0; resource < ResourceCount; resource++)
         {
-            var tokens = await database.TokensAsync(GetLockName(resource));
+            var tokens = await database.ReadTokensAsync(GetLockName(resource));
             tokens.ShouldBe(tokens.Order());
         }
     }
@@ -67,7 +67,7 @@ public abstract class HistoryContract(Driver driver)
             else
             {
                 var name = GetLockName(random.Next(ResourceCount));
-                var token = (number * Tokens / TransactionCount) + random.Next(-20, 20);
+                var token = (number * TokenRange / TransactionCount) + random.Next(-20, 20);
                 leases.Add(new TestLease(name, Math.Max(1, token)));
             }
         }

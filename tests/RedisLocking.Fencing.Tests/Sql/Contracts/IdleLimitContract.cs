@@ -25,7 +25,7 @@ public abstract class IdleLimitContract(Driver driver)
         await database.WriteAsync(new TestLease("order:42", 4));
 
         (await Record.ExceptionAsync(paused.CommitAsync)).ShouldNotBeNull();
-        (await database.TokensAsync()).ShouldBe([4]);
+        (await database.ReadTokensAsync()).ShouldBe([4]);
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public abstract class IdleLimitContract(Driver driver)
     [InlineData("rejected")]
     public async Task Original_idle_setting_is_restored_on_the_connection(string outcome)
     {
-        await using var database = await TestDatabase.CreateUsedAsync(driver);
+        await using var database = await TestDatabase.CreateWithFenceRowAsync(driver);
         await using var writer = await database.BeginAsync();
         var before = await ReadIdleLimitAsync(writer);
 
@@ -63,7 +63,7 @@ public abstract class IdleLimitContract(Driver driver)
         }
 
         await writer.Transaction.DisposeAsync();
-        (await writer.Connection.ExecuteScalarAsync<string>(driver.ReadIdleLimit)).ShouldBe(before);
+        (await writer.Connection.ExecuteScalarAsync<string>(driver.ReadIdleLimitSql)).ShouldBe(before);
 
         async Task<IAsyncDisposable> GuardAndKeepAsync()
         {
@@ -81,23 +81,23 @@ public abstract class IdleLimitContract(Driver driver)
     [InlineData(3)]
     public async Task TransactionScope_leaves_no_idle_limit_on_the_pooled_connection(long token)
     {
-        await using var database = await TestDatabase.CreateUsedAsync(driver);
+        await using var database = await TestDatabase.CreateWithFenceRowAsync(driver);
         string? before;
         using (var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
         {
             await using var connection = await database.OpenAsync();
-            before = await connection.ExecuteScalarAsync<string>(driver.ReadIdleLimit);
+            before = await connection.ExecuteScalarAsync<string>(driver.ReadIdleLimitSql);
             var failure = await Record.ExceptionAsync(async () =>
             {
                 await using var limit = await database.Fence.GuardAsync(connection, new TestLease("order:42", token), LongLimit);
-                (await connection.ExecuteScalarAsync<string>(driver.ReadIdleLimit)).ShouldBeOneOf("5min", "300");
+                (await connection.ExecuteScalarAsync<string>(driver.ReadIdleLimitSql)).ShouldBeOneOf("5min", "300");
                 scope.Complete();
             });
             (failure?.GetType()).ShouldBe(token == 1 ? typeof(LockLostException) : null);
         }
 
         await using var next = await database.OpenAsync();
-        (await next.ExecuteScalarAsync<string>(driver.ReadIdleLimit)).ShouldBe(before);
+        (await next.ExecuteScalarAsync<string>(driver.ReadIdleLimitSql)).ShouldBe(before);
     }
 
     [Fact]
@@ -109,7 +109,7 @@ public abstract class IdleLimitContract(Driver driver)
         await database.Fence.GuardAsync(writer.Transaction, Paused);
         (await ReadIdleLimitAsync(writer)).ShouldBe(before);
 
-        await writer.Connection.ExecuteAsync(driver.SetIdleLimit, transaction: writer.Transaction);
+        await writer.Connection.ExecuteAsync(driver.SetIdleLimitSql, transaction: writer.Transaction);
         await using var limit = await database.Fence.GuardAsync(writer.Transaction, Paused, TimeSpan.FromHours(24));
 
         (await ReadIdleLimitAsync(writer)).ShouldBeOneOf("1min", "60");
@@ -118,5 +118,5 @@ public abstract class IdleLimitContract(Driver driver)
     }
 
     private Task<string?> ReadIdleLimitAsync(Writer writer) =>
-        writer.Connection.ExecuteScalarAsync<string>(driver.ReadIdleLimit, transaction: writer.Transaction);
+        writer.Connection.ExecuteScalarAsync<string>(driver.ReadIdleLimitSql, transaction: writer.Transaction);
 }

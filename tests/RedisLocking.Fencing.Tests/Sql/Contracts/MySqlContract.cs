@@ -37,7 +37,7 @@ public abstract class MySqlContract(Driver driver)
         (await database.Fence.GuardAsync(writer.Transaction, Lease).ShouldThrowAsync<ArgumentException>()).Message.ShouldContain("has ended");
 
         await writer.ContinueAfterFailureAsync(Lease);
-        (await database.FencesAsync()).ShouldBeEmpty();
+        (await database.ReadFencesAsync()).ShouldBeEmpty();
     }
 
     [Fact]

@@ -13,7 +13,7 @@ public abstract class ScopeContract(Driver driver)
     [Fact]
     public async Task Writes_after_the_guard_are_committed_with_the_scope()
     {
-        await using var database = await TestDatabase.CreateUsedAsync(driver);
+        await using var database = await TestDatabase.CreateWithFenceRowAsync(driver);
         using (var scope = BeginScope())
         {
             await using var connection = await database.OpenAsync();
@@ -22,14 +22,14 @@ public abstract class ScopeContract(Driver driver)
             scope.Complete();
         }
 
-        (await database.TokensAsync()).ShouldBe([3]);
-        (await database.FencesAsync()).ShouldBe([$"order:42 3 {Latest.LeaseId}"]);
+        (await database.ReadTokensAsync()).ShouldBe([3]);
+        (await database.ReadFencesAsync()).ShouldBe([$"order:42 3 {Latest.LeaseId}"]);
     }
 
     [Fact]
     public async Task Scope_that_is_not_completed_leaves_the_fence_row_unchanged()
     {
-        await using var database = await TestDatabase.CreateUsedAsync(driver);
+        await using var database = await TestDatabase.CreateWithFenceRowAsync(driver);
         using (BeginScope())
         {
             await using var connection = await database.OpenAsync();
@@ -37,8 +37,8 @@ public abstract class ScopeContract(Driver driver)
             await Writer.WriteAsync(connection, Latest);
         }
 
-        (await database.TokensAsync()).ShouldBeEmpty();
-        (await database.FencesAsync()).ShouldBe(["order:42 2 another"]);
+        (await database.ReadTokensAsync()).ShouldBeEmpty();
+        (await database.ReadFencesAsync()).ShouldBe(["order:42 2 another"]);
     }
 
     [Theory]
@@ -46,7 +46,7 @@ public abstract class ScopeContract(Driver driver)
     [InlineData(true)]
     public async Task Scope_whose_guard_failed_commits_nothing_even_if_the_exception_is_swallowed(bool isKnownToBeLost)
     {
-        await using var database = await TestDatabase.CreateUsedAsync(driver);
+        await using var database = await TestDatabase.CreateWithFenceRowAsync(driver);
         var lease = new TestLease("order:42", 1) { IsLost = isKnownToBeLost };
         var scope = BeginScope();
         await using var connection = await database.OpenAsync();
@@ -58,13 +58,13 @@ public abstract class ScopeContract(Driver driver)
         (await Record.ExceptionAsync(() => Writer.WriteAsync(connection, lease))).ShouldNotBeNull(); // Dapper opens it again.
         scope.Complete();
         Should.Throw<TransactionAbortedException>(scope.Dispose);
-        (await database.TokensAsync()).ShouldBeEmpty();
+        (await database.ReadTokensAsync()).ShouldBeEmpty();
     }
 
     [Fact]
     public async Task Connection_without_automatic_enlistment_cannot_be_reopened_in_a_failed_scope()
     {
-        await using var database = await TestDatabase.CreateUsedAsync(driver);
+        await using var database = await TestDatabase.CreateWithFenceRowAsync(driver);
         await using var source = driver.Factory.CreateDataSource(
             $"{database.ConnectionString};{(driver.Dialect == SqlFenceDialect.MySql ? "AutoEnlist" : "Enlist")}=false");
         await using var connection = await source.OpenConnectionAsync();
@@ -77,13 +77,13 @@ public abstract class ScopeContract(Driver driver)
         }
 
         await Writer.WriteAsync(connection, Latest);
-        (await database.TokensAsync()).ShouldBe([3]);
+        (await database.ReadTokensAsync()).ShouldBe([3]);
     }
 
     [Fact]
     public async Task Guard_enlists_a_connection_that_was_opened_before_the_scope()
     {
-        await using var database = await TestDatabase.CreateUsedAsync(driver);
+        await using var database = await TestDatabase.CreateWithFenceRowAsync(driver);
         await using var connection = await database.OpenAsync();
         using (BeginScope())
         {
@@ -91,28 +91,28 @@ public abstract class ScopeContract(Driver driver)
             await Writer.WriteAsync(connection, Latest);
         }
 
-        (await database.TokensAsync()).ShouldBeEmpty();
+        (await database.ReadTokensAsync()).ShouldBeEmpty();
     }
 
     [Fact]
     public async Task Guard_in_a_scope_waits_for_another_transaction_of_the_same_lock()
     {
-        await using var database = await TestDatabase.CreateUsedAsync(driver);
+        await using var database = await TestDatabase.CreateWithFenceRowAsync(driver);
         await using var writer = await database.BeginAsync();
         await database.Fence.GuardAsync(writer.Transaction, Latest);
         var guarded = GuardInScopeAsync(database, new TestLease("order:42", 4));
-        await database.UntilWaitingAsync();
+        await database.WaitUntilBlockedAsync();
 
         await writer.CommitAsync();
 
         await guarded.WithTestTimeout();
-        (await database.FencesAsync()).ShouldHaveSingleItem().ShouldStartWith("order:42 4 ");
+        (await database.ReadFencesAsync()).ShouldHaveSingleItem().ShouldStartWith("order:42 4 ");
     }
 
     [Fact]
     public async Task Guard_without_a_scope_throws_with_the_remedy()
     {
-        await using var database = await TestDatabase.CreateUsedAsync(driver);
+        await using var database = await TestDatabase.CreateWithFenceRowAsync(driver);
         await using var connection = await database.OpenAsync();
 
         var exception = await Should.ThrowAsync<InvalidOperationException>(() => database.Fence.GuardAsync(connection, Latest));
@@ -124,7 +124,7 @@ public abstract class ScopeContract(Driver driver)
     [Fact]
     public async Task Guard_rejects_a_connection_that_is_closed_or_has_a_local_transaction()
     {
-        await using var database = await TestDatabase.CreateUsedAsync(driver);
+        await using var database = await TestDatabase.CreateWithFenceRowAsync(driver);
         await using var writer = await database.BeginAsync();
         await using var closed = database.Source.CreateConnection();
         using var scope = BeginScope();
@@ -159,7 +159,7 @@ public abstract class ScopeContract(Driver driver)
             Transaction.Current.ShouldNotBeNull().TransactionInformation.Status.ShouldBe(TransactionStatus.Active);
         }
 
-        (await database.TokensAsync()).ShouldBeEmpty();
+        (await database.ReadTokensAsync()).ShouldBeEmpty();
         (await database.CountAsync("idempotent_answers")).ShouldBe(call is "begin" or "keep" ? 1 : 0);
     }
 

@@ -25,7 +25,7 @@ public abstract class SnapshotContract(Driver driver)
 
         (failure.SqlState, failure.IsTransient).ShouldBe(("40001", true));
         await writer.ContinueAfterFailureAsync(newer);
-        (await database.TokensAsync()).ShouldBe([3]);
+        (await database.ReadTokensAsync()).ShouldBe([3]);
     }
 
     [Theory]
@@ -33,7 +33,7 @@ public abstract class SnapshotContract(Driver driver)
     [InlineData(IsolationLevel.ReadCommitted, "order:42")]
     public async Task Read_before_the_guard_is_allowed_if_later_reads_miss_no_commit_under_the_lock(IsolationLevel isolation, string other)
     {
-        await using var database = await TestDatabase.CreateUsedAsync(driver);
+        await using var database = await TestDatabase.CreateWithFenceRowAsync(driver);
         await using var writer = await database.BeginAsync(isolation);
         (await writer.CountAsync()).ShouldBe(0);
         await database.WriteAsync(new TestLease(other, 3));

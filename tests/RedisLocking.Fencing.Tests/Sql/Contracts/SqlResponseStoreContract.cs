@@ -22,13 +22,13 @@ public abstract class SqlResponseStoreContract(Driver driver)
 
         await WriteAsync(database, token: 5, commits: false);
         (await store.FindAsync(Name)).ShouldNotBeNull().Answer.HasValue.ShouldBeFalse();
-        (await database.TokensAsync()).ShouldBeEmpty();
+        (await database.ReadTokensAsync()).ShouldBeEmpty();
 
         await WriteAsync(database, token: 5, commits: true);
         var record = await store.BeginAsync(Name, new(6), Request, Day);
         (record.Token.Value, record.IsOf(Request)).ShouldBe((5, true));
         record.Answer!.Value.ToArray().ShouldBe(Response);
-        (await database.TokensAsync()).ShouldBe([5]);
+        (await database.ReadTokensAsync()).ShouldBe([5]);
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public abstract class SqlResponseStoreContract(Driver driver)
         (await store.KeepAsync(new AnswerToKeep(Name, new(5), Request, Response, Day))).ShouldBeFalse();
         await WriteAsync(database, token: 6, commits: true);
 
-        (await database.TokensAsync()).ShouldBe([6]);
+        (await database.ReadTokensAsync()).ShouldBe([6]);
     }
 
     [Fact]

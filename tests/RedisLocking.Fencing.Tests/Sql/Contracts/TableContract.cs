@@ -20,7 +20,7 @@ public abstract class TableContract(Driver driver)
 
         await StartAsync();
 
-        (await database.FencesAsync()).ShouldBe(["order:42 1 first"]);
+        (await database.ReadFencesAsync()).ShouldBe(["order:42 1 first"]);
         (await database.ResponseStore.FindAsync("key")).ShouldNotBeNull();
 
         async Task StartAsync()

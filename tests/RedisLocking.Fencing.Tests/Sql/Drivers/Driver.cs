@@ -11,7 +11,7 @@ public abstract class Driver
     public abstract DbProviderFactory Factory { get; }
 
     /// <summary>Gets the column type of an auto-incrementing key.</summary>
-    public abstract string Counter { get; }
+    public abstract string AutoIncrementType { get; }
 
     /// <summary>Creates a database or schema for one test, and returns its connection string.</summary>
     public abstract Task<string> CreateAsync(string name);
@@ -36,10 +36,10 @@ public abstract class Driver
     public virtual Task<DbConnection> OpenWithShortTimeoutAsync(string connectionString) => OpenAsync($"{connectionString};Command Timeout=1");
 
     /// <summary>Gets a query for the setting that terminates an idle transaction.</summary>
-    public virtual string ReadIdleLimit => throw new NotSupportedException();
+    public virtual string ReadIdleLimitSql => throw new NotSupportedException();
 
     /// <summary>Gets a statement that sets that setting to one minute for the connection.</summary>
-    public virtual string SetIdleLimit => throw new NotSupportedException();
+    public virtual string SetIdleLimitSql => throw new NotSupportedException();
 
     protected async Task ExecuteAsync(string connectionString, string sql)
     {

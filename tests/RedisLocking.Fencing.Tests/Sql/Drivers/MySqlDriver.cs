@@ -11,20 +11,20 @@ internal sealed class MySqlDriver(MySqlServerFixture mySql, DbProviderFactory fa
 
     public override DbProviderFactory Factory => factory;
 
-    public override string Counter => "bigint AUTO_INCREMENT";
+    public override string AutoIncrementType => "bigint AUTO_INCREMENT";
 
-    public override string ReadIdleLimit => "SELECT CAST(@@session.wait_timeout AS char)";
+    public override string ReadIdleLimitSql => "SELECT CAST(@@session.wait_timeout AS char)";
 
-    public override string SetIdleLimit => "SET SESSION wait_timeout = 60";
+    public override string SetIdleLimitSql => "SET SESSION wait_timeout = 60";
 
     // The two drivers are configured to count affected rows differently, and neither resets a pooled connection.
-    public static MySqlDriver Connector(MySqlServerFixture mySql) => new(
+    public static MySqlDriver ForMySqlConnector(MySqlServerFixture mySql) => new(
         mySql,
         MySqlConnector.MySqlConnectorFactory.Instance,
         clearPool: _ => Task.CompletedTask,
         settings: "UseAffectedRows=true;ConnectionReset=false");
 
-    public static MySqlDriver Data(MySqlServerFixture mySql) => new(
+    public static MySqlDriver ForMySqlData(MySqlServerFixture mySql) => new(
         mySql,
         MySql.Data.MySqlClient.MySqlClientFactory.Instance,
         clearPool: closed => closed is MySql.Data.MySqlClient.MySqlConnection connection ? connection.ClearPoolAsync(connection) : Task.CompletedTask,

@@ -11,11 +11,11 @@ internal sealed class NpgsqlDriver(PostgresServerFixture postgres) : Driver
 
     public override DbProviderFactory Factory => NpgsqlFactory.Instance;
 
-    public override string Counter => "bigserial";
+    public override string AutoIncrementType => "bigserial";
 
-    public override string ReadIdleLimit => "SHOW idle_in_transaction_session_timeout";
+    public override string ReadIdleLimitSql => "SHOW idle_in_transaction_session_timeout";
 
-    public override string SetIdleLimit => "SET idle_in_transaction_session_timeout = '1min'";
+    public override string SetIdleLimitSql => "SET idle_in_transaction_session_timeout = '1min'";
 
     public override async Task<string> CreateAsync(string name)
     {

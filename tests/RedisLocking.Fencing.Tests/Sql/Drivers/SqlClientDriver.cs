@@ -11,7 +11,7 @@ internal sealed class SqlClientDriver : Driver
 
     public override DbProviderFactory Factory => SqlClientFactory.Instance;
 
-    public override string Counter => "bigint IDENTITY";
+    public override string AutoIncrementType => "bigint IDENTITY";
 
     private static string Server => Environment.GetEnvironmentVariable("SQLSERVER_CONNECTION_STRING")?.Trim() ?? "";
 

@@ -9,7 +9,7 @@ internal sealed class SqliteDriver : Driver
 
     public override DbProviderFactory Factory => SqliteFactory.Instance;
 
-    public override string Counter => "INTEGER";
+    public override string AutoIncrementType => "INTEGER";
 
     public override async Task<string> CreateAsync(string name)
     {

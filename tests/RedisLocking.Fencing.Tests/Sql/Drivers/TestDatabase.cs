@@ -37,7 +37,7 @@ internal sealed class TestDatabase : IAsyncDisposable
         var connectionString = await driver.CreateAsync(name);
         var database = new TestDatabase(driver, name, connectionString);
         await using var connection = await database.OpenAsync();
-        await connection.ExecuteAsync($"CREATE TABLE writes (seq {driver.Counter} PRIMARY KEY, resource varchar(100), token bigint)");
+        await connection.ExecuteAsync($"CREATE TABLE writes (seq {driver.AutoIncrementType} PRIMARY KEY, resource varchar(100), token bigint)");
         if (withTables)
         {
             await database.Fence.EnsureTableAsync(connection);
@@ -48,7 +48,7 @@ internal sealed class TestDatabase : IAsyncDisposable
     }
 
     /// <summary>Creates a database in which another holder has recorded token 2.</summary>
-    public static async Task<TestDatabase> CreateUsedAsync(Driver driver)
+    public static async Task<TestDatabase> CreateWithFenceRowAsync(Driver driver)
     {
         var database = await CreateAsync(driver);
         await database.GuardAsync(new TestLease("order:42", 2, "another"));
@@ -95,14 +95,14 @@ internal sealed class TestDatabase : IAsyncDisposable
     }
 
     /// <summary>Returns the committed tokens in the order in which they were written.</summary>
-    public async Task<IReadOnlyList<long>> TokensAsync(string resource = "order:42")
+    public async Task<IReadOnlyList<long>> ReadTokensAsync(string resource = "order:42")
     {
         await using var connection = await OpenAsync();
         return [.. await connection.QueryAsync<long>("SELECT token FROM writes WHERE resource = @resource ORDER BY seq", new { resource })];
     }
 
     /// <summary>Returns each row of the fence table in the format <c>resource token lease</c>.</summary>
-    public async Task<IReadOnlyList<string>> FencesAsync()
+    public async Task<IReadOnlyList<string>> ReadFencesAsync()
     {
         await using var connection = await OpenAsync();
         var rows = await connection.QueryAsync("SELECT resource, token, lease_id FROM lock_fence ORDER BY resource");
@@ -111,7 +111,7 @@ internal sealed class TestDatabase : IAsyncDisposable
     }
 
     /// <summary>Waits until the given number of statements are blocked by another transaction's lock.</summary>
-    public Task UntilWaitingAsync(int count = 1) => Eventually.BecomesTrueAsync(
+    public Task WaitUntilBlockedAsync(int count = 1) => Eventually.BecomesTrueAsync(
         async () =>
         {
             await using var connection = await OpenAsync();

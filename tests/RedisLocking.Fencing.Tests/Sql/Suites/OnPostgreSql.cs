@@ -9,7 +9,7 @@ public static class OnPostgreSql
     public sealed class GuardTests(PostgresServerFixture postgres) : GuardContract(new NpgsqlDriver(postgres));
 
     [Tier.System]
-    public sealed class DoomTests(PostgresServerFixture postgres) : DoomContract(new NpgsqlDriver(postgres));
+    public sealed class RejectedTransactionTests(PostgresServerFixture postgres) : RejectedTransactionContract(new NpgsqlDriver(postgres));
 
     [Tier.System]
     public sealed class TableTests(PostgresServerFixture postgres) : TableContract(new NpgsqlDriver(postgres));

@@ -9,7 +9,7 @@ public static class OnSqlServer
 
     [Trait("Category", "Databases")]
     [Tier.System]
-    public sealed class DoomTests() : DoomContract(new SqlClientDriver());
+    public sealed class RejectedTransactionTests() : RejectedTransactionContract(new SqlClientDriver());
 
     [Trait("Category", "Databases")]
     [Tier.System]

@@ -7,7 +7,7 @@ public static class OnSqlite
     public sealed class GuardTests() : GuardContract(new SqliteDriver());
 
     [Tier.Unit]
-    public sealed class DoomTests() : DoomContract(new SqliteDriver());
+    public sealed class RejectedTransactionTests() : RejectedTransactionContract(new SqliteDriver());
 
     [Tier.Unit]
     public sealed class TableTests() : TableContract(new SqliteDriver());

@@ -224,8 +224,8 @@ public sealed class TcpProxyTests(RedisServerFixture redis) : IClassFixture<Redi
 
     private async Task<OpenConnection> GetSingleConnectionAsync()
     {
-        await Eventually.BecomesTrueAsync(() => _proxy.OpenConnections().Count > 0, "the proxy has the connection");
-        return _proxy.OpenConnections().ShouldHaveSingleItem();
+        await Eventually.BecomesTrueAsync(() => _proxy.GetOpenConnections().Count > 0, "the proxy has the connection");
+        return _proxy.GetOpenConnections().ShouldHaveSingleItem();
     }
 
     private Task<RespConnection> ConnectAsync() => RespConnection.OpenAsync(_proxy.Port, password: null, DefaultTimeout);

@@ -26,7 +26,7 @@ public sealed class ManualTimeTests
     {
         var utc = _time.GetUtcNow();
         var timestamp = _time.GetTimestamp();
-        using var fired = Timer(TimeSpan.FromMinutes(1));
+        using var fired = CreateRecorder(TimeSpan.FromMinutes(1));
 
         _time.StepWallClock(TimeSpan.FromHours(-2));
         _time.Advance(TimeSpan.FromSeconds(59));
@@ -54,7 +54,7 @@ public sealed class ManualTimeTests
     [Fact]
     public void Advance_fires_a_timer_that_is_armed_by_another_callback()
     {
-        using var second = Timer(Timeout.InfiniteTimeSpan);
+        using var second = CreateRecorder(Timeout.InfiniteTimeSpan);
         using var first = _time.CreateTimer(
             _ => second.Change(TimeSpan.FromSeconds(1)), null, TimeSpan.FromSeconds(1), Timeout.InfiniteTimeSpan);
 
@@ -66,7 +66,7 @@ public sealed class ManualTimeTests
     [Fact]
     public void Advance_fires_a_periodic_timer_once_per_period()
     {
-        using var timer = Timer(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2));
+        using var timer = CreateRecorder(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2));
 
         _time.Advance(TimeSpan.FromSeconds(5.5));
 
@@ -77,7 +77,7 @@ public sealed class ManualTimeTests
     [Fact]
     public void Changed_due_time_is_measured_from_the_current_time()
     {
-        using var timer = Timer(TimeSpan.FromSeconds(2));
+        using var timer = CreateRecorder(TimeSpan.FromSeconds(2));
 
         _time.Advance(TimeSpan.FromSeconds(1));
         timer.Change(TimeSpan.FromSeconds(2));
@@ -89,7 +89,7 @@ public sealed class ManualTimeTests
     [Fact]
     public void Disposed_timer_is_disarmed_and_never_fires()
     {
-        var timer = Timer(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
+        var timer = CreateRecorder(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
 
         timer.Dispose();
         _time.Advance(TimeSpan.FromMinutes(1));
@@ -101,7 +101,7 @@ public sealed class ManualTimeTests
     [Fact]
     public void Changing_a_disposed_timer_has_no_effect()
     {
-        var timer = Timer(TimeSpan.FromSeconds(1));
+        var timer = CreateRecorder(TimeSpan.FromSeconds(1));
         timer.Dispose();
 
         timer.Change(TimeSpan.FromSeconds(1)).ShouldBeFalse();
@@ -123,8 +123,8 @@ public sealed class ManualTimeTests
     [Fact]
     public void CreateTimer_throws_for_a_due_time_that_is_out_of_range()
     {
-        Should.Throw<ArgumentOutOfRangeException>(() => Timer(TimeSpan.FromDays(60)));
-        Should.Throw<ArgumentOutOfRangeException>(() => Timer(TimeSpan.FromSeconds(-2)));
+        Should.Throw<ArgumentOutOfRangeException>(() => CreateRecorder(TimeSpan.FromDays(60)));
+        Should.Throw<ArgumentOutOfRangeException>(() => CreateRecorder(TimeSpan.FromSeconds(-2)));
         _time.ArmedTimers.ShouldBe(0);
     }
 
@@ -161,7 +161,7 @@ public sealed class ManualTimeTests
         _time.ArmedTimers.ShouldBe(0);
     }
 
-    private Recorder Timer(TimeSpan dueTime, TimeSpan? period = null) => new(_time, dueTime, period ?? Timeout.InfiniteTimeSpan);
+    private Recorder CreateRecorder(TimeSpan dueTime, TimeSpan? period = null) => new(_time, dueTime, period ?? Timeout.InfiniteTimeSpan);
 
     private sealed class Recorder : IDisposable
     {

@@ -18,7 +18,7 @@ public sealed class VendorRedisTests
         await using var redis = await vendor.ConnectAsync();
 
         await vendor.Primaries[0].CliAsync(command);
-        (await ErrorAsync(redis, command)).ShouldContain(error);
+        (await GetErrorAsync(redis, command)).ShouldContain(error);
     }
 
     [Fact]
@@ -29,10 +29,10 @@ public sealed class VendorRedisTests
 
         (await redis.SendAsync("CLUSTER", "SLOTS")).Items.ShouldHaveSingleItem().Items[2].Items[1].Number.ShouldBe(vendor.Port);
         (await redis.SendAsync("CLUSTER", "KEYSLOT", "x{a}{b}")).Number.ShouldBe(CommandKeys.GetSlot("x{a}{b}"));
-        (await ErrorAsync(redis, "EVAL", "return 1", "0")).ShouldContain("without any input keys");
-        (await ErrorAsync(redis, "EVAL", "return redis.call('TIME')", "1", "a")).ShouldContain("not allowed from script");
-        (await ErrorAsync(redis, "EVAL", "return redis.call('GET', 'b')", "1", "a")).ShouldContain("non local key");
-        (await ErrorAsync(redis, "WAIT", "0", "1")).ShouldContain("unknown command");
+        (await GetErrorAsync(redis, "EVAL", "return 1", "0")).ShouldContain("without any input keys");
+        (await GetErrorAsync(redis, "EVAL", "return redis.call('TIME')", "1", "a")).ShouldContain("not allowed from script");
+        (await GetErrorAsync(redis, "EVAL", "return redis.call('GET', 'b')", "1", "a")).ShouldContain("non local key");
+        (await GetErrorAsync(redis, "WAIT", "0", "1")).ShouldContain("unknown command");
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class VendorRedisTests
 
         vendor.Proxies.Count.ShouldBe(3);
         vendor.Proxies.ShouldAllBe(proxy => nodes.Contains(proxy.Endpoint));
-        (await ErrorAsync(redis, "GET", "a")).ShouldBe($"MOVED 15495 {vendor.Proxies[2].Endpoint}");
+        (await GetErrorAsync(redis, "GET", "a")).ShouldBe($"MOVED 15495 {vendor.Proxies[2].Endpoint}");
     }
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class VendorRedisTests
 
         await vendor.FailOverAsync();
         await using var after = await vendor.ConnectAsync();
-        (await ErrorAsync(before, "INCR", "a")).ShouldStartWith("READONLY");
+        (await GetErrorAsync(before, "INCR", "a")).ShouldStartWith("READONLY");
         (await after.SendAsync("INCR", "a")).Number.ShouldBe(2);
 
         await vendor.RestartAsync();

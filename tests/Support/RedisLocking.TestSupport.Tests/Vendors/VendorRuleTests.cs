@@ -13,14 +13,14 @@ public sealed class VendorRuleTests
         await using var vendor = await VendorRedis.StartAsync(VendorRule.Reject("APPEND", "CLIENT ID"));
         await using var redis = await vendor.ConnectAsync();
 
-        (await ErrorAsync(redis, "append", "a", "b")).ShouldBe("ERR unknown command 'APPEND'");
-        (await ErrorAsync(redis, "CLIENT", "id")).ShouldBe("ERR unknown subcommand 'ID'");
-        (await ErrorAsync(redis, "EVAL", "return redis.call('append', 'a', 'b')", "0")).ShouldContain("Unknown Redis command");
+        (await GetErrorAsync(redis, "append", "a", "b")).ShouldBe("ERR unknown command 'APPEND'");
+        (await GetErrorAsync(redis, "CLIENT", "id")).ShouldBe("ERR unknown subcommand 'ID'");
+        (await GetErrorAsync(redis, "EVAL", "return redis.call('append', 'a', 'b')", "0")).ShouldContain("Unknown Redis command");
         (await redis.SendAsync("CLIENT", "SETNAME", "me")).Text.ShouldBe("OK");
 
         await redis.SendAsync("MULTI");
-        await ErrorAsync(redis, "APPEND", "a", "b");
-        (await ErrorAsync(redis, "EXEC")).ShouldStartWith("EXECABORT");
+        await GetErrorAsync(redis, "APPEND", "a", "b");
+        (await GetErrorAsync(redis, "EXEC")).ShouldStartWith("EXECABORT");
     }
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class VendorRuleTests
         await using var vendor = await VendorRedis.StartAsync(VendorRule.RejectInScripts("TIME"));
         await using var redis = await vendor.ConnectAsync();
 
-        (await ErrorAsync(redis, "EVAL", "redis.call('time') return 1", "0")).ShouldContain("not allowed from script");
+        (await GetErrorAsync(redis, "EVAL", "redis.call('time') return 1", "0")).ShouldContain("not allowed from script");
         (await redis.SendAsync("EVAL", "return { redis.pcall('TIME').err }", "0")).Texts.ShouldBe(["ERR This Redis command is not allowed from script"]);
         (await redis.SendAsync("EVAL", "local call = redis.call return { tostring(pcall(call, 'TIME')), call('ECHO', 'on') }", "0"))
             .Texts.ShouldBe(["false", "on"]);
@@ -49,10 +49,10 @@ public sealed class VendorRuleTests
         await using var redis = await vendor.ConnectAsync();
         await redis.SendAsync("SET", "text", "é");
 
-        (await ErrorAsync(redis, "EVALSHA", hash, "0")).ShouldStartWith("NOSCRIPT");
+        (await GetErrorAsync(redis, "EVALSHA", hash, "0")).ShouldStartWith("NOSCRIPT");
         (await redis.SendAsync("SCRIPT", "LOAD", script)).Text.ShouldBe(hash);
         (await redis.SendAsync("SCRIPT", "EXISTS", hash)).Texts.ShouldBe(["1"]);
-        (await ErrorAsync(redis, "EVALSHA", hash, "0")).ShouldMatch($"{hash}.*user_script:3");
+        (await GetErrorAsync(redis, "EVALSHA", hash, "0")).ShouldMatch($"{hash}.*user_script:3");
         (await redis.SendAsync("GET", "text")).Text.ShouldBe("é");
     }
 
@@ -62,15 +62,15 @@ public sealed class VendorRuleTests
         await using var vendor = await VendorRedis.StartAsync(VendorRule.OneSlotForEachCall);
         await using var redis = await vendor.ConnectAsync();
 
-        (await ErrorAsync(redis, "EVAL", "return 1", "2", "a", "b")).ShouldStartWith("CROSSSLOT");
-        (await ErrorAsync(redis, "RENAME", "a", "b")).ShouldStartWith("CROSSSLOT");
+        (await GetErrorAsync(redis, "EVAL", "return 1", "2", "a", "b")).ShouldStartWith("CROSSSLOT");
+        (await GetErrorAsync(redis, "RENAME", "a", "b")).ShouldStartWith("CROSSSLOT");
         (await redis.SendAsync("EXISTS", "a", "b")).Number.ShouldBe(0);
 
         await redis.SendAsync("WATCH", "a");
         await redis.SendAsync("MULTI");
         await redis.SendAsync("SET", "x{a}", "1");
-        (await ErrorAsync(redis, "DEL", "b")).ShouldStartWith("CROSSSLOT");
-        (await ErrorAsync(redis, "EXEC")).ShouldStartWith("EXECABORT");
+        (await GetErrorAsync(redis, "DEL", "b")).ShouldStartWith("CROSSSLOT");
+        (await GetErrorAsync(redis, "EXEC")).ShouldStartWith("EXECABORT");
 
         await redis.SendAsync("MULTI");
         await redis.SendAsync("SET", "b", "1");
@@ -115,6 +115,6 @@ public sealed class VendorRuleTests
         errors.Texts.ShouldBe(["none", isAllowed ? "none" : "ERR script tried accessing undeclared key, key: b"]);
     }
 
-    internal static async Task<string> ErrorAsync(RespConnection redis, params string[] command) =>
+    internal static async Task<string> GetErrorAsync(RespConnection redis, params string[] command) =>
         (await Should.ThrowAsync<RedisErrorException>(() => redis.SendAsync(command))).Message;
 }

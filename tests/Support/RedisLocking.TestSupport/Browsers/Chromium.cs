@@ -28,14 +28,14 @@ internal sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyn
 
     public static Task<IBrowser> LaunchAsync(IPlaywright playwright) => playwright.Chromium.LaunchAsync(new()
     {
-        ExecutablePath = Find(),
+        ExecutablePath = FindExecutable(),
 
         // The Chromium sandbox doesn't start as root.
         Args = Environment.IsPrivilegedProcess ? ["--no-sandbox", "--disable-dev-shm-usage"] : ["--disable-dev-shm-usage"],
         Timeout = 120_000,
     });
 
-    private static string Find()
+    private static string FindExecutable()
     {
         var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries);
         var candidates = Names.SelectMany(name => folders.Select(folder => Path.Combine(folder, name)));

@@ -37,8 +37,8 @@ internal sealed class ProxiedConnection : IDisposable
 
     public async Task RunAsync()
     {
-        var requests = UntilClosedAsync(ForwardRequestsAsync);
-        await UntilClosedAsync(ForwardRepliesAsync);
+        var requests = ForwardUntilClosedAsync(ForwardRequestsAsync);
+        await ForwardUntilClosedAsync(ForwardRepliesAsync);
         if (_cutBy is not null)
             Drop();
 
@@ -206,7 +206,7 @@ internal sealed class ProxiedConnection : IDisposable
             Thread.Yield();
     }
 
-    private static async Task UntilClosedAsync(Func<Task> forward)
+    private static async Task ForwardUntilClosedAsync(Func<Task> forward)
     {
         try
         {

@@ -134,7 +134,7 @@ public sealed class TcpProxy : IAsyncDisposable
     public void PassRequests() => Commands.Open();
 
     /// <summary>Returns the open connections, so that a test can inject a fault into only some of them.</summary>
-    public IReadOnlyList<OpenConnection> OpenConnections()
+    public IReadOnlyList<OpenConnection> GetOpenConnections()
     {
         lock (_gate)
             return [.. _connections.Keys.Select(connection => new OpenConnection(this, connection))];

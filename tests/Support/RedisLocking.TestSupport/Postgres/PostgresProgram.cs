@@ -15,7 +15,7 @@ internal static class PostgresProgram
             "'apt-get install postgresql' on Debian and Ubuntu, 'brew install postgresql' on macOS; or run 'tests/run.sh install'.");
 
     /// <summary>Returns the command line, which switches to the <c>postgres</c> user if this process runs as root.</summary>
-    public static IReadOnlyList<string> Command(params IEnumerable<string> command) =>
+    public static IReadOnlyList<string> CreateCommand(params IEnumerable<string> command) =>
         Environment.IsPrivilegedProcess ? ["setpriv", $"--reuid={User}", $"--regid={User}", "--init-groups", .. command] : [.. command];
 
     /// <summary>Runs a program and waits for it to exit.</summary>

@@ -5,7 +5,7 @@ namespace RedisLocking.TestSupport;
 /// <summary>Runs a dedicated PostgreSQL server with an empty cluster on a loopback port. Disposing it deletes its data.</summary>
 public sealed class PostgresServer : IAsyncDisposable
 {
-    private const string Ready = "database system is ready to accept connections";
+    private const string ReadyMessage = "database system is ready to accept connections";
     private const int MaxStartAttempts = 10;
 
     private readonly string _program = PostgresProgram.Find("postgres");
@@ -36,7 +36,7 @@ public sealed class PostgresServer : IAsyncDisposable
             await PostgresProgram.SetOwnerAsync(server._directory, TestTimeouts.LongOperation);
             await PostgresProgram.RunAsync(
                 server._directory,
-                PostgresProgram.Command(
+                PostgresProgram.CreateCommand(
                     server._initdb, "--pgdata", "data", "--username", "postgres", "--auth", "trust", "--encoding", "UTF8", "--locale", "C", "--no-sync"),
                 TestTimeouts.LongOperation);
             for (var attempt = 1; attempt <= MaxStartAttempts; attempt++)
@@ -65,9 +65,9 @@ public sealed class PostgresServer : IAsyncDisposable
 
     private async Task<bool> TryStartAsync()
     {
-        _process = ServerProcess.Start(_directory, PostgresProgram.Command([_program, "-D", "data", .. GetSettings()]));
+        _process = ServerProcess.Start(_directory, PostgresProgram.CreateCommand([_program, "-D", "data", .. GetSettings()]));
         var deadline = DateTime.UtcNow + TestTimeouts.LongOperation;
-        while (!_process.Log.Contains(Ready, StringComparison.Ordinal))
+        while (!_process.Log.Contains(ReadyMessage, StringComparison.Ordinal))
         {
             if (_process.HasExited)
             {

@@ -7,9 +7,9 @@ namespace RedisLocking.TestSupport;
 public static partial class CommandStatistics
 {
     /// <summary>Returns the number of native compare-and-delete commands that the server has run.</summary>
-    public static long NativeDeletes(string statistics) =>
-        NativeDelete().Matches(statistics).Sum(row => long.Parse(row.Groups["calls"].Value, CultureInfo.InvariantCulture));
+    public static long CountNativeDeletes(string statistics) =>
+        NativeDeleteRegex().Matches(statistics).Sum(row => long.Parse(row.Groups["calls"].Value, CultureInfo.InvariantCulture));
 
     [GeneratedRegex("cmdstat_(?:delex|delifeq):calls=(?<calls>[0-9]+)")]
-    private static partial Regex NativeDelete();
+    private static partial Regex NativeDeleteRegex();
 }

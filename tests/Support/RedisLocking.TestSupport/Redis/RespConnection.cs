@@ -91,14 +91,14 @@ public sealed class RespConnection : IAsyncDisposable
                 return new RedisReply { Text = line[1..] };
             case '-':
                 throw new RedisErrorException(line[1..]);
-            case '$' when Length(line) < 0:
+            case '$' when ParseLength(line) < 0:
                 return new RedisReply();
             case '$':
-                var text = await ReadBytesAsync(Length(line) + 2, cancellationToken);
+                var text = await ReadBytesAsync(ParseLength(line) + 2, cancellationToken);
                 return new RedisReply { Text = Encoding.UTF8.GetString(text.AsSpan(..^2)) };
             case '*':
                 var items = new List<RedisReply>();
-                for (var left = Length(line); left > 0; left--)
+                for (var left = ParseLength(line); left > 0; left--)
                     items.Add(await ReadReplyAsync(cancellationToken));
                 return new RedisReply { Items = items };
             default:
@@ -106,7 +106,7 @@ public sealed class RespConnection : IAsyncDisposable
         }
     }
 
-    private static int Length(string line) => int.Parse(line.AsSpan(1), CultureInfo.InvariantCulture);
+    private static int ParseLength(string line) => int.Parse(line.AsSpan(1), CultureInfo.InvariantCulture);
 
     private async Task<string> ReadLineAsync(CancellationToken cancellationToken)
     {

@@ -70,7 +70,7 @@ public sealed class RedisCluster : IAsyncDisposable
     /// <summary>Waits until every running node reports that all slots are served.</summary>
     public Task WaitUntilHealthyAsync() => WaitForAllNodesAsync("every node reports a healthy cluster", async node =>
     {
-        var info = RedisInfo.Fields(await node.CliAsync("CLUSTER", "INFO"));
+        var info = RedisInfo.ParseFields(await node.CliAsync("CLUSTER", "INFO"));
         return info["cluster_state"] == "ok" && info["cluster_slots_assigned"] == Format(Slots) && info["cluster_size"] == Format(_primaries);
     });
 
@@ -258,7 +258,7 @@ public sealed class RedisCluster : IAsyncDisposable
                 return false;
 
             var info = await node.CliAsync("CLUSTER", "INFO");
-            return RedisInfo.Fields(info)["cluster_state"] == "ok";
+            return RedisInfo.ParseFields(info)["cluster_state"] == "ok";
         });
     }
 

@@ -29,21 +29,21 @@ public static class RedisInfo
     }
 
     /// <summary>Returns the Redis version that the server reports. Valkey reports the version that it's compatible with.</summary>
-    public static async Task<Version> VersionAsync(this RedisServer server)
+    public static async Task<Version> GetVersionAsync(this RedisServer server)
     {
         var info = await server.CliAsync("INFO", "server");
-        return Version.Parse(Fields(info)["redis_version"]);
+        return Version.Parse(ParseFields(info)["redis_version"]);
     }
 
     /// <summary>Parses the <c>name:value</c> lines of an INFO or CLUSTER INFO reply.</summary>
-    public static Dictionary<string, string> Fields(RedisReply reply) =>
+    public static Dictionary<string, string> ParseFields(RedisReply reply) =>
         reply.Text!.Split("\r\n", StringSplitOptions.RemoveEmptyEntries)
             .Where(line => line[0] != '#')
             .Select(line => line.Split(':', 2))
             .ToDictionary(parts => parts[0], parts => parts[1]);
 
     /// <summary>Parses an array reply of alternating names and values.</summary>
-    public static Dictionary<string, string?> Pairs(RedisReply reply) =>
+    public static Dictionary<string, string?> ParsePairs(RedisReply reply) =>
         reply.Items.Chunk(2).ToDictionary(pair => pair[0].Text!, pair => pair[1].Text);
 
     /// <summary>
@@ -54,7 +54,7 @@ public static class RedisInfo
     {
         try
         {
-            var fields = Fields(await server.CliAsync("INFO", "replication"));
+            var fields = ParseFields(await server.CliAsync("INFO", "replication"));
             return fields["role"] == role && (role == "master" || fields["master_link_status"] == "up");
         }
         catch (Exception exception) when (exception is SocketException or IOException or RedisErrorException)

@@ -232,7 +232,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
 
     private static async Task<bool> HasDiscoveredAllAsync(RedisServer sentinel)
     {
-        var known = RedisInfo.Pairs(await sentinel.CliAsync("SENTINEL", "MASTER", ServiceName));
+        var known = RedisInfo.ParsePairs(await sentinel.CliAsync("SENTINEL", "MASTER", ServiceName));
         return known["num-slaves"] == "2" && known["num-other-sentinels"] == "2" && known["flags"] == "master";
     }
 
@@ -242,7 +242,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
         _primary = _servers.IndexOf(reported!);
         foreach (var sentinel in _sentinels)
         {
-            var known = RedisInfo.Pairs(await sentinel.CliAsync("SENTINEL", "MASTER", ServiceName));
+            var known = RedisInfo.ParsePairs(await sentinel.CliAsync("SENTINEL", "MASTER", ServiceName));
             if (known["flags"] != "master" || known["port"] != Format(Primary.Port))
                 return false;
         }

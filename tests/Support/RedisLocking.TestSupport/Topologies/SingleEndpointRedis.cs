@@ -14,7 +14,7 @@ public sealed class SingleEndpointRedis : IAsyncDisposable
     {
         InitialPrimary = primary;
         InitialReplica = replica;
-        Name = TcpProxy.Start(primary.Port);
+        Proxy = TcpProxy.Start(primary.Port);
     }
 
     /// <summary>Gets the server that is initially the primary.</summary>
@@ -24,7 +24,7 @@ public sealed class SingleEndpointRedis : IAsyncDisposable
     public RedisServer InitialReplica { get; }
 
     /// <summary>Gets the proxy that simulates the DNS name. It initially points to <see cref="InitialPrimary"/>.</summary>
-    public TcpProxy Name { get; }
+    public TcpProxy Proxy { get; }
 
     /// <summary>Starts both servers and waits until the replica is in sync.</summary>
     public static async Task<SingleEndpointRedis> StartAsync()
@@ -40,13 +40,13 @@ public sealed class SingleEndpointRedis : IAsyncDisposable
     public async Task FailoverAsync()
     {
         await SwapRolesAsync();
-        Name.ServerPort = InitialReplica.Port;
+        Proxy.ServerPort = InitialReplica.Port;
     }
 
     /// <summary>Swaps the server roles without redirecting the endpoint.</summary>
     public async Task SwapRolesAsync()
     {
-        await UntilReplicatedAsync(InitialPrimary);
+        await WaitUntilReplicatedAsync(InitialPrimary);
         await InitialReplica.CliAsync("REPLICAOF", "NO", "ONE");
         await FollowAsync(InitialPrimary, InitialReplica);
     }
@@ -62,7 +62,7 @@ public sealed class SingleEndpointRedis : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await Name.DisposeAsync();
+        await Proxy.DisposeAsync();
         await InitialPrimary.DisposeAsync();
         await InitialReplica.DisposeAsync();
     }
@@ -71,10 +71,10 @@ public sealed class SingleEndpointRedis : IAsyncDisposable
     public static async Task FollowAsync(RedisServer replica, RedisServer primary)
     {
         await replica.CliAsync("REPLICAOF", "127.0.0.1", primary.Port.ToString(CultureInfo.InvariantCulture));
-        await UntilReplicatedAsync(primary);
+        await WaitUntilReplicatedAsync(primary);
     }
 
-    private static Task UntilReplicatedAsync(RedisServer primary) => Eventually.BecomesTrueAsync(
+    private static Task WaitUntilReplicatedAsync(RedisServer primary) => Eventually.BecomesTrueAsync(
         async () =>
         {
             await using var connection = await primary.ConnectAsync();

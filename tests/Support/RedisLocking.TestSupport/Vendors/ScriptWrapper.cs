@@ -9,7 +9,7 @@ internal static partial class ScriptWrapper
     private static readonly ConcurrentDictionary<string, string> Files = [];
 
     /// <summary>Returns a Lua statement that adds the rule in a file. The file receives the arguments as <c>...</c>.</summary>
-    public static string Rule(string file, params string[] arguments) =>
+    public static string CreateRule(string file, params string[] arguments) =>
         $"send = (function(...) {ReadAsSingleLine(file)} end)({string.Join(", ", arguments)});";
 
     /// <summary>Returns a Lua table that has the specified strings as keys.</summary>
@@ -26,7 +26,7 @@ internal static partial class ScriptWrapper
         var body = script.StartsWith("#!", StringComparison.Ordinal) ? script.IndexOf('\n', StringComparison.Ordinal) + 1 : 0;
 
         // Redis reports the line that called the innermost C function. coroutine.wrap returns one, so an error has the line of the script's call.
-        return script[..body] + wrapper + Call().Replace(script[body..], "coroutine.wrap($&)");
+        return script[..body] + wrapper + CallRegex().Replace(script[body..], "coroutine.wrap($&)");
     }
 
     // The lines are joined, so these files can contain only full-line comments.
@@ -39,5 +39,5 @@ internal static partial class ScriptWrapper
 
     // Scripts can also call the function through a local variable named "call".
     [GeneratedRegex(@"(?<![\w.:]|function\s+)(redis\.)?call(?=\()")]
-    private static partial Regex Call();
+    private static partial Regex CallRegex();
 }

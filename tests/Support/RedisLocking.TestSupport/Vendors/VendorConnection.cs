@@ -67,14 +67,14 @@ internal sealed partial class VendorConnection(
         if (isRejection && _errors.TryDequeue(out var error))
             return $"-{error}\r\n";
 
-        reply = Hash().Replace(reply, hash => scripts.ClientHash(hash.Value));
-        return proxyPorts.Count == 0 ? reply : Port().Replace(reply, port => proxyPorts.GetValueOrDefault(port.Value, port.Value));
+        reply = HashRegex().Replace(reply, hash => scripts.GetClientHash(hash.Value));
+        return proxyPorts.Count == 0 ? reply : PortRegex().Replace(reply, port => proxyPorts.GetValueOrDefault(port.Value, port.Value));
     }
 
     [GeneratedRegex("[0-9a-f]{40}")]
-    private static partial Regex Hash();
+    private static partial Regex HashRegex();
 
     // Matches a port in MOVED, ASK, CLUSTER NODES, CLUSTER SLOTS, and CLUSTER SHARDS replies.
     [GeneratedRegex(@"(?<=127\.0\.0\.1:|127\.0\.0\.1\r\n:|\nport\r\n:)[0-9]{5}")]
-    private static partial Regex Port();
+    private static partial Regex PortRegex();
 }

@@ -72,7 +72,7 @@ public sealed class VendorRedis : IAsyncDisposable
 
         if (_cluster is not null)
             await _cluster.WaitUntilHealthyAsync();
-        await UntilReplicasFollowAsync();
+        await WaitForReplicasAsync();
     }
 
     /// <summary>
@@ -94,7 +94,7 @@ public sealed class VendorRedis : IAsyncDisposable
             (_primaries[index], _replicas[index]) = (_replicas[index], _primaries[index]);
         }
 
-        await UntilReplicasFollowAsync();
+        await WaitForReplicasAsync();
     }
 
     public async ValueTask DisposeAsync()
@@ -113,7 +113,7 @@ public sealed class VendorRedis : IAsyncDisposable
 
         _replicas.Add(await RedisServer.StartAsync(QuickSync));
         await FollowAsync(_replicas[0], _primaries[0]);
-        await UntilReplicasFollowAsync();
+        await WaitForReplicasAsync();
     }
 
     private async Task StartClusterAsync(bool withReplicas)
@@ -159,7 +159,7 @@ public sealed class VendorRedis : IAsyncDisposable
         replica.CliAsync("REPLICAOF", "127.0.0.1", primary.Port.ToString(CultureInfo.InvariantCulture));
 
     // A replica reports that it's connected shortly before its primary reports it as online.
-    private async Task UntilReplicasFollowAsync()
+    private async Task WaitForReplicasAsync()
     {
         foreach (var (primary, replica) in _primaries.Zip(_replicas))
         {

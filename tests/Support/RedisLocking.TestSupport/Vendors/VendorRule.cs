@@ -31,10 +31,10 @@ public sealed partial class VendorRule
     /// Gets a rule that runs a script on the shard of its first key, assuming the worst case of one shard per slot. SCAN and KEYS see only that
     /// shard. A key in another slot appears to be missing, and a write to it isn't visible to other shards.
     /// </summary>
-    public static VendorRule OtherSlotsAreMissingInScripts { get; } = new() { InScript = _ => ScriptWrapper.Rule("one-shard.lua", "false") };
+    public static VendorRule OtherSlotsAreMissingInScripts { get; } = new() { InScript = _ => ScriptWrapper.CreateRule("one-shard.lua", "false") };
 
     /// <summary>Gets a rule like <see cref="OtherSlotsAreMissingInScripts"/> that rejects access to keys in other slots.</summary>
-    public static VendorRule OtherSlotsAreRejectedInScripts { get; } = new() { InScript = _ => ScriptWrapper.Rule("one-shard.lua", "true") };
+    public static VendorRule OtherSlotsAreRejectedInScripts { get; } = new() { InScript = _ => ScriptWrapper.CreateRule("one-shard.lua", "true") };
 
     /// <summary>Gets a rule that limits a script to the keys in KEYS, unless it starts with <c>--!df flags=allow-undeclared-keys</c>.</summary>
     public static VendorRule DeclaredKeysOnly { get; } = new()
@@ -42,7 +42,7 @@ public sealed partial class VendorRule
         InScript = script =>
         {
             var flags = DragonflyFlags().Match(script).Groups["flags"].Value.Split(',', ';');
-            return flags.Contains("allow-undeclared-keys") ? null : ScriptWrapper.Rule("declared-keys.lua");
+            return flags.Contains("allow-undeclared-keys") ? null : ScriptWrapper.CreateRule("declared-keys.lua");
         },
     };
 
@@ -89,7 +89,7 @@ public sealed partial class VendorRule
     };
 
     private static string CreateRejectionRule(string[] commands, string error) =>
-        ScriptWrapper.Rule("refuse.lua", ScriptWrapper.ToLuaSet(commands), $"'{error}'");
+        ScriptWrapper.CreateRule("refuse.lua", ScriptWrapper.ToLuaSet(commands), $"'{error}'");
 
     // Dragonfly looks for its flags only at the start of the text (DeduceParams in src/server/script_mgr.cc).
     [GeneratedRegex(@"^\s*--!df flags=(?<flags>\S*)\s")]

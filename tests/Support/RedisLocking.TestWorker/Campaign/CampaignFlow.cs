@@ -45,9 +45,9 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
             return;
 
         await UseAsync(held, choice);
-        for (var left = choice.Exchanges; left > 0; left--)
+        for (var left = choice.ModeChanges; left > 0; left--)
         {
-            held = await ExchangeAsync(provider, held);
+            held = await ChangeModeAsync(provider, held);
             await UseAsync(held, choice);
         }
 
@@ -72,7 +72,7 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
         IReadOnlyList<LockChoicePart> parts, TimeSpan wait, Func<ValueTask<ILockLease?>> acquire, Predicate<Exception> isDocumented)
     {
         var requestedAt = EventLog.Now;
-        int[] attemptIds = [.. parts.Select(part => log.Requested(requestedAt, part, wait))];
+        int[] attemptIds = [.. parts.Select(part => log.LogRequested(requestedAt, part, wait))];
         var outcome = "refused";
         try
         {
@@ -92,7 +92,7 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
     }
 
     /// <summary>Upgrades a read lease or downgrades a write lease, and returns the lease that is held afterward.</summary>
-    private async Task<HeldLease> ExchangeAsync(WorkerProvider provider, HeldLease held)
+    private async Task<HeldLease> ChangeModeAsync(WorkerProvider provider, HeldLease held)
     {
         // The Lost token of a replaced lease is never canceled, so it no longer indicates whether the lock is held.
         held.Unwatch();

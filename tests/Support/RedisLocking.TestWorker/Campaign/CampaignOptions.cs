@@ -25,15 +25,15 @@ internal sealed record CampaignOptions(
     public static CampaignOptions Parse(string connectionString, string[] arguments) => arguments switch
     {
         [var seed, var flows, var ttl, var hold, var register, var heldOff, var acks, var inBackground, .. var trusted] => new(
-            connectionString, Number(seed), Number(flows), Milliseconds(ttl), Milliseconds(hold), register,
-            bool.Parse(heldOff), Number(acks), bool.Parse(inBackground), trusted.FirstOrDefault()),
+            connectionString, ParseInt32(seed), ParseInt32(flows), ParseMilliseconds(ttl), ParseMilliseconds(hold), register,
+            bool.Parse(heldOff), ParseInt32(acks), bool.Parse(inBackground), trusted.FirstOrDefault()),
         _ => throw new ArgumentException($"'{string.Join(' ', arguments)}' is not {Usage}.", nameof(arguments)),
     };
 
     /// <summary>Returns the requested TTL, or <see cref="Ttl"/> if a hold-off is set, because no TTL can exceed the hold-off.</summary>
     public TimeSpan LimitTtl(TimeSpan requested) => IsHeldOff ? Ttl : requested;
 
-    private static TimeSpan Milliseconds(string text) => TimeSpan.FromMilliseconds(Number(text));
+    private static TimeSpan ParseMilliseconds(string text) => TimeSpan.FromMilliseconds(ParseInt32(text));
 
-    private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
+    private static int ParseInt32(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 }

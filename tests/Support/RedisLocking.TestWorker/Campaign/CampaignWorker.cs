@@ -41,7 +41,7 @@ internal static class CampaignWorker
         }
         catch (Exception failure)
         {
-            log.Failed(failure);
+            log.LogFailure(failure);
             throw;
         }
     }

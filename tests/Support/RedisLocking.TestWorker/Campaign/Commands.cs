@@ -27,7 +27,7 @@ internal sealed class Commands(
         await Task.WhenAll(_running);
     }
 
-    private static TimeSpan Milliseconds(string text) => TimeSpan.FromMilliseconds(int.Parse(text, CultureInfo.InvariantCulture));
+    private static TimeSpan ParseMilliseconds(string text) => TimeSpan.FromMilliseconds(int.Parse(text, CultureInfo.InvariantCulture));
 
     private void Run(string line)
     {
@@ -35,7 +35,7 @@ internal sealed class Commands(
         switch (line.Split(' '))
         {
             case ["starve", var length]:
-                watch.Starve(Milliseconds(length));
+                watch.Starve(ParseMilliseconds(length));
                 break;
             case ["stay"]:
                 watch.HoldUntilLost = true;
@@ -44,7 +44,7 @@ internal sealed class Commands(
                 Probe(prefix, () => _probes.RunAsync(prefix, healed));
                 break;
             case ["close", var prefix, var delay]:
-                Probe(prefix, () => _probes.CloseUnderLoadAsync(prefix, Milliseconds(delay)));
+                Probe(prefix, () => _probes.CloseUnderLoadAsync(prefix, ParseMilliseconds(delay)));
                 break;
             case ["backlog", var prefix]:
                 Probe(prefix, () => Backlog.RunAsync(providers.Current.Locks, prefix, options.Ttl));
@@ -53,17 +53,17 @@ internal sealed class Commands(
                 Probe(prefix, () => ManyTtls.RunAsync(providers, createFlow(0), prefix, options));
                 break;
             case ["keep", var name, var mode]:
-                var choice = LockChoice.One("mutex", name, options.Ttl) with { InSession = mode == "session" };
+                var choice = LockChoice.Create("mutex", name, options.Ttl) with { InSession = mode == "session" };
                 Start(() => createFlow(0).RepeatAsync(providers.Current, choice, healed));
                 break;
             case ["replace", var delay]:
-                _running.Add(LogFailureAsync(providers.ReplaceAsync(Milliseconds(delay))));
+                _running.Add(LogFailureAsync(providers.ReplaceAsync(ParseMilliseconds(delay))));
                 break;
             case ["plug", .. var parts]:
                 application.Attach(parts);
                 break;
             case ["delay", var length]:
-                application.Delay(Milliseconds(length));
+                application.Delay(ParseMilliseconds(length));
                 break;
             case ["block"]:
                 application.Delay(Timeout.InfiniteTimeSpan);
@@ -90,7 +90,7 @@ internal sealed class Commands(
     private void Probe(string prefix, Func<Task> probe) => Start(async () =>
     {
         await LogFailureAsync(probe());
-        log.Probed(prefix);
+        log.LogProbed(prefix);
     });
 
     // Wait for any pending "replace" command, which would otherwise close the provider that the work uses.
@@ -112,7 +112,7 @@ internal sealed class Commands(
         }
         catch (Exception failure)
         {
-            log.Failed(failure);
+            log.LogFailure(failure);
         }
     }
 }

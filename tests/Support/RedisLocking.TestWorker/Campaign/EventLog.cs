@@ -13,33 +13,33 @@ internal sealed class EventLog(TextWriter output)
 
     public static long Now => TimeProvider.System.GetTimestamp();
 
-    public int Requested(long at, LockChoicePart part, TimeSpan wait)
+    public int LogRequested(long at, LockChoicePart part, TimeSpan wait)
     {
         var attemptId = Interlocked.Increment(ref _lastAttemptId);
         Write("asked", at, $"{attemptId} {part.Name} {part.Kind} {wait.TotalMilliseconds} {part.Options.MinHold?.TotalMilliseconds ?? 0}");
         return attemptId;
     }
 
-    public void Granted(long at, int attemptId, ILockLease lease) => Write("granted", at, $"{attemptId} {lease.LeaseId} {lease.FencingToken}");
+    public void LogGranted(long at, int attemptId, ILockLease lease) => Write("granted", at, $"{attemptId} {lease.LeaseId} {lease.FencingToken}");
 
     /// <summary>Logs any other event for an acquire attempt or its lease.</summary>
     public void LogEvent(string eventName, long at, int attemptId) => Write(eventName, at, $"{attemptId}");
 
-    public void Released(long at, int attemptId, string outcome) => Write("released", at, $"{attemptId} {outcome}");
+    public void LogReleased(long at, int attemptId, string outcome) => Write("released", at, $"{attemptId} {outcome}");
 
-    public void Wrote(long at, string name, FencingToken token, string outcome, long sent) => Write("wrote", at, $"{name} {token} {outcome} {sent}");
+    public void LogWrite(long at, string name, FencingToken token, string outcome, long sent) => Write("wrote", at, $"{name} {token} {outcome} {sent}");
 
     /// <summary>Logs that all probes with the specified name prefix have completed.</summary>
-    public void Probed(string prefix) => Write("probed", Now, $"{prefix}");
+    public void LogProbed(string prefix) => Write("probed", Now, $"{prefix}");
 
     /// <summary>Logs that a provider's <c>DisposeAsync</c> has completed.</summary>
-    public void Closed(long startedAt) => Write("closed", Now, $"{startedAt}");
+    public void LogClosed(long startedAt) => Write("closed", Now, $"{startedAt}");
 
     /// <summary>Logs the current resource usage of the process.</summary>
     public void LogResourceUsage() =>
         Write("figures", Now, $"{ThreadPool.ThreadCount} {Timer.ActiveCount} {GC.GetTotalMemory(forceFullCollection: false)}");
 
-    public void Failed(Exception failure) => Write("failed", Now, $"{failure.GetType().Name}: {failure.Message.ReplaceLineEndings(" ")}");
+    public void LogFailure(Exception failure) => Write("failed", Now, $"{failure.GetType().Name}: {failure.Message.ReplaceLineEndings(" ")}");
 
     private void Write(string eventName, long at, FormattableString details)
     {

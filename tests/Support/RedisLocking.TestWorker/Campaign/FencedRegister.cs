@@ -7,7 +7,7 @@ namespace RedisLocking.TestWorker.Campaign;
 /// </summary>
 internal sealed class FencedRegister(IConnectionMultiplexer connection, EventLog log)
 {
-    private const string Compare =
+    private const string WriteScript =
         """
         if tonumber(ARGV[1]) < tonumber(redis.call('GET', KEYS[1]) or '0') then
           return 0
@@ -22,7 +22,7 @@ internal sealed class FencedRegister(IConnectionMultiplexer connection, EventLog
         var outcome = "unknown";
         try
         {
-            var accepted = (long)await connection.GetDatabase().ScriptEvaluateAsync(Compare, [name], [token.Value]);
+            var accepted = (long)await connection.GetDatabase().ScriptEvaluateAsync(WriteScript, [name], [token.Value]);
             outcome = accepted == 1 ? "accepted" : "refused";
         }
         catch (Exception failure) when (failure is RedisException or TimeoutException)
@@ -30,6 +30,6 @@ internal sealed class FencedRegister(IConnectionMultiplexer connection, EventLog
             // This process was paused for longer than the client timeout, so the outcome of the write is unknown.
         }
 
-        log.Wrote(EventLog.Now, name, token, outcome, sent);
+        log.LogWrite(EventLog.Now, name, token, outcome, sent);
     }
 }

@@ -18,7 +18,7 @@ internal sealed class HeldLease
         _leases = [.. parts.Select(part => lease.Parts.FirstOrDefault(partLease => partLease.Name.ToString() == part.Name) ?? lease)];
         foreach (var (attemptId, partLease) in attemptIds.Zip(_leases))
         {
-            log.Granted(GrantedAt, attemptId, partLease);
+            log.LogGranted(GrantedAt, attemptId, partLease);
             watch.Add(attemptId, partLease.Lost);
         }
     }
@@ -98,6 +98,6 @@ internal sealed class HeldLease
 
         var at = EventLog.Now;
         foreach (var attemptId in _attemptIds)
-            _log.Released(at, attemptId, outcome);
+            _log.LogReleased(at, attemptId, outcome);
     }
 }

@@ -14,12 +14,12 @@ internal sealed record LockChoice(params IReadOnlyList<LockChoicePart> Parts)
     public bool InSession { get; init; }
 
     /// <summary>Gets the number of times that the holder tries to upgrade or downgrade its lease.</summary>
-    public int Exchanges { get; init; }
+    public int ModeChanges { get; init; }
 
     /// <summary>Gets a value indicating whether the lock belongs to <see cref="Probes"/> and is released immediately.</summary>
     public bool IsProbe { get; init; }
 
-    public static LockChoice One(string kind, string name, TimeSpan ttl) =>
+    public static LockChoice Create(string kind, string name, TimeSpan ttl) =>
         new(new LockChoicePart(name, kind, new LeaseOptions { Ttl = ttl }));
 
     /// <summary>Creates the lock on the specified provider.</summary>

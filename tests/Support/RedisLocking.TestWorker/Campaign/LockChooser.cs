@@ -12,19 +12,19 @@ internal sealed class LockChooser(Random random, CampaignOptions options)
 
     public LockChoice Next() => random.Next(100) switch
     {
-        < 7 => new(Mutexes(2, RandomOptions)),
-        var chance when chance < 47 || options.IsQuorum => new(Mutex()),
-        < 59 => new(Mutexes(1, () => DefaultOptions)) { InSession = true },
-        < 62 => new(Mutexes(2, () => DefaultOptions)) { InSession = true },
-        < 65 => new(Mutex(), ChooseNonMutex()),
-        < 69 => new(Catalog("read", WithMaxHold)),
-        < 76 => new(Catalog("read", RandomOptions())),
-        < 80 => new(Catalog("write", RandomOptions())),
-        < 88 => new(Catalog(random.Next(3) == 0 ? "write" : "read", RandomOptions(allowsMinHold: false)))
+        < 7 => new(ChooseMutexes(2, ChooseOptions)),
+        var chance when chance < 47 || options.IsQuorum => new(ChooseMutex()),
+        < 59 => new(ChooseMutexes(1, () => DefaultOptions)) { InSession = true },
+        < 62 => new(ChooseMutexes(2, () => DefaultOptions)) { InSession = true },
+        < 65 => new(ChooseMutex(), ChooseNonMutex()),
+        < 69 => new(CreateCatalogLock("read", WithMaxHold)),
+        < 76 => new(CreateCatalogLock("read", ChooseOptions())),
+        < 80 => new(CreateCatalogLock("write", ChooseOptions())),
+        < 88 => new(CreateCatalogLock(random.Next(3) == 0 ? "write" : "read", ChooseOptions(allowsMinHold: false)))
         {
-            Exchanges = random.Next(1, 4),
+            ModeChanges = random.Next(1, 4),
         },
-        _ => new(Permit()),
+        _ => new(ChoosePermit()),
     };
 
     public TimeSpan NextWait() => random.Next(10) < 4 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(random.Next(200, 3000));
@@ -39,35 +39,35 @@ internal sealed class LockChooser(Random random, CampaignOptions options)
         return new CancellationTokenSource(TimeSpan.FromMilliseconds(random.Next(1, maxMilliseconds)));
     }
 
-    private static LockChoicePart Catalog(string kind, LeaseOptions lease) => new("catalog", kind, lease);
+    private static LockChoicePart CreateCatalogLock(string kind, LeaseOptions lease) => new("catalog", kind, lease);
 
-    private LockChoicePart Permit() => new("slots", "semaphore:2", RandomOptions());
+    private LockChoicePart ChoosePermit() => new("slots", "semaphore:2", ChooseOptions());
 
     private LockChoicePart ChooseNonMutex() => random.Next(3) switch
     {
-        0 => Catalog("read", RandomOptions()),
-        1 => Catalog("write", RandomOptions()),
-        _ => Permit(),
+        0 => CreateCatalogLock("read", ChooseOptions()),
+        1 => CreateCatalogLock("write", ChooseOptions()),
+        _ => ChoosePermit(),
     };
 
-    private LockChoicePart Mutex() => random.Next(3) switch
+    private LockChoicePart ChooseMutex() => random.Next(3) switch
     {
-        0 => new("m0", "mutex", RandomOptions()),
-        1 => new("m1", "mutex", RandomOptions()),
+        0 => new("m0", "mutex", ChooseOptions()),
+        1 => new("m1", "mutex", ChooseOptions()),
         _ => new("m2", "mutex", WithMaxHold),
     };
 
-    private LockChoicePart[] Mutexes(int count, Func<LeaseOptions> lease)
+    private LockChoicePart[] ChooseMutexes(int count, Func<LeaseOptions> lease)
     {
         string[] names = ["m0", "m1", "m2"];
         random.Shuffle(names);
         return [.. names.Take(count).Select(name => new LockChoicePart(name, "mutex", lease()))];
     }
 
-    private LeaseOptions RandomOptions() => RandomOptions(allowsMinHold: true);
+    private LeaseOptions ChooseOptions() => ChooseOptions(allowsMinHold: true);
 
     // Most callers use the default options, so that they can pass a lock to each other.
-    private LeaseOptions RandomOptions(bool allowsMinHold) => random.Next(3) > 0 ? DefaultOptions : new()
+    private LeaseOptions ChooseOptions(bool allowsMinHold) => random.Next(3) > 0 ? DefaultOptions : new()
     {
         Ttl = options.Ttl - TimeSpan.FromMilliseconds(random.Next(2) == 0 ? 0 : random.Next((int)options.Ttl.TotalMilliseconds / 5)),
         Owner = random.Next(2) == 0 ? Owners[random.Next(Owners.Length)] : null,

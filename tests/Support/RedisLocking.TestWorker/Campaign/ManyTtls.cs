@@ -28,7 +28,7 @@ internal static class ManyTtls
 
     private static async Task<HeldLease?> AcquireAsync(CampaignFlow flow, WorkerProvider provider, string name, TimeSpan ttl)
     {
-        var held = await flow.AcquireAsync(provider, LockChoice.One("mutex", name, ttl), TimeSpan.Zero, CancellationToken.None);
+        var held = await flow.AcquireAsync(provider, LockChoice.Create("mutex", name, ttl), TimeSpan.Zero, CancellationToken.None);
         held?.Unwatch(); // The watch would write 20,000 lines a second.
         return held;
     }

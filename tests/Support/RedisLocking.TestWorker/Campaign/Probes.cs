@@ -76,6 +76,6 @@ internal sealed class Probes(Providers providers, Func<int, CampaignFlow> create
     private LockChoice CreateChoice(string prefix, int number)
     {
         var kind = number % 3 == 0 && !options.IsQuorum ? "write" : "mutex";
-        return LockChoice.One(kind, FormattableString.Invariant($"{prefix}{number}"), _ttl) with { IsProbe = true };
+        return LockChoice.Create(kind, FormattableString.Invariant($"{prefix}{number}"), _ttl) with { IsProbe = true };
     }
 }

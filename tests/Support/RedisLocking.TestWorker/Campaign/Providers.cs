@@ -46,7 +46,7 @@ internal sealed class Providers : IAsyncDisposable
         await Task.Delay(delay);
         var started = EventLog.Now;
         await provider.DisposeAsync();
-        _log.Closed(started);
+        _log.LogClosed(started);
     }
 
     public async ValueTask DisposeAsync()

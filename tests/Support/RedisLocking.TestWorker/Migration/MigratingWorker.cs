@@ -9,7 +9,7 @@ namespace RedisLocking.TestWorker.Migration;
 /// Acquires locks in two concurrent loops, and fails if it detects a second holder. For each input line "work", it writes "worked" after five
 /// more rounds. After any other input, it completes the current rounds and writes "ended".
 /// </summary>
-internal sealed class MigratingWorker(MigratingInstance server, IDatabase database)
+internal sealed class MigratingWorker(MigratingInstance instance, IDatabase database)
 {
     private const int Flows = 2;
     private const int RoundsPerRequest = 5;
@@ -22,9 +22,9 @@ internal sealed class MigratingWorker(MigratingInstance server, IDatabase databa
 
     public static async Task RunAsync(string connectionString, Deployment deployment)
     {
-        await using var server = await MigratingInstance.StartAsync(connectionString, deployment);
+        await using var instance = await MigratingInstance.StartAsync(connectionString, deployment);
         await using var connection = await ConnectionMultiplexer.ConnectAsync(connectionString);
-        await new MigratingWorker(server, connection.GetDatabase()).RunAsync();
+        await new MigratingWorker(instance, connection.GetDatabase()).RunAsync();
     }
 
     private async Task RunAsync()
@@ -64,7 +64,7 @@ internal sealed class MigratingWorker(MigratingInstance server, IDatabase databa
             return;
 
         var name = names.Span[0];
-        await using var handle = await server.Locks.AcquireLockAsync(name);
+        await using var handle = await instance.Locks.AcquireLockAsync(name);
         var holders = await database.StringIncrementAsync($"holders:{name}");
         if (holders != 1)
             throw new InvalidOperationException(string.Create(CultureInfo.InvariantCulture, $"'{name}' has {holders} holders."));

@@ -19,7 +19,7 @@ public sealed partial class DockerfileTests(ChartTools tools)
     public void Image_runs_the_service_as_a_non_root_user()
     {
         FinalStage.ShouldContain("USER $APP_UID");
-        Programs().ShouldAllBe(program => program == "dotnet RedisLocking.Server.dll" || program == "dotnet RedisLocking.Server.dll healthcheck");
+        GetCommands().ShouldAllBe(program => program == "dotnet RedisLocking.Server.dll" || program == "dotnet RedisLocking.Server.dll healthcheck");
         File.Exists(Path.Combine(AppContext.BaseDirectory, "RedisLocking.Server.dll")).ShouldBeTrue();
     }
 
@@ -31,11 +31,11 @@ public sealed partial class DockerfileTests(ChartTools tools)
         FinalStage.ShouldContain($"EXPOSE {ports.First()["containerPort"]}");
     }
 
-    private static IEnumerable<string> Programs() => FinalStage
-        .Select(line => Program().Match(line))
+    private static IEnumerable<string> GetCommands() => FinalStage
+        .Select(line => CommandRegex().Match(line))
         .Where(match => match.Success)
         .Select(match => string.Join(' ', match.Groups[1].Value.Split(", ").Select(part => part.Trim('"'))));
 
     [GeneratedRegex(@"(?:CMD|ENTRYPOINT) \[(.+)\]$")]
-    private static partial Regex Program();
+    private static partial Regex CommandRegex();
 }

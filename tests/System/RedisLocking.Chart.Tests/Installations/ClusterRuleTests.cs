@@ -27,9 +27,9 @@ public sealed class ClusterRuleTests(ChartTools tools)
     [Fact]
     public async Task Pods_specify_no_user_or_group_when_the_values_are_null()
     {
-        const string chosen = "podSecurityContext: { runAsUser: null, runAsGroup: null, fsGroup: null }";
+        const string nullIds = "podSecurityContext: { runAsUser: null, runAsGroup: null, fsGroup: null }";
 
-        var pods = (await tools.RenderAsync($"{{ {chosen}, redis: {{ {chosen} }} }}")).Pods.ToList();
+        var pods = (await tools.RenderAsync($"{{ {nullIds}, redis: {{ {nullIds} }} }}")).Pods.ToList();
 
         pods.Count.ShouldBe(3);
         pods.ShouldAllBe(pod => pod.Spec["securityContext"].Text("runAsUser") == null && pod.Spec["securityContext"].Text("runAsGroup") == null);
@@ -43,6 +43,6 @@ public sealed class ClusterRuleTests(ChartTools tools)
     {
         var chart = await tools.RenderAsync($"ingress: {{ enabled: true, hosts: [{{ host: one.example, path: '{path}' }}, {{ host: two.example }}] }}");
 
-        chart.GetPod("Deployment", "locks-redis-locking").Containers.Single().Variable("Service__PathBase").ShouldBe(expected);
+        chart.GetPod("Deployment", "locks-redis-locking").Containers.Single().GetVariable("Service__PathBase").ShouldBe(expected);
     }
 }

@@ -60,15 +60,15 @@ public sealed class DefaultInstallationTests(ChartTools tools)
         var pod = (await tools.RenderAsync($"drainDelaySeconds: {drain}")).GetPod("Deployment", "locks-redis-locking");
 
         pod.Spec["terminationGracePeriodSeconds"]!.GetValue<int>().ShouldBe(grace);
-        pod.Containers.Single().Variable("Service__DrainDelay").ShouldBe(TimeSpan.FromSeconds(drain).ToString("c"));
+        pod.Containers.Single().GetVariable("Service__DrainDelay").ShouldBe(TimeSpan.FromSeconds(drain).ToString("c"));
     }
 
     [Theory]
     [InlineData("replicas: 1", false)]
     [InlineData("replicas: 2", true)]
     [InlineData("{ replicas: 1, autoscaling: { enabled: true, minReplicas: 1 } }", true)]
-    public async Task Disruption_budget_is_omitted_for_a_single_pod(string values, bool budget) =>
-        (await tools.RenderAsync(values)).OfKind("PodDisruptionBudget").Any().ShouldBe(budget);
+    public async Task Disruption_budget_is_omitted_for_a_single_pod(string values, bool hasBudget) =>
+        (await tools.RenderAsync(values)).OfKind("PodDisruptionBudget").Any().ShouldBe(hasBudget);
 
     [Fact]
     public async Task In_memory_store_uses_the_Recreate_strategy() =>
@@ -90,7 +90,7 @@ public sealed class DefaultInstallationTests(ChartTools tools)
     [InlineData("a-release-whose-name-just-fits", "a-release-whose-name-just-fits-redis-locking")]
     public async Task Chart_name_is_not_appended_to_a_release_name_that_contains_it(string release, string name)
     {
-        var rendered = await tools.HelmAsync(["template", release, RepositoryFolder.Chart, "--show-only", "templates/redis/stateful-set.yaml"]);
+        var rendered = await tools.RunHelmAsync(["template", release, RepositoryFolder.Chart, "--show-only", "templates/redis/stateful-set.yaml"]);
 
         rendered.ExitCode.ShouldBe(0, rendered.Errors);
         rendered.Output.ShouldContain($"\n  name: {name}-redis\n");

@@ -25,7 +25,7 @@ public sealed class InstallationTests(ChartTools tools)
         try
         {
             await File.WriteAllTextAsync(values, Installation.All[name].Values);
-            var lint = await tools.HelmAsync(["lint", "--strict", RepositoryFolder.Chart, "--values", values]);
+            var lint = await tools.RunHelmAsync(["lint", "--strict", RepositoryFolder.Chart, "--values", values]);
             lint.ExitCode.ShouldBe(0, lint.Output + lint.Errors);
         }
         finally

@@ -24,7 +24,7 @@ public sealed partial class AlertRuleTests(ChartTools tools)
         rules.ShouldNotBeEmpty();
         foreach (var (name, rule) in rules)
         {
-            var afterMetrics = Metric().Split(rule.Text("expr")!)[1..];
+            var afterMetrics = MetricNameRegex().Split(rule.Text("expr")!)[1..];
             afterMetrics.ShouldNotBeEmpty(name);
             afterMetrics.ShouldAllBe(text => text.StartsWith("{" + expected.TrimEnd(), StringComparison.Ordinal), name);
         }
@@ -36,7 +36,7 @@ public sealed partial class AlertRuleTests(ChartTools tools)
         var page = await File.ReadAllTextAsync(Path.Combine(RepositoryFolder.Root, "docs", "operations", "monitoring.md"));
         var rules = await RenderAsync("");
 
-        Documented().Matches(page).Select(match => $"RedisLocking{match.Groups[1].Value}").ShouldBe(rules.Keys, ignoreOrder: true);
+        DocumentedAlertRegex().Matches(page).Select(match => $"RedisLocking{match.Groups[1].Value}").ShouldBe(rules.Keys, ignoreOrder: true);
         Incidents.All.Values.SelectMany(incident => incident.Alerts).Distinct().Select(name => $"RedisLocking{name}").ShouldBe(rules.Keys, ignoreOrder: true);
     }
 
@@ -56,10 +56,10 @@ public sealed partial class AlertRuleTests(ChartTools tools)
     [Fact]
     public async Task ConfigMap_rules_match_the_PrometheusRule_even_without_default_values()
     {
-        var forOperator = AlertRules.GetRuleFile(await tools.RenderAsync(Values("")));
+        var forOperator = AlertRules.GetRuleFile(await tools.RenderAsync(CreateValues("")));
 
         var file = AlertRules.GetRuleFile(
-            await tools.RenderAsync(Values("kind: ConfigMap, thresholds: null, selector: null, disabled: null, labels: null, ruleLabels: null")));
+            await tools.RenderAsync(CreateValues("kind: ConfigMap, thresholds: null, selector: null, disabled: null, labels: null, ruleLabels: null")));
 
         var json = new SerializerBuilder().JsonCompatible().Build().Serialize(new Deserializer().Deserialize<object>(file));
         JsonNode.DeepEquals(JsonNode.Parse(json), JsonNode.Parse(forOperator)).ShouldBeTrue(file);
@@ -74,13 +74,13 @@ public sealed partial class AlertRuleTests(ChartTools tools)
     public async Task Invalid_alert_values_are_rejected(string values, string expected) =>
         (await tools.TryRenderAsync(values)).Errors.ShouldContain(expected);
 
-    private static string Values(string more) => $"metrics: {{ alerts: {{ enabled: true, {more} }} }}";
+    private static string CreateValues(string alertValues) => $"metrics: {{ alerts: {{ enabled: true, {alertValues} }} }}";
 
-    private async Task<Dictionary<string, JsonNode>> RenderAsync(string more) => AlertRules.ByName(await tools.RenderAsync(Values(more)));
+    private async Task<Dictionary<string, JsonNode>> RenderAsync(string alertValues) => AlertRules.GetRulesByName(await tools.RenderAsync(CreateValues(alertValues)));
 
     [GeneratedRegex(@"redislocking_(?:leases|service)_\w+")]
-    private static partial Regex Metric();
+    private static partial Regex MetricNameRegex();
 
     [GeneratedRegex(@"^\| `RedisLocking(\w+)` \|", RegexOptions.Multiline)]
-    private static partial Regex Documented();
+    private static partial Regex DocumentedAlertRegex();
 }

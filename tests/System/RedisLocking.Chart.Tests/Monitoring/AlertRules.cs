@@ -17,6 +17,6 @@ internal static class AlertRules
         return configMap.Data["redis-locking.rules.yaml"];
     }
 
-    public static Dictionary<string, JsonNode> ByName(RenderedChart chart) =>
+    public static Dictionary<string, JsonNode> GetRulesByName(RenderedChart chart) =>
         chart.OfKind("PrometheusRule").Single().Spec!["groups"].Items().Single()["rules"].Items().ToDictionary(rule => rule.Text("alert")!);
 }

@@ -17,25 +17,25 @@ internal static partial class Dashboard
         select (panel.Text("title")!, target.Text("expr")!, target.Text("legendFormat")!);
 
     /// <summary>Returns the metrics in an expression, each with its label matchers and grouping labels.</summary>
-    public static IEnumerable<MetricReference> Read(string expression)
+    public static IEnumerable<MetricReference> GetMetricReferences(string expression)
     {
         var groupingLabels = GroupingRegex().Matches(expression)
             .SelectMany(match => match.Groups[1].Value.Split(", "))
             .Where(label => label != "le")
             .ToList();
-        return Selector().Matches(expression).Select(selector => new MetricReference(
+        return SelectorRegex().Matches(expression).Select(selector => new MetricReference(
             selector.Groups["metric"].Value,
-            Condition().Matches(selector.Groups["conditions"].Value).Select(condition => (condition.Groups[1].Value, condition.Groups[2].Value)).ToList(),
+            ConditionRegex().Matches(selector.Groups["conditions"].Value).Select(condition => (condition.Groups[1].Value, condition.Groups[2].Value)).ToList(),
             groupingLabels));
     }
 
     public static IEnumerable<string> GetLabels(string legend) => LabelRegex().Matches(legend).Select(match => match.Groups[1].Value);
 
     [GeneratedRegex("""(?<metric>[a-z_]+)\{(?<conditions>(?:[^}"]|"[^"]*")*)\}""")]
-    private static partial Regex Selector();
+    private static partial Regex SelectorRegex();
 
     [GeneratedRegex("""([a-z_]+)="([^"]*)"(?:,|$)""")]
-    private static partial Regex Condition();
+    private static partial Regex ConditionRegex();
 
     [GeneratedRegex(@"by \(([^)]+)\)")]
     private static partial Regex GroupingRegex();
@@ -45,4 +45,4 @@ internal static partial class Dashboard
 }
 
 /// <summary>Represents a metric that a query uses, with its label matchers and grouping labels.</summary>
-internal sealed record MetricReference(string Metric, IReadOnlyList<(string Label, string Value)> Conditions, IReadOnlyList<string> By);
+internal sealed record MetricReference(string Metric, IReadOnlyList<(string Label, string Value)> Conditions, IReadOnlyList<string> GroupingLabels);

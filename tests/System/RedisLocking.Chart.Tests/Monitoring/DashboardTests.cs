@@ -12,19 +12,19 @@ namespace RedisLocking.Chart.Tests.Monitoring;
 /// <summary>Tests the Grafana dashboard's queries against the metrics that a running service exports.</summary>
 public sealed class DashboardTests(ChartTools tools)
 {
-    private const string Deadlocks = "Deadlocks";
+    private const string DeadlockPanel = "Deadlocks";
 
     [Fact]
     public async Task Grafana_queries_use_only_exported_metrics_and_labels()
     {
-        var exported = new ExportedMetrics(await MeasureAsync());
+        var exported = new ExportedMetrics(await CollectMetricsAsync());
 
         Dashboard.Queries.SelectMany(query => FindMissing(query.Expression).Select(missing => $"{query.Panel}: {missing}")).Distinct().ShouldBeEmpty();
 
         // An "or" expression lists the names that one metric has in different .NET patch versions.
         IEnumerable<string> FindMissing(string expression)
         {
-            var alternatives = expression.Split(" or ").Select(item => Dashboard.Read(item).SelectMany(exported.FindMissing).ToList()).ToList();
+            var alternatives = expression.Split(" or ").Select(item => Dashboard.GetMetricReferences(item).SelectMany(exported.FindMissing).ToList()).ToList();
             return alternatives.Any(missing => missing.Count == 0) ? [] : alternatives[0];
         }
     }
@@ -33,24 +33,24 @@ public sealed class DashboardTests(ChartTools tools)
     public void Grafana_queries_filter_by_instance_and_use_grouping_labels_in_their_legends()
     {
         Dashboard.Queries.ShouldNotBeEmpty();
-        foreach (var (panel, expression, legend) in Dashboard.Queries.Where(query => query.Panel != Deadlocks))
+        foreach (var (panel, expression, legend) in Dashboard.Queries.Where(query => query.Panel != DeadlockPanel))
         {
-            var references = Dashboard.Read(expression).ToList();
+            var references = Dashboard.GetMetricReferences(expression).ToList();
             references.ShouldNotBeEmpty(panel);
             expression.Split("job=~\"$job\", instance=~\"$instance\"").Length.ShouldBe(references.Count + 1, panel);
-            if (references.Any(item => item.By.Count > 0))
-                Dashboard.GetLabels(legend).ShouldBeSubsetOf(references.SelectMany(item => item.By), panel);
+            if (references.Any(item => item.GroupingLabels.Count > 0))
+                Dashboard.GetLabels(legend).ShouldBeSubsetOf(references.SelectMany(item => item.GroupingLabels), panel);
         }
     }
 
     [Fact]
     public void Deadlock_panel_covers_all_jobs() =>
-        Dashboard.Queries.Single(query => query.Panel == Deadlocks).Expression.ShouldEndWith("(redislocking_deadlocks_total) > 0");
+        Dashboard.Queries.Single(query => query.Panel == DeadlockPanel).Expression.ShouldEndWith("(redislocking_deadlocks_total) > 0");
 
     [Fact]
     public void Grafana_variables_use_the_same_metrics_as_the_queries()
     {
-        var metrics = Dashboard.Queries.SelectMany(query => Dashboard.Read(query.Expression)).Select(reference => reference.Metric).ToHashSet();
+        var metrics = Dashboard.Queries.SelectMany(query => Dashboard.GetMetricReferences(query.Expression)).Select(reference => reference.Metric).ToHashSet();
 
         Dashboard.Json["templating"]!["list"].Items().Where(variable => variable.Text("type") == "query")
             .Select(variable => variable.Text("definition")!.Split('(', '{', ',')[1]).ShouldBeSubsetOf(metrics);
@@ -61,7 +61,7 @@ public sealed class DashboardTests(ChartTools tools)
     {
         var panels = Dashboard.Json["panels"].Items().ToList();
         panels.Select(panel => panel["id"]!.GetValue<int>()).ShouldBeUnique();
-        panels.SelectMany(panel => Cells(panel["gridPos"]!)).ShouldBeUnique();
+        panels.SelectMany(panel => GetCells(panel["gridPos"]!)).ShouldBeUnique();
     }
 
     [Fact]
@@ -70,19 +70,19 @@ public sealed class DashboardTests(ChartTools tools)
         var data = (await tools.RenderAsync("metrics: { dashboard: { enabled: true } }")).Get("ConfigMap", "locks-redis-locking-dashboard");
 
         JsonNode.DeepEquals(JsonNode.Parse(data.Data["redis-locking.json"]), Dashboard.Json).ShouldBeTrue();
-        data.OwnLabels["grafana_dashboard"].ShouldBe("1");
+        data.MetadataLabels["grafana_dashboard"].ShouldBe("1");
     }
 
-    private static IEnumerable<(int X, int Y)> Cells(JsonNode position)
+    private static IEnumerable<(int X, int Y)> GetCells(JsonNode position)
     {
-        int Number(string name) => position[name]!.GetValue<int>();
-        return from x in Enumerable.Range(Number("x"), Number("w"))
-               from y in Enumerable.Range(Number("y"), Number("h"))
+        int GetNumber(string name) => position[name]!.GetValue<int>();
+        return from x in Enumerable.Range(GetNumber("x"), GetNumber("w"))
+               from y in Enumerable.Range(GetNumber("y"), GetNumber("h"))
                select (x, y);
     }
 
     /// <summary>Makes a service acquire, reject, hand off, renew, release and throttle, and then returns its metrics.</summary>
-    private static async Task<string> MeasureAsync()
+    private static async Task<string> CollectMetricsAsync()
     {
         var metrics = LoopbackPort.Pick().ToString(CultureInfo.InvariantCulture);
         await using var redis = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--maxmemory", "100mb"] });
@@ -96,14 +96,14 @@ public sealed class DashboardTests(ChartTools tools)
         using var http = new HttpClient { BaseAddress = service.Address };
         Task<HttpResponseMessage> AcquireAsync(string name, string wait) => http.PostAsJsonAsync($"v1/locks/{name}", new { wait });
 
-        var lease = await LeaseAsync(await AcquireAsync("a", "0s"));
+        var lease = await ReadLeaseAsync(await AcquireAsync("a", "0s"));
         (await AcquireAsync("a", "0s")).StatusCode.ShouldBe(HttpStatusCode.Conflict);
         var waiter = AcquireAsync("a", "30s");
         await Eventually.BecomesTrueAsync(async () => (await http.GetFromJsonAsync<JsonObject>("v1/locks/a"))!.Text("waiters") == "1", "a request is waiting");
         (await AcquireAsync("a", "1s")).StatusCode.ShouldBe(HttpStatusCode.TooManyRequests);
         (await http.PutAsync($"v1/leases/{lease}", content: null)).StatusCode.ShouldBe(HttpStatusCode.OK);
         (await http.DeleteAsync($"v1/leases/{lease}")).StatusCode.ShouldBe(HttpStatusCode.NoContent);
-        await LeaseAsync(await waiter.WithTestTimeout());
+        await ReadLeaseAsync(await waiter.WithTestTimeout());
 
         var page = "";
         await Eventually.BecomesTrueAsync(
@@ -116,7 +116,7 @@ public sealed class DashboardTests(ChartTools tools)
         return page;
     }
 
-    private static async Task<string> LeaseAsync(HttpResponseMessage response)
+    private static async Task<string> ReadLeaseAsync(HttpResponseMessage response)
     {
         response.StatusCode.ShouldBe(HttpStatusCode.Created);
         return (await response.Content.ReadFromJsonAsync<JsonObject>())!.Text("lease")!;

@@ -8,9 +8,9 @@ internal sealed partial class ExportedMetrics(string page)
     /// <summary>The labels that Prometheus adds when it scrapes.</summary>
     private static readonly string[] ScrapeLabels = ["job", "instance"];
 
-    private readonly ILookup<string, Dictionary<string, string>> _series = Line().Matches(page).ToLookup(
+    private readonly ILookup<string, Dictionary<string, string>> _series = SampleRegex().Matches(page).ToLookup(
         line => line.Groups[1].Value,
-        line => Label().Matches(line.Groups[2].Value).ToDictionary(label => label.Groups[1].Value, label => label.Groups[2].Value));
+        line => LabelRegex().Matches(line.Groups[2].Value).ToDictionary(label => label.Groups[1].Value, label => label.Groups[2].Value));
 
     /// <summary>Describes the metrics, labels and label values that a query uses but the service doesn't export.</summary>
     public IEnumerable<string> FindMissing(MetricReference reference)
@@ -18,7 +18,7 @@ internal sealed partial class ExportedMetrics(string page)
         if (!_series.Contains(reference.Metric))
             return [$"there is no metric {reference.Metric}; there are {string.Join(", ", _series.Select(metric => metric.Key))}"];
         var allSeries = _series[reference.Metric];
-        var missing = reference.By
+        var missing = reference.GroupingLabels
             .Except(ScrapeLabels)
             .Where(label => !allSeries.Any(series => series.ContainsKey(label)))
             .Select(label => $"{reference.Metric} has no label {label}");
@@ -27,8 +27,8 @@ internal sealed partial class ExportedMetrics(string page)
     }
 
     [GeneratedRegex("""^([a-z_]+)(?:\{(.*)\})? \S+$""", RegexOptions.Multiline)]
-    private static partial Regex Line();
+    private static partial Regex SampleRegex();
 
     [GeneratedRegex("""([a-z_]+)="((?:[^"\\]|\\.)*)"(?:,|$)""")]
-    private static partial Regex Label();
+    private static partial Regex LabelRegex();
 }

@@ -14,7 +14,7 @@ public sealed class FiringTests(WatchedCluster cluster) : IClassFixture<WatchedC
     {
         var installation = await cluster.IncidentRuns[incident];
 
-        (await installation.FiredAsync()).ShouldBe(Incidents.All[incident].Alerts, ignoreOrder: true);
+        (await installation.GetFiredAlertsAsync()).ShouldBe(Incidents.All[incident].Alerts, ignoreOrder: true);
     }
 
     [Fact]
@@ -22,7 +22,7 @@ public sealed class FiringTests(WatchedCluster cluster) : IClassFixture<WatchedC
     {
         var idle = await cluster.Idle;
 
-        (await idle.FiredAsync()).ShouldBeEmpty();
+        (await idle.GetFiredAlertsAsync()).ShouldBeEmpty();
         (await cluster.Prometheus.QueryAsync($"count(count_over_time(redislocking_service_waiting{{job='{idle.Job}'}}[1h])) >= 3")).ShouldNotBeEmpty();
         (await cluster.Prometheus.QueryAsync($"{{job='{idle.Job}', __name__=~'(redislocking|http_server)_.*_(total|count)'}} > 0")).ShouldBeEmpty();
     }

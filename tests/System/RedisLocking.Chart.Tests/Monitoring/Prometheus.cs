@@ -39,13 +39,13 @@ internal sealed partial class Prometheus : IAsyncDisposable
 
     public async Task AddRulesAsync(string name, string rules)
     {
-        var faster = Minutes().Replace(
+        var shortenedRules = MinutesRegex().Replace(
             rules,
             minutes => $"{int.Parse(minutes.Groups["count"].Value, provider: null) * SecondsPerMinute}{(minutes.Value.EndsWith('m') ? "s" : "")}");
         await _reloading.WaitAsync();
         try
         {
-            await File.WriteAllTextAsync(Path.Combine(_folder, $"{name}.rules"), faster);
+            await File.WriteAllTextAsync(Path.Combine(_folder, $"{name}.rules"), shortenedRules);
             using var response = await _http.PostAsync("-/reload", content: null);
             response.IsSuccessStatusCode.ShouldBeTrue(_process!.Log);
         }
@@ -68,7 +68,7 @@ internal sealed partial class Prometheus : IAsyncDisposable
     public async Task<List<JsonNode>> QueryAsync(string expression) =>
         [.. (await GetAsync($"query?query={Uri.EscapeDataString(expression)}"))["result"].Items()];
 
-    public async Task UntilAsync(string expression)
+    public async Task WaitForSeriesAsync(string expression)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(3));
         while ((await QueryAsync(expression)).Count == 0)
@@ -96,5 +96,5 @@ internal sealed partial class Prometheus : IAsyncDisposable
     }
 
     [GeneratedRegex(@"\b(?<count>\d+)(m| \* 60)\b")]
-    private static partial Regex Minutes();
+    private static partial Regex MinutesRegex();
 }

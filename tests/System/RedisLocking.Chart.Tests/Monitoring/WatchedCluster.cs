@@ -42,7 +42,7 @@ public sealed class WatchedCluster(ChartTools tools) : IAsyncLifetime
     private static async Task<WatchedInstallation> RunIncidentAsync(WatchedInstallation installation, Incident incident)
     {
         if (incident.IsScraped)
-            await installation.UntilScrapedAsync();
+            await installation.WaitUntilScrapedAsync();
         await installation.LoadRulesAsync();
         await incident.RunAsync(installation);
         return installation;
@@ -54,7 +54,7 @@ public sealed class WatchedCluster(ChartTools tools) : IAsyncLifetime
         await idle.LoadRulesAsync();
         await idle.StartServerAsync();
         await idle.StartServerAsync();
-        await idle.UntilScrapedAsync();
+        await idle.WaitUntilScrapedAsync();
         for (var replaced = 0; replaced < 2; replaced++)
         {
             await idle.StartServerAsync();

@@ -24,7 +24,7 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
     /// <summary>Gets the name of the metrics Service, which is the value of the <c>job</c> label.</summary>
     public string Job => chart.OfKind("Service").Single(service => service.Name.EndsWith("-metrics", StringComparison.Ordinal)).Name;
 
-    private string Alerts => $"alertstate='firing', installation='{release}-redis-locking'";
+    private string FiringSelector => $"alertstate='firing', installation='{release}-redis-locking'";
 
     private IReadOnlyDictionary<string, string> Keys => chart.OfKind("Secret").Single(secret => secret.Data.ContainsKey("keys.json")).Data;
 
@@ -42,7 +42,7 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
 
     public Task LoadRulesAsync() => prometheus.AddRulesAsync(release, AlertRules.GetRuleFile(chart));
 
-    public void Scrape() => prometheus.SetTargets(Job, _pods.Select(pod => pod.MetricsPort));
+    public void UpdateScrapeTargets() => prometheus.SetTargets(Job, _pods.Select(pod => pod.MetricsPort));
 
     /// <summary>Starts a service instance and waits until it's ready. As in a cluster, scraping can start before that.</summary>
     public async Task StartServerAsync(bool isScraped = true)
@@ -63,7 +63,7 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
             ]);
         _pods.Add(new Pod(process, port, metricsPort));
         if (isScraped)
-            Scrape();
+            UpdateScrapeTargets();
         await Eventually.BecomesTrueAsync(
             () => process.HasExited || process.Log.Contains("Application started", StringComparison.Ordinal),
             "the server has started",
@@ -81,7 +81,7 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
         await Eventually.BecomesTrueAsync(() => process.HasExited, "the server has stopped");
         await process.DisposeAsync();
         _pods.RemoveAt(0);
-        Scrape();
+        UpdateScrapeTargets();
     }
 
     public async Task<(HttpStatusCode Status, string? Location)> SendAsync(
@@ -96,17 +96,17 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
         return (response.StatusCode, response.Headers.Location?.OriginalString);
     }
 
-    public Task UntilLoggedAsync(string text) =>
+    public Task WaitUntilLoggedAsync(string text) =>
         Eventually.BecomesTrueAsync(() => _pods.Exists(pod => pod.Process.Log.Contains(text, StringComparison.Ordinal)), $"a server has logged '{text}'");
 
-    public Task UntilScrapedAsync() => prometheus.UntilAsync($"count(redislocking_service_redis_up{{job='{Job}'}}) == {_pods.Count}");
+    public Task WaitUntilScrapedAsync() => prometheus.WaitForSeriesAsync($"count(redislocking_service_redis_up{{job='{Job}'}}) == {_pods.Count}");
 
     /// <summary>Waits until an alert fires, and returns its summary.</summary>
     /// <param name="alert">The alert name, without the <c>RedisLocking</c> prefix.</param>
     /// <param name="reason">The value of the loss reason label, or an empty string if the alert has none.</param>
-    public async Task<string> UntilFiringAsync(string alert, string reason = "")
+    public async Task<string> WaitUntilFiringAsync(string alert, string reason = "")
     {
-        await prometheus.UntilAsync($"ALERTS{{{Alerts}, alertname='RedisLocking{alert}', redislocking_reason='{reason}'}}");
+        await prometheus.WaitForSeriesAsync($"ALERTS{{{FiringSelector}, alertname='RedisLocking{alert}', redislocking_reason='{reason}'}}");
         return (await prometheus.GetAsync("alerts"))["alerts"].Items().Single(IsMatch)["annotations"].Text("summary")!;
 
         bool IsMatch(JsonNode candidate)
@@ -118,11 +118,11 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
         }
     }
 
-    public Task UntilResolvedAsync(string alert) => prometheus.UntilAsync($"absent(ALERTS{{{Alerts}, alertname='RedisLocking{alert}'}})");
+    public Task WaitUntilResolvedAsync(string alert) => prometheus.WaitForSeriesAsync($"absent(ALERTS{{{FiringSelector}, alertname='RedisLocking{alert}'}})");
 
     /// <summary>Returns the names of all alerts that have fired, without the <c>RedisLocking</c> prefix.</summary>
-    public async Task<IEnumerable<string>> FiredAsync() =>
-        (await prometheus.QueryAsync($"count by (alertname) (count_over_time(ALERTS{{{Alerts}}}[1h]))"))
+    public async Task<IEnumerable<string>> GetFiredAlertsAsync() =>
+        (await prometheus.QueryAsync($"count by (alertname) (count_over_time(ALERTS{{{FiringSelector}}}[1h]))"))
             .Select(series => series["metric"].Text("alertname")!["RedisLocking".Length..]);
 
     public async ValueTask DisposeAsync()

@@ -59,7 +59,7 @@ public sealed class StartScriptTests(ChartTools tools) : IDisposable
         var command = container.Json["command"].Items().Select(part => part.ToString().Replace("/etc/redis/", $"{_folder}/")).ToList();
         var start = new ProcessStartInfo(Path.Combine(tools.Image.Folder, command[0]), command[1..]) { RedirectStandardOutput = true };
         start.Environment["PATH"] = tools.Image.Folder;
-        start.Environment[Variable(container)] = password;
+        start.Environment[GetPasswordVariable(container)] = password;
         return Process.Start(start)!;
     }
 
@@ -68,11 +68,11 @@ public sealed class StartScriptTests(ChartTools tools) : IDisposable
         var probe = container.Json["readinessProbe"]!["exec"]!["command"].Items()
             .Select(part => part.ToString().Replace("redis-cli", $"redis-cli -s {Socket}"))
             .ToList();
-        return (await tools.Image.RunAsync(probe, new Dictionary<string, string> { [Variable(container)] = password })).ExitCode == 0;
+        return (await tools.Image.RunAsync(probe, new Dictionary<string, string> { [GetPasswordVariable(container)] = password })).ExitCode == 0;
     }
 
     private async Task<string> RunCliAsync(string password, params string[] command) =>
         (await Command.RunAsync("redis-cli", ["-s", Socket, .. command], new Dictionary<string, string> { ["REDISCLI_AUTH"] = password })).Output;
 
-    private static string Variable(Container container) => container.Environment.Single().Text("name")!;
+    private static string GetPasswordVariable(Container container) => container.Environment.Single().Text("name")!;
 }

@@ -12,7 +12,7 @@ internal sealed record KubeObject(JsonObject Json)
 
     public JsonNode? Spec => Json["spec"];
 
-    public IReadOnlyDictionary<string, string> OwnLabels => Labels.Read(Json["metadata"]!["labels"]);
+    public IReadOnlyDictionary<string, string> MetadataLabels => Labels.Read(Json["metadata"]!["labels"]);
 
     /// <summary>Gets the decoded data of a Secret or ConfigMap.</summary>
     public IReadOnlyDictionary<string, string> Data => Labels.Read(Json["data"])

@@ -48,7 +48,7 @@ internal sealed record Container(PodTemplate Pod, JsonNode Json)
 
     public IEnumerable<JsonNode> Mounts => Json["volumeMounts"].Items();
 
-    public string? Variable(string name) => Environment.SingleOrDefault(variable => variable.Text("name") == name).Text("value");
+    public string? GetVariable(string name) => Environment.SingleOrDefault(variable => variable.Text("name") == name).Text("value");
 
     public override string ToString() => $"{Name} in {Pod}";
 }

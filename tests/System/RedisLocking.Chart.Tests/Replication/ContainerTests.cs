@@ -15,13 +15,13 @@ public sealed class ContainerTests(ChartTools tools) : RunningChart(tools)
         Pods[1].HasNamespaces = true;
         await Pods[1].StartAsync(Replicated, text => DisableFailover(ShortenHairpinInterval(text)));
         await Pods[2].StartAsync(Replicated, DisableFailover);
-        await UntilLoggedAsync(Pods[1].Redis, "Ready to accept connections");
+        await WaitUntilLoggedAsync(Pods[1].Redis, "Ready to accept connections");
         await Pods[0].StartAsync(Replicated, DisableFailover);
-        await UntilReadyAsync(Pods);
+        await WaitUntilReadyAsync(Pods);
 
         // The only child is the script's background process. Redis briefly forks another child when it rewrites its append-only file.
-        var redis = (await ChildrenAsync($"{Pods[1].Redis.Id}", "pid")).Single();
-        await UntilAsync(async () => await ChildrenAsync(redis, "state") is [not "Z"], "Redis has one child, which isn't a zombie");
+        var redis = (await GetChildrenAsync($"{Pods[1].Redis.Id}", "pid")).Single();
+        await WaitUntilAsync(async () => await GetChildrenAsync(redis, "state") is [not "Z"], "Redis has one child, which isn't a zombie");
         Pods[1].Redis.Log.ShouldNotContain("unmatched pid");
         Pods[1].Redis.Log.ShouldNotContain(HairpinWarning);
     }
@@ -37,9 +37,9 @@ public sealed class ContainerTests(ChartTools tools) : RunningChart(tools)
         await Pods[2].StartAsync(Replicated, DisableFailover);
         await Pods[1].StartAsync(Replicated, text => DisableFailover(ShortenHairpinInterval(text)).Replace(Pods[1].Address, OwnService));
 
-        await UntilLoggedAsync(Pods[1].Redis, "Ready to accept connections");
+        await WaitUntilLoggedAsync(Pods[1].Redis, "Ready to accept connections");
         await Pods[0].StartAsync(Replicated, DisableFailover);
-        await UntilLoggedAsync(Pods[1].Redis, $"{HairpinWarning} at {OwnService}");
+        await WaitUntilLoggedAsync(Pods[1].Redis, $"{HairpinWarning} at {OwnService}");
     }
 
     private static string ShortenHairpinInterval(string text) => text.Replace("hairpin_interval=30", "hairpin_interval=0.2");
@@ -47,6 +47,6 @@ public sealed class ContainerTests(ChartTools tools) : RunningChart(tools)
     // The Sentinels must not fail over while pod 0 hasn't started.
     private static string DisableFailover(string text) => text.Replace("down-after-milliseconds locks 5000", "down-after-milliseconds locks 600000");
 
-    private static async Task<string[]> ChildrenAsync(string parent, string field) =>
+    private static async Task<string[]> GetChildrenAsync(string parent, string field) =>
         (await Command.RunAsync("ps", ["--ppid", parent, "-o", $"{field}="])).Output.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
 }

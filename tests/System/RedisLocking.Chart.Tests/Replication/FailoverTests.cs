@@ -10,7 +10,7 @@ public sealed class FailoverTests(ChartTools tools) : RunningChart(tools)
     public async Task Primary_killed_under_load_loses_no_lease_and_rejoins_as_a_replica()
     {
         await InstallAsync();
-        for (var grant = 0; grant < 20; grant++)
+        for (var count = 0; count < 20; count++)
             await Client.AcquireAsync();
 
         var killing = Task.Run(Pods[0].KillAsync);
@@ -21,7 +21,7 @@ public sealed class FailoverTests(ChartTools tools) : RunningChart(tools)
         await Client.ShouldHaveLostNothingAsync();
         await Pods[0].StartAsync(Replicated);
         await ShouldStartAsReplicaAsync(Pods[0]);
-        await UntilReadyAsync(Pods);
+        await WaitUntilReadyAsync(Pods);
         await Client.ShouldHaveLostNothingAsync();
     }
 
@@ -40,6 +40,6 @@ public sealed class FailoverTests(ChartTools tools) : RunningChart(tools)
         await Pods[behind].RunCliAsync("config", "set", "masterauth", RedisPod.Password);
 
         await Client.ShouldHaveLostNothingAsync();
-        (await Pods[current].ReportsAsync("role:master")).ShouldBeTrue();
+        (await Pods[current].HasReplicationInfoAsync("role:master")).ShouldBeTrue();
     }
 }

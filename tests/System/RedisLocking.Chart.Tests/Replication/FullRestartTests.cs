@@ -11,19 +11,19 @@ public sealed class FullRestartTests(ChartTools tools) : RunningChart(tools)
         await InstallAsync();
         await Pods[0].KillAsync();
         await Client.StoreAndAcquireAsync();
-        var isPod1Primary = await Pods[1].ReportsAsync("role:master");
+        var isPod1Primary = await Pods[1].HasReplicationInfoAsync("role:master");
         var primary = isPod1Primary ? Pods[1] : Pods[2];
         foreach (var pod in Pods.Skip(1))
-            await UntilLoggedAsync(pod.Sentinel, "+switch-master");
+            await WaitUntilLoggedAsync(pod.Sentinel, "+switch-master");
         await KillPodsAsync();
         Network.Addresses = [Network.Addresses[1], Network.Addresses[2], Network.Addresses[0]];
 
         await Pods[0].StartAsync(Replicated);
-        await UntilLoggedAsync(Pods[0].Redis, "Waiting for two Sentinels");
+        await WaitUntilLoggedAsync(Pods[0].Redis, "Waiting for two Sentinels");
         await StartPodsAsync();
 
-        await UntilReadyAsync(Pods);
-        (await primary.ReportsAsync("role:master")).ShouldBeTrue();
+        await WaitUntilReadyAsync(Pods);
+        (await primary.HasReplicationInfoAsync("role:master")).ShouldBeTrue();
         await Client.ShouldHaveLostNothingAsync();
     }
 
@@ -32,14 +32,14 @@ public sealed class FullRestartTests(ChartTools tools) : RunningChart(tools)
     {
         await InstallAsync();
         (await Pods[0].RunCliAsync("set", "last", "1")).ShouldBe("OK\n");
-        await UntilAsync(async () => await Pods[2].RunCliAsync("get", "last") == "1\n", "pod 2 has replicated the last write");
+        await WaitUntilAsync(async () => await Pods[2].RunCliAsync("get", "last") == "1\n", "pod 2 has replicated the last write");
         await KillPodsAsync();
         Directory.Delete(Pods[0].Volume, recursive: true);
 
         await StartPodsAsync();
 
-        await UntilLoggedAsync(Pods[0].Redis, "redis-cli config set replica-priority 100");
-        await UntilAsync(
+        await WaitUntilLoggedAsync(Pods[0].Redis, "redis-cli config set replica-priority 100");
+        await WaitUntilAsync(
             () => Task.FromResult(Pods.Any(pod => pod.Sentinel.Log.Contains("-failover-abort-no-good-slave", StringComparison.Ordinal))),
             "no replica is promoted");
         (await Pods[0].IsReadyAsync()).ShouldBeFalse();

@@ -16,7 +16,7 @@ internal sealed partial class LoopbackNetwork
     public IReadOnlyList<string> Addresses { get; set; } = ["127.0.0.10", "127.0.0.11", "127.0.0.12"];
 
     /// <summary>Gets a script that resolves the Service names in place of <c>getent hosts</c>.</summary>
-    public string Getent => $"""
+    public string GetentScript => $"""
         #!/bin/sh
         case $2 in
         {string.Join('\n', Addresses.Select((address, index) => $"{Name}-node-{index}) echo \"{address}      $2\" ;;"))}
@@ -24,7 +24,7 @@ internal sealed partial class LoopbackNetwork
         esac
         """;
 
-    public string WithPorts(string text) => Port().Replace(text, port => $"{(port.Value == "6379" ? RedisPort : SentinelPort)}");
+    public string ReplacePorts(string text) => PortRegex().Replace(text, port => $"{(port.Value == "6379" ? RedisPort : SentinelPort)}");
 
     /// <summary>Replaces the names and ports in a connection string.</summary>
     public string Resolve(string text)
@@ -32,9 +32,9 @@ internal sealed partial class LoopbackNetwork
         foreach (var (index, address) in Addresses.Index())
             text = text.Replace($"{Name}-node-{index}:", $"{address}:");
 
-        return WithPorts(text.Replace($"{Name}:", $"{Addresses[0]}:"));
+        return ReplacePorts(text.Replace($"{Name}:", $"{Addresses[0]}:"));
     }
 
     [GeneratedRegex(@"\b2?6379\b")]
-    private static partial Regex Port();
+    private static partial Regex PortRegex();
 }

@@ -15,7 +15,7 @@ public sealed class PartitionTests(ChartTools tools) : RunningChart(tools)
         Pods[2].Pause();
 
         (await Client.TryAcquireAsync()).ShouldBe(HttpStatusCode.ServiceUnavailable);
-        await UntilAsync(async () => await Client.TryRenewAsync() == HttpStatusCode.ServiceUnavailable, "renewals are rejected");
+        await WaitUntilAsync(async () => await Client.TryRenewAsync() == HttpStatusCode.ServiceUnavailable, "renewals are rejected");
         Pods[1].Resume();
         Pods[2].Resume();
         await Client.ShouldHaveLostNothingAsync();
@@ -31,7 +31,7 @@ public sealed class PartitionTests(ChartTools tools) : RunningChart(tools)
         Pods[0].Resume();
 
         await Client.StoreAndAcquireAsync();
-        await UntilReplicaAsync(Pods[0]);
+        await WaitUntilReplicaAsync(Pods[0]);
         await Client.ShouldHaveLostNothingAsync();
     }
 }

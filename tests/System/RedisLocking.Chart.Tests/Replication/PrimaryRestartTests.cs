@@ -46,6 +46,6 @@ public sealed class PrimaryRestartTests(ChartTools tools) : RunningChart(tools)
 
         await Client.ShouldHaveLostNothingAsync();
         Pods[0].Redis.Log.ShouldContain("Waiting for the Sentinels to promote a replica.");
-        (await Pods[0].ReportsAsync("role:master")).ShouldBeTrue();
+        (await Pods[0].HasReplicationInfoAsync("role:master")).ShouldBeTrue();
     }
 }

@@ -9,7 +9,7 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
 {
     public const string Password = @"with a \ and a $dollar # and ' too";
 
-    private static readonly string[] AsFirstProcess = ["unshare", "--pid", "--fork", "--kill-child"];
+    private static readonly string[] PidNamespaceCommand = ["unshare", "--pid", "--fork", "--kill-child"];
 
     private readonly Dictionary<string, (Container Container, ServerProcess Process)> _running = [];
 
@@ -41,9 +41,9 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
         {
             var edited = edit?.Invoke(text) ?? text;
             var bindDirective = name.EndsWith(".conf", StringComparison.Ordinal) ? $"\nbind {Address}\n" : "";
-            await File.WriteAllTextAsync(Path.Combine(Files, name), Localize(edited) + bindDirective);
+            await File.WriteAllTextAsync(Path.Combine(Files, name), ReplacePathsAndAddresses(edited) + bindDirective);
         }
-        await File.WriteAllTextAsync(Path.Combine(Files, "getent.sh"), edit?.Invoke(network.Getent) ?? network.Getent);
+        await File.WriteAllTextAsync(Path.Combine(Files, "getent.sh"), edit?.Invoke(network.GetentScript) ?? network.GetentScript);
         (await Command.RunAsync("install", [Path.Combine(Files, "getent.sh"), Path.Combine(Files, "getent")])).ExitCode.ShouldBe(0);
 
         foreach (var container in chart.GetPod("StatefulSet", LoopbackNetwork.Name).Containers)
@@ -53,10 +53,10 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
             _running[container.Name] = (container, ServerProcess.Start(
                 Directory.CreateDirectory(Path.Combine(folder, container.Name)).FullName,
                 [
-                    .. HasNamespaces ? AsFirstProcess : [],
+                    .. HasNamespaces ? PidNamespaceCommand : [],
                     "env", $"HOSTNAME={LoopbackNetwork.Name}-{ordinal}", $"PATH={Files}:{image.Folder}",
                     $"{container.Environment.Single().Text("name")}={Password}",
-                    .. container.Json["command"].Items().Select(part => Localize(part.ToString())),
+                    .. container.Json["command"].Items().Select(part => ReplacePathsAndAddresses(part.ToString())),
                 ]));
         }
     }
@@ -89,7 +89,7 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
         foreach (var (container, _) in _running.Values)
         {
             var probe = container.Json["readinessProbe"]!["exec"]!["command"].Items()
-                .Select(part => network.WithPorts(part.ToString().Replace("redis-cli", $"redis-cli -h {Address} -p 6379"))).ToList();
+                .Select(part => network.ReplacePorts(part.ToString().Replace("redis-cli", $"redis-cli -h {Address} -p 6379"))).ToList();
             var result = await RunAsync(probe[0], probe[1..]);
             if (result.ExitCode != 0)
                 return false;
@@ -97,7 +97,7 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
         return true;
     }
 
-    public async Task<bool> ReportsAsync(string line) =>
+    public async Task<bool> HasReplicationInfoAsync(string line) =>
         (await RunCliAsync("info", "replication")).Contains($"\n{line}\r", StringComparison.Ordinal);
 
     public async Task<string> RunCliAsync(params string[] command) =>
@@ -115,6 +115,6 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
     private Task<CommandResult> RunAsync(string program, IEnumerable<string> arguments) =>
         image.RunAsync([program, .. arguments], new Dictionary<string, string> { ["REDISCLI_AUTH"] = Password });
 
-    private string Localize(string text) => network.WithPorts(text)
+    private string ReplacePathsAndAddresses(string text) => network.ReplacePorts(text)
         .Replace("127.0.0.1", Address).Replace("/data", Volume).Replace("/etc/redis", Files).Replace("/run/redis", Path.Combine(folder, "memory"));
 }

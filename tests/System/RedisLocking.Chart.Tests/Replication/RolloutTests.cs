@@ -15,7 +15,7 @@ public sealed class RolloutTests(ChartTools tools) : RunningChart(tools)
 
         await Pods[1].StartAsync(Replicated);
         await Pods[2].StartAsync(Replicated);
-        await UntilReadyAsync(Pods);
+        await WaitUntilReadyAsync(Pods);
         await Client.StoreAndAcquireAsync();
         await StartServiceAsync(Replicated);
         await Client.StoreAndAcquireAsync();
@@ -27,22 +27,22 @@ public sealed class RolloutTests(ChartTools tools) : RunningChart(tools)
 
         await Pods[0].StopAsync();
         await Pods[0].StartAsync(single);
-        await UntilLoggedAsync(Pods[0].Redis, "This volume belongs to a replicated Redis");
+        await WaitUntilLoggedAsync(Pods[0].Redis, "This volume belongs to a replicated Redis");
         (await Pods[0].RunCliAsync("ping")).ShouldBeEmpty();
         File.Delete(Path.Combine(Pods[0].Volume, "sentinel.conf"));
-        await UntilAsync(() => Pods[0].ReportsAsync("role:master"), "the single Redis starts");
+        await WaitUntilAsync(() => Pods[0].HasReplicationInfoAsync("role:master"), "the single Redis starts");
     }
 
     [Fact]
     public async Task Fourth_Redis_pod_fails_to_start()
     {
-        await using var fourth = NewPod(3);
+        await using var fourth = CreatePod(3);
 
         await fourth.StartAsync(Replicated);
 
         foreach (var process in new[] { fourth.Redis, fourth.Sentinel })
         {
-            await UntilAsync(() => Task.FromResult(process.HasExited), "the container has exited");
+            await WaitUntilAsync(() => Task.FromResult(process.HasExited), "the container has exited");
             process.Log.ShouldContain("scale its StatefulSet back to 3");
         }
     }

@@ -19,7 +19,7 @@ public abstract class RunningChart : IAsyncLifetime
     private protected RunningChart(ChartTools tools)
     {
         _tools = tools;
-        Pods = [.. Enumerable.Range(0, 3).Select(NewPod)];
+        Pods = [.. Enumerable.Range(0, 3).Select(CreatePod)];
     }
 
     private protected LoopbackNetwork Network { get; } = new();
@@ -44,7 +44,7 @@ public abstract class RunningChart : IAsyncLifetime
         GC.SuppressFinalize(this);
     }
 
-    private protected static Task UntilAsync(Func<Task<bool>> condition, string expectation) => Eventually.BecomesTrueAsync(
+    private protected static Task WaitUntilAsync(Func<Task<bool>> condition, string expectation) => Eventually.BecomesTrueAsync(
         async () =>
         {
             // Each check starts a process, so poll slowly.
@@ -54,26 +54,26 @@ public abstract class RunningChart : IAsyncLifetime
         expectation,
         WaitTimeout);
 
-    private protected static Task UntilLoggedAsync(ServerProcess process, string text) =>
-        UntilAsync(() => Task.FromResult(process.Log.Contains(text, StringComparison.Ordinal)), $"the log contains '{text}'");
+    private protected static Task WaitUntilLoggedAsync(ServerProcess process, string text) =>
+        WaitUntilAsync(() => Task.FromResult(process.Log.Contains(text, StringComparison.Ordinal)), $"the log contains '{text}'");
 
-    private protected static Task UntilReadyAsync(params IEnumerable<RedisPod> pods) => Task.WhenAll(pods.Select(pod => UntilAsync(
-        async () => await pod.IsReadyAsync() && !await pod.ReportsAsync("slave_priority:0"),
+    private protected static Task WaitUntilReadyAsync(params IEnumerable<RedisPod> pods) => Task.WhenAll(pods.Select(pod => WaitUntilAsync(
+        async () => await pod.IsReadyAsync() && !await pod.HasReplicationInfoAsync("slave_priority:0"),
         $"the pod at {pod.Address} is ready and can be promoted")));
 
-    private protected static Task UntilReplicaAsync(RedisPod pod) =>
-        UntilAsync(() => pod.ReportsAsync("master_link_status:up"), $"the pod at {pod.Address} is a replica");
+    private protected static Task WaitUntilReplicaAsync(RedisPod pod) =>
+        WaitUntilAsync(() => pod.HasReplicationInfoAsync("master_link_status:up"), $"the pod at {pod.Address} is a replica");
 
     private protected static async Task ShouldStartAsReplicaAsync(RedisPod pod)
     {
-        await UntilLoggedAsync(pod.Redis, "Ready to accept connections");
+        await WaitUntilLoggedAsync(pod.Redis, "Ready to accept connections");
 
         // Each log line has the role after the process ID: M for a primary, and S for a replica.
         pod.Redis.Log.ShouldMatch(@"\d:S .* Ready to accept connections");
-        await UntilReplicaAsync(pod);
+        await WaitUntilReplicaAsync(pod);
     }
 
-    private protected RedisPod NewPod(int ordinal) => new(ordinal, Path.Combine(_folder, $"pod-{ordinal}"), Network, _tools.Image);
+    private protected RedisPod CreatePod(int ordinal) => new(ordinal, Path.Combine(_folder, $"pod-{ordinal}"), Network, _tools.Image);
 
     private protected Task<RenderedChart> RenderAsync(bool isReplicated) => _tools.RenderAsync($$"""
         redis: { replication: { enabled: {{(isReplicated ? "true" : "false")}} }, auth: { existingSecret: redis } }
@@ -91,11 +91,11 @@ public abstract class RunningChart : IAsyncLifetime
             .Single(line => line.StartsWith($"sentinel {DownAfter} ", StringComparison.Ordinal));
         await StartPodsAsync(text => text.Replace(setting, $"sentinel {DownAfter} locks 600000"));
         await StartServiceAsync(Replicated);
-        await UntilReadyAsync(Pods);
+        await WaitUntilReadyAsync(Pods);
         await Client.StoreAndAcquireAsync();
         foreach (var pod in Pods)
             (await pod.RunSentinelCliAsync("set", "locks", DownAfter, setting.Split(' ')[^1])).Trim().ShouldBe("OK");
-        (await Pods[0].ReportsAsync("role:master")).ShouldBeTrue();
+        (await Pods[0].HasReplicationInfoAsync("role:master")).ShouldBeTrue();
     }
 
     private protected Task StartPodsAsync(Func<string, string>? edit = null) => Task.WhenAll(Pods.Select(pod => pod.StartAsync(Replicated, edit)));

@@ -15,9 +15,9 @@ internal static partial class EnvironmentRules
         {
             var name = variable.Text("name")!;
             var value = variable.Text("value") ?? "";
-            foreach (var expanded in Expansion().Matches(value).Select(match => match.Groups[1].Value).Where(expanded => !defined.Contains(expanded)))
+            foreach (var expanded in ExpansionRegex().Matches(value).Select(match => match.Groups[1].Value).Where(expanded => !defined.Contains(expanded)))
                 yield return $"{name} of {container} expands {expanded}, which is not set above it";
-            if (PlainPassword().IsMatch(value))
+            if (PlainPasswordRegex().IsMatch(value))
                 yield return $"{name} of {container} holds a password";
             if (!defined.Add(name))
                 yield return $"{name} of {container} is set twice";
@@ -25,8 +25,8 @@ internal static partial class EnvironmentRules
     }
 
     [GeneratedRegex(@"\$\(([A-Za-z0-9_]+)\)")]
-    private static partial Regex Expansion();
+    private static partial Regex ExpansionRegex();
 
     [GeneratedRegex(@"password=(?!\$\()", RegexOptions.IgnoreCase)]
-    private static partial Regex PlainPassword();
+    private static partial Regex PlainPasswordRegex();
 }

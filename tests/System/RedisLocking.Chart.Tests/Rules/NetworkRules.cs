@@ -9,7 +9,7 @@ namespace RedisLocking.Chart.Tests.Rules;
 internal static class NetworkRules
 {
     // This label distinguishes the aliases when a parent chart includes this chart multiple times.
-    private const string Installation = "app.kubernetes.io/name";
+    private const string InstallationLabel = "app.kubernetes.io/name";
 
     public static IEnumerable<string> Find(RenderedChart chart)
     {
@@ -32,7 +32,7 @@ internal static class NetworkRules
         {
             var servers = chart.OfKind("Deployment")
                 .Select(set => PodTemplate.From(set)!)
-                .Where(server => server.Labels[Installation] == redis.Labels[Installation]);
+                .Where(server => server.Labels[InstallationLabel] == redis.Labels[InstallationLabel]);
             foreach (var server in redis.LabelsOfEachPod.Count() > 1 ? servers.Append(redis) : servers)
             {
                 if (!Allows(policies, server, "egress", "to", redis, redis))
@@ -46,10 +46,10 @@ internal static class NetworkRules
     private static bool AppliesTo(KubeObject policy, PodTemplate pod) => Labels.Match(Labels.Read(policy.Spec!["podSelector"]!["matchLabels"]), pod.Labels);
 
     private static bool Allows(
-        IEnumerable<KubeObject> policies, PodTemplate subject, string direction, string end, PodTemplate peer, PodTemplate listener) =>
+        IEnumerable<KubeObject> policies, PodTemplate subject, string direction, string peersKey, PodTemplate peer, PodTemplate listener) =>
         policies.Where(policy => AppliesTo(policy, subject))
             .SelectMany(policy => policy.Spec![direction].Items())
-            .Any(rule => OpensAllPorts(rule, listener) && rule[end].Items().Any(candidate => Selects(candidate, peer)));
+            .Any(rule => OpensAllPorts(rule, listener) && rule[peersKey].Items().Any(candidate => Selects(candidate, peer)));
 
     private static bool OpensAllPorts(JsonNode rule, PodTemplate listener) =>
         listener.Containers.SelectMany(container => container.Ports)

@@ -8,20 +8,20 @@ namespace RedisLocking.Chart.Tests.Rules;
 internal static class SecretRules
 {
     public static IEnumerable<string> Find(RenderedChart chart, IReadOnlyCollection<string> existing) =>
-        [.. Missing(chart, existing), .. Unused(chart, existing), .. Leaked(chart)];
+        [.. FindMissing(chart, existing), .. FindUnused(chart, existing), .. FindLeaked(chart)];
 
-    private static IEnumerable<string> Missing(RenderedChart chart, IReadOnlyCollection<string> existing)
+    private static IEnumerable<string> FindMissing(RenderedChart chart, IReadOnlyCollection<string> existing)
     {
         var available = chart.OfKind("Secret").SelectMany(secret => secret.Data.Keys.Select(key => $"{secret.Name}/{key}")).Concat(existing).ToHashSet();
-        return References(chart).Where(reference => !available.Contains(reference.Key))
+        return GetReferences(chart).Where(reference => !available.Contains(reference.Key))
             .Select(reference => $"{reference.Pod} refers to the Secret key {reference.Key}, which does not exist");
     }
 
     /// <summary>Reports Secret keys that the values specify but no pod uses.</summary>
-    private static IEnumerable<string> Unused(RenderedChart chart, IReadOnlyCollection<string> existing) =>
-        existing.Except(References(chart).Select(reference => reference.Key)).Select(key => $"no pod uses {key}, which the values specify");
+    private static IEnumerable<string> FindUnused(RenderedChart chart, IReadOnlyCollection<string> existing) =>
+        existing.Except(GetReferences(chart).Select(reference => reference.Key)).Select(key => $"no pod uses {key}, which the values specify");
 
-    private static IEnumerable<string> Leaked(RenderedChart chart) =>
+    private static IEnumerable<string> FindLeaked(RenderedChart chart) =>
         from secret in chart.OfKind("Secret")
         from entry in secret.Data
         from other in chart.Objects
@@ -31,7 +31,7 @@ internal static class SecretRules
             || text.Contains(Convert.ToBase64String(Encoding.UTF8.GetBytes(entry.Value)), StringComparison.Ordinal)
         select $"{other} exposes {entry.Key} of {secret}";
 
-    private static IEnumerable<(PodTemplate Pod, string Key)> References(RenderedChart chart)
+    private static IEnumerable<(PodTemplate Pod, string Key)> GetReferences(RenderedChart chart)
     {
         foreach (var pod in chart.Pods)
         {

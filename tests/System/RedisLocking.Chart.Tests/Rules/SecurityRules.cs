@@ -8,14 +8,14 @@ internal static class SecurityRules
 {
     private static readonly (string Description, Func<Container, bool> IsSatisfied)[] Rules =
     [
-        ("runs as a non-root user", c => Is(c.Pod.Spec["securityContext"]?["runAsNonRoot"], true)
+        ("runs as a non-root user", c => HasValue(c.Pod.Spec["securityContext"]?["runAsNonRoot"], true)
             && c.Pod.Spec["securityContext"].Text("runAsUser") != "0"),
         ("has a seccomp profile", c => c.Pod.Spec["securityContext"]?["seccompProfile"].Text("type") is "RuntimeDefault" or "Localhost"),
-        ("has a read-only root file system", c => Is(c.Json["securityContext"]?["readOnlyRootFilesystem"], true)),
-        ("cannot escalate privileges", c => Is(c.Json["securityContext"]?["allowPrivilegeEscalation"], false)),
+        ("has a read-only root file system", c => HasValue(c.Json["securityContext"]?["readOnlyRootFilesystem"], true)),
+        ("cannot escalate privileges", c => HasValue(c.Json["securityContext"]?["allowPrivilegeEscalation"], false)),
         ("has no capabilities",
             c => c.Json["securityContext"]?["capabilities"]?["drop"].Items().Select(drop => drop.ToString()).SequenceEqual(["ALL"]) == true),
-        ("has no service account token", c => Is(c.Pod.Spec["automountServiceAccountToken"], false)),
+        ("has no service account token", c => HasValue(c.Pod.Spec["automountServiceAccountToken"], false)),
         ("has a memory limit", c => c.Json["resources"]?["limits"].Text("memory") is not null),
         ("has resource requests", c => c.Json["resources"]?["requests"].Text("memory") is not null && c.Json["resources"]?["requests"].Text("cpu") is not null),
         ("uses a pinned image", c => c.Json.Text("image") is { } image && IsPinned(image)),
@@ -34,5 +34,5 @@ internal static class SecurityRules
         return hasDigest || (hasTag && !image.EndsWith(":latest", StringComparison.Ordinal));
     }
 
-    private static bool Is(JsonNode? node, bool expected) => node?.GetValue<bool>() == expected;
+    private static bool HasValue(JsonNode? node, bool expected) => node?.GetValue<bool>() == expected;
 }

@@ -14,8 +14,8 @@ internal static class VolumeRules
                 yield return $"{pod} mounts the volume {missing}, which does not exist";
             foreach (var unused in pod.VolumeNames.Except(mounts.Select(mount => mount.Text("name")!)))
                 yield return $"{pod} has the volume {unused}, which no container mounts";
-            foreach (var twice in pod.VolumeNames.GroupBy(name => name).Where(group => group.Count() > 1))
-                yield return $"{pod} has two volumes {twice.Key}";
+            foreach (var duplicate in pod.VolumeNames.GroupBy(name => name).Where(group => group.Count() > 1))
+                yield return $"{pod} has two volumes {duplicate.Key}";
             foreach (var map in pod.Volumes.Select(volume => volume["configMap"].Text("name")).OfType<string>())
             {
                 if (chart.Find("ConfigMap", map) is null)

@@ -29,7 +29,7 @@ public sealed class ConnectionTests(ChartTools tools)
     {
         var chart = await tools.RenderAsync(Installation.All[name].Values);
 
-        chart.GetPod("Deployment", "locks-redis-locking").Containers.Single().Variable("Redis__ConnectionString").ShouldBe(connectionString);
+        chart.GetPod("Deployment", "locks-redis-locking").Containers.Single().GetVariable("Redis__ConnectionString").ShouldBe(connectionString);
         chart.Get("NetworkPolicy", "locks-redis-locking").Spec!["egress"].Items().SelectMany(rule => rule["ports"].Items())
             .Select(port => int.Parse(port.Text("port")!, CultureInfo.InvariantCulture)).Where(port => port is not (53 or 5353)).ShouldBe(ports);
     }
@@ -43,7 +43,7 @@ public sealed class ConnectionTests(ChartTools tools)
     {
         var server = (await tools.RenderAsync(Installation.All[name].Values)).GetPod("Deployment", "locks-redis-locking").Containers.Single();
 
-        (server.Variable("Redis__ReplicaAcks"), server.Variable("Store__MemoryLimit")).ShouldBe((acks, memoryLimit));
+        (server.GetVariable("Redis__ReplicaAcks"), server.GetVariable("Store__MemoryLimit")).ShouldBe((acks, memoryLimit));
     }
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class ConnectionTests(ChartTools tools)
         var secret = pod.Volumes.Single(candidate => candidate.Text("name") == "redis-password")["secret"]!;
         var item = secret["items"].Items().Single();
         (secret.Text("secretName"), item.Text("key"), mount["subPath"]).ShouldBe(("s", "p", null));
-        container.Variable("Redis__PasswordFile").ShouldBe($"{mount.Text("mountPath")}/{item.Text("path")}");
+        container.GetVariable("Redis__PasswordFile").ShouldBe($"{mount.Text("mountPath")}/{item.Text("path")}");
         container.Environment.Select(variable => variable.Text("name")).ShouldNotContain("REDIS_PASSWORD");
     }
 

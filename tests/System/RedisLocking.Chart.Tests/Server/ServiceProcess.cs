@@ -12,7 +12,7 @@ internal sealed partial class ServiceProcess : IAsyncDisposable
     private const string Launcher =
         """test="$1"; shift; (while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) </dev/null >/dev/null 2>&1 & exec "$@" """;
 
-    private static readonly string Service = Path.Combine(AppContext.BaseDirectory, "RedisLocking.Server.dll");
+    private static readonly string ServiceAssembly = Path.Combine(AppContext.BaseDirectory, "RedisLocking.Server.dll");
 
     private readonly Process _process;
     private readonly List<string> _log = [];
@@ -25,7 +25,7 @@ internal sealed partial class ServiceProcess : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The service failed to start. The message includes its output.</exception>
     public static async Task<ServiceProcess> StartAsync(IReadOnlyDictionary<string, string> environment)
     {
-        var start = new ProcessStartInfo("/bin/sh", ["-c", Launcher, "sh", $"{Environment.ProcessId}", "dotnet", Service])
+        var start = new ProcessStartInfo("/bin/sh", ["-c", Launcher, "sh", $"{Environment.ProcessId}", "dotnet", ServiceAssembly])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
@@ -41,7 +41,7 @@ internal sealed partial class ServiceProcess : IAsyncDisposable
 
     /// <summary>Runs the service with the <c>healthcheck</c> argument, as the image's health check does.</summary>
     public static async Task<int> CheckHealthAsync(int port) =>
-        (await Command.RunAsync("dotnet", [Service, "healthcheck"], WithDeadProxy(new() { ["ASPNETCORE_HTTP_PORTS"] = $"{port}" }))).ExitCode;
+        (await Command.RunAsync("dotnet", [ServiceAssembly, "healthcheck"], WithDeadProxy(new() { ["ASPNETCORE_HTTP_PORTS"] = $"{port}" }))).ExitCode;
 
     /// <summary>Adds the variables that some clusters put into every pod. No proxy listens at their port, so only a direct request succeeds.</summary>
     public static Dictionary<string, string> WithDeadProxy(Dictionary<string, string> environment)
@@ -63,7 +63,7 @@ internal sealed partial class ServiceProcess : IAsyncDisposable
         while (await _process.StandardOutput.ReadLineAsync() is { } line)
         {
             _log.Add(line);
-            if (ListeningOn().Match(line) is { Success: true } match && match.Groups[1].Value != metricsPort)
+            if (ListeningOnRegex().Match(line) is { Success: true } match && match.Groups[1].Value != metricsPort)
                 return new Uri($"http://127.0.0.1:{match.Groups[1].Value}");
         }
 
@@ -76,5 +76,5 @@ internal sealed partial class ServiceProcess : IAsyncDisposable
         Task.WhenAll(_process.StandardOutput.BaseStream.CopyToAsync(Stream.Null), _process.StandardError.BaseStream.CopyToAsync(Stream.Null));
 
     [GeneratedRegex(@"Now listening on: http://\S+:(\d+)")]
-    private static partial Regex ListeningOn();
+    private static partial Regex ListeningOnRegex();
 }

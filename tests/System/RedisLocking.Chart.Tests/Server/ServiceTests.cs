@@ -12,12 +12,12 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
 {
     private readonly string _mounts = Directory.CreateTempSubdirectory("redis-locking-mounts-").FullName;
 
-    public static TheoryData<string> Started => ["external sentinel", "everything off", "memory", "everything on"];
+    public static TheoryData<string> InstallationNames => ["external sentinel", "everything off", "memory", "everything on"];
 
     public void Dispose() => Directory.Delete(_mounts, recursive: true);
 
     [Theory]
-    [MemberData(nameof(Started))]
+    [MemberData(nameof(InstallationNames))]
     public async Task Service_accepts_every_setting_of_an_installation(string name)
     {
         var installation = Installation.All[name];
@@ -81,7 +81,7 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
     [Fact]
     public async Task Image_health_check_fails_when_no_service_is_listening() => (await ServiceProcess.CheckHealthAsync(LoopbackPort.Pick())).ShouldBe(1);
 
-    private static Container Server(RenderedChart chart) => PodTemplate.From(chart.OfKind("Deployment").Single())!.Containers.Single();
+    private static Container GetServiceContainer(RenderedChart chart) => PodTemplate.From(chart.OfKind("Deployment").Single())!.Containers.Single();
 
     private async Task<CommandResult> RunTestAsync(RenderedChart chart, Uri service)
     {
@@ -96,7 +96,7 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
     /// <summary>Starts the service with a temporary directory for its mounts, and applies <paramref name="transform"/> to each variable.</summary>
     private async Task<ServiceProcess> StartAsync(RenderedChart chart, IEnumerable<string> existingSecrets, Func<string, string> transform)
     {
-        var container = Server(chart);
+        var container = GetServiceContainer(chart);
         if (chart.OfKind("Secret").SingleOrDefault(secret => secret.Data.ContainsKey("keys.json")) is { } keys)
         {
             Directory.CreateDirectory(Path.Combine(_mounts, "api-keys"));

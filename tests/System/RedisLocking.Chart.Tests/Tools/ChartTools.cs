@@ -5,7 +5,7 @@ namespace RedisLocking.Chart.Tests.Tools;
 /// <summary>Provides Helm and the Kubernetes schema validator to all tests. install.sh installs them if they're missing.</summary>
 public sealed class ChartTools : IAsyncLifetime
 {
-    private readonly string _homes = Directory.CreateTempSubdirectory("redis-locking-helm-").FullName;
+    private readonly string _tempFolder = Directory.CreateTempSubdirectory("redis-locking-helm-").FullName;
     private string? _folder;
     private SchemaValidator? _validator;
 
@@ -20,7 +20,7 @@ public sealed class ChartTools : IAsyncLifetime
         if (installation.ExitCode != 0)
             throw new InvalidOperationException($"The tools of the chart's tests could not be installed:\n{installation.Errors}");
         _folder = installation.Output.TrimEnd().Split('\n')[^1];
-        Image = await ImagePrograms.InstallAsync(Path.Combine(_homes, "image"));
+        Image = await ImagePrograms.InstallAsync(Path.Combine(_tempFolder, "image"));
         _validator = SchemaValidator.Start(_folder);
     }
 
@@ -28,24 +28,24 @@ public sealed class ChartTools : IAsyncLifetime
     {
         if (_validator is not null)
             await _validator.DisposeAsync();
-        Directory.Delete(_homes, recursive: true);
+        Directory.Delete(_tempFolder, recursive: true);
     }
 
     /// <summary>Runs Helm without a cluster, unless a kubeconfig is specified. <c>tests/run.sh kubernetes</c> supplies its own Helm.</summary>
-    internal Task<CommandResult> HelmAsync(IEnumerable<string> arguments, string? kubeconfig = null) =>
+    internal Task<CommandResult> RunHelmAsync(IEnumerable<string> arguments, string? kubeconfig = null) =>
         Command.RunAsync(Environment.GetEnvironmentVariable("CHART_TESTS_HELM") ?? Path.Combine(_folder!, "helm"), arguments, new Dictionary<string, string>
         {
-            ["HELM_CACHE_HOME"] = Path.Combine(_homes, "cache"),
-            ["HELM_CONFIG_HOME"] = Path.Combine(_homes, "config"),
-            ["HELM_DATA_HOME"] = Path.Combine(_homes, "data"),
-            ["KUBECONFIG"] = kubeconfig ?? Path.Combine(_homes, "no-cluster"),
+            ["HELM_CACHE_HOME"] = Path.Combine(_tempFolder, "cache"),
+            ["HELM_CONFIG_HOME"] = Path.Combine(_tempFolder, "config"),
+            ["HELM_DATA_HOME"] = Path.Combine(_tempFolder, "data"),
+            ["KUBECONFIG"] = kubeconfig ?? Path.Combine(_tempFolder, "no-cluster"),
         });
 
     /// <summary>Renders a chart in the <c>shop</c> namespace, as <c>helm install</c> would. The default is this repository's chart.</summary>
     internal async Task<CommandResult> TryRenderAsync(string values, string? chart = null, string release = "locks")
     {
-        var valuesFile = await FileAsync(values);
-        return await HelmAsync(["template", release, chart ?? RepositoryFolder.Chart, "--namespace", "shop", "--values", valuesFile]);
+        var valuesFile = await WriteValuesFileAsync(values);
+        return await RunHelmAsync(["template", release, chart ?? RepositoryFolder.Chart, "--namespace", "shop", "--values", valuesFile]);
     }
 
     internal async Task<RenderedChart> RenderAsync(string values = "", string? chart = null, string release = "locks") =>
@@ -54,28 +54,28 @@ public sealed class ChartTools : IAsyncLifetime
     /// <summary>Renders the chart as <c>helm upgrade</c> would in a cluster where it's installed.</summary>
     internal async Task<RenderedChart> RenderUpgradeAsync(string values, string kubeconfig, string release = "locks")
     {
-        var valuesFile = await FileAsync(values);
+        var valuesFile = await WriteValuesFileAsync(values);
         string[] arguments =
         [
             "template", release, RepositoryFolder.Chart, "--namespace", "shop", "--values", valuesFile,
             "--is-upgrade", "--dry-run=server", "--disable-openapi-validation",
         ];
-        var result = await HelmAsync(arguments, kubeconfig);
+        var result = await RunHelmAsync(arguments, kubeconfig);
         return await ReadAsync(result);
     }
 
     /// <summary>Returns the notes that <c>helm install locks</c> prints.</summary>
     internal async Task<string> RenderNotesAsync(string values)
     {
-        var valuesFile = await FileAsync(values);
-        var result = await HelmAsync(["install", "locks", RepositoryFolder.Chart, "--dry-run=client", "--values", valuesFile]);
+        var valuesFile = await WriteValuesFileAsync(values);
+        var result = await RunHelmAsync(["install", "locks", RepositoryFolder.Chart, "--dry-run=client", "--values", valuesFile]);
         result.ExitCode.ShouldBe(0, result.Errors);
         return result.Output.Split("\nNOTES:\n")[1];
     }
 
-    private async Task<string> FileAsync(string values)
+    private async Task<string> WriteValuesFileAsync(string values)
     {
-        var file = Path.Combine(_homes, $"{Guid.NewGuid():N}.yaml");
+        var file = Path.Combine(_tempFolder, $"{Guid.NewGuid():N}.yaml");
         await File.WriteAllTextAsync(file, values);
         return file;
     }

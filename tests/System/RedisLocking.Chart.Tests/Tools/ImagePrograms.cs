@@ -3,7 +3,7 @@ namespace RedisLocking.Chart.Tests.Tools;
 /// <summary>Provides only the programs that the Alpine images of Redis and curl contain, so that the chart's scripts and probes can't use others.</summary>
 internal sealed class ImagePrograms
 {
-    private const string Install = """
+    private const string InstallScript = """
         set -e
         "$(command -v busybox)" --install -s "$1"
         for program in redis-server redis-cli curl; do
@@ -19,7 +19,7 @@ internal sealed class ImagePrograms
 
     public static async Task<ImagePrograms> InstallAsync(string folder)
     {
-        var installed = await Command.RunAsync("sh", ["-c", Install, "sh", Directory.CreateDirectory(folder).FullName]);
+        var installed = await Command.RunAsync("sh", ["-c", InstallScript, "sh", Directory.CreateDirectory(folder).FullName]);
         return installed.ExitCode == 0 ? new(folder) : throw new InvalidOperationException($"The programs of the images are missing:\n{installed.Errors}");
     }
 

@@ -60,14 +60,14 @@ internal sealed class FakeCluster : IAsyncDisposable
     private Task RespondAsync(HttpContext context)
     {
         var path = context.Request.Path.Value!.Trim('/');
-        var response = Describe(path) ?? _objects.GetValueOrDefault(path);
+        var response = GetDiscoveryResponse(path) ?? _objects.GetValueOrDefault(path);
         context.Response.StatusCode = response is null ? 404 : 200;
         return context.Response.WriteAsJsonAsync(
             response ?? new JsonObject { ["kind"] = "Status", ["apiVersion"] = "v1", ["status"] = "Failure", ["reason"] = "NotFound", ["code"] = 404 });
     }
 
     /// <summary>Returns the response to a version or discovery request, or null for another path.</summary>
-    private static JsonObject? Describe(string path)
+    private static JsonObject? GetDiscoveryResponse(string path)
     {
         var group = path[(path.IndexOf('/') + 1)..];
         return path switch
@@ -78,19 +78,19 @@ internal sealed class FakeCluster : IAsyncDisposable
             {
                 ["kind"] = "APIGroupList",
                 ["apiVersion"] = "v1",
-                ["groups"] = new JsonArray([.. KindsByGroup.Keys.Where(name => name != "v1").Select(Group)]),
+                ["groups"] = new JsonArray([.. KindsByGroup.Keys.Where(name => name != "v1").Select(CreateApiGroup)]),
             },
-            _ => KindsByGroup.TryGetValue(group, out var kinds) ? Kinds(group, kinds) : null,
+            _ => KindsByGroup.TryGetValue(group, out var kinds) ? CreateResourceList(group, kinds) : null,
         };
     }
 
-    private static JsonObject Group(string version)
+    private static JsonObject CreateApiGroup(string version)
     {
-        JsonObject Version() => new() { ["groupVersion"] = version, ["version"] = version.Split('/')[1] };
-        return new JsonObject { ["name"] = version.Split('/')[0], ["versions"] = new JsonArray(Version()), ["preferredVersion"] = Version() };
+        JsonObject CreateVersion() => new() { ["groupVersion"] = version, ["version"] = version.Split('/')[1] };
+        return new JsonObject { ["name"] = version.Split('/')[0], ["versions"] = new JsonArray(CreateVersion()), ["preferredVersion"] = CreateVersion() };
     }
 
-    private static JsonObject Kinds(string group, string[] kinds) => new()
+    private static JsonObject CreateResourceList(string group, string[] kinds) => new()
     {
         ["kind"] = "APIResourceList",
         ["groupVersion"] = group,

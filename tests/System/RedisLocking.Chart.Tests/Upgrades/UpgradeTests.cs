@@ -65,7 +65,7 @@ public sealed class UpgradeTests(ChartTools tools)
         var installed = await tools.RenderAsync();
         var upgraded = await UpgradeAsync(installed, values);
 
-        JsonNode.DeepEquals(RedisPod(installed), RedisPod(upgraded)).ShouldBe(!restarts);
+        JsonNode.DeepEquals(GetRedisPodTemplate(installed), GetRedisPodTemplate(upgraded)).ShouldBe(!restarts);
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class UpgradeTests(ChartTools tools)
         otherRelease.OfKind("StatefulSet").Single().Name.ShouldNotBe($"{name}-redis");
     }
 
-    private static JsonNode RedisPod(RenderedChart chart) => chart.Get("StatefulSet", Redis).Spec!["template"]!;
+    private static JsonNode GetRedisPodTemplate(RenderedChart chart) => chart.Get("StatefulSet", Redis).Spec!["template"]!;
 
     private async Task<RenderedChart> UpgradeAsync(RenderedChart installed, string values)
     {

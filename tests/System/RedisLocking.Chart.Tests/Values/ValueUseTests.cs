@@ -43,11 +43,11 @@ public sealed partial class ValueUseTests(ChartTools tools)
     private async Task<string> RenderAsync(JsonObject values)
     {
         var result = await tools.TryRenderAsync(values.ToJsonString());
-        var output = Generated().Replace(result.Output, "");
-        return KeysFile().Replace(output, file => WithoutGenerated(file.Groups[1].Value)) + result.Errors;
+        var output = GeneratedSecretRegex().Replace(result.Output, "");
+        return KeysFileRegex().Replace(output, file => RemoveGeneratedHash(file.Groups[1].Value)) + result.Errors;
     }
 
-    private static string WithoutGenerated(string file)
+    private static string RemoveGeneratedHash(string file)
     {
         var keys = JsonNode.Parse(Convert.FromBase64String(file))!;
         foreach (var key in keys["ApiKeys"]!.AsArray().Where(key => key!["Name"]!.ToString() == "admin"))
@@ -56,8 +56,8 @@ public sealed partial class ValueUseTests(ChartTools tools)
     }
 
     [GeneratedRegex("^  (redis-password|admin-key): .*$", RegexOptions.Multiline)]
-    private static partial Regex Generated();
+    private static partial Regex GeneratedSecretRegex();
 
     [GeneratedRegex("(?<=^  keys.json: )(.*)$", RegexOptions.Multiline)]
-    private static partial Regex KeysFile();
+    private static partial Regex KeysFileRegex();
 }

@@ -7,10 +7,10 @@ public sealed partial class ValuesDocumentTests
 {
     [Fact]
     public void Chart_README_lists_every_value_with_its_default() =>
-        Row().Matches(File.ReadAllText(RepositoryFolder.InChart("README.md")))
+        ValueRowRegex().Matches(File.ReadAllText(RepositoryFolder.InChart("README.md")))
             .Select(row => (row.Groups[1].Value, row.Groups[2].Value))
             .ShouldBe(ValuesFile.Defaults.Select(value => (value.Key, value.Value)), ignoreOrder: true);
 
     [GeneratedRegex(@"^\| `([A-Za-z_.]+)` \| `(.+?)` \|", RegexOptions.Multiline)]
-    private static partial Regex Row();
+    private static partial Regex ValueRowRegex();
 }

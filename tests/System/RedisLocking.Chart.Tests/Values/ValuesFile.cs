@@ -10,34 +10,34 @@ internal static class ValuesFile
 {
     private static readonly IDeserializer Yaml = new DeserializerBuilder().WithAttemptingUnquotedStringTypeDeserialization().Build();
     private static readonly ISerializer Json = new SerializerBuilder().JsonCompatible().Build();
-    private static readonly JsonSerializerOptions AsWritten = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonSerializerOptions UnescapedJson = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>Gets the chart's default values as JSON, keyed by path.</summary>
     public static IReadOnlyDictionary<string, string> Defaults { get; } =
-        Leaves(Read(File.ReadAllText(RepositoryFolder.InChart("values.yaml"))), "").ToDictionary(leaf => leaf.Path, leaf => leaf.Value);
+        GetLeaves(Read(File.ReadAllText(RepositoryFolder.InChart("values.yaml"))), "").ToDictionary(leaf => leaf.Path, leaf => leaf.Value);
 
     public static JsonObject Read(string yaml) =>
         Yaml.Deserialize<object?>(yaml) is { } values ? JsonNode.Parse(Json.Serialize(values))!.AsObject() : [];
 
     /// <summary>Determines whether the values contain a path.</summary>
-    public static bool Contains(JsonObject values, string path) => Parent(values, path)?.ContainsKey(path[(path.LastIndexOf('.') + 1)..]) == true;
+    public static bool Contains(JsonObject values, string path) => FindParent(values, path)?.ContainsKey(path[(path.LastIndexOf('.') + 1)..]) == true;
 
     /// <summary>Returns a copy of the values without the specified path.</summary>
     public static JsonObject Without(JsonObject values, string path)
     {
         var copy = values.DeepClone().AsObject();
-        Parent(copy, path)!.Remove(path[(path.LastIndexOf('.') + 1)..]);
+        FindParent(copy, path)!.Remove(path[(path.LastIndexOf('.') + 1)..]);
         return copy;
     }
 
-    private static JsonObject? Parent(JsonObject values, string path) =>
+    private static JsonObject? FindParent(JsonObject values, string path) =>
         path.Split('.')[..^1].Aggregate((JsonNode?)values, (node, name) => (node as JsonObject)?[name]) as JsonObject;
 
-    private static IEnumerable<(string Path, string Value)> Leaves(JsonNode? node, string path)
+    private static IEnumerable<(string Path, string Value)> GetLeaves(JsonNode? node, string path)
     {
         if (node is JsonObject { Count: > 0 } map)
-            return map.SelectMany(entry => Leaves(entry.Value, path.Length == 0 ? entry.Key : $"{path}.{entry.Key}"));
+            return map.SelectMany(entry => GetLeaves(entry.Value, path.Length == 0 ? entry.Key : $"{path}.{entry.Key}"));
 
-        return [(path, node?.ToJsonString(AsWritten) ?? "null")];
+        return [(path, node?.ToJsonString(UnescapedJson) ?? "null")];
     }
 }

@@ -19,7 +19,7 @@ public sealed class ValuesSchemaTests
 
     [Fact]
     public void Schema_objects_restrict_additional_properties() =>
-        Maps(Schema, "$").Where(map => map.Schema["additionalProperties"] is null || map.Schema["additionalProperties"]!.ToString() == "true")
+        GetObjectSchemas(Schema, "$").Where(map => map.Schema["additionalProperties"] is null || map.Schema["additionalProperties"]!.ToString() == "true")
             .Select(map => map.Path).ShouldBe(UnrestrictedPaths, ignoreOrder: true);
 
     [Fact]
@@ -30,11 +30,11 @@ public sealed class ValuesSchemaTests
             .ShouldBeEmpty();
     }
 
-    private static IEnumerable<(string Path, JsonObject Schema)> Maps(JsonNode? node, string path) => node switch
+    private static IEnumerable<(string Path, JsonObject Schema)> GetObjectSchemas(JsonNode? node, string path) => node switch
     {
         JsonObject schema => (schema["type"]?.ToString() == "object" ? [(path, schema)] : Enumerable.Empty<(string, JsonObject)>())
-            .Concat(schema.SelectMany(entry => Maps(entry.Value, $"{path}.{entry.Key}"))),
-        JsonArray list => list.SelectMany((item, index) => Maps(item, $"{path}[{index}]")),
+            .Concat(schema.SelectMany(entry => GetObjectSchemas(entry.Value, $"{path}.{entry.Key}"))),
+        JsonArray list => list.SelectMany((item, index) => GetObjectSchemas(item, $"{path}[{index}]")),
         _ => [],
     };
 }

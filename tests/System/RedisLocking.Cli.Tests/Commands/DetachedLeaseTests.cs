@@ -58,7 +58,7 @@ public sealed class DetachedLeaseTests(RedisServerFixture redis) : IClassFixture
         await using var waiter = Redislock.Start(redis.Server, "acquire", "--key", "acquire queue", "--wait", "forever");
         await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("ZCARD", "locks:{acquire queue}:queue")).Number == 1, "it waits");
 
-        waiter.Signal(Redislock.Int);
+        waiter.Signal(Redislock.SigInt);
 
         (await waiter.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Interrupted);
         (await redis.Server.CliAsync("ZCARD", "locks:{acquire queue}:queue")).Number.ShouldBe(0);

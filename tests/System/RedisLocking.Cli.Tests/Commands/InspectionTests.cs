@@ -54,17 +54,17 @@ public sealed class InspectionTests(RedisServerFixture redis) : IClassFixture<Re
     {
         await using var watch = Redislock.Start(redis.Server, "watch", "watched:", "--interval", "50ms", "--json");
         Task AcquireAsync() => Redislock.RunAsync(redis.Server, "acquire", "--key", "watched:a", "--ttl", "10m", "--owner", "o");
-        using (var seen = await UntilAsync("granted", AcquireAsync))
-            seen.RootElement.GetProperty("owner").GetString().ShouldBe("o");
-        using (var seen = await UntilAsync("ended", () => redis.Server.CliAsync("DEL", "locks:{watched:a}")))
-            seen.RootElement.GetProperty("name").GetString().ShouldBe("watched:a");
+        using (var lockEvent = await RepeatUntilEventAsync("granted", AcquireAsync))
+            lockEvent.RootElement.GetProperty("owner").GetString().ShouldBe("o");
+        using (var lockEvent = await RepeatUntilEventAsync("ended", () => redis.Server.CliAsync("DEL", "locks:{watched:a}")))
+            lockEvent.RootElement.GetProperty("name").GetString().ShouldBe("watched:a");
 
-        watch.Signal(Redislock.Int);
+        watch.Signal(Redislock.SigInt);
 
         (await watch.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Interrupted);
 
         // Locks that exist at the first poll produce no event. The time of that poll is unknown, so repeat the action until an event arrives.
-        async Task<JsonDocument> UntilAsync(string type, Func<Task> act)
+        async Task<JsonDocument> RepeatUntilEventAsync(string type, Func<Task> act)
         {
             var line = watch.NextLineAsync();
             do
@@ -81,7 +81,7 @@ public sealed class InspectionTests(RedisServerFixture redis) : IClassFixture<Re
             if (type == "granted" && reported.RootElement.GetProperty("type").GetString() == "ended")
             {
                 reported.Dispose();
-                return await UntilAsync(type, act);
+                return await RepeatUntilEventAsync(type, act);
             }
 
             reported.RootElement.GetProperty("type").GetString().ShouldBe(type);

@@ -15,16 +15,16 @@ public sealed class ProxyVariableTests
         using var proxy = new TcpListener(IPAddress.Loopback, 0);
         proxy.Start();
 
-        await using var direct = List(noProxy: "127.0.0.1");
+        await using var direct = StartList(noProxy: "127.0.0.1");
         (await direct.WaitForExitAsync()).ExitCode.ShouldBe(0);
         proxy.Pending().ShouldBeFalse();
 
-        await using var proxied = List(noProxy: null);
+        await using var proxied = StartList(noProxy: null);
         using var connection = await proxy.AcceptTcpClientAsync().WithTestTimeout();
         using var request = new StreamReader(connection.GetStream());
         (await request.ReadLineAsync().WithTestTimeout()).ShouldStartWith($"GET {service.Address}v1/locks");
 
-        Redislock List(string? noProxy) => Redislock.StartWith(
+        Redislock StartList(string? noProxy) => Redislock.StartWith(
             new()
             {
                 ["REDISLOCK_SERVER"] = service.Address,

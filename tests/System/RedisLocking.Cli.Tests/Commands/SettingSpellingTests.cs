@@ -25,9 +25,9 @@ public sealed class SettingSpellingTests(SpellingServerFixture redis) : IClassFi
     {
         var spelling = SettingSpelling.Find(name, value);
         var flag = Flags.GetValueOrDefault(name, $"--{name}");
-        var connection = new Connection();
-        var hold = new HoldOptions();
-        var parsed = Parse([.. connection.Options, .. hold.Options], flag, spelling.GetValue(redis.Server));
+        var connection = new ConnectionOptions();
+        var leaseOptions = new CommonLeaseOptions();
+        var parsed = Parse([.. connection.Options, .. leaseOptions.Options], flag, spelling.GetValue(redis.Server));
         if (parsed.Errors.Count > 0)
         {
             Flags.ShouldNotContainKey(name);
@@ -37,10 +37,10 @@ public sealed class SettingSpellingTests(SpellingServerFixture redis) : IClassFi
 
         try
         {
-            await using var notes = new StringWriter();
-            await using var backend = connection.Open(parsed, new Report(json: false, TextWriter.Null, notes), TimeProvider.System);
+            await using var errorOutput = new StringWriter();
+            await using var backend = connection.Open(parsed, new Report(json: false, TextWriter.Null, errorOutput), TimeProvider.System);
             var options = connection.CreateRedisOptions(parsed);
-            options.Ttl = hold.Read(parsed).Ttl;
+            options.Ttl = leaseOptions.Read(parsed).Ttl;
             var actual = typeof(RedisLockOptions).GetProperty(name)!.GetValue(options)!.ToString();
             if (spelling.Expected == SettingSpelling.Connected)
             {
@@ -49,7 +49,7 @@ public sealed class SettingSpellingTests(SpellingServerFixture redis) : IClassFi
                 actual = SettingSpelling.Connected;
             }
 
-            spelling.Verify(actual, notes.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries), flag);
+            spelling.Verify(actual, errorOutput.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries), flag);
         }
         catch (CommandException error)
         {

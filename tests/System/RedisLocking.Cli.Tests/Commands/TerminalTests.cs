@@ -14,11 +14,11 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
     {
         await Redislock.RunAsync(redis.Server, "acquire", "--key", "table:[red]a", "--ttl", "10m", "--owner", "[o]");
 
-        var shown = await TypeAsync("", "list", "table:");
+        var output = await RunInTerminalAsync("", "list", "table:");
 
-        shown.ShouldContain("held by");
-        shown.ShouldContain("table:[red]a");
-        shown.ShouldContain("[o]");
+        output.ShouldContain("held by");
+        output.ShouldContain("table:[red]a");
+        output.ShouldContain("[o]");
     }
 
     [Fact]
@@ -29,11 +29,11 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
         var handle = (await Redislock.RunAsync(redis.Server, "acquire", "--key", "hold:done", "--min-hold", "10m", "--owner", "o")).Output.Trim();
         await Redislock.RunAsync(redis.Server, "release", handle);
 
-        var shown = await TypeAsync("", "list", "hold:d");
+        var output = await RunInTerminalAsync("", "list", "hold:d");
         var json = JsonNode.Parse((await Redislock.RunAsync(redis.Server, "list", "hold:", "--json")).Output)!.AsArray();
         var cells = (await Redislock.RunAsync(redis.Server, "list", "hold:d")).Output.Split('\t');
 
-        shown.ShouldContain("o: released, in its minimum hold");
+        output.ShouldContain("o: released, in its minimum hold");
         json.Select(info => (bool?)info!["holders"]![0]!["released"]).ShouldBe([true, null]);
         (cells.Length, cells[2]).ShouldBe((5, "o"));
     }
@@ -46,17 +46,17 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
         await using var caller = new WaitingCaller(locks, "w:b", "w:[red]a");
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.ListWaitsAsync()).Count > 0, "the wait is listed");
 
-        var shown = await TypeAsync("", "waits", "w:");
+        var output = await RunInTerminalAsync("", "waits", "w:");
 
-        shown.ShouldContain("waits for");
-        shown.ShouldContain("w:[red]a");
+        output.ShouldContain("waits for");
+        output.ShouldContain("w:[red]a");
     }
 
     [Theory]
     [InlineData("persistence", "doctor")]
     [InlineData("handoff", "bench", "--for", "200ms")]
     public async Task Result_is_printed_after_the_spinner(string result, params string[] arguments) =>
-        (await TypeAsync("", arguments)).ShouldContain(result);
+        (await RunInTerminalAsync("", arguments)).ShouldContain(result);
 
     [Theory]
     [InlineData("y\n", 0)]
@@ -65,13 +65,13 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
     {
         await Redislock.RunAsync(redis.Server, "acquire", "--key", $"prompt {held}", "--ttl", "10m", "--owner", "job 7");
 
-        var shown = await TypeAsync(input, "break", $"'prompt {held}'");
+        var output = await RunInTerminalAsync(input, "break", $"'prompt {held}'");
 
-        shown.ShouldContain("is held by job 7. Force-release it? [y/N]");
+        output.ShouldContain("is held by job 7. Force-release it? [y/N]");
         (await redis.Server.CliAsync("EXISTS", $"locks:{{prompt {held}}}")).Number.ShouldBe(held);
     }
 
-    private async Task<string> TypeAsync(string typed, params string[] arguments)
+    private async Task<string> RunInTerminalAsync(string input, params string[] arguments)
     {
         var command = string.Join(' ', Redislock.Command.Select(word => $"'{word}'").Concat(arguments));
         var start = new ProcessStartInfo("script", ["-qec", command, "/dev/null"]) { RedirectStandardInput = true, RedirectStandardOutput = true };
@@ -79,10 +79,10 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
         start.Environment["REDISLOCK_TIMEOUT"] = "30s";
         start.Environment["TERM"] = "xterm";
         using var script = Process.Start(start)!;
-        await script.StandardInput.WriteAsync(typed);
+        await script.StandardInput.WriteAsync(input);
         await script.StandardInput.FlushAsync();
-        var shown = await script.StandardOutput.ReadToEndAsync().WithTestTimeout();
+        var output = await script.StandardOutput.ReadToEndAsync().WithTestTimeout();
         await script.WaitForExitAsync().WithTestTimeout();
-        return shown;
+        return output;
     }
 }

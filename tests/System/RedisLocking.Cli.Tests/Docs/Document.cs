@@ -4,7 +4,7 @@ namespace RedisLocking.Cli.Tests.Docs;
 internal static class Document
 {
     /// <summary>Returns a level 2 section, up to the next level 2 heading.</summary>
-    public static string Section(string document, string heading)
+    public static string GetSection(string document, string heading)
     {
         var start = document.IndexOf($"\n## {heading}\n", StringComparison.Ordinal);
         start.ShouldBeGreaterThan(0, $"there is no section '{heading}'");
@@ -12,10 +12,10 @@ internal static class Document
         return end < 0 ? document[start..] : document[start..end];
     }
 
-    public static IEnumerable<string> Headings(string document) =>
+    public static IEnumerable<string> GetHeadings(string document) =>
         document.Split('\n').Where(line => line.StartsWith("## ", StringComparison.Ordinal)).Select(line => line[3..]);
 
     /// <summary>Returns the code blocks in a language.</summary>
-    public static IEnumerable<string> Code(string document, string language) =>
+    public static IEnumerable<string> GetCodeBlocks(string document, string language) =>
         document.Split($"```{language}\n").Skip(1).Select(rest => rest[..rest.IndexOf("```", StringComparison.Ordinal)]);
 }

@@ -16,7 +16,7 @@ public sealed partial class ReferenceTests
     private static readonly RootCommand Root = RedislockCommand.Create(new CommandHost(TimeProvider.System));
 
     public static TheoryData<string> Headings =>
-        [.. Document.Headings(Page).Where(heading => heading.Split(", ").All(name => Root.Subcommands.Any(symbol => symbol.Name == name)))];
+        [.. Document.GetHeadings(Page).Where(heading => heading.Split(", ").All(name => Root.Subcommands.Any(symbol => symbol.Name == name)))];
 
     [Fact]
     public void Every_command_has_a_documentation_section() =>
@@ -30,27 +30,27 @@ public sealed partial class ReferenceTests
             .Where(symbol => heading.Split(", ").Contains(symbol.Name))
             .SelectMany(symbol => symbol.Options)
             .Where(symbol => symbol is not HelpOption)
-            .SelectMany(Names)
+            .SelectMany(GetNames)
             .Distinct();
 
-        OptionsIn(Document.Section(Page, heading)).Order().ShouldBe(options.Order());
+        GetDocumentedOptions(Document.GetSection(Page, heading)).Order().ShouldBe(options.Order());
     }
 
     [Fact]
     public void Documented_global_options_match_the_root_command() =>
-        OptionsIn(Document.Section(Page, "Global options")).Order()
-            .ShouldBe(Root.Options.Where(symbol => symbol is not (HelpOption or VersionOption)).SelectMany(Names).Order());
+        GetDocumentedOptions(Document.GetSection(Page, "Global options")).Order()
+            .ShouldBe(Root.Options.Where(symbol => symbol is not (HelpOption or VersionOption)).SelectMany(GetNames).Order());
 
     [Fact]
     public void Every_environment_variable_is_documented()
     {
-        var named = Variable().Matches(string.Concat(Root.Options.Select(symbol => symbol.Description)))
+        var variables = VariableRegex().Matches(string.Concat(Root.Options.Select(symbol => symbol.Description)))
             .Select(match => match.Value)
             .Distinct()
             .ToList();
 
-        named.Count.ShouldBe(6);
-        Variable().Matches(Document.Section(Page, "Global options")).Select(match => match.Value).Distinct().Order().ShouldBe(named.Order());
+        variables.Count.ShouldBe(6);
+        VariableRegex().Matches(Document.GetSection(Page, "Global options")).Select(match => match.Value).Distinct().Order().ShouldBe(variables.Order());
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed partial class ReferenceTests
     {
         var codes = typeof(ExitCodes).GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => (int)field.GetValue(null)!).Order();
 
-        Row().Matches(Document.Section(Page, "Exit codes"))
+        ExitCodeRowRegex().Matches(Document.GetSection(Page, "Exit codes"))
             .Select(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture))
             .Order()
             .ShouldBe(codes);
@@ -67,7 +67,7 @@ public sealed partial class ReferenceTests
     [Fact]
     public void Every_documented_example_can_be_parsed()
     {
-        var lines = Document.Code(Page, "sh")
+        var lines = Document.GetCodeBlocks(Page, "sh")
             .SelectMany(block => block.Split('\n'))
             .Where(line => line.StartsWith("redislock ", StringComparison.Ordinal))
             .ToList();
@@ -77,19 +77,19 @@ public sealed partial class ReferenceTests
             Example.ShouldParse(Root, line);
     }
 
-    private static IEnumerable<string> OptionsIn(string section) =>
-        OptionRow().Matches(section).SelectMany(match => OptionRegex().Matches(match.Value)).Select(match => match.Groups[1].Value).Distinct();
+    private static IEnumerable<string> GetDocumentedOptions(string section) =>
+        OptionRowRegex().Matches(section).SelectMany(match => OptionRegex().Matches(match.Value)).Select(match => match.Groups[1].Value).Distinct();
 
-    private static IEnumerable<string> Names(Option option) => option.Aliases.Prepend(option.Name);
+    private static IEnumerable<string> GetNames(Option option) => option.Aliases.Prepend(option.Name);
 
     [GeneratedRegex("REDISLOCK_[A-Z_]+")]
-    private static partial Regex Variable();
+    private static partial Regex VariableRegex();
 
     [GeneratedRegex(@"^\| (\d+) \|", RegexOptions.Multiline)]
-    private static partial Regex Row();
+    private static partial Regex ExitCodeRowRegex();
 
     [GeneratedRegex(@"^\| `-[^|]*\|", RegexOptions.Multiline)]
-    private static partial Regex OptionRow();
+    private static partial Regex OptionRowRegex();
 
     [GeneratedRegex("`(--?[a-z-]+)`")]
     private static partial Regex OptionRegex();

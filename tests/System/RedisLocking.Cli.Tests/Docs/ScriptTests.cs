@@ -10,9 +10,9 @@ public sealed class ScriptTests
     public async Task Documented_script_exits_with_the_code_of_a_failed_acquire()
     {
         const string FailingTool = """redislock() { [ "$1" != acquire ] || return 75; }""";
-        var section = Document.Section(RepositoryRoot.Read("docs/cli.md"), "acquire, renew, release");
+        var section = Document.GetSection(RepositoryRoot.Read("docs/cli.md"), "acquire, renew, release");
 
-        using var bash = Process.Start("bash", ["--norc", "-c", $"{FailingTool}\n{Document.Code(section, "sh").First()}"]);
+        using var bash = Process.Start("bash", ["--norc", "-c", $"{FailingTool}\n{Document.GetCodeBlocks(section, "sh").First()}"]);
         await bash.WaitForExitAsync().WithTestTimeout();
 
         bash.ExitCode.ShouldBe(ExitStatus.Conflict);

@@ -24,7 +24,7 @@ public sealed partial class AdviceTests
         await using var redis = await RedisServer.StartAsync();
         await CreateUserAsync([redis], rules);
 
-        await FollowAsync((await DoctorRunner.RunAsync(redis.Endpoint + Login, DoctorRunner.ShortTimeout)).Check("rights").Advice!, [redis]);
+        await ApplyAdviceAsync((await DoctorRunner.RunAsync(redis.Endpoint + Login, DoctorRunner.ShortTimeout)).GetCheck("rights").Advice!, [redis]);
 
         (await DoctorRunner.RunAsync(redis.Endpoint + Login)).ShouldHaveOnly(("persistence", Status.Warning));
     }
@@ -37,11 +37,11 @@ public sealed partial class AdviceTests
         await using var redis = await RedisServer.StartAsync();
         await CreateUserAsync([redis], rules);
 
-        var message = await DoctorRunner.UnavailableAsync(redis.Endpoint + Login, DefaultTimeout);
+        var message = await DoctorRunner.ShouldBeUnavailableAsync(redis.Endpoint + Login, DefaultTimeout);
 
         message.ShouldNotContain("IOCP");
-        await FollowAsync(message, [redis]);
-        (await DoctorRunner.RunAsync(redis.Endpoint + Login)).Check("rights").Summary.ShouldStartWith("The Redis user lacks +eval");
+        await ApplyAdviceAsync(message, [redis]);
+        (await DoctorRunner.RunAsync(redis.Endpoint + Login)).GetCheck("rights").Summary.ShouldStartWith("The Redis user lacks +eval");
     }
 
     [Fact]
@@ -51,13 +51,13 @@ public sealed partial class AdviceTests
         foreach (var rules in (string[])["+@connection", "allkeys allchannels +@all -cluster"])
         {
             await CreateUserAsync(redis.Nodes, rules);
-            await FollowAsync(await DoctorRunner.UnavailableAsync(redis.Nodes[0].Endpoint + Login), redis.Nodes);
+            await ApplyAdviceAsync(await DoctorRunner.ShouldBeUnavailableAsync(redis.Nodes[0].Endpoint + Login), redis.Nodes);
         }
 
         await redis.Nodes[0].CliAsync("ACL", "SETUSER", "app", "-xdel");
         await redis.Nodes[1].CliAsync("ACL", "SETUSER", "app", "-lpop");
 
-        var advice = (await DoctorRunner.RunAsync(redis.Nodes[0].Endpoint + Login)).Check("rights").Advice!;
+        var advice = (await DoctorRunner.RunAsync(redis.Nodes[0].Endpoint + Login)).GetCheck("rights").Advice!;
 
         advice.ShouldContain($"on {redis.Nodes[0].Endpoint}: ACL SETUSER app +xdel");
         advice.ShouldContain($"on {redis.Nodes[1].Endpoint}: ACL SETUSER app +lpop");
@@ -73,17 +73,17 @@ public sealed partial class AdviceTests
             await CreateUserAsync(redis.Servers, onServers);
             await CreateUserAsync(redis.Sentinels, onSentinels);
 
-            var advice = (await DoctorRunner.UnavailableAsync(redis.SentinelConnectionString + Login, DefaultTimeout)).Split("on each Sentinel");
+            var advice = (await DoctorRunner.ShouldBeUnavailableAsync(redis.SentinelConnectionString + Login, DefaultTimeout)).Split("on each Sentinel");
 
-            await FollowAsync(advice[0], redis.Servers);
-            await FollowAsync(advice[1], redis.Sentinels);
+            await ApplyAdviceAsync(advice[0], redis.Servers);
+            await ApplyAdviceAsync(advice[1], redis.Sentinels);
             var diagnosis = await DoctorRunner.RunAsync(redis.SentinelConnectionString + Login);
-            diagnosis.Check("servers").Status.ShouldBe(Status.Ok);
-            diagnosis.Check("sentinels").Summary.ShouldStartWith("A failover starts after");
+            diagnosis.GetCheck("servers").Status.ShouldBe(Status.Ok);
+            diagnosis.GetCheck("sentinels").Summary.ShouldStartWith("A failover starts after");
         }
 
         await redis.Sentinels[0].CliAsync("ACL", "SETUSER", "app", "-sentinel");
-        (await DoctorRunner.RunAsync(redis.SentinelConnectionString + Login)).Check("sentinels").Advice!
+        (await DoctorRunner.RunAsync(redis.SentinelConnectionString + Login)).GetCheck("sentinels").Advice!
             .ShouldContain($"ACL SETUSER app {SentinelCheck.Rules}");
     }
 
@@ -98,9 +98,9 @@ public sealed partial class AdviceTests
             (await server.CliAsync(command)).Text.ShouldBe("OK");
     }
 
-    private static async Task FollowAsync(string advice, IEnumerable<RedisServer> servers)
+    private static async Task ApplyAdviceAsync(string advice, IEnumerable<RedisServer> servers)
     {
-        var commands = Command().Matches(advice);
+        var commands = AclCommandRegex().Matches(advice);
         commands.Count.ShouldBePositive(advice);
         foreach (var server in servers)
         {
@@ -112,5 +112,5 @@ public sealed partial class AdviceTests
     }
 
     [GeneratedRegex("(unless the user has (?<unless>[a-z]+), also: )?(?<words>ACL SETUSER [^;]+)", RegexOptions.ExplicitCapture)]
-    private static partial Regex Command();
+    private static partial Regex AclCommandRegex();
 }

@@ -13,19 +13,19 @@ public sealed partial class DoctorCommandTests
     public async Task Doctor_JSON_matches_the_documentation_and_a_warning_exits_with_0()
     {
         await using var redis = await RedisServer.StartAsync();
-        var section = Document.Section(RepositoryRoot.Read("docs/cli.md"), "doctor");
-        var documented = JsonDocument.Parse(Document.Code(section, "json").Single()).RootElement;
+        var section = Document.GetSection(RepositoryRoot.Read("docs/cli.md"), "doctor");
+        var documented = JsonDocument.Parse(Document.GetCodeBlocks(section, "json").Single()).RootElement;
 
         var result = await Redislock.RunAsync(redis, "doctor", "--json");
 
         result.ExitCode.ShouldBe(0, result.Output + result.Error);
         var printed = JsonDocument.Parse(result.Output).RootElement;
-        Fields(printed).ShouldBe(Fields(documented));
-        Fields(printed.GetProperty("nodes")[0]).ShouldBe(Fields(documented.GetProperty("nodes")[0]));
-        Fields(printed.GetProperty("checks")[0]).ShouldBe(Fields(documented.GetProperty("checks")[0]));
+        GetFieldNames(printed).ShouldBe(GetFieldNames(documented));
+        GetFieldNames(printed.GetProperty("nodes")[0]).ShouldBe(GetFieldNames(documented.GetProperty("nodes")[0]));
+        GetFieldNames(printed.GetProperty("checks")[0]).ShouldBe(GetFieldNames(documented.GetProperty("checks")[0]));
         printed.GetProperty("status").GetString().ShouldBe("warning");
         var checkTable = section[section.IndexOf("| Check |", StringComparison.Ordinal)..section.IndexOf("```json", StringComparison.Ordinal)];
-        var documentedIds = DocumentedId().Matches(checkTable).Select(match => match.Value);
+        var documentedIds = DocumentedIdRegex().Matches(checkTable).Select(match => match.Value);
         printed.GetProperty("checks").EnumerateArray().Select(check => check.GetProperty("id").GetString()).ShouldBe(documentedIds);
         await DoctorRunner.ShouldBeEmptyAsync(redis);
     }
@@ -53,16 +53,16 @@ public sealed partial class DoctorCommandTests
         await using var doctor = Redislock.Start(redis.Server, "doctor");
         await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("KEYS", "*:token")).Items.Count > 0, "a lock was acquired");
 
-        doctor.Signal(Redislock.Int);
+        doctor.Signal(Redislock.SigInt);
 
         (await doctor.WaitForExitAsync())
             .ShouldBe(new Redislock.Result(ExitStatus.Interrupted, "", "redislock: The examination was interrupted. No key of this run is left.\n"));
         await DoctorRunner.ShouldBeEmptyAsync(redis.Server);
     }
 
-    private static IEnumerable<string> Fields(JsonElement element) => element.EnumerateObject().Select(field => field.Name);
+    private static IEnumerable<string> GetFieldNames(JsonElement element) => element.EnumerateObject().Select(field => field.Name);
 
     // Matches the check IDs in the first cell of a table row.
     [GeneratedRegex(@"(?<=^\| [^|\n]*`)[a-z-]+(?=`)", RegexOptions.Multiline)]
-    private static partial Regex DocumentedId();
+    private static partial Regex DocumentedIdRegex();
 }

@@ -13,7 +13,7 @@ internal static class DoctorRunner
     /// <summary>A short timeout, for tests that wait for it to elapse.</summary>
     public static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(4);
 
-    public static readonly RedisServerOptions Safe = new() { AppendOnly = true };
+    public static readonly RedisServerOptions SafeServerOptions = new() { AppendOnly = true };
 
     public static async Task<Diagnosis> RunAsync(string redis, TimeSpan? timeout = null)
     {
@@ -22,7 +22,7 @@ internal static class DoctorRunner
     }
 
     /// <summary>Asserts that the examination fails with exit code 69, and returns the message.</summary>
-    public static async Task<string> UnavailableAsync(string redis, TimeSpan? timeout = null)
+    public static async Task<string> ShouldBeUnavailableAsync(string redis, TimeSpan? timeout = null)
     {
         var failure = await Should.ThrowAsync<CommandException>(RunAsync(redis, timeout));
         failure.ExitCode.ShouldBe(ExitStatus.Unavailable);
@@ -32,7 +32,7 @@ internal static class DoctorRunner
     public static Examination Create(string redis, TimeSpan? timeout = null) =>
         new(new RedisLockOptions { ConnectionString = redis, OperationDeadline = timeout ?? TimeSpan.FromSeconds(30) }, "store", TimeProvider.System);
 
-    public static Check Check(this Diagnosis diagnosis, string id) => diagnosis.Checks.Single(check => check.Id == id);
+    public static Check GetCheck(this Diagnosis diagnosis, string id) => diagnosis.Checks.Single(check => check.Id == id);
 
     /// <summary>Asserts that all other checks passed or were skipped. Timing-dependent checks can also produce warnings.</summary>
     public static void ShouldHaveOnly(this Diagnosis diagnosis, params (string Id, Status Status)[] expected) =>

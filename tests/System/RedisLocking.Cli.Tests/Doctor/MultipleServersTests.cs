@@ -20,10 +20,10 @@ public sealed class MultipleServersTests
         diagnosis.Setup.ShouldBe("sentinel");
         diagnosis.Nodes.Select(node => node.Role).ShouldBe(["primary", "replica", "replica"]);
         diagnosis.ShouldHaveOnly(("eviction", Status.Warning), ("persistence", Status.Warning), ("replicas", Status.Warning));
-        diagnosis.Check("eviction").Summary.ShouldStartWith($"On {replica.Endpoint}: The policy is allkeys-lru.");
-        diagnosis.Check("sentinels").Summary.ShouldBe("3 Sentinels are known. A failover starts after 15s.");
-        diagnosis.Check("replicas").Advice!.ShouldContain("min-replicas-to-write");
-        diagnosis.Check("replica-acks").Status.ShouldBeOneOf(Status.Ok, Status.Warning);
+        diagnosis.GetCheck("eviction").Summary.ShouldStartWith($"On {replica.Endpoint}: The policy is allkeys-lru.");
+        diagnosis.GetCheck("sentinels").Summary.ShouldBe("3 Sentinels are known. A failover starts after 15s.");
+        diagnosis.GetCheck("replicas").Advice!.ShouldContain("min-replicas-to-write");
+        diagnosis.GetCheck("replica-acks").Status.ShouldBeOneOf(Status.Ok, Status.Warning);
         await DoctorRunner.ShouldBeEmptyAsync(redis.Primary);
         (await Should.ThrowAsync<CommandException>(DoctorRunner.RunAsync(redis.Sentinels[0].Endpoint)))
             .Message.ShouldContain("is a Sentinel, so add serviceName=");
@@ -40,11 +40,11 @@ public sealed class MultipleServersTests
         await sentinel.CliAsync("SENTINEL", "SET", RedisWithSentinels.ServiceName, "down-after-milliseconds", "1000");
         await replica.CliAsync("ACL", "SETUSER", "default", "-ping");
         await Eventually.BecomesTrueAsync(
-            async () => (await sentinel.CliAsync("SENTINEL", "REPLICAS", RedisWithSentinels.ServiceName)).Items.Select(RedisInfo.Pairs)
+            async () => (await sentinel.CliAsync("SENTINEL", "REPLICAS", RedisWithSentinels.ServiceName)).Items.Select(RedisInfo.ParsePairs)
                 .Any(fields => fields["name"] == replica.Endpoint && fields["flags"]!.Contains("s_down", StringComparison.Ordinal)),
             "the Sentinel considers the replica down");
 
-        var check = (await DoctorRunner.RunAsync($"{redis.SentinelConnectionString},user=app,password=secret")).Check("sentinels");
+        var check = (await DoctorRunner.RunAsync($"{redis.SentinelConnectionString},user=app,password=secret")).GetCheck("sentinels");
 
         check.Status.ShouldBe(Status.Warning);
         check.Summary.ShouldContain($"The Sentinel gets no response from {replica.Endpoint}, but this machine does.");
@@ -75,8 +75,8 @@ public sealed class MultipleServersTests
 
         diagnosis.Setup.ShouldBe("cluster");
         diagnosis.Nodes.Count.ShouldBe(6);
-        diagnosis.Check("eviction").Summary.ShouldStartWith($"On {primaries[1].Endpoint}: The policy is volatile-lru.");
-        diagnosis.Check("rights").Summary.ShouldBe($"On {primaries[2].Endpoint}: The Redis user lacks +xdel for versioned values.");
+        diagnosis.GetCheck("eviction").Summary.ShouldStartWith($"On {primaries[1].Endpoint}: The policy is volatile-lru.");
+        diagnosis.GetCheck("rights").Summary.ShouldBe($"On {primaries[2].Endpoint}: The Redis user lacks +xdel for versioned values.");
         await DoctorRunner.ShouldBeEmptyAsync(primaries);
         diagnosis.ShouldHaveOnly(("eviction", Status.Failed), ("persistence", Status.Warning), ("rights", Status.Warning));
     }

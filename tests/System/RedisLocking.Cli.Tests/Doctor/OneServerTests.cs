@@ -9,7 +9,7 @@ public sealed class OneServerTests
     [Fact]
     public async Task Doctor_passes_a_safe_server_without_changing_its_keys_or_settings()
     {
-        await using var redis = await RedisServer.StartAsync(DoctorRunner.Safe);
+        await using var redis = await RedisServer.StartAsync(DoctorRunner.SafeServerOptions);
         await redis.CliAsync("MSET", "locks:{mutex}", "mine", "locks:token", "7", "store:revision", "7");
 
         var diagnosis = await DoctorRunner.RunAsync(redis.ConnectionString);
@@ -25,7 +25,7 @@ public sealed class OneServerTests
     [Fact]
     public async Task Doctor_leaves_a_non_default_database_empty()
     {
-        await using var redis = await RedisServer.StartAsync(DoctorRunner.Safe);
+        await using var redis = await RedisServer.StartAsync(DoctorRunner.SafeServerOptions);
 
         (await DoctorRunner.RunAsync($"{redis.ConnectionString},defaultDatabase=3")).ShouldHaveOnly();
 
@@ -46,8 +46,8 @@ public sealed class OneServerTests
 
         nearlyFull.ShouldHaveOnly(("memory", Status.Warning), ("persistence", Status.Warning));
         full.ShouldHaveOnly(("memory", Status.Failed), ("persistence", Status.Warning), ("mutex", Status.Failed), ("values", Status.Failed));
-        full.Check("mutex").ShouldBe(new Check("mutex", Status.Failed, "Redis has reached its maxmemory, so writes are rejected.", MemoryCheck.Advice));
-        full.Check("values").Advice.ShouldBe(MemoryCheck.Advice);
+        full.GetCheck("mutex").ShouldBe(new Check("mutex", Status.Failed, "Redis has reached its maxmemory, so writes are rejected.", MemoryCheck.Advice));
+        full.GetCheck("values").Advice.ShouldBe(MemoryCheck.Advice);
         (await redis.CliAsync("KEYS", "*")).Texts.ShouldBe(["filler"]);
     }
 
@@ -58,8 +58,8 @@ public sealed class OneServerTests
 
         var diagnosis = await DoctorRunner.RunAsync(redis.ConnectionString, DoctorRunner.ShortTimeout);
 
-        diagnosis.Check("replicas").Status.ShouldBe(Status.Failed);
-        diagnosis.Check("mutex").Advice.ShouldBe(ReplicationCheck.TooFewReplicasAdvice);
+        diagnosis.GetCheck("replicas").Status.ShouldBe(Status.Failed);
+        diagnosis.GetCheck("mutex").Advice.ShouldBe(ReplicationCheck.TooFewReplicasAdvice);
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class OneServerTests
         await using var redis = await RedisServer.StartAsync();
         await redis.KillAsync();
 
-        (await DoctorRunner.UnavailableAsync(redis.ConnectionString, TimeSpan.FromSeconds(1))).ShouldContain("connection to Redis");
+        (await DoctorRunner.ShouldBeUnavailableAsync(redis.ConnectionString, TimeSpan.FromSeconds(1))).ShouldContain("connection to Redis");
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class OneServerTests
     {
         await using var redis = await RedisServer.StartAsync(new() { Password = "right" });
 
-        var message = await DoctorRunner.UnavailableAsync($"{redis.Endpoint},password=s3cret");
+        var message = await DoctorRunner.ShouldBeUnavailableAsync($"{redis.Endpoint},password=s3cret");
 
         message.ShouldContain("password");
         message.ShouldNotContain("s3cret");
@@ -128,13 +128,13 @@ public sealed class OneServerTests
     [Fact]
     public async Task Doctor_fails_with_two_independent_primaries()
     {
-        await using var one = await RedisServer.StartAsync();
-        await using var other = await RedisServer.StartAsync();
+        await using var firstPrimary = await RedisServer.StartAsync();
+        await using var secondPrimary = await RedisServer.StartAsync();
 
-        var diagnosis = await DoctorRunner.RunAsync($"{one.Endpoint},{other.Endpoint}");
+        var diagnosis = await DoctorRunner.RunAsync($"{firstPrimary.Endpoint},{secondPrimary.Endpoint}");
 
-        diagnosis.Check("servers").Status.ShouldBe(Status.Failed);
-        diagnosis.Check("servers").Summary.ShouldContain("multiple primaries");
-        await DoctorRunner.ShouldBeEmptyAsync(one, other);
+        diagnosis.GetCheck("servers").Status.ShouldBe(Status.Failed);
+        diagnosis.GetCheck("servers").Summary.ShouldContain("multiple primaries");
+        await DoctorRunner.ShouldBeEmptyAsync(firstPrimary, secondPrimary);
     }
 }

@@ -5,23 +5,23 @@ namespace RedisLocking.Cli.Tests.Doctor;
 
 public sealed class RightsTests
 {
-    private static readonly string[] Rows =
+    private static readonly string[] DocumentedFeatures =
     [
         DocumentedPermissions.Mutexes, "reader-writer", "administration", "elections", "idempotent", "ReplicaAcks", "versioned values",
         "lifetimes", "listing", "history",
     ];
 
-    private static IEnumerable<string> Documented => Rows.SelectMany(DocumentedPermissions.Row).Distinct();
+    private static IEnumerable<string> DocumentedRules => DocumentedFeatures.SelectMany(DocumentedPermissions.Row).Distinct();
 
     [Fact]
     public void Doctor_checks_every_documented_Redis_command() =>
         Permissions.All.SelectMany(permission => permission.TestCommands).Select(words => $"+{words[0]}").Distinct()
-            .ShouldBe(Documented.Where(rule => rule.StartsWith('+') && !rule.StartsWith("+@", StringComparison.Ordinal)), ignoreOrder: true);
+            .ShouldBe(DocumentedRules.Where(rule => rule.StartsWith('+') && !rule.StartsWith("+@", StringComparison.Ordinal)), ignoreOrder: true);
 
     [Fact]
     public async Task Doctor_passes_all_features_with_the_documented_permissions()
     {
-        var (diagnosis, remainingKeys) = await ExamineAsync(Documented);
+        var (diagnosis, remainingKeys) = await ExamineAsync(DocumentedRules);
 
         diagnosis.ShouldHaveOnly(("persistence", Status.Warning));
         remainingKeys.ShouldBeEmpty();
@@ -33,19 +33,19 @@ public sealed class RightsTests
         var (diagnosis, remainingKeys) = await ExamineAsync(DocumentedPermissions.Line);
 
         diagnosis.ShouldHaveOnly(("persistence", Status.Warning), ("rights", Status.Warning), ("values", Status.Warning));
-        diagnosis.Check("rights").Advice!.ShouldContain("ACL SETUSER default ~store:* +hset");
-        diagnosis.Check("rights").Advice!.ShouldContain("&store:revision:*");
-        diagnosis.Check("history").Status.ShouldBe(Status.Skipped);
+        diagnosis.GetCheck("rights").Advice!.ShouldContain("ACL SETUSER default ~store:* +hset");
+        diagnosis.GetCheck("rights").Advice!.ShouldContain("&store:revision:*");
+        diagnosis.GetCheck("history").Status.ShouldBe(Status.Skipped);
         remainingKeys.ShouldBeEmpty();
     }
 
     [Fact]
     public async Task All_missing_commands_and_channels_are_reported_together()
     {
-        var (diagnosis, remainingKeys) = await ExamineAsync(Documented.Except(["+zrevrange", "+zcount", "&locks:wake:*"]));
+        var (diagnosis, remainingKeys) = await ExamineAsync(DocumentedRules.Except(["+zrevrange", "+zcount", "&locks:wake:*"]));
 
-        diagnosis.Check("rights").Status.ShouldBe(Status.Failed);
-        diagnosis.Check("rights").Summary
+        diagnosis.GetCheck("rights").Status.ShouldBe(Status.Failed);
+        diagnosis.GetCheck("rights").Summary
             .ShouldBe("The Redis user lacks +zrevrange for all locks; &locks:wake:* for messages to waiters; +zcount for administration.");
         remainingKeys.ShouldBeEmpty();
     }
@@ -55,17 +55,17 @@ public sealed class RightsTests
     [InlineData("+subscribe")]
     public async Task Missing_pub_sub_permission_produces_a_warning(string missing)
     {
-        var (diagnosis, remainingKeys) = await ExamineAsync(Documented.Except([missing]));
+        var (diagnosis, remainingKeys) = await ExamineAsync(DocumentedRules.Except([missing]));
 
         diagnosis.ShouldHaveOnly(("persistence", Status.Warning), ("rights", Status.Warning), ("waiting", Status.Warning));
-        diagnosis.Check("rights").Advice!.ShouldEndWith($"ACL SETUSER default {missing} +unsubscribe");
+        diagnosis.GetCheck("rights").Advice!.ShouldEndWith($"ACL SETUSER default {missing} +unsubscribe");
         remainingKeys.ShouldBeEmpty();
     }
 
     [Fact]
     public async Task Doctor_without_SCAN_leaves_only_store_records_that_expire()
     {
-        var (diagnosis, remainingKeys) = await ExamineAsync(Documented.Except(["+scan"]));
+        var (diagnosis, remainingKeys) = await ExamineAsync(DocumentedRules.Except(["+scan"]));
 
         diagnosis.ShouldHaveOnly(
             ("persistence", Status.Warning),
@@ -79,10 +79,10 @@ public sealed class RightsTests
     [Fact]
     public async Task Doctor_lists_the_keys_that_it_cannot_delete()
     {
-        var (diagnosis, remainingKeys) = await ExamineAsync(Documented.Except(["+del"]), DoctorRunner.ShortTimeout);
+        var (diagnosis, remainingKeys) = await ExamineAsync(DocumentedRules.Except(["+del"]), DoctorRunner.ShortTimeout);
 
-        diagnosis.Check("mutex").Status.ShouldBe(Status.Failed);
-        diagnosis.Check("cleanup").Status.ShouldBe(Status.Warning);
+        diagnosis.GetCheck("mutex").Status.ShouldBe(Status.Failed);
+        diagnosis.GetCheck("cleanup").Status.ShouldBe(Status.Warning);
         remainingKeys.ShouldNotBeEmpty();
         diagnosis.LeftKeys.ShouldBe(remainingKeys.Select(key => key.Name), ignoreOrder: true);
     }
@@ -92,7 +92,7 @@ public sealed class RightsTests
     {
         await using var redis = await RedisServer.StartAsync();
 
-        var rights = (await DoctorRunner.RunAsync($"{redis.Endpoint},user=app,password=wrong")).Check("rights");
+        var rights = (await DoctorRunner.RunAsync($"{redis.Endpoint},user=app,password=wrong")).GetCheck("rights");
 
         rights.Status.ShouldBe(Status.Failed);
         rights.Summary.ShouldStartWith("Authentication as 'app' failed");

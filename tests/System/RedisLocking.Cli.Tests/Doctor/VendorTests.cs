@@ -27,8 +27,8 @@ public sealed class VendorTests
 
         foreach (var id in (string[])["eviction", "persistence", "replicas", "clock"])
         {
-            diagnosis.Check(id).Status.ShouldBe(Status.Unknown, id);
-            diagnosis.Check(id).Advice.ShouldNotBeNull();
+            diagnosis.GetCheck(id).Status.ShouldBe(Status.Unknown, id);
+            diagnosis.GetCheck(id).Advice.ShouldNotBeNull();
         }
 
         await DoctorRunner.ShouldBeEmptyAsync(redis.Primaries);

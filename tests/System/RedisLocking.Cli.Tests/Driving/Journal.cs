@@ -6,7 +6,7 @@ internal sealed class Journal : IDisposable
     private readonly string _path = Path.GetTempFileName();
 
     /// <summary>Returns a command that logs its start, sleeps, and logs its completion.</summary>
-    public string[] Command(string name, string pause = "0.2") =>
+    public string[] CreateCommand(string name, string pause = "0.2") =>
         ["sh", "-c", $"echo begin {name} >> {_path}; sleep {pause}; echo end {name} >> {_path}"];
 
     public IReadOnlyList<string> Lines => File.ReadAllLines(_path);

@@ -43,7 +43,7 @@ internal sealed class LockServer : IAsyncDisposable
             .. settings.Select(setting => $"--{setting}"),
         ];
         var process = Process.Start(new ProcessStartInfo("/bin/sh", command) { RedirectStandardOutput = true })!;
-        var listenAddress = await AddressAsync(process.StandardOutput);
+        var listenAddress = await ReadAddressAsync(process.StandardOutput);
         var server = new LockServer(process, listenAddress);
         using var http = new HttpClient();
         await Eventually.BecomesTrueAsync(() => server.IsReadyAsync(http), "the lock service was ready", TimeSpan.FromMinutes(2));
@@ -63,7 +63,7 @@ internal sealed class LockServer : IAsyncDisposable
     /// <summary>Stops the service with SIGTERM.</summary>
     public async Task StopAsync()
     {
-        Redislock.Signal(_process.Id, Redislock.Term);
+        Redislock.Signal(_process.Id, Redislock.SigTerm);
         await _process.WaitForExitAsync().WithTestTimeout();
     }
 
@@ -81,7 +81,7 @@ internal sealed class LockServer : IAsyncDisposable
     }
 
     /// <summary>Reads the listen address from the output, and then discards the remaining output so that the pipe doesn't fill up.</summary>
-    private static async Task<string> AddressAsync(StreamReader output)
+    private static async Task<string> ReadAddressAsync(StreamReader output)
     {
         const string listening = "Now listening on: ";
         while (await output.ReadLineAsync().WithTestTimeout() is { } line)

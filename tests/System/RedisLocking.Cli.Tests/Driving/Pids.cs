@@ -13,7 +13,7 @@ internal static class Pids
             var stat = File.ReadAllText($"/proc/{id.ToString(CultureInfo.InvariantCulture)}/stat");
             return stat[stat.LastIndexOf(')') + 2] is not ('Z' or 'X');
         }
-        catch (Exception gone) when (gone is FileNotFoundException or DirectoryNotFoundException or IOException)
+        catch (Exception exception) when (exception is FileNotFoundException or DirectoryNotFoundException or IOException)
         {
             return false;
         }

@@ -16,18 +16,18 @@ internal sealed partial class Redislock : IAsyncDisposable
             + """</dev/null >/dev/null 2>&1 & exec "$@" """;
 
     // Linux signal numbers.
-    public const int Hup = 1;
-    public const int Int = 2;
-    public const int Quit = 3;
-    public const int Usr1 = 10;
-    public const int Usr2 = 12;
-    public const int Term = 15;
-    public const int Continue = 18;
+    public const int SigHup = 1;
+    public const int SigInt = 2;
+    public const int SigQuit = 3;
+    public const int SigUsr1 = 10;
+    public const int SigUsr2 = 12;
+    public const int SigTerm = 15;
+    public const int SigCont = 18;
 
     /// <summary>
     /// Runs a program as PID 1 of a new namespace, as in a container. This requires root. The namespace is destroyed when the launcher exits.
     /// </summary>
-    private const string AsFirst = "unshare --pid --fork --mount-proc --kill-child";
+    private const string PidNamespaceCommand = "unshare --pid --fork --mount-proc --kill-child";
 
     /// <summary>The command that starts redislock: the .NET tool, or the file in <c>REDISLOCK_UNDER_TEST</c>.</summary>
     public static readonly IReadOnlyList<string> Command = Environment.GetEnvironmentVariable("REDISLOCK_UNDER_TEST") is { Length: > 0 } file
@@ -56,17 +56,17 @@ internal sealed partial class Redislock : IAsyncDisposable
     public static Redislock Start(string redis, params IEnumerable<string> arguments) => StartWith(new() { ["REDISLOCK_REDIS"] = redis }, arguments);
 
     /// <summary>Starts redislock as PID 1. <see cref="Id"/> identifies its parent outside the namespace.</summary>
-    public static Redislock StartAsFirst(RedisServer server, params IEnumerable<string> arguments) =>
-        StartBy(
-            Launcher.Replace("exec ", $"exec {AsFirst} ", StringComparison.Ordinal),
+    public static Redislock StartAsPid1(RedisServer server, params IEnumerable<string> arguments) =>
+        StartCore(
+            Launcher.Replace("exec ", $"exec {PidNamespaceCommand} ", StringComparison.Ordinal),
             new() { ["REDISLOCK_REDIS"] = server.ConnectionString },
             arguments);
 
     /// <summary>Starts redislock with additional environment variables. A null value removes a variable.</summary>
     public static Redislock StartWith(Dictionary<string, string?> environment, params IEnumerable<string> arguments) =>
-        StartBy(Launcher, environment, arguments);
+        StartCore(Launcher, environment, arguments);
 
-    private static Redislock StartBy(string launcher, Dictionary<string, string?> environment, IEnumerable<string> arguments)
+    private static Redislock StartCore(string launcher, Dictionary<string, string?> environment, IEnumerable<string> arguments)
     {
         string[] command = ["-c", launcher, "sh", Environment.ProcessId.ToString(CultureInfo.InvariantCulture), .. Command, .. arguments];
         var start = new ProcessStartInfo("/bin/sh", command) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };

@@ -10,7 +10,7 @@ namespace RedisLocking.Cli.Tests.Driving;
 internal sealed class ScriptedService : IAsyncDisposable
 {
     public static readonly string Handle = new('A', 64);
-    public static readonly Response Granted = new(201, $$"""{"lease":"{{Handle}}","name":"job","token":7,"expiresIn":3600}""");
+    public static readonly Response Acquired = new(201, $$"""{"lease":"{{Handle}}","name":"job","token":7,"expiresIn":3600}""");
 
     private readonly HttpListener _listener = new();
     private readonly ConcurrentQueue<Request> _requests = [];
@@ -28,8 +28,8 @@ internal sealed class ScriptedService : IAsyncDisposable
 
     public IReadOnlyList<Request> Requests => [.. _requests];
 
-    public static Response Problem(int status, string code, string detail = "Try again.", string more = "") =>
-        new(status, $$"""{"type":"urn:redislocking:problem:{{code}}","detail":"{{detail}}"{{more}}}""");
+    public static Response Problem(int status, string code, string detail = "Try again.", string extraProperties = "") =>
+        new(status, $$"""{"type":"urn:redislocking:problem:{{code}}","detail":"{{detail}}"{{extraProperties}}}""");
 
     public async ValueTask DisposeAsync()
     {
@@ -39,7 +39,7 @@ internal sealed class ScriptedService : IAsyncDisposable
 
     private async Task ServeAsync(Func<Request, Response?> script)
     {
-        while (await _listener.NextAsync() is { } context)
+        while (await _listener.GetNextRequestAsync() is { } context)
         {
             using var body = new StreamReader(context.Request.InputStream);
             var request = new Request(
@@ -58,7 +58,7 @@ internal sealed class ScriptedService : IAsyncDisposable
             {
                 context.Response.Close(Encoding.UTF8.GetBytes(response.Body), willBlock: false);
             }
-            catch (Exception closed) when (closed is HttpListenerException or ObjectDisposedException)
+            catch (Exception exception) when (exception is HttpListenerException or ObjectDisposedException)
             {
                 // A client that needs only the status can disconnect, and its test can complete, before the body is written.
             }

@@ -28,14 +28,14 @@ public abstract class CronContract
         await using var dying = StartHost(_due, BlockingScript, "--ttl", "5s");
         (await dying.NextLineAsync()).ShouldBe("1");
         await using var failing = StartHost(_due, BlockingScript);
-        await UntilWaitingAsync(1);
+        await WaitForWaitersAsync(1);
         await using var succeeding = StartHost(_due, BlockingScript);
-        await UntilWaitingAsync(2);
+        await WaitForWaitersAsync(2);
 
         dying.KillImmediately();
         (await failing.NextLineAsync()).ShouldBe("2");
         await using var spare = StartHost(_due, BlockingScript, "--json");
-        await UntilWaitingAsync(2);
+        await WaitForWaitersAsync(2);
         await failing.WriteAsync("7\n");
         (await succeeding.NextLineAsync()).ShouldBe("3");
         await succeeding.WriteAsync("0\n");
@@ -50,7 +50,7 @@ public abstract class CronContract
     {
         await using var stopped = StartHost(_due, "trap 'exit 0' TERM; echo begun; while :; do sleep 0.1; done", "--attempts", "1");
         await stopped.NextLineAsync();
-        stopped.Signal(Redislock.Term);
+        stopped.Signal(Redislock.SigTerm);
         (await stopped.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Terminated);
 
         (await RunAsync("exit 3", "--attempts", "1")).ExitCode.ShouldBe(3);
@@ -90,11 +90,11 @@ public abstract class CronContract
     {
         var hourly = $"{_due.Minute} * * * *";
         var daily = $"{_due.Minute} {_due.Hour} * * *";
-        (await RunLineAsync(hourly, "echo", "incremental")).ShouldBe(new Redislock.Result(0, "incremental\n", ""));
+        (await RunCronLineAsync(hourly, "echo", "incremental")).ShouldBe(new Redislock.Result(0, "incremental\n", ""));
 
         var others = await Task.WhenAll(
-            RunLineAsync(hourly, "echo", "incremental"), RunLineAsync(hourly, "echo", "full"),
-            RunLineAsync(daily, "echo", "incremental"), RunLineAsync(daily, "echo", "full"));
+            RunCronLineAsync(hourly, "echo", "incremental"), RunCronLineAsync(hourly, "echo", "full"),
+            RunCronLineAsync(daily, "echo", "incremental"), RunCronLineAsync(daily, "echo", "full"));
 
         others.Select(line => (line.ExitCode, line.Output, line.Error.Contains("Each job needs its own --key", StringComparison.Ordinal)))
             .ShouldBe([(0, "", false), (0, "", true), (0, "", true), (75, "", true)]);
@@ -106,9 +106,9 @@ public abstract class CronContract
     public async Task Takeover_by_a_command_with_a_different_path_produces_a_warning()
     {
         var cron = $"{_due.Minute} * * * *";
-        (await RunLineAsync(cron, "/bin/sh", "-c", "exit 3")).ShouldBe(new Redislock.Result(3, "", ""));
+        (await RunCronLineAsync(cron, "/bin/sh", "-c", "exit 3")).ShouldBe(new Redislock.Result(3, "", ""));
 
-        var other = await RunLineAsync(cron, "/bin/../bin/sh", "-c", "exit 3");
+        var other = await RunCronLineAsync(cron, "/bin/../bin/sh", "-c", "exit 3");
 
         other.ExitCode.ShouldBe(3);
         other.Error.ShouldContain("from another job, which is then not tried again");
@@ -130,7 +130,7 @@ public abstract class CronContract
         return Start(["run", "--key", _job, "--application", "reports & more", .. schedule, .. options, "--", "sh", "-c", script]);
     }
 
-    private async Task<Redislock.Result> RunLineAsync(string cron, params string[] command)
+    private async Task<Redislock.Result> RunCronLineAsync(string cron, params string[] command)
     {
         await using var host = Start(["run", "--key", _job, "--cron", cron, "--", .. command]);
         return await host.WaitForExitAsync();
@@ -142,7 +142,7 @@ public abstract class CronContract
         return await host.WaitForExitAsync();
     }
 
-    private Task UntilWaitingAsync(int hosts) => Eventually.BecomesTrueAsync(
+    private Task WaitForWaitersAsync(int hosts) => Eventually.BecomesTrueAsync(
         async () =>
         {
             await using var list = Start("list", _job, "--json");

@@ -16,15 +16,15 @@ public sealed class CronFaultTests
         {
             var isFirstAttempt = failed.Add(request.Path);
             if (isFirstAttempt)
-                return Outage(request.Path);
+                return CreateOutageResponse(request.Path);
 
             return GetStep(request.Path) switch
             {
-                "job" when request.Method == "GET" => Status(_due),
-                "job" => Granted,
+                "job" when request.Method == "GET" => CreateStatusResponse(_due),
+                "job" => Acquired,
                 "begin" => new Response(200, """{"attempt":1}"""),
                 "complete" => new Response(204),
-                _ => request.Method == "DELETE" ? Problem(410, "lease-gone") : Granted,
+                _ => request.Method == "DELETE" ? Problem(410, "lease-gone") : Acquired,
             };
         });
 
@@ -33,7 +33,7 @@ public sealed class CronFaultTests
         service.Requests.Count(sent => sent.Method == "GET" || sent.Path.Contains("/job/", StringComparison.Ordinal)).ShouldBe(7);
 
         // The first acquire request fails with an error that the wait loop doesn't retry.
-        static Response Outage(string path)
+        static Response CreateOutageResponse(string path)
         {
             if (path == "/v1/locks/job")
                 return new Response(500);
@@ -47,9 +47,9 @@ public sealed class CronFaultTests
     {
         await using var service = new ScriptedService(request => request switch
         {
-            { Number: 1 } => Status(_due),
+            { Number: 1 } => CreateStatusResponse(_due),
             { Method: "GET" } => new Response(200, $$"""{"now":"{{_due:O}}","lastStarted":"{{_due.AddDays(1):O}}","attempts":1}"""),
-            _ => request.Path.Contains("/begin?", StringComparison.Ordinal) ? new Response(200, """{"outcome":"superseded"}""") : Granted,
+            _ => request.Path.Contains("/begin?", StringComparison.Ordinal) ? new Response(200, """{"outcome":"superseded"}""") : Acquired,
         });
 
         var result = await RunAsync(service);
@@ -64,7 +64,7 @@ public sealed class CronFaultTests
         await using var service = new ScriptedService(request =>
         {
             times.Add(TimeProvider.System.GetTimestamp());
-            return request.Method == "GET" ? Status(_due.AddSeconds(-2)) : Problem(403, "forbidden");
+            return request.Method == "GET" ? CreateStatusResponse(_due.AddSeconds(-2)) : Problem(403, "forbidden");
         });
 
         await RunAsync(service);
@@ -77,7 +77,7 @@ public sealed class CronFaultTests
     [InlineData(true, "--cron needs a lock service that supports jobs")]
     public async Task Wrong_date_or_outdated_service_is_rejected_before_acquiring_the_lock(bool isOld, string expectedError)
     {
-        await using var service = new ScriptedService(_ => isOld ? new Response(404) : Status(_due.AddDays(-1)));
+        await using var service = new ScriptedService(_ => isOld ? new Response(404) : CreateStatusResponse(_due.AddDays(-1)));
 
         var result = await RunAsync(service);
 
@@ -88,7 +88,7 @@ public sealed class CronFaultTests
 
     private static string GetStep(string path) => path.Split('?')[0].Split('/')[^1];
 
-    private static Response Status(DateTimeOffset now) => new(200, $$"""{"name":"job","now":"{{now:O}}","attempts":0}""");
+    private static Response CreateStatusResponse(DateTimeOffset now) => new(200, $$"""{"name":"job","now":"{{now:O}}","attempts":0}""");
 
     private async Task<Redislock.Result> RunAsync(ScriptedService service)
     {

@@ -9,27 +9,27 @@ public sealed class CrontabOracleTests
     [Fact]
     public void Crontab_finds_the_same_occurrences_as_the_reference_in_every_time_zone()
     {
-        foreach (var walk in ScheduleOracle.ForAllZones())
+        foreach (var oracle in ScheduleOracle.ForAllZones())
         {
-            foreach (var plain in ScheduleOracle.Schedules)
+            foreach (var schedule in ScheduleOracle.Schedules)
             {
-                var crontab = new Crontab(plain.Expression, walk.Zone.Id);
-                var expected = walk.Find(plain);
+                var crontab = new Crontab(schedule.Expression, oracle.Zone.Id);
+                var expected = oracle.Find(schedule);
 
                 // Check all occurrences near a clock change, and about 50 others.
                 var stride = (expected.Count / 50) + 1;
                 for (var index = 0; index < expected.Count - 1; index++)
                 {
                     var due = expected[index];
-                    if (index % stride != 0 && !IsNearChange(walk, due))
+                    if (index % stride != 0 && !IsNearChange(oracle, due))
                         continue;
                     var found = crontab.GetOccurrence(due.AddSeconds(1.5));
                     if (found != new Occurrence(due, expected[index + 1] - due))
-                        Assert.Fail($"{plain.Expression} in {walk.Zone.Id} at {due:u} is {found}, with {found.UntilNext} until the next one.");
+                        Assert.Fail($"{schedule.Expression} in {oracle.Zone.Id} at {due:u} is {found}, with {found.UntilNext} until the next one.");
                 }
             }
         }
     }
 
-    private static bool IsNearChange(ScheduleOracle walk, DateTimeOffset time) => walk.Changes.Any(change => Math.Abs((change - time).TotalHours) < 26);
+    private static bool IsNearChange(ScheduleOracle oracle, DateTimeOffset time) => oracle.Changes.Any(change => Math.Abs((change - time).TotalHours) < 26);
 }

@@ -20,7 +20,7 @@ public sealed class ConcurrentRunTests(RedisServerFixture redis) : IClassFixture
         var runs = Enumerable.Range(0, RunCount)
             .Select(
                 number => Redislock.Start(
-                    redis.Server, ["run", "--key", "crowd", "--wait", "forever", "--", .. journal.Command($"{number}", pause: "0.01")]))
+                    redis.Server, ["run", "--key", "crowd", "--wait", "forever", "--", .. journal.CreateCommand($"{number}", pause: "0.01")]))
             .ToList();
         try
         {

@@ -43,6 +43,6 @@ public sealed class CrashTests(RedisServerFixture redis) : IClassFixture<RedisSe
         await Task.Delay(300);
 
         Pids.IsAlive(daemon).ShouldBeTrue();
-        Redislock.Signal(daemon, Redislock.Term);
+        Redislock.Signal(daemon, Redislock.SigTerm);
     }
 }

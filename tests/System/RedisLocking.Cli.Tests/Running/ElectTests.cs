@@ -13,7 +13,7 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
     {
         await using var first = Redislock.Start(redis.Server, ["elect", "--name", "turns", "--value", "first", .. BlockingCommand]);
         var token = ParseToken(await first.NextLineAsync(), "turns");
-        (await ValueAsync("turns")).ShouldBe("first");
+        (await GetLeaderValueAsync("turns")).ShouldBe("first");
         await using var second = Redislock.Start(redis.Server, ["elect", "--name", "turns", "--value", "second", .. BlockingCommand]);
         var secondLeads = second.NextLineAsync();
         await WaitUntilQueuedAsync("turns");
@@ -23,7 +23,7 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
 
         ParseToken(await secondLeads, "turns").ShouldBeGreaterThan(token);
         (await first.WaitForExitAsync()).ExitCode.ShouldBe(4);
-        (await ValueAsync("turns")).ShouldBe("second");
+        (await GetLeaderValueAsync("turns")).ShouldBe("second");
     }
 
     [Fact]
@@ -32,7 +32,7 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
         await using var leader = Redislock.Start(redis.Server, ["elect", "--name", "machine", .. BlockingCommand]);
         await leader.NextLineAsync();
 
-        (await ValueAsync("machine")).ShouldBe(Environment.MachineName);
+        (await GetLeaderValueAsync("machine")).ShouldBe(Environment.MachineName);
         var listed = (await Redislock.RunAsync(redis.Server, "list", "machine")).Output.Split('\t');
         listed[..2].ShouldBe(["machine", "election"]);
     }
@@ -48,15 +48,15 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
         var secondLeads = second.NextLineAsync();
         await WaitUntilQueuedAsync("term");
 
-        first.Signal(Redislock.Term);
+        first.Signal(Redislock.SigTerm);
         (await first.NextLineAsync()).ShouldBe("ending");
-        (await ValueAsync("term")).ShouldBe("first");
+        (await GetLeaderValueAsync("term")).ShouldBe("first");
         secondLeads.IsCompleted.ShouldBeFalse();
         await first.WriteAsync("end\n");
 
         (await first.WaitForExitAsync()).ExitCode.ShouldBe(7);
         await secondLeads;
-        (await ValueAsync("term")).ShouldBe("second");
+        (await GetLeaderValueAsync("term")).ShouldBe("second");
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
         ParseToken(await leader.NextLineAsync(), "lost").ShouldBeGreaterThan(token);
         Pids.IsAlive(command).ShouldBeFalse();
         Pids.IsAlive(Pids.Parse(await leader.NextLineAsync())).ShouldBeTrue();
-        leader.Signal(Redislock.Int);
+        leader.Signal(Redislock.SigInt);
         var result = await leader.WaitForExitAsync();
         result.ExitCode.ShouldBe(ExitStatus.Interrupted);
         result.Error.ShouldContain("the leadership of election 'lost' is lost: it was taken away, or its TTL has passed. Stopping the command.");
@@ -103,8 +103,8 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
             "--", "sh", "-c", "trap '' TERM; trap 'echo received' USR1; echo leads; while :; do sleep 0.1; done");
         await leader.NextLineAsync();
 
-        leader.Signal(Redislock.Term);
-        leader.Signal(Redislock.Usr1);
+        leader.Signal(Redislock.SigTerm);
+        leader.Signal(Redislock.SigUsr1);
         (await leader.NextLineAsync()).ShouldBe("received");
         (await Redislock.RunAsync(redis.Server, "break", "terminated", "--yes")).ExitCode.ShouldBe(0);
 
@@ -119,7 +119,7 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
             redis.Server, "elect", "--name", "hup", "--ttl", "3s", "--", "sh", "-c", "trap 'echo settings' HUP; echo leads; while :; do sleep 0.1; done");
         await leader.NextLineAsync();
 
-        leader.Signal(Redislock.Hup);
+        leader.Signal(Redislock.SigHup);
         (await leader.NextLineAsync()).ShouldBe("settings");
         (await Redislock.RunAsync(redis.Server, "break", "hup", "--yes")).ExitCode.ShouldBe(0);
 
@@ -134,7 +134,7 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
         await using var candidate = Redislock.Start(redis.Server, ["elect", "--name", "leaves", .. BlockingCommand]);
         await WaitUntilQueuedAsync("leaves");
 
-        candidate.Signal(Redislock.Term);
+        candidate.Signal(Redislock.SigTerm);
 
         (await candidate.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Terminated);
         (await redis.Server.CliAsync("ZCARD", "locks:{leaves}:queue")).Number.ShouldBe(0);
@@ -154,7 +154,7 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
 
         await candidate.NextLineAsync();
         await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(command), "the command was killed");
-        (await ValueAsync("killed")).ShouldBe("second");
+        (await GetLeaderValueAsync("killed")).ShouldBe("second");
     }
 
     [Fact]
@@ -198,7 +198,7 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
         return long.Parse(line.Split(' ')[2]);
     }
 
-    private async Task<string?> ValueAsync(string name) => (await redis.Server.CliAsync("HGET", $"locks:{{{name}}}:leader", "value")).Text;
+    private async Task<string?> GetLeaderValueAsync(string name) => (await redis.Server.CliAsync("HGET", $"locks:{{{name}}}:leader", "value")).Text;
 
     private Task WaitUntilQueuedAsync(string name) =>
         Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("ZCARD", $"locks:{{{name}}}:queue")).Number == 1, "the candidate waits");

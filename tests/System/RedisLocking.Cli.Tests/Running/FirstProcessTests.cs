@@ -17,12 +17,12 @@ public sealed class FirstProcessTests(RedisServerFixture redis) : IClassFixture<
     [InlineData("elect", "--name")]
     public async Task Redislock_as_PID_1_reaps_orphans(string command, string name)
     {
-        await using var first = StartFirst(
+        await using var run = StartAsPid1(
             command, name, $"orphans of {command}", "--", "sh", "-c", $"echo $PPID; {LeavesOrphans} read -r line; {CountsZombies} exit 3");
-        (await first.NextLineAsync()).ShouldBe("1");
-        await first.WriteAsync("count\n");
+        (await run.NextLineAsync()).ShouldBe("1");
+        await run.WriteAsync("count\n");
 
-        var result = await first.WaitForExitAsync();
+        var result = await run.WaitForExitAsync();
 
         (result.ExitCode, result.Output.Trim()[^1..]).ShouldBe((3, "0"));
     }
@@ -32,15 +32,15 @@ public sealed class FirstProcessTests(RedisServerFixture redis) : IClassFixture<
     [InlineData("elect", "--name")]
     public async Task Redislock_as_PID_1_forwards_signals(string command, string name)
     {
-        await using var first = StartFirst(
+        await using var run = StartAsPid1(
             command, name, $"signal to {command}", "--", "sh", "-c", "trap 'echo got TERM; exit 9' TERM; echo $PPID; while :; do sleep 0.05; done");
-        (await first.NextLineAsync()).ShouldBe("1");
+        (await run.NextLineAsync()).ShouldBe("1");
 
-        Redislock.Signal(Pids.GetLastChild(first.Id), Redislock.Term);
+        Redislock.Signal(Pids.GetLastChild(run.Id), Redislock.SigTerm);
 
-        (await first.NextLineAsync()).ShouldBe("got TERM");
-        (await first.WaitForExitAsync()).ExitCode.ShouldBe(9);
+        (await run.NextLineAsync()).ShouldBe("got TERM");
+        (await run.WaitForExitAsync()).ExitCode.ShouldBe(9);
     }
 
-    private Redislock StartFirst(params string[] arguments) => Redislock.StartAsFirst(redis.Server, arguments);
+    private Redislock StartAsPid1(params string[] arguments) => Redislock.StartAsPid1(redis.Server, arguments);
 }

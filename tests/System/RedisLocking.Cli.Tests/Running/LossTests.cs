@@ -72,12 +72,12 @@ public sealed class LossTests
         await using var redis = await RedisServer.StartAsync();
         await using var run = Redislock.Start(
             redis, "run", "--key", "job", "--ttl", "3s", "--grace", "500ms", "--", "sh", "-c", "(trap '' TERM; while :; do sleep 0.1; done) & echo $!; wait");
-        var left = Pids.Parse(await run.NextLineAsync());
+        var backgroundProcess = Pids.Parse(await run.NextLineAsync());
 
         await redis.KillAsync();
 
         (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Lost);
-        Pids.IsAlive(left).ShouldBeFalse();
+        Pids.IsAlive(backgroundProcess).ShouldBeFalse();
     }
 
     [Fact]

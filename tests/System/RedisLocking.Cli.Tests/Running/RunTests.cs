@@ -10,8 +10,8 @@ public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServ
     public async Task Two_runs_with_the_same_key_execute_sequentially()
     {
         using var journal = new Journal();
-        await using var first = Redislock.Start(redis.Server, ["run", "--key", "two", "--wait", "50s", "--", .. journal.Command("one")]);
-        await using var second = Redislock.Start(redis.Server, ["run", "--key", "two", "--wait", "50s", "--", .. journal.Command("other")]);
+        await using var first = Redislock.Start(redis.Server, ["run", "--key", "two", "--wait", "50s", "--", .. journal.CreateCommand("one")]);
+        await using var second = Redislock.Start(redis.Server, ["run", "--key", "two", "--wait", "50s", "--", .. journal.CreateCommand("other")]);
 
         (await first.WaitForExitAsync()).ExitCode.ShouldBe(0);
         (await second.WaitForExitAsync()).ExitCode.ShouldBe(0);

@@ -10,12 +10,12 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
     private const string IgnoresSignals = "trap '' INT TERM HUP QUIT; echo $$; while :; do sleep 0.1; done";
 
     [Theory]
-    [InlineData(Redislock.Hup, "HUP")]
-    [InlineData(Redislock.Int, "INT")]
-    [InlineData(Redislock.Quit, "QUIT")]
-    [InlineData(Redislock.Term, "TERM")]
-    [InlineData(Redislock.Usr1, "USR1")]
-    [InlineData(Redislock.Usr2, "USR2")]
+    [InlineData(Redislock.SigHup, "HUP")]
+    [InlineData(Redislock.SigInt, "INT")]
+    [InlineData(Redislock.SigQuit, "QUIT")]
+    [InlineData(Redislock.SigTerm, "TERM")]
+    [InlineData(Redislock.SigUsr1, "USR1")]
+    [InlineData(Redislock.SigUsr2, "USR2")]
     public async Task Signal_is_forwarded_to_the_command(int signal, string name)
     {
         await using var run = Redislock.Start(
@@ -35,7 +35,7 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
         await using var run = Redislock.Start(redis.Server, "run", "--key", "family", "--", "sh", "-c", "sleep 300 & echo $!; wait");
         var grandchild = Pids.Parse(await run.NextLineAsync());
 
-        run.Signal(Redislock.Term);
+        run.Signal(Redislock.SigTerm);
 
         (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Terminated);
         await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(grandchild), "the command's child has exited");
@@ -47,7 +47,7 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
         await using var run = Redislock.Start(redis.Server, "run", "--key", "terminated", "--", "sh", "-c", "echo ready; exec sleep 300");
         await run.NextLineAsync();
 
-        run.Signal(Redislock.Int);
+        run.Signal(Redislock.SigInt);
 
         (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Interrupted);
         (await Redislock.RunAsync(redis.Server, "run", "--key", "terminated", "--", "true")).ExitCode.ShouldBe(0);
@@ -59,10 +59,10 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
         await using var run = Redislock.Start(redis.Server, "run", "--key", "stubborn", "--", "sh", "-c", IgnoresSignals);
         var child = Pids.Parse(await run.NextLineAsync());
 
-        run.Signal(Redislock.Int);
+        run.Signal(Redislock.SigInt);
         await Task.Delay(300);
         Pids.IsAlive(child).ShouldBeTrue();
-        run.Signal(Redislock.Int);
+        run.Signal(Redislock.SigInt);
 
         (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Killed);
     }
@@ -75,7 +75,7 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
         await using var waiter = Redislock.Start(redis.Server, "run", "--key", "queue", "--wait", "forever", "--", "true");
         await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("ZCARD", "locks:{queue}:queue")).Number == 1, "it waits");
 
-        waiter.Signal(Redislock.Term);
+        waiter.Signal(Redislock.SigTerm);
 
         (await waiter.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Terminated);
         (await redis.Server.CliAsync("ZCARD", "locks:{queue}:queue")).Number.ShouldBe(0);
@@ -93,7 +93,7 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
             ]);
         var inside = Pids.Parse(await run.NextLineAsync());
 
-        Redislock.Signal(inside, Redislock.Hup);
+        Redislock.Signal(inside, Redislock.SigHup);
         await run.WriteAsync("continue\n");
 
         (await run.WaitForExitAsync()).ExitCode.ShouldBe(5);

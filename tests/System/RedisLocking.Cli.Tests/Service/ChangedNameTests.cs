@@ -43,7 +43,7 @@ public sealed class ChangedNameTests
     [InlineData("campaign")]
     public async Task Lease_acquired_under_a_rewritten_name_is_released(string command)
     {
-        await using var service = new ScriptedService(request => request.Method == "DELETE" ? new Response(204) : Granted);
+        await using var service = new ScriptedService(request => request.Method == "DELETE" ? new Response(204) : Acquired);
 
         var failure = await Should.ThrowAsync<CommandException>(() => RunAsync(service, command, "Job"));
 
@@ -63,7 +63,7 @@ public sealed class ChangedNameTests
     [Fact]
     public async Task Service_without_jobs_accepts_any_name_when_no_proxy_rewrites_it()
     {
-        var acquired = Granted with { Body = Granted.Body.Replace("job", "a//b", StringComparison.Ordinal) };
+        var acquired = Acquired with { Body = Acquired.Body.Replace("job", "a//b", StringComparison.Ordinal) };
         await using var service = new ScriptedService(request => request.Method == "GET" ? Problem(404, "not-found") : acquired);
 
         await RunAsync(service, "acquire", "a//b");

@@ -10,8 +10,8 @@ namespace RedisLocking.Cli.Tests.Service;
 /// <summary>Tests how redislock retries requests to the lock service.</summary>
 public sealed class RetryTests
 {
-    private static readonly LockRequest Forever = new("job", TimeSpan.FromHours(1), Timeout.InfiniteTimeSpan, "test");
-    private static readonly Response Held = Problem(409, "conflict");
+    private static readonly LockRequest InfiniteWaitRequest = new("job", TimeSpan.FromHours(1), Timeout.InfiniteTimeSpan, "test");
+    private static readonly Response Conflict = Problem(409, "conflict");
     private static readonly Response Unavailable = Problem(503, "unavailable");
 
     private readonly List<string> _messages = [];
@@ -27,9 +27,9 @@ public sealed class RetryTests
     public async Task Request_is_retried_with_the_same_key_and_body(int status, string? code)
     {
         var failure = code is null ? new Response(status) : Problem(status, code);
-        await using var service = new ScriptedService(request => request.Number > 2 ? Granted : failure);
+        await using var service = new ScriptedService(request => request.Number > 2 ? Acquired : failure);
 
-        (await AcquireAsync(service, Forever with { Wait = TimeSpan.FromSeconds(50) })).ShouldNotBeNull();
+        (await AcquireAsync(service, InfiniteWaitRequest with { Wait = TimeSpan.FromSeconds(50) })).ShouldNotBeNull();
 
         service.Requests.Count.ShouldBe(3);
         service.Requests.Select(sent => (sent.Key, sent.Body)).Distinct().ShouldHaveSingleItem().Key.ShouldNotBeNull();
@@ -43,7 +43,7 @@ public sealed class RetryTests
         await using var service = new ScriptedService(_ => Problem(status, code));
 
         var failure = await Should.ThrowAsync<LockUnavailableException>(
-            () => AcquireAsync(service, Forever with { Wait = TimeSpan.Zero }, timeout: 3));
+            () => AcquireAsync(service, InfiniteWaitRequest with { Wait = TimeSpan.Zero }, timeout: 3));
 
         failure.Message.ShouldEndWith(expectedMessage);
     }
@@ -51,9 +51,9 @@ public sealed class RetryTests
     [Fact]
     public async Task Waiter_reports_its_retries_only_once()
     {
-        await using var service = new ScriptedService(request => request.Number > 6 ? Granted : Unavailable);
+        await using var service = new ScriptedService(request => request.Number > 6 ? Acquired : Unavailable);
 
-        (await AcquireAsync(service, Forever, timeout: 2)).ShouldNotBeNull();
+        (await AcquireAsync(service, InfiniteWaitRequest, timeout: 2)).ShouldNotBeNull();
 
         _messages.ShouldHaveSingleItem().ShouldEndWith("returned 503: Try again. Retrying.");
     }
@@ -64,11 +64,11 @@ public sealed class RetryTests
         await using var service = new ScriptedService(request => request switch
         {
             { Number: 1 } => Unavailable,
-            { Wait: "0ms" } => Held,
+            { Wait: "0ms" } => Conflict,
             _ => null,
         });
 
-        (await AcquireAsync(service, Forever with { Wait = TimeSpan.FromSeconds(2) }, timeout: 2)).ShouldBeNull();
+        (await AcquireAsync(service, InfiniteWaitRequest with { Wait = TimeSpan.FromSeconds(2) }, timeout: 2)).ShouldBeNull();
 
         service.Requests[^1].Key.ShouldNotBe(service.Requests[0].Key);
     }
@@ -76,17 +76,17 @@ public sealed class RetryTests
     [Fact]
     public async Task Stale_in_progress_record_does_not_block_a_free_lock()
     {
-        await using var service = new ScriptedService(request => request.Wait == "0ms" ? Granted : Problem(409, "request-in-progress"));
+        await using var service = new ScriptedService(request => request.Wait == "0ms" ? Acquired : Problem(409, "request-in-progress"));
 
-        (await AcquireAsync(service, Forever)).ShouldNotBeNull();
+        (await AcquireAsync(service, InfiniteWaitRequest)).ShouldNotBeNull();
     }
 
     [Fact]
     public async Task Lease_that_expired_before_its_response_arrived_is_requested_again()
     {
-        await using var service = new ScriptedService(request => request.Number == 1 ? Problem(410, "lease-gone") : Granted);
+        await using var service = new ScriptedService(request => request.Number == 1 ? Problem(410, "lease-gone") : Acquired);
 
-        (await AcquireAsync(service, Forever)).ShouldNotBeNull();
+        (await AcquireAsync(service, InfiniteWaitRequest)).ShouldNotBeNull();
 
         service.Requests.DistinctBy(sent => sent.Key).Count().ShouldBe(2);
     }
@@ -99,9 +99,9 @@ public sealed class RetryTests
     public async Task Client_adapts_to_the_maximum_wait_of_the_service(string member, string allowed, int requests)
     {
         await using var service = new ScriptedService(
-            request => request.Wait == allowed ? Granted : Problem(400, "bad-request", "wait must be from 0s to 12.5s.", member));
+            request => request.Wait == allowed ? Acquired : Problem(400, "bad-request", "wait must be from 0s to 12.5s.", member));
 
-        (await AcquireAsync(service, Forever)).ShouldNotBeNull();
+        (await AcquireAsync(service, InfiniteWaitRequest)).ShouldNotBeNull();
 
         service.Requests.Count.ShouldBe(requests);
     }
@@ -113,7 +113,7 @@ public sealed class RetryTests
         await using var backend = new ServiceBackend(
             new Uri($"http://127.0.0.1:{LoopbackPort.Pick()}"), apiKey: null, _messages.Add, TimeSpan.FromSeconds(2), time);
 
-        var acquiring = backend.AcquireAsync(Forever, CancellationToken.None);
+        var acquiring = backend.AcquireAsync(InfiniteWaitRequest, CancellationToken.None);
         await Eventually.BecomesTrueAsync(
             () =>
             {
@@ -136,10 +136,10 @@ public sealed class RetryTests
             { Method: "DELETE" } => new Response(204),
             { Wait: "0ms" } => Problem(422, "idempotency-mismatch"),
             { Number: 4 } => Problem(409, "request-in-progress"),
-            _ => Granted,
+            _ => Acquired,
         });
-        await using var backend = Backend(service, timeout: 30);
-        var acquiring = backend.AcquireAsync(Forever, cancellation.Token);
+        await using var backend = CreateBackend(service, timeout: 30);
+        var acquiring = backend.AcquireAsync(InfiniteWaitRequest, cancellation.Token);
         await Eventually.BecomesTrueAsync(() => service.Requests.Count == 1, "the request arrived");
 
         await cancellation.CancelAsync();
@@ -152,9 +152,9 @@ public sealed class RetryTests
     [Fact]
     public async Task Status_404_from_a_previously_working_address_is_retried()
     {
-        await using var service = new ScriptedService(request => request.Number switch { 1 => Unavailable, 2 => new Response(404), _ => Granted });
+        await using var service = new ScriptedService(request => request.Number switch { 1 => Unavailable, 2 => new Response(404), _ => Acquired });
 
-        (await AcquireAsync(service, Forever)).ShouldNotBeNull();
+        (await AcquireAsync(service, InfiniteWaitRequest)).ShouldNotBeNull();
     }
 
     [Fact]
@@ -164,10 +164,10 @@ public sealed class RetryTests
         {
             { Number: 1 } => Unavailable,
             { Method: "PUT" } => new Response(500),
-            _ => Granted,
+            _ => Acquired,
         });
 
-        await Should.ThrowAsync<LockUnavailableException>(() => AcquireAsync(service, Forever with { Ttl = TimeSpan.FromSeconds(1) }));
+        await Should.ThrowAsync<LockUnavailableException>(() => AcquireAsync(service, InfiniteWaitRequest with { Ttl = TimeSpan.FromSeconds(1) }));
 
         service.Requests[^1].Method.ShouldBe("DELETE");
     }
@@ -178,7 +178,7 @@ public sealed class RetryTests
     public async Task Release_is_retried_with_the_same_key(int status, bool wasHeld)
     {
         await using var service = new ScriptedService(request => request.Number == 1 ? Unavailable : new Response(status));
-        await using var backend = Backend(service, timeout: 30);
+        await using var backend = CreateBackend(service, timeout: 30);
 
         (await backend.ReleaseAsync(Handle, CancellationToken.None).WithTestTimeout()).ShouldBe(wasHeld);
 
@@ -194,7 +194,7 @@ public sealed class RetryTests
         await using var lease = await locks.Mutex("job", new LeaseOptions { MinHold = TimeSpan.FromMinutes(1) }).AcquireAsync(TimeSpan.Zero);
         var handle = await lease.DetachAsync();
         await using var service = new ScriptedService(request => request.Number == 3 ? new Response(204) : Problem(400, "bad-request"));
-        await using var backend = Backend(service, timeout: 30);
+        await using var backend = CreateBackend(service, timeout: 30);
 
         (await backend.ReleaseAsync(handle.Value, CancellationToken.None).WithTestTimeout()).ShouldBeTrue();
 
@@ -205,23 +205,23 @@ public sealed class RetryTests
     [Fact]
     public async Task Run_paused_past_its_TTL_exits_with_76_even_if_the_service_is_unavailable()
     {
-        await using var service = new ScriptedService(request => request.Method == "DELETE" ? Unavailable : Granted);
+        await using var service = new ScriptedService(request => request.Method == "DELETE" ? Unavailable : Acquired);
         await using var run = Redislock.StartWith(
             new() { ["REDISLOCK_SERVER"] = service.Address, ["REDISLOCK_TIMEOUT"] = "3s" }, "run", "--key", "job", "--ttl", "5s",
             "--", "sh", "-c", "kill -STOP $PPID; sleep 5; echo over");
 
         await run.NextLineAsync();
-        run.Signal(Redislock.Continue);
+        run.Signal(Redislock.SigCont);
 
         (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Lost);
     }
 
     private async Task<AcquiredLease?> AcquireAsync(ScriptedService service, LockRequest request, int timeout = 30)
     {
-        await using var backend = Backend(service, timeout);
+        await using var backend = CreateBackend(service, timeout);
         return await backend.AcquireAsync(request, CancellationToken.None).WithTestTimeout();
     }
 
-    private ServiceBackend Backend(ScriptedService service, int timeout) =>
+    private ServiceBackend CreateBackend(ScriptedService service, int timeout) =>
         new(new Uri(service.Address), apiKey: null, _messages.Add, TimeSpan.FromSeconds(timeout), TimeProvider.System);
 }

@@ -42,18 +42,18 @@ public sealed class ServiceOnRedisTests
         await using var leadership = await locks.Election("lead").TryCampaignAsync("test", TimeSpan.Zero).WithTestTimeout();
         await using var waiter = old.Start("run", "--key", "job", "--wait", "forever", "--", "echo", "ran");
         await using var candidate = old.Start("elect", "--name", "lead", "--once", "--", "echo", "led");
-        await BothWaitAsync();
+        await WaitUntilBothAreQueuedAsync();
 
         await old.StopAsync();
         await using var next = await LockServer.StartAtAsync(address, settings);
-        await BothWaitAsync();
+        await WaitUntilBothAreQueuedAsync();
         await redis.KillAsync();
         await redis.RestartAsync();
 
         (await waiter.WaitForExitAsync()).Output.ShouldBe("ran\n");
         (await candidate.WaitForExitAsync()).Output.ShouldBe("led\n");
 
-        Task BothWaitAsync() => Eventually.BecomesTrueAsync(
+        Task WaitUntilBothAreQueuedAsync() => Eventually.BecomesTrueAsync(
             async () => (await locks.Administration.FindAsync("job"))?.Waiters > 0 && (await locks.Administration.FindAsync("lead"))?.Waiters > 0,
             "both wait",
             TimeSpan.FromMinutes(1));

@@ -26,7 +26,7 @@ public sealed class ServiceTests : IAsyncLifetime
         var rejected = await _service.RunAsync("run", "--key", "a/b ü?", "--", "true");
         rejected.ExitCode.ShouldBe(ExitStatus.Conflict);
         rejected.Error.ShouldBe("redislock: lock 'a/b ü?' is held by another caller.\n");
-        await using var waiter = _service.Start(["run", "--key", "a/b ü?", "--wait", "50s", "--", .. journal.Command("waiter", "0")]);
+        await using var waiter = _service.Start(["run", "--key", "a/b ü?", "--wait", "50s", "--", .. journal.CreateCommand("waiter", "0")]);
         await Eventually.BecomesTrueAsync(
             async () => (await _service.RunAsync("list", "a/b", "--json")).Output.Contains("\"waiters\":1", StringComparison.Ordinal),
             "it waits",
@@ -79,13 +79,13 @@ public sealed class ServiceTests : IAsyncLifetime
     [Fact]
     public async Task Run_succeeds_behind_a_proxy_that_duplicates_requests()
     {
-        await using var proxy = new RepeatingProxy(_service.Address);
+        await using var proxy = new DuplicatingProxy(_service.Address);
 
         await using var run = Redislock.StartWith(new() { ["REDISLOCK_SERVER"] = proxy.Address }, "run", "--key", "job", "--", "echo", "done");
         var result = await run.WaitForExitAsync();
 
         (result.ExitCode, result.Output, result.Error).ShouldBe((0, "done\n", ""));
-        proxy.Repeated.ShouldContain("DELETE");
+        proxy.DuplicatedMethods.ShouldContain("DELETE");
         (await _service.RunAsync("run", "--key", "job", "--", "true")).ExitCode.ShouldBe(0);
     }
 
@@ -127,7 +127,7 @@ public sealed class ServiceTests : IAsyncLifetime
             "it waits",
             TimeSpan.FromMinutes(1));
         secondLeads.IsCompleted.ShouldBeFalse();
-        first.Signal(Redislock.Term);
+        first.Signal(Redislock.SigTerm);
 
         (await first.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Terminated);
         await secondLeads;
@@ -145,7 +145,7 @@ public sealed class ServiceTests : IAsyncLifetime
         }
 
         JsonDocument.Parse(await line).RootElement.GetProperty("type").GetString().ShouldBe("granted");
-        watch.Signal(Redislock.Term);
+        watch.Signal(Redislock.SigTerm);
         (await watch.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Terminated);
     }
 

@@ -11,7 +11,7 @@ public sealed class LeaseTimesTests
     public void Renewal_warning_and_expiry_are_ordered_for_any_TTL_and_grace_period(double seconds)
     {
         var ttl = TimeSpan.FromSeconds(seconds);
-        foreach (var grace in (TimeSpan[])[TimeSpan.Zero, LeaseTimes.DefaultGrace(ttl), LeaseTimes.MaxGrace(ttl)])
+        foreach (var grace in (TimeSpan[])[TimeSpan.Zero, LeaseTimes.GetDefaultGrace(ttl), LeaseTimes.GetMaxGrace(ttl)])
         {
             var times = new LeaseTimes(ttl, grace);
             times.RenewAt.ShouldBeGreaterThan(TimeSpan.Zero);
@@ -23,5 +23,5 @@ public sealed class LeaseTimesTests
 
     [Fact]
     public void Default_grace_period_is_10_seconds_for_a_TTL_of_30_seconds() =>
-        LeaseTimes.DefaultGrace(TimeSpan.FromSeconds(30)).ShouldBe(TimeSpan.FromSeconds(10));
+        LeaseTimes.GetDefaultGrace(TimeSpan.FromSeconds(30)).ShouldBe(TimeSpan.FromSeconds(10));
 }

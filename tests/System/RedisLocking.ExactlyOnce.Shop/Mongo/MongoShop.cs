@@ -26,7 +26,7 @@ internal static class MongoShop
         MongoAnswerStore responseStore,
         RequestStop stop)
     {
-        await stop.AtAsync(StopPoint.AfterLock);
+        await stop.StopIfAtAsync(StopPoint.AfterLock);
         using var session = await users.Database.Client.StartSessionAsync();
         var result = await session.WithTransactionAsync(async (_, ct) =>
         {
@@ -35,15 +35,15 @@ internal static class MongoShop
             if (isTaken)
                 return Results.BadRequest("taken");
 
-            await stop.AtAsync(StopPoint.AfterRead);
+            await stop.StopIfAtAsync(StopPoint.AfterRead);
             var created = User.Create(user.Email);
             await users.InsertOneAsync(session, created, cancellationToken: ct);
             var stored = await context.KeepAnswerAsync(
                 Results.Created($"/users/{created.Id}", created), response => responseStore.KeepAsync(session, response, ct));
-            await stop.AtAsync(StopPoint.BeforeCommit);
+            await stop.StopIfAtAsync(StopPoint.BeforeCommit);
             return stored;
         });
-        await stop.AtAsync(StopPoint.AfterCommit);
+        await stop.StopIfAtAsync(StopPoint.AfterCommit);
         return result;
     }
 }

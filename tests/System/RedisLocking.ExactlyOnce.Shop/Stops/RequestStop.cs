@@ -18,7 +18,7 @@ public sealed class RequestStop
         return next(context);
     }
 
-    public async Task AtAsync(StopPoint point)
+    public async Task StopIfAtAsync(StopPoint point)
     {
         if (point != _point)
             return;

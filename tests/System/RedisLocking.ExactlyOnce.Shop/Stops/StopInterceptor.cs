@@ -9,23 +9,23 @@ internal sealed class StopInterceptor(RequestStop stop) : DbTransactionIntercept
     public override ValueTask<InterceptionResult<DbTransaction>> TransactionStartingAsync(
         DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result,
         CancellationToken cancellationToken = default) =>
-        AtAsync(StopPoint.AfterLock, result);
+        StopIfAtAsync(StopPoint.AfterLock, result);
 
     public ValueTask<InterceptionResult<int>> SavingChangesAsync(
         DbContextEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken = default) =>
-        AtAsync(StopPoint.AfterRead, result);
+        StopIfAtAsync(StopPoint.AfterRead, result);
 
     public override ValueTask<InterceptionResult> TransactionCommittingAsync(
         DbTransaction transaction, TransactionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default) =>
-        AtAsync(StopPoint.BeforeCommit, result);
+        StopIfAtAsync(StopPoint.BeforeCommit, result);
 
     public override Task TransactionCommittedAsync(
         DbTransaction transaction, TransactionEndEventData eventData, CancellationToken cancellationToken = default) =>
-        stop.AtAsync(StopPoint.AfterCommit);
+        stop.StopIfAtAsync(StopPoint.AfterCommit);
 
-    private async ValueTask<T> AtAsync<T>(StopPoint point, T result)
+    private async ValueTask<T> StopIfAtAsync<T>(StopPoint point, T result)
     {
-        await stop.AtAsync(point);
+        await stop.StopIfAtAsync(point);
         return result;
     }
 }

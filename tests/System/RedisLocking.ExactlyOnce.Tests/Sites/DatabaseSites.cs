@@ -8,7 +8,7 @@ public sealed class PostgreSqlSite() : Site(Database.PostgreSql)
     protected override async Task<string> StartDatabaseAsync()
     {
         var server = await PostgresServer.StartAsync();
-        Own(server);
+        DisposeAfterTests(server);
         return $"{server.ConnectionString};Database=shop";
     }
 }
@@ -18,7 +18,7 @@ public sealed class MySqlSite() : Site(Database.MySql)
     protected override async Task<string> StartDatabaseAsync()
     {
         var server = await MySqlServer.StartAsync();
-        Own(server);
+        DisposeAfterTests(server);
         return $"{server.ConnectionString};Database=shop";
     }
 }
@@ -28,7 +28,7 @@ public sealed class MongoSite() : Site(Database.MongoDB)
     protected override async Task<string> StartDatabaseAsync()
     {
         var server = await MongoServer.StartReplicaSetAsync();
-        Own(server);
+        DisposeAfterTests(server);
         return server.ConnectionString;
     }
 }
@@ -40,7 +40,7 @@ public sealed class SqliteSite() : Site(Database.Sqlite)
 
     protected override Task<string> StartDatabaseAsync()
     {
-        var folder = Own(new TemporaryFolder());
+        var folder = DisposeAfterTests(new TemporaryFolder());
         return Task.FromResult($"Data Source={Path.Combine(folder.FullName, "shop.db")}");
     }
 

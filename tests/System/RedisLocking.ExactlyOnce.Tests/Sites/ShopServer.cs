@@ -22,7 +22,7 @@ internal sealed class ShopServer : IAsyncDisposable
 
     private string StopFile => Path.Combine(_directory, RequestStop.FileName);
 
-    public async Task StartedAsync()
+    public async Task WaitUntilStartedAsync()
     {
         await Eventually.BecomesTrueAsync(
             () => Process.HasExited || Process.Log.Contains("Application started", StringComparison.Ordinal), "the shop has started", MaxWait);

@@ -16,7 +16,7 @@ public abstract class Site(Database database) : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _redis = Own(await RedisServer.StartAsync());
+        _redis = DisposeAfterTests(await RedisServer.StartAsync());
         var connectionString = await StartDatabaseAsync();
         _settings = [$"--Redis={_redis.Endpoint}", $"--Database={database}", $"--Connection={connectionString}"];
         Survivor = await StartShopAsync();
@@ -43,12 +43,12 @@ public abstract class Site(Database database) : IAsyncLifetime
 
     internal async Task<bool> HasLocksAsync() => (await _redis.CliAsync("KEYS", "*locks:{*}")).Texts.Any();
 
-    internal Task LocksEndedAsync() => Eventually.BecomesTrueAsync(async () => !await HasLocksAsync(), "all locks have expired or been released");
+    internal Task WaitUntilLocksAreFreeAsync() => Eventually.BecomesTrueAsync(async () => !await HasLocksAsync(), "all locks have expired or been released");
 
     /// <summary>Starts the database, and returns its connection string.</summary>
     protected abstract Task<string> StartDatabaseAsync();
 
-    protected T Own<T>(T server)
+    protected T DisposeAfterTests<T>(T server)
         where T : IAsyncDisposable
     {
         _owned.Push(server);
@@ -57,8 +57,8 @@ public abstract class Site(Database database) : IAsyncLifetime
 
     private async Task<ShopServer> StartShopAsync()
     {
-        var shop = Own(new ShopServer(_settings));
-        await shop.StartedAsync();
+        var shop = DisposeAfterTests(new ShopServer(_settings));
+        await shop.WaitUntilStartedAsync();
         return shop;
     }
 }

@@ -22,7 +22,7 @@ internal sealed class Campaign
 
     private readonly CampaignPlan _plan;
     private readonly CampaignEnvironment _environment;
-    private readonly ServerStatistics _figures;
+    private readonly ServerStatistics _statistics;
     private readonly List<HistoryEvent> _faults = [];
     private readonly List<FaultWindow> _windows = [];
 
@@ -30,7 +30,7 @@ internal sealed class Campaign
     {
         _plan = plan;
         _environment = environment;
-        _figures = new ServerStatistics(environment.Servers);
+        _statistics = new ServerStatistics(environment.Servers);
     }
 
     public static async Task<CampaignReport> RunAsync(CampaignPlan plan)
@@ -42,25 +42,25 @@ internal sealed class Campaign
     private async Task<CampaignReport> RunAsync()
     {
         var started = Clock.Now;
-        await PlayAsync(started + _plan.Length);
+        await InjectFaultsAsync(started + _plan.Length);
         var events = await _environment.DrainAsync();
         var rules = new CampaignRules
         {
             Windows = _windows,
-            KeysAtEnd = await KeysAtEndAsync(),
-            MaxTokenLead = _environment.Servers.MaxTokenLead(_environment.HoldOff),
+            KeysAtEnd = await GetLeftoverKeysAsync(),
+            MaxTokenLead = _environment.Servers.GetMaxTokenLead(_environment.HoldOff),
         };
-        var channels = await _environment.Servers.ChannelsAsync();
+        var channels = await _environment.Servers.GetChannelsAsync();
         HistoryEvent[] history = [.. events.Where(historyEvent => historyEvent is not ResourceUsage), .. _faults];
-        return new CampaignReport(_plan, HistoryChecker.Check(history, rules), history, [.. events.OfType<ResourceUsage>()], _figures, channels);
+        return new CampaignReport(_plan, HistoryChecker.Check(history, rules), history, [.. events.OfType<ResourceUsage>()], _statistics, channels);
     }
 
-    private async Task PlayAsync(TimeSpan end)
+    private async Task InjectFaultsAsync(TimeSpan end)
     {
         var random = new Random(_plan.Seed);
         CampaignFault[] faults = [.. (_plan.Faults ?? _environment.Servers.Faults).Where(_plan.FaultFilter)];
         var deck = new FaultDeck(faults, random);
-        if (_plan.First is { } first)
+        if (_plan.FirstFault is { } first)
         {
             await Task.Delay(_plan.Pause);
             await InjectAndRecordAsync(first, new Random(_plan.Seed));
@@ -71,10 +71,10 @@ internal sealed class Campaign
             await Task.Delay(_plan.Pause * (1 + (2 * random.NextDouble())));
             await InjectAndRecordAsync(deck.Next(), new Random(random.Next()));
             await _environment.ReplaceCrashedAsync();
-            await _figures.SampleAsync();
+            await _statistics.SampleAsync();
         }
 
-        if (_plan.Last is { } last)
+        if (_plan.LastFault is { } last)
         {
             await Task.Delay(_plan.Pause);
             await InjectAndRecordAsync(last, new Random(_plan.Seed));
@@ -122,18 +122,18 @@ internal sealed class Campaign
         }
     }
 
-    private async Task<IReadOnlyList<string>> KeysAtEndAsync()
+    private async Task<IReadOnlyList<string>> GetLeftoverKeysAsync()
     {
         var started = Clock.Now;
         while (true)
         {
             var left = new List<string>();
-            var keys = await _environment.Servers.KeysAsync();
+            var keys = await _environment.Servers.GetKeysAsync();
             foreach (var key in keys.Where(IsLeftover))
             {
                 // The lease of a closed or expired session remains until the next caller acquires the lock. A live session is detected by its own key.
                 var primary = await _environment.Servers.GetPrimaryAsync(key);
-                if (!await SessionLeases.HoldsAsync(primary, key))
+                if (!await SessionLeases.IsHeldBySessionAsync(primary, key))
                     left.Add(key);
             }
 

@@ -15,7 +15,7 @@ internal sealed class CampaignEnvironment : IAsyncDisposable
     private readonly RedisServer _register;
     private readonly List<CampaignWorker> _exited = [];
     private readonly CampaignWorker[] _workers;
-    private int _started;
+    private int _startedCount;
 
     private CampaignEnvironment(CampaignPlan plan, CampaignServers servers, RedisServer register)
     {
@@ -79,7 +79,7 @@ internal sealed class CampaignEnvironment : IAsyncDisposable
     {
         await Task.WhenAll(_workers.Select(worker => worker.StopAsync()));
         _exited.AddRange(_workers);
-        return [.. _exited.SelectMany(worker => worker.Events())];
+        return [.. _exited.SelectMany(worker => worker.GetEvents())];
     }
 
     public async ValueTask DisposeAsync()
@@ -92,7 +92,7 @@ internal sealed class CampaignEnvironment : IAsyncDisposable
 
     private Task<CampaignWorker> StartWorkerAsync()
     {
-        var number = ++_started;
+        var number = ++_startedCount;
         return CampaignWorker.StartAsync(
             $"w{number}", _plan.Seed + (1000 * number), _plan, Servers.Connect(), _register, releasesInBackground: number % 2 == 0);
     }

@@ -26,10 +26,10 @@ internal sealed record CampaignPlan
     public Func<CampaignFault, bool> FaultFilter { get; init; } = _ => true;
 
     /// <summary>Gets an optional fault that is injected first, regardless of the seed. Its duration counts toward <see cref="Length"/>.</summary>
-    public CampaignFault? First { get; init; }
+    public CampaignFault? FirstFault { get; init; }
 
     /// <summary>Gets an optional fault that is injected after <see cref="Length"/>, regardless of the seed.</summary>
-    public CampaignFault? Last { get; init; }
+    public CampaignFault? LastFault { get; init; }
 
     /// <summary>Gets the number of worker processes. The default is 4.</summary>
     public int Workers { get; init; } = 4;

@@ -57,9 +57,9 @@ internal sealed record CampaignReport(
         return FormattableString.Invariant($"threads up to {maxThreads}, timers up to {maxTimers}, median heap {earlyHeap:0.0} MB, then {lateHeap:0.0} MB");
     }
 
-    private static double GetMedianHeapMegabytes(List<ResourceUsage> figures, bool late)
+    private static double GetMedianHeapMegabytes(List<ResourceUsage> samples, bool late)
     {
-        var ordered = figures.OrderBy(item => item.At).ToList();
+        var ordered = samples.OrderBy(item => item.At).ToList();
         var half = late ? ordered[(ordered.Count / 2)..] : ordered[..((ordered.Count + 1) / 2)];
         return half.Select(item => item.Heap).Order().ElementAt(half.Count / 2) / 1024.0 / 1024.0;
     }

@@ -5,7 +5,7 @@ namespace RedisLocking.FaultTests.Campaigns;
 /// <summary>Formats the counts of multiple campaigns as a table with one row per campaign.</summary>
 internal static class CampaignTable
 {
-    private static readonly (string Head, Func<CampaignReport, int> Count)[] Columns =
+    private static readonly (string Header, Func<CampaignReport, int> Count)[] Columns =
     [
         ("attempts", report => report.Verdict.Counts.Attempts),
         ("grants", report => report.Verdict.Counts.Grants),
@@ -13,7 +13,7 @@ internal static class CampaignTable
         ("unavailable", report => report.Verdict.Counts.Unavailable),
         ("lost", report => report.Verdict.Counts.Losses),
         ("writes", report => report.Verdict.Counts.Writes.Values.Sum()),
-        ("stale writes rejected", report => report.Verdict.Counts.Writes.GetValueOrDefault(WriteOutcome.Refused)),
+        ("stale writes rejected", report => report.Verdict.Counts.Writes.GetValueOrDefault(WriteOutcome.Rejected)),
         ("faults", report => report.Verdict.Counts.Faults.Values.Sum()),
         ("documented double holds", report => report.Verdict.Counts.DocumentedDoubleHolds),
         ("violations", report => report.Verdict.Violations.Count),
@@ -21,7 +21,7 @@ internal static class CampaignTable
 
     public static string Format(IReadOnlyList<CampaignReport> reports)
     {
-        IEnumerable<string> rows = reports.Select(report => Row([report.Plan.Topology, .. Columns.Select(column => Text(column.Count(report)))]));
+        IEnumerable<string> rows = reports.Select(report => FormatRow([report.Plan.Topology, .. Columns.Select(column => FormatCount(column.Count(report)))]));
         var kinds = reports
             .SelectMany(report => report.Verdict.Counts.Faults)
             .GroupBy(fault => fault.Key)
@@ -30,16 +30,16 @@ internal static class CampaignTable
             Environment.NewLine,
             [
                 "",
-                Row(["topology", .. Columns.Select(column => column.Head)]),
-                Row(Enumerable.Repeat("---", Columns.Length + 1)),
+                FormatRow(["topology", .. Columns.Select(column => column.Header)]),
+                FormatRow(Enumerable.Repeat("---", Columns.Length + 1)),
                 .. rows,
-                Row(["all", .. Columns.Select(column => Text(reports.Sum(column.Count)))]),
+                FormatRow(["all", .. Columns.Select(column => FormatCount(reports.Sum(column.Count)))]),
                 "",
-                $"faults: {string.Join(", ", kinds.OrderByDescending(kind => kind.Count).Select(kind => $"{Text(kind.Count)} {kind.Name}"))}",
+                $"faults: {string.Join(", ", kinds.OrderByDescending(kind => kind.Count).Select(kind => $"{FormatCount(kind.Count)} {kind.Name}"))}",
             ]);
     }
 
-    private static string Row(IEnumerable<string> cells) => $"| {string.Join(" | ", cells)} |";
+    private static string FormatRow(IEnumerable<string> cells) => $"| {string.Join(" | ", cells)} |";
 
-    private static string Text(int number) => FormattableString.Invariant($"{number}");
+    private static string FormatCount(int number) => FormattableString.Invariant($"{number}");
 }

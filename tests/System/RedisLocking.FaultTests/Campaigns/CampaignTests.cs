@@ -41,8 +41,8 @@ public sealed class CampaignTests(ITestOutputHelper output)
         Seed = FirstSeed + CampaignTopologies.All.Keys.ToList().IndexOf(topology),
         Length = TimeSpan.FromSeconds(7),
         FaultFilter = fault => fault is not (ProbedFault or BacklogAndFlush or ClosedProvider or ManyTtls),
-        First = FirstFaults.GetValueOrDefault(topology),
-        Last = LastFaults[topology],
+        FirstFault = FirstFaults.GetValueOrDefault(topology),
+        LastFault = LastFaults[topology],
     });
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class CampaignTests(ITestOutputHelper output)
     public Task Cluster_failover_with_replica_acks_and_a_hold_off_never_produces_two_holders() => ShouldBeCleanAsync(new CampaignPlan
     {
         Topology = "guarded Cluster",
-        Servers = ClusterServers.GuardedAsync,
+        Servers = ClusterServers.StartGuardedAsync,
         Seed = FirstSeed,
         Length = TimeSpan.FromSeconds(15),
         FaultFilter = fault => fault is ClusterTakeover or ClusterFailover,

@@ -7,15 +7,15 @@ internal static class CampaignTopologies
 {
     public static IReadOnlyDictionary<string, Func<Task<CampaignServers>>> All { get; } = new Dictionary<string, Func<Task<CampaignServers>>>
     {
-        ["memory only"] = SingleServer.InMemoryAsync,
-        ["AOF"] = SingleServer.WithAofAsync,
-        ["password"] = SingleServer.WithPasswordAsync,
-        ["TLS"] = SingleServer.WithTlsAsync,
+        ["memory only"] = SingleServer.StartInMemoryAsync,
+        ["AOF"] = SingleServer.StartWithAofAsync,
+        ["password"] = SingleServer.StartWithPasswordAsync,
+        ["TLS"] = SingleServer.StartWithTlsAsync,
         ["Sentinel"] = ServersWithSentinels.StartAsync,
         ["Cluster"] = ClusterServers.StartAsync,
         ["quorum"] = QuorumServers.StartAsync,
-        ["no right to a channel"] = SingleServer.WithoutChannelsAsync,
-        ["guarded Cluster"] = ClusterServers.GuardedAsync,
+        ["no right to a channel"] = SingleServer.StartWithoutChannelsAsync,
+        ["guarded Cluster"] = ClusterServers.StartGuardedAsync,
         ["guarded pair"] = GuardedPair.StartAsync,
     };
 }

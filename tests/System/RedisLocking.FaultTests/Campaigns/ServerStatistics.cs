@@ -19,11 +19,11 @@ internal sealed class ServerStatistics(CampaignServers servers)
             var clientList = await primary.QueryAsync("CLIENT", "LIST");
             clients += clientList.Text!.Count(character => character == '\n');
             var statistics = await primary.QueryAsync("INFO", "commandstats");
-            NativeDeletes = Math.Max(NativeDeletes, CommandStatistics.NativeDeletes(statistics.Text!));
+            NativeDeletes = Math.Max(NativeDeletes, CommandStatistics.CountNativeDeletes(statistics.Text!));
         }
 
-        var keys = await servers.KeysAsync();
-        var channels = await servers.ChannelsAsync();
+        var keys = await servers.GetKeysAsync();
+        var channels = await servers.GetChannelsAsync();
         _samples.Add((keys.Count, clients, channels.Count));
     }
 
@@ -32,9 +32,9 @@ internal sealed class ServerStatistics(CampaignServers servers)
         if (_samples.Count == 0)
             return "no samples";
 
-        return $"keys {Range(item => item.Keys)}, clients {Range(item => item.Clients)}, channels {Range(item => item.Channels)}, "
+        return $"keys {FormatRange(item => item.Keys)}, clients {FormatRange(item => item.Clients)}, channels {FormatRange(item => item.Channels)}, "
             + $"{NativeDeletes} native deletes";
     }
 
-    private string Range(Func<(int Keys, int Clients, int Channels), int> selector) => $"{_samples.Min(selector)} to {_samples.Max(selector)}";
+    private string FormatRange(Func<(int Keys, int Clients, int Channels), int> selector) => $"{_samples.Min(selector)} to {_samples.Max(selector)}";
 }

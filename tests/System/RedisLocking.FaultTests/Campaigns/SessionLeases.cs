@@ -8,7 +8,7 @@ internal static class SessionLeases
     // MGET returns nil, instead of an error, for a key of another type.
     private const string IsHeld = "string.find(redis.call('MGET', KEYS[1])[1] or '', '@%x+%+?$')";
 
-    public static async Task<bool> HoldsAsync(RedisServer server, string key) =>
+    public static async Task<bool> IsHeldBySessionAsync(RedisServer server, string key) =>
         (await server.CliAsync("EVAL", $"return {IsHeld} and 1 or 0", "1", key)).Number == 1;
 
     public static Task DeleteUnlessHeldAsync(RedisServer server, string key) =>

@@ -30,8 +30,8 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
         await using var flaky = TcpProxy.Start(server.Port);
         await using var flakyLocks = new RedisLockProvider(new RedisLockOptions { ConnectionString = $"127.0.0.1:{flaky.Port}" });
         var candidates = Enumerable.Range(0, 5).Select(number => new CandidateProcess(server, $"{number}", List, Ttl)).ToList();
-        await using var observer = new Observer(locks.Election("billing"));
-        await using var flakyObserver = new Observer(flakyLocks.Election("billing"));
+        await using var observer = new RecordingObserver(locks.Election("billing"));
+        await using var flakyObserver = new RecordingObserver(flakyLocks.Election("billing"));
         await Task.WhenAll(candidates.Select(candidate => candidate.StartAsync()));
 
         var random = new Random(Seed);
@@ -72,7 +72,7 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
         }
 
         await Eventually.BecomesTrueAsync(
-            async () => await locks.Election("billing").GetLeaderAsync() is { } last && observer.Last == last && flakyObserver.Last == last,
+            async () => await locks.Election("billing").GetLeaderAsync() is { } last && observer.LastLeader == last && flakyObserver.LastLeader == last,
             "both observers received the final leader");
         foreach (var candidate in candidates)
             await candidate.DisposeAsync();
@@ -88,8 +88,8 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
         var written = writtenReply.Texts.Select(token => long.Parse(token!, CultureInfo.InvariantCulture)).ToList();
         written.ShouldBe(written.Order());
         output.WriteLine(
-            $"{leaderTokens.Count} leaders, {written.Count} guarded writes; observed {observer.Tokens.Count} and {flakyObserver.Tokens.Count} of them");
-        foreach (var observed in new[] { observer.Tokens, flakyObserver.Tokens })
+            $"{leaderTokens.Count} leaders, {written.Count} guarded writes; observed {observer.LeaderTokens.Count} and {flakyObserver.LeaderTokens.Count} of them");
+        foreach (var observed in new[] { observer.LeaderTokens, flakyObserver.LeaderTokens })
         {
             observed.ShouldBe(observed.Distinct().Order());
             observed.Except(leaderTokens).Count().ShouldBeLessThanOrEqualTo(maxUnreported);

@@ -21,7 +21,7 @@ public sealed class FencedRegisterTests
 
     [Fact]
     public void Rejected_stale_write_is_not_a_violation() =>
-        new HistoryBuilder().Writes("b", 0, 2, WriteOutcome.Accepted).Writes("a", 10, 1, WriteOutcome.Refused).Check().IsClean.ShouldBeTrue();
+        new HistoryBuilder().Writes("b", 0, 2, WriteOutcome.Accepted).Writes("a", 10, 1, WriteOutcome.Rejected).Check().IsClean.ShouldBeTrue();
 
     [Fact]
     public void Writes_with_an_unknown_outcome_are_ignored() =>
@@ -40,7 +40,7 @@ public sealed class FencedRegisterTests
     [Fact]
     public void Rejected_write_by_the_current_holder_is_a_violation()
     {
-        var violation = new HistoryBuilder().Held("a", 0, 10, 1).Writes("a", 5, 1, WriteOutcome.Refused).SingleViolation();
+        var violation = new HistoryBuilder().Held("a", 0, 10, 1).Writes("a", 5, 1, WriteOutcome.Rejected).SingleViolation();
 
         violation.Check.ShouldBe("a holder can write");
         violation.Message.ShouldBe("a held job with token 1, and its write was rejected");
@@ -51,10 +51,10 @@ public sealed class FencedRegisterTests
     {
         var rules = new CampaignRules { Windows = [new FaultWindow(Ms(3), Ms(8), "a failover")] };
 
-        new HistoryBuilder().Held("a", 0, 10, 1).Writes("a", 5, 1, WriteOutcome.Refused).Check(rules).IsClean.ShouldBeTrue();
+        new HistoryBuilder().Held("a", 0, 10, 1).Writes("a", 5, 1, WriteOutcome.Rejected).Check(rules).IsClean.ShouldBeTrue();
     }
 
     [Fact]
     public void Rejected_write_that_completed_after_the_lease_is_not_a_violation() =>
-        new HistoryBuilder().Held("a", 0, 10, 1).Writes("a", 9.5, 1, WriteOutcome.Refused).Check().IsClean.ShouldBeTrue();
+        new HistoryBuilder().Held("a", 0, 10, 1).Writes("a", 9.5, 1, WriteOutcome.Rejected).Check().IsClean.ShouldBeTrue();
 }

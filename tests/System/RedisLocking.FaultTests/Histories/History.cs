@@ -50,7 +50,7 @@ internal sealed class History
         {
             throw new InvalidDataException($"The event has no preceding request: {historyEvent}");
         }
-        else if (historyEvent is Granted or Refused or Unavailable && attempt.Exists(previous => previous is Granted or Refused or Unavailable))
+        else if (historyEvent is Granted or Rejected or Unavailable && attempt.Exists(previous => previous is Granted or Rejected or Unavailable))
         {
             throw new InvalidDataException($"The attempt has already completed: {historyEvent}");
         }

@@ -26,7 +26,7 @@ internal static class HistoryChecker
             new NothingLeftCheck(rules.KeysAtEnd, rules.KeyPrefix),
         ];
         Violation[] violations = [.. checks.SelectMany(check => check.Find(history))];
-        var documented = checks.OfType<IDocumentedDoubleHolds>().Sum(check => check.Documented);
+        var documented = checks.OfType<IDocumentedOverlapCounter>().Sum(check => check.DocumentedOverlapCount);
         return new Verdict(HistoryCounts.From(history, documented), violations);
     }
 }

@@ -27,7 +27,7 @@ internal sealed record HistoryCounts
     {
         Attempts = history.Events.Count(item => item is Requested),
         Grants = history.Leases.Count,
-        Rejections = history.Events.Count(item => item is Refused),
+        Rejections = history.Events.Count(item => item is Rejected),
         Unavailable = history.Events.Count(item => item is Unavailable),
         Losses = history.Events.Count(item => item is Lost),
         Releases = history.Events.OfType<Released>().CountBy(item => item.Outcome).ToDictionary(),
@@ -38,8 +38,8 @@ internal sealed record HistoryCounts
 
     public override string ToString() =>
         $"{Attempts} attempts, {Grants} grants, {Rejections} rejected, {Unavailable} unavailable, {Losses} lost; " +
-        $"releases: {List(Releases)}; writes: {List(Writes)}; faults: {List(Faults)}; {DocumentedDoubleHolds} documented double holds";
+        $"releases: {FormatCounts(Releases)}; writes: {FormatCounts(Writes)}; faults: {FormatCounts(Faults)}; {DocumentedDoubleHolds} documented double holds";
 
-    private static string List<T>(IReadOnlyDictionary<T, int> counts) =>
+    private static string FormatCounts<T>(IReadOnlyDictionary<T, int> counts) =>
         counts.Count == 0 ? "none" : string.Join(", ", counts.OrderByDescending(item => item.Value).Select(item => $"{item.Value} {item.Key}"));
 }

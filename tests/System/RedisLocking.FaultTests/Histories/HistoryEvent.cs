@@ -51,7 +51,7 @@ internal sealed record Granted(TimeSpan At, string Process, int AttemptId, strin
 }
 
 /// <summary>Records that the lock wasn't acquired within the wait time.</summary>
-internal sealed record Refused(TimeSpan At, string Process, int AttemptId) : AttemptEvent(At, Process, AttemptId)
+internal sealed record Rejected(TimeSpan At, string Process, int AttemptId) : AttemptEvent(At, Process, AttemptId)
 {
     protected override string Description => $"rejected {AttemptId}";
 }
@@ -107,7 +107,7 @@ internal sealed record Wrote(TimeSpan At, string Process, string Lock, long Toke
 internal enum WriteOutcome
 {
     Accepted,
-    Refused,
+    Rejected,
     Unknown,
 }
 
@@ -130,9 +130,9 @@ internal sealed record Stuck(TimeSpan At, string Process, string Lock) : History
 }
 
 /// <summary>Records that the process closed a provider with <c>DisposeAsync</c>, from <c>Began</c> until <c>At</c>.</summary>
-internal sealed record Closed(TimeSpan At, string Process, TimeSpan Began) : HistoryEvent(At, Process)
+internal sealed record Closed(TimeSpan At, string Process, TimeSpan StartedAt) : HistoryEvent(At, Process)
 {
-    protected override string Description => FormattableString.Invariant($"has closed a provider in {(At - Began).TotalMilliseconds:0} ms");
+    protected override string Description => FormattableString.Invariant($"has closed a provider in {(At - StartedAt).TotalMilliseconds:0} ms");
 }
 
 /// <summary>Records a read of a fencing token counter, followed by a read of the server's clock. The counter was at least <c>Lead</c> ahead.</summary>

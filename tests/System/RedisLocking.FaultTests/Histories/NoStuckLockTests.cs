@@ -7,7 +7,7 @@ public sealed class NoStuckLockTests
     [Fact]
     public void Stuck_lock_is_reported_with_its_attempts()
     {
-        var violation = Probe().Then(new Unavailable(Ms(5), "a", 1)).Then(new Stuck(Ms(900), "a", "probe-1")).SingleViolation();
+        var violation = CreateProbe().Then(new Unavailable(Ms(5), "a", 1)).Then(new Stuck(Ms(900), "a", "probe-1")).SingleViolation();
 
         violation.Message.ShouldBe("probe-1 stayed in Redis without a holder");
         violation.Excerpt.Count.ShouldBe(3);
@@ -15,44 +15,44 @@ public sealed class NoStuckLockTests
 
     [Fact]
     public void Lock_left_by_a_graceful_close_is_reported_with_the_close_event() =>
-        LeftAfter(new Closed(Ms(60), "a", Began: Ms(10))).SingleViolation().Excerpt.OfType<Closed>().ShouldHaveSingleItem();
+        CreateStuckAfter(new Closed(Ms(60), "a", StartedAt: Ms(10))).SingleViolation().Excerpt.OfType<Closed>().ShouldHaveSingleItem();
 
     [Fact]
     public void Provider_close_that_might_have_timed_out_can_leave_a_lock() =>
-        LeftAfter(new Closed(Ms(1010), "a", Began: Ms(10))).Check().IsClean.ShouldBeTrue();
+        CreateStuckAfter(new Closed(Ms(1010), "a", StartedAt: Ms(10))).Check().IsClean.ShouldBeTrue();
 
     [Fact]
     public void Slow_close_in_another_process_or_before_the_first_attempt_does_not_excuse_a_stuck_lock()
     {
-        LeftAfter(new Closed(Ms(2010), "b", Began: Ms(10))).SingleViolation().Check.ShouldBe("no lock is stuck");
-        LeftAfter(new Closed(Ms(-10), "a", Began: Ms(-2010))).SingleViolation().Check.ShouldBe("no lock is stuck");
+        CreateStuckAfter(new Closed(Ms(2010), "b", StartedAt: Ms(10))).SingleViolation().Check.ShouldBe("no lock is stuck");
+        CreateStuckAfter(new Closed(Ms(-10), "a", StartedAt: Ms(-2010))).SingleViolation().Check.ShouldBe("no lock is stuck");
     }
 
     [Fact]
     public void Rejecting_the_only_caller_of_a_lock_is_a_violation() =>
-        Probe().Then(new Refused(Ms(5), "a", 1)).SingleViolation().Check.ShouldBe("no lock is stuck");
+        CreateProbe().Then(new Rejected(Ms(5), "a", 1)).SingleViolation().Check.ShouldBe("no lock is stuck");
 
     [Fact]
-    public void Unavailable_result_for_the_only_caller_is_not_a_violation() => Probe().Then(new Unavailable(Ms(5), "a", 1)).Check().IsClean.ShouldBeTrue();
+    public void Unavailable_result_for_the_only_caller_is_not_a_violation() => CreateProbe().Then(new Unavailable(Ms(5), "a", 1)).Check().IsClean.ShouldBeTrue();
 
     [Fact]
     public void Rejections_without_a_holder_are_a_violation_only_beyond_the_tolerance()
     {
-        Rejections(apart: 29_000).Check().IsClean.ShouldBeTrue();
-        Rejections(apart: 31_000).SingleViolation().Message.ShouldBe("job was busy for more than 30 s without a holder");
+        CreateRejections(apart: 29_000).Check().IsClean.ShouldBeTrue();
+        CreateRejections(apart: 31_000).SingleViolation().Message.ShouldBe("job was busy for more than 30 s without a holder");
     }
 
     [Fact]
     public void Rejections_with_a_holder_in_between_are_not_a_violation() =>
-        Rejections(apart: 31_000).Held("b", 500, 510, token: 1).Check().IsClean.ShouldBeTrue();
+        CreateRejections(apart: 31_000).Held("b", 500, 510, token: 1).Check().IsClean.ShouldBeTrue();
 
-    private static HistoryBuilder Probe() => new HistoryBuilder().Then(new Requested(Ms(0), "a", 1, "probe-1", HeldAs.Mutex, TimeSpan.Zero));
+    private static HistoryBuilder CreateProbe() => new HistoryBuilder().Then(new Requested(Ms(0), "a", 1, "probe-1", HeldAs.Mutex, TimeSpan.Zero));
 
-    private static HistoryBuilder LeftAfter(Closed closed) =>
-        Probe().Then(new Unavailable(Ms(15), "a", 1)).Then(closed).Then(new Stuck(Ms(9000), "a", "probe-1"));
+    private static HistoryBuilder CreateStuckAfter(Closed closed) =>
+        CreateProbe().Then(new Unavailable(Ms(15), "a", 1)).Then(closed).Then(new Stuck(Ms(9000), "a", "probe-1"));
 
-    private static HistoryBuilder Rejections(double apart) =>
+    private static HistoryBuilder CreateRejections(double apart) =>
         new HistoryBuilder()
-            .Attempt("a", 0, 0, attemptId => new Refused(Ms(1), "a", attemptId))
-            .Attempt("a", apart, 0, attemptId => new Refused(Ms(apart + 1), "a", attemptId));
+            .Attempt("a", 0, 0, attemptId => new Rejected(Ms(1), "a", attemptId))
+            .Attempt("a", apart, 0, attemptId => new Rejected(Ms(apart + 1), "a", attemptId));
 }

@@ -9,7 +9,7 @@ public sealed class VerdictTests
         new HistoryBuilder()
             .Held("a", 0, 10, token: 1)
             .Held("a", 11, 20, token: 2, outcome: ReleaseOutcome.Unknown)
-            .Attempt("b", 0, 0, attemptId => new Refused(Ms(2), "b", attemptId))
+            .Attempt("b", 0, 0, attemptId => new Rejected(Ms(2), "b", attemptId))
             .Attempt("b", 3, 0, attemptId => new Unavailable(Ms(4), "b", attemptId))
             .Granted("c", 30, token: 3, attemptId => new Lost(Ms(31), "c", attemptId))
             .Writes("a", 5, 1, WriteOutcome.Accepted)
@@ -37,10 +37,10 @@ public sealed class VerdictTests
     [Fact]
     public void Inconsistent_history_throws()
     {
-        Should.Throw<InvalidDataException>(() => new HistoryBuilder().Then(new Refused(Ms(1), "a", 1)).Check());
+        Should.Throw<InvalidDataException>(() => new HistoryBuilder().Then(new Rejected(Ms(1), "a", 1)).Check());
         Should.Throw<InvalidDataException>(() => new HistoryBuilder().Attempt("a", 0, 0, attemptId => new StillHeld(Ms(1), "a", attemptId)).Check());
         Should.Throw<InvalidDataException>(() => new HistoryBuilder()
-            .Attempt("a", 0, 0, attemptId => new Refused(Ms(1), "a", attemptId), attemptId => new Refused(Ms(2), "a", attemptId))
+            .Attempt("a", 0, 0, attemptId => new Rejected(Ms(1), "a", attemptId), attemptId => new Rejected(Ms(2), "a", attemptId))
             .Check());
         Should.Throw<InvalidDataException>(() => new HistoryBuilder()
             .Attempt("a", 0, 0, attemptId => new Requested(Ms(1), "a", attemptId, "job", HeldAs.Mutex, Ms(0)))

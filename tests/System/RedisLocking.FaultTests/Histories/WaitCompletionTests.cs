@@ -8,7 +8,7 @@ public sealed class WaitCompletionTests
 
     [Fact]
     public void Wait_that_times_out_on_schedule_is_not_a_violation() =>
-        new HistoryBuilder().Attempt("a", 0, 100, attemptId => new Refused(Ms(105), "a", attemptId)).Check(ShortTolerance).IsClean.ShouldBeTrue();
+        new HistoryBuilder().Attempt("a", 0, 100, attemptId => new Rejected(Ms(105), "a", attemptId)).Check(ShortTolerance).IsClean.ShouldBeTrue();
 
     [Fact]
     public void Wait_that_never_completes_is_a_violation()
@@ -22,7 +22,7 @@ public sealed class WaitCompletionTests
 
     [Fact]
     public void Wait_that_completes_much_too_late_is_a_violation() =>
-        new HistoryBuilder().Attempt("a", 0, 100, attemptId => new Refused(Ms(500), "a", attemptId))
+        new HistoryBuilder().Attempt("a", 0, 100, attemptId => new Rejected(Ms(500), "a", attemptId))
             .SingleViolation(ShortTolerance).Message.ShouldBe("attempt 1 of a completed 0.5 s after it was sent");
 
     [Fact]
@@ -43,9 +43,9 @@ public sealed class WaitCompletionTests
     {
         var stopped = new Fault(Ms(50), "a", "SIGSTOP", Ms(450)) { StallsProcess = true };
 
-        new HistoryBuilder().Attempt("a", 0, 100, attemptId => new Refused(Ms(500), "a", attemptId)).Then(stopped)
+        new HistoryBuilder().Attempt("a", 0, 100, attemptId => new Rejected(Ms(500), "a", attemptId)).Then(stopped)
             .Check(ShortTolerance).IsClean.ShouldBeTrue();
-        new HistoryBuilder().Attempt("a", 0, 100, attemptId => new Refused(Ms(520), "a", attemptId)).Then(stopped)
+        new HistoryBuilder().Attempt("a", 0, 100, attemptId => new Rejected(Ms(520), "a", attemptId)).Then(stopped)
             .Check(ShortTolerance).IsClean.ShouldBeFalse();
     }
 }

@@ -13,7 +13,7 @@ public sealed class PlainCounterTests(ITestOutputHelper output)
     {
         var bug = new RequestRewriter("return math.max(number + 1, number == 0 and now + tick + LEAD + 1 or now), nil", "return number + 1, nil");
 
-        var report = await RunAsync("plain counter", () => SingleServer.InMemoryAsync(bug));
+        var report = await RunAsync("plain counter", () => SingleServer.StartInMemoryAsync(bug));
 
         bug.HasRewritten.ShouldBeTrue();
         report.Verdict.Violations.Select(violation => violation.Check).ShouldContain("tokens increase in acquisition order");
@@ -22,7 +22,7 @@ public sealed class PlainCounterTests(ITestOutputHelper output)
     [Fact]
     public async Task FLUSHALL_causes_no_violation_with_clock_based_tokens()
     {
-        var report = await RunAsync("no plain counter", SingleServer.InMemoryAsync);
+        var report = await RunAsync("no plain counter", SingleServer.StartInMemoryAsync);
 
         report.IsClean.ShouldBeTrue(report.ToString());
     }

@@ -58,7 +58,7 @@ internal sealed class SeededRun : IAsyncDisposable
 
         if (lease is null)
         {
-            _events.Add(new Refused(Clock.Now, process, attemptId));
+            _events.Add(new Rejected(Clock.Now, process, attemptId));
             return null;
         }
 

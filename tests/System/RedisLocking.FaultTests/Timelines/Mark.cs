@@ -25,7 +25,7 @@ internal sealed record Mark(Lane Lane, MarkStyle Style, TimeSpan From, TimeSpan 
     {
         var request = (Requested)attempt[0];
         var lane = new Lane(request.Process, request.Lock);
-        var result = attempt.FirstOrDefault(historyEvent => historyEvent is Granted or Refused or Unavailable);
+        var result = attempt.FirstOrDefault(historyEvent => historyEvent is Granted or Rejected or Unavailable);
         var exitTime = history.GetExitTime(request.Process);
         var observedUntil = exitTime < history.End ? exitTime : history.End;
         var end = result?.At ?? observedUntil;

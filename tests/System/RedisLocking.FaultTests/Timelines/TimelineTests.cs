@@ -17,20 +17,20 @@ public sealed class TimelineTests
 
         var picture = Draw(excerpt);
 
-        Rects(picture, "alone").Count.ShouldBe(2);
-        Rects(picture, "wait").Count.ShouldBe(2);
-        Rects(picture, "fault").ShouldHaveSingleItem().Element(Svg + "title")!.Value.ShouldContain("failover");
+        FindRects(picture, "alone").Count.ShouldBe(2);
+        FindRects(picture, "wait").Count.ShouldBe(2);
+        FindRects(picture, "fault").ShouldHaveSingleItem().Element(Svg + "title")!.Value.ShouldContain("failover");
     }
 
     [Fact]
     public void Timeline_draws_leases_in_their_lanes_with_proportional_widths()
     {
         // The timeline spans from the first request at -1 ms to the last reply at 21 ms.
-        var holds = Rects(Draw(new HistoryBuilder().Held("a", 0, 10, token: 1).Held("b", 10, 20, token: 2).Events), "alone");
+        var holds = FindRects(Draw(new HistoryBuilder().Held("a", 0, 10, token: 1).Held("b", 10, 20, token: 2).Events), "alone");
 
-        Number(holds[0], "y").ShouldBeLessThan(Number(holds[1], "y"));
-        Number(holds[0], "width").ShouldBe(Number(holds[1], "width"), 0.02);
-        (Number(holds[0], "x") + Number(holds[0], "width")).ShouldBe(Number(holds[1], "x"), 0.02);
+        GetNumber(holds[0], "y").ShouldBeLessThan(GetNumber(holds[1], "y"));
+        GetNumber(holds[0], "width").ShouldBe(GetNumber(holds[1], "width"), 0.02);
+        (GetNumber(holds[0], "x") + GetNumber(holds[0], "width")).ShouldBe(GetNumber(holds[1], "x"), 0.02);
     }
 
     [Fact]
@@ -69,37 +69,37 @@ public sealed class TimelineTests
     {
         var history = new HistoryBuilder()
             .Granted("a", 0, 1, attemptId => new Lost(Ms(5), "a", attemptId))
-            .Attempt("b", 0, 3, attemptId => new Refused(Ms(3), "b", attemptId));
+            .Attempt("b", 0, 3, attemptId => new Rejected(Ms(3), "b", attemptId));
 
         var picture = Draw(history.Events);
 
-        Rects(picture, "lost").Count.ShouldBe(1);
-        Rects(picture, "in-vain").Count.ShouldBe(1);
+        FindRects(picture, "lost").Count.ShouldBe(1);
+        FindRects(picture, "in-vain").Count.ShouldBe(1);
     }
 
     [Fact]
     public void Timeline_of_a_long_history_is_limited_and_reports_the_omitted_marks()
     {
-        var story = new HistoryBuilder();
+        var builder = new HistoryBuilder();
         for (var number = 0; number < 5_000; number++)
-            story.Held($"p{number % 100}", number, number + 1, number);
+            builder.Held($"p{number % 100}", number, number + 1, number);
 
-        var picture = Draw(story.Events);
+        var picture = Draw(builder.Events);
 
-        Number(picture, "height").ShouldBeLessThan(2_000);
-        (Rects(picture, "alone").Count + Rects(picture, "wait").Count).ShouldBe(Timeline.MaxMarks);
+        GetNumber(picture, "height").ShouldBeLessThan(2_000);
+        (FindRects(picture, "alone").Count + FindRects(picture, "wait").Count).ShouldBe(Timeline.MaxMarks);
         picture.Elements(Svg + "text").Last().Value.ShouldBe("6000 waits and holds are left out");
     }
 
     [Fact]
     public void Timeline_can_show_a_history_of_zero_duration() =>
-        Rects(Draw([new Fault(Ms(5), "redis", "FLUSHALL", Ms(5))]), "fault").Count.ShouldBe(1);
+        FindRects(Draw([new Fault(Ms(5), "redis", "FLUSHALL", Ms(5))]), "fault").Count.ShouldBe(1);
 
     private static XElement Draw(IEnumerable<HistoryEvent> events) => XElement.Parse(Timeline.Draw("A title", events));
 
-    private static List<XElement> Rects(XElement picture, string kind) =>
+    private static List<XElement> FindRects(XElement picture, string kind) =>
         [.. picture.Elements(Svg + "rect").Where(rect => (string?)rect.Attribute("class") == kind)];
 
-    private static double Number(XElement element, string attribute) =>
+    private static double GetNumber(XElement element, string attribute) =>
         double.Parse((string)element.Attribute(attribute)!, CultureInfo.InvariantCulture);
 }

@@ -7,7 +7,7 @@ namespace RedisLocking.FaultTests.Topologies;
 public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<ClusterTopology>
 {
     private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(50);
-    private static readonly LeaseOptions Short = new() { Ttl = TimeSpan.FromSeconds(3) };
+    private static readonly LeaseOptions ShortTtl = new() { Ttl = TimeSpan.FromSeconds(3) };
 
     private RedisCluster Cluster => topology.Cluster;
 
@@ -15,7 +15,7 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
     public async Task Locks_on_different_nodes_can_be_acquired_and_listed_together()
     {
         await using var locks = topology.Open();
-        var names = await NamePerPrimaryAsync();
+        var names = await CreateNamePerPrimaryAsync();
 
         await using (var all = await locks.AllOf([.. names.Select(name => locks.Mutex(name))]).AcquireAsync(LongWait))
         {
@@ -35,7 +35,7 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
     {
         await using var locks = topology.Open();
         await using var worker = await WorkerProcess.StartAsync(Cluster.ConnectionString);
-        foreach (var name in await NamePerPrimaryAsync())
+        foreach (var name in await CreateNamePerPrimaryAsync())
         {
             var lease = await locks.Mutex(name).AcquireAsync(LongWait);
             await worker.SendAsync($"acquire {name} 50000 30000");
@@ -56,15 +56,15 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
     {
         await using var locks = topology.Open();
         await using var other = topology.Open();
-        var name = NewName();
+        var name = CreateName();
         var slot = await Cluster.GetSlotAsync(name);
         var from = await Cluster.GetPrimaryAsync(slot);
-        var lease = await locks.Mutex(name, Short).AcquireAsync(LongWait);
+        var lease = await locks.Mutex(name, ShortTtl).AcquireAsync(LongWait);
 
-        await Cluster.MigrateSlotAsync(slot, (await PrimariesAsync()).First(node => node != from));
+        await Cluster.MigrateSlotAsync(slot, (await GetPrimariesAsync()).First(node => node != from));
 
         (await Cluster.GetPrimaryAsync(slot)).ShouldNotBe(from);
-        await Task.Delay(Short.Ttl!.Value * 1.5);
+        await Task.Delay(ShortTtl.Ttl!.Value * 1.5);
         lease.ThrowIfLost();
         (await TryAcquireAsync(other, name)).ShouldBeNull();
         (await lease.ReleaseAsync()).ShouldBeTrue();
@@ -77,14 +77,14 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
     {
         await using var locks = topology.Open();
         await using var other = topology.Open();
-        var name = NewName();
+        var name = CreateName();
         var slot = await Cluster.GetSlotAsync(name);
         var from = await Cluster.GetPrimaryAsync(slot);
         var handle = await (await locks.Mutex(name).AcquireAsync(LongWait)).DetachAsync();
         var waiting = SeparateAsyncFlow.RunAsync(() => other.Mutex(name).AcquireAsync(LongWait).AsTask());
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the other caller is waiting");
 
-        await Cluster.MigrateSlotAsync(slot, (await PrimariesAsync()).First(node => node != from));
+        await Cluster.MigrateSlotAsync(slot, (await GetPrimariesAsync()).First(node => node != from));
 
         (await locks.Attach(handle).RenewAsync()).ShouldBeTrue();
         (await locks.Attach(handle).ReleaseAsync()).ShouldBeTrue();
@@ -96,7 +96,7 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
     public async Task Lock_in_a_migrating_slot_is_acquired_when_the_migration_completes()
     {
         await using var locks = topology.Open();
-        var name = NewName();
+        var name = CreateName();
         var slot = await Cluster.GetSlotAsync(name);
         var from = await Cluster.GetPrimaryAsync(slot);
         var before = await locks.Mutex(name).AcquireAsync(LongWait);
@@ -105,7 +105,7 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         var tryAgainCount = await Cluster.CountTryAgainAsync();
 
         // The token counter has moved and the lock key doesn't exist, so both nodes return TRYAGAIN for a script that needs both keys.
-        var migration = await Cluster.BeginMigrationAsync(slot, (await PrimariesAsync()).First(node => node != from));
+        var migration = await Cluster.BeginMigrationAsync(slot, (await GetPrimariesAsync()).First(node => node != from));
         await migration.MoveKeysAsync();
         var acquiring = SeparateAsyncFlow.RunAsync(() => locks.Mutex(name).AcquireAsync(LongWait).AsTask());
         await Eventually.BecomesTrueAsync(async () => await Cluster.CountTryAgainAsync() > tryAgainCount, "a node returned TRYAGAIN");
@@ -121,7 +121,7 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
     {
         await using var locks = topology.Open();
         await using var other = topology.Open();
-        var name = NewName();
+        var name = CreateName();
         var slot = await Cluster.GetSlotAsync(name);
         var from = await Cluster.GetPrimaryAsync(slot);
         var before = await Cluster.CountTryAgainAsync();
@@ -130,7 +130,7 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the other caller is waiting");
 
         // The lock key has moved but its queue hasn't, and a release needs both.
-        var migration = await Cluster.BeginMigrationAsync(slot, (await PrimariesAsync()).First(node => node != from));
+        var migration = await Cluster.BeginMigrationAsync(slot, (await GetPrimariesAsync()).First(node => node != from));
         await migration.MoveAsync($"locks:{{{name}}}");
         var releasing = lease.ReleaseAsync().AsTask();
         await Eventually.BecomesTrueAsync(async () => await Cluster.CountTryAgainAsync() > before, "a node returned TRYAGAIN");
@@ -152,17 +152,17 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
     {
         await using var locks = topology.Open();
         await using var other = topology.Open();
-        var name = NewName();
+        var name = CreateName();
         var slot = await Cluster.GetSlotAsync(name);
         var from = await Cluster.GetPrimaryAsync(slot);
-        var lease = await Lock(locks).AcquireAsync(LongWait);
-        var waiting = SeparateAsyncFlow.RunAsync(() => Lock(other).AcquireAsync(LongWait).AsTask());
+        var lease = await CreateLock(locks).AcquireAsync(LongWait);
+        var waiting = SeparateAsyncFlow.RunAsync(() => CreateLock(other).AcquireAsync(LongWait).AsTask());
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the other caller is waiting");
         var queueEntry = (await from.CliAsync("ZRANGE", $"locks:{{{name}}}:queue", "0", "0")).Texts.ShouldHaveSingleItem();
 
         // All keys are still on the source node. A handoff would delete the queue, after which the node rejects every command for it.
         var before = await Cluster.CountTryAgainAsync();
-        var migration = await Cluster.BeginMigrationAsync(slot, (await PrimariesAsync()).First(node => node != from));
+        var migration = await Cluster.BeginMigrationAsync(slot, (await GetPrimariesAsync()).First(node => node != from));
         var releasing = lease.ReleaseAsync().AsTask();
         await Eventually.BecomesTrueAsync(async () => releasing.IsCompleted || await Cluster.CountTryAgainAsync() > before, "the release received a reply");
         await migration.MoveKeysAsync();
@@ -173,7 +173,7 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         next.LeaseId.ShouldBe(queueEntry);
         next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
 
-        IDistributedLock Lock(RedisLockProvider provider) => kind switch
+        IDistributedLock CreateLock(RedisLockProvider provider) => kind switch
         {
             "mutex" => provider.Mutex(name),
             "writer" => provider.WriteLock(name),
@@ -181,12 +181,12 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         };
     }
 
-    private static string NewName() => $"n{Guid.NewGuid():N}";
+    private static string CreateName() => $"n{Guid.NewGuid():N}";
 
     private static Task<ILockLease?> TryAcquireAsync(RedisLockProvider locks, string name) =>
         SeparateAsyncFlow.RunAsync(() => locks.Mutex(name).TryAcquireAsync(TimeSpan.Zero).AsTask());
 
-    private async Task<HashSet<RedisServer>> PrimariesAsync()
+    private async Task<HashSet<RedisServer>> GetPrimariesAsync()
     {
         var primaries = new HashSet<RedisServer>();
         foreach (var node in Cluster.Nodes)
@@ -198,12 +198,12 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         return primaries;
     }
 
-    private async Task<string[]> NamePerPrimaryAsync()
+    private async Task<string[]> CreateNamePerPrimaryAsync()
     {
         var names = new Dictionary<RedisServer, string>();
         while (names.Count < 3)
         {
-            var name = NewName();
+            var name = CreateName();
             var slot = await Cluster.GetSlotAsync(name);
             var primary = await Cluster.GetPrimaryAsync(slot);
             names.TryAdd(primary, name);

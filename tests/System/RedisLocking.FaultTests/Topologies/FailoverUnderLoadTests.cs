@@ -30,8 +30,8 @@ public sealed class FailoverUnderLoadTests(ITestOutputHelper output)
         else
             await redis.Sentinels[0].CliAsync("SENTINEL", "FAILOVER", RedisWithSentinels.ServiceName);
         var (promoted, promotedAt) = await promoting.WithTestTimeout();
-        var firstGrantAt = await FirstGrantAsync(promoted).WaitAsync(MaxRecoveryTime);
-        var first = Stopwatch.GetElapsedTime(promotedAt, firstGrantAt);
+        var firstGrantAt = await WaitForFirstGrantAsync(promoted).WaitAsync(MaxRecoveryTime);
+        var recoveryTime = Stopwatch.GetElapsedTime(promotedAt, firstGrantAt);
 
         var before = clients.Grants;
         await Eventually.BecomesTrueAsync(() => clients.Grants > before + 50, "locks continue to be granted");
@@ -39,12 +39,12 @@ public sealed class FailoverUnderLoadTests(ITestOutputHelper output)
 
         output.WriteLine(
             $"{(usesSentinelEndpoints ? "Sentinel" : "Server")} endpoints, the primary {(primaryDies ? "dies" : "is demoted")}: "
-            + $"the first grant came {first.TotalMilliseconds:0} ms after the promotion; {clients.Grants} grants, {clients.Unavailable} unavailable");
-        first.ShouldBeLessThan(MaxRecoveryTime);
+            + $"the first grant came {recoveryTime.TotalMilliseconds:0} ms after the promotion; {clients.Grants} grants, {clients.Unavailable} unavailable");
+        recoveryTime.ShouldBeLessThan(MaxRecoveryTime);
     }
 
     // Only an acquisition can change the fencing token counter on the promoted server.
-    private static async Task<long> FirstGrantAsync(RedisServer promoted)
+    private static async Task<long> WaitForFirstGrantAsync(RedisServer promoted)
     {
         await using var connection = await promoted.ConnectAsync();
         var last = (await connection.SendAsync("GET", "locks:token")).Text;

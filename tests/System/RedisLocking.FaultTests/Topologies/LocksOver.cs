@@ -13,27 +13,27 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
 
     protected TTopology Topology => topology;
 
-    protected RedisLockProvider One { get; } = topology.Open();
+    protected RedisLockProvider Locks { get; } = topology.Open();
 
-    protected RedisLockProvider Other { get; } = topology.Open();
+    protected RedisLockProvider OtherLocks { get; } = topology.Open();
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     public async ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
-        await One.DisposeAsync();
-        await Other.DisposeAsync();
+        await Locks.DisposeAsync();
+        await OtherLocks.DisposeAsync();
     }
 
     [Fact]
     public async Task Lock_is_exclusive_while_held_and_available_after_release()
     {
-        var lease = await One.Mutex(_name).AcquireAsync(LongWait);
-        (await TryAcquireAsync(Other.Mutex(_name))).ShouldBeNull();
+        var lease = await Locks.Mutex(_name).AcquireAsync(LongWait);
+        (await TryAcquireAsync(OtherLocks.Mutex(_name))).ShouldBeNull();
         (await lease.ReleaseAsync()).ShouldBeTrue();
 
-        await using var next = await TryAcquireAsync(Other.Mutex(_name));
+        await using var next = await TryAcquireAsync(OtherLocks.Mutex(_name));
         next!.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
     }
 
@@ -43,13 +43,13 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
         var tokens = new List<FencingToken>();
         var gate = new Lock();
 
-        await Task.WhenAll(TakeAsync(One), TakeAsync(Other)).WithTestTimeout();
+        await Task.WhenAll(AcquireRepeatedlyAsync(Locks), AcquireRepeatedlyAsync(OtherLocks)).WithTestTimeout();
 
         tokens.Count.ShouldBe(40);
         tokens.ShouldBe(tokens.Order());
         tokens.ShouldBeUnique();
 
-        Task TakeAsync(RedisLockProvider locks) => Task.Run(async () =>
+        Task AcquireRepeatedlyAsync(RedisLockProvider locks) => Task.Run(async () =>
         {
             for (var time = 0; time < 20; time++)
             {
@@ -63,9 +63,9 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
     [Fact]
     public async Task Waiter_acquires_the_lock_when_the_holder_releases_it()
     {
-        var lease = await One.Mutex(_name).AcquireAsync(LongWait);
-        var waiting = WaitAsync(Other.Mutex(_name));
-        await Eventually.BecomesTrueAsync(async () => (await One.Administration.FindAsync(_name))?.Waiters == 1, "the other process waits");
+        var lease = await Locks.Mutex(_name).AcquireAsync(LongWait);
+        var waiting = AcquireAsync(OtherLocks.Mutex(_name));
+        await Eventually.BecomesTrueAsync(async () => (await Locks.Administration.FindAsync(_name))?.Waiters == 1, "the other process waits");
 
         await lease.ReleaseAsync();
 
@@ -76,68 +76,68 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
     [Fact]
     public async Task Lease_is_renewed_beyond_its_TTL()
     {
-        await using var lease = await One.Mutex(_name, new LeaseOptions { Ttl = TimeSpan.FromSeconds(3) }).AcquireAsync(LongWait);
+        await using var lease = await Locks.Mutex(_name, new LeaseOptions { Ttl = TimeSpan.FromSeconds(3) }).AcquireAsync(LongWait);
 
         await Task.Delay(TimeSpan.FromSeconds(5));
 
         lease.ThrowIfLost();
-        (await TryAcquireAsync(Other.Mutex(_name))).ShouldBeNull();
+        (await TryAcquireAsync(OtherLocks.Mutex(_name))).ShouldBeNull();
     }
 
     [Fact]
     public async Task Readers_share_the_lock_and_a_writer_is_exclusive()
     {
-        var first = await One.ReadLock(_name).AcquireAsync(LongWait);
-        var second = await TryAcquireAsync(Other.ReadLock(_name));
-        var writing = WaitAsync(Other.WriteLock(_name));
-        await Eventually.BecomesTrueAsync(async () => (await One.Administration.FindAsync(_name))?.Waiters == 1, "the writer waits");
+        var first = await Locks.ReadLock(_name).AcquireAsync(LongWait);
+        var second = await TryAcquireAsync(OtherLocks.ReadLock(_name));
+        var writing = AcquireAsync(OtherLocks.WriteLock(_name));
+        await Eventually.BecomesTrueAsync(async () => (await Locks.Administration.FindAsync(_name))?.Waiters == 1, "the writer waits");
         await first.ReleaseAsync();
         await second!.ReleaseAsync();
 
         await using var writer = await writing.WithTestTimeout();
-        (await TryAcquireAsync(One.ReadLock(_name))).ShouldBeNull();
+        (await TryAcquireAsync(Locks.ReadLock(_name))).ShouldBeNull();
     }
 
     [Fact]
     public async Task Semaphore_admits_no_more_holders_than_permits()
     {
-        await using var first = await One.Semaphore(_name, 2).AcquireAsync(LongWait);
-        await using var second = await TryAcquireAsync(Other.Semaphore(_name, 2));
+        await using var first = await Locks.Semaphore(_name, 2).AcquireAsync(LongWait);
+        await using var second = await TryAcquireAsync(OtherLocks.Semaphore(_name, 2));
 
         second.ShouldNotBeNull();
-        (await TryAcquireAsync(Other.Semaphore(_name, 2))).ShouldBeNull();
+        (await TryAcquireAsync(OtherLocks.Semaphore(_name, 2))).ShouldBeNull();
     }
 
     [Fact]
     public async Task Multiple_locks_are_acquired_together_or_not_at_all()
     {
         string[] names = [.. Enumerable.Range(0, 8).Select(number => $"{_name}-{number}")];
-        var held = await One.Mutex(names[^1]).AcquireAsync(LongWait);
-        (await TryAcquireAsync(Other.AllOf([.. names.Select(name => Other.Mutex(name))]))).ShouldBeNull();
-        (await One.Administration.FindAsync(names[0])).ShouldBeNull();
+        var held = await Locks.Mutex(names[^1]).AcquireAsync(LongWait);
+        (await TryAcquireAsync(OtherLocks.AllOf([.. names.Select(name => OtherLocks.Mutex(name))]))).ShouldBeNull();
+        (await Locks.Administration.FindAsync(names[0])).ShouldBeNull();
 
-        var waiting = WaitAsync(Other.AllOf([.. names.Select(name => Other.Mutex(name))]));
+        var waiting = AcquireAsync(OtherLocks.AllOf([.. names.Select(name => OtherLocks.Mutex(name))]));
         await Eventually.BecomesTrueAsync(
-            async () => (await One.Administration.FindAsync(names[^1]))?.Waiters == 1,
+            async () => (await Locks.Administration.FindAsync(names[^1]))?.Waiters == 1,
             "the other process waits for the last one");
         await held.ReleaseAsync();
 
         await using var all = await waiting.WithTestTimeout();
         all.Parts.Count.ShouldBe(names.Length);
-        (await TryAcquireAsync(One.Mutex(names[0]))).ShouldBeNull();
+        (await TryAcquireAsync(Locks.Mutex(names[0]))).ShouldBeNull();
     }
 
     [Fact]
     public async Task Detached_lease_can_be_renewed_and_released_by_another_provider()
     {
-        var handle = await (await One.Mutex(_name).AcquireAsync(LongWait)).DetachAsync();
+        var handle = await (await Locks.Mutex(_name).AcquireAsync(LongWait)).DetachAsync();
 
-        var attached = Other.Attach(handle);
+        var attached = OtherLocks.Attach(handle);
         (await attached.RenewAsync()).ShouldBeTrue();
-        (await TryAcquireAsync(Other.Mutex(_name))).ShouldBeNull();
+        (await TryAcquireAsync(OtherLocks.Mutex(_name))).ShouldBeNull();
         (await attached.ReleaseAsync()).ShouldBeTrue();
 
-        await using var next = await TryAcquireAsync(One.Mutex(_name));
+        await using var next = await TryAcquireAsync(Locks.Mutex(_name));
         next!.FencingToken.ShouldBeGreaterThan(attached.FencingToken);
     }
 
@@ -145,14 +145,14 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
     public async Task Held_locks_are_listed_and_can_be_force_released()
     {
         string[] names = [.. Enumerable.Range(0, 30).Select(number => $"{_name}-{number:00}")];
-        var leases = await Task.WhenAll(names.Select(name => WaitAsync(One.Mutex(name))));
+        var leases = await Task.WhenAll(names.Select(name => AcquireAsync(Locks.Mutex(name))));
 
         var listed = new List<string>();
-        await foreach (var info in Other.Administration.ListAllAsync(_name))
+        await foreach (var info in OtherLocks.Administration.ListAllAsync(_name))
             listed.Add(info.Name.ToString());
         listed.Order(StringComparer.Ordinal).ShouldBe(names);
 
-        (await Other.Administration.ForceReleaseAsync(names[0])).ShouldNotBeNull();
+        (await OtherLocks.Administration.ForceReleaseAsync(names[0])).ShouldNotBeNull();
         await leases[0].Lost.WaitForCancellationAsync();
         foreach (var lease in leases)
             await lease.DisposeAsync();
@@ -161,6 +161,6 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
     protected static Task<ILockLease?> TryAcquireAsync(IDistributedLock distributedLock) =>
         SeparateAsyncFlow.RunAsync(() => distributedLock.TryAcquireAsync(TimeSpan.Zero).AsTask());
 
-    protected static Task<ILockLease> WaitAsync(IDistributedLock distributedLock) =>
+    protected static Task<ILockLease> AcquireAsync(IDistributedLock distributedLock) =>
         SeparateAsyncFlow.RunAsync(() => distributedLock.AcquireAsync(LongWait).AsTask());
 }

@@ -12,7 +12,7 @@ public sealed class SentinelDiscoveryTests(RedisWithSentinelsFixture fixture) : 
     [Fact]
     public async Task Unknown_service_error_includes_the_service_name_and_the_Sentinels()
     {
-        var failure = await FailureAsync(
+        var failure = await GetFailureMessageAsync(
             Redis.SentinelConnectionString.Replace($"serviceName={RedisWithSentinels.ServiceName}", "serviceName=payments", StringComparison.Ordinal));
 
         failure.ShouldContain("monitor no service 'payments'");
@@ -24,7 +24,7 @@ public sealed class SentinelDiscoveryTests(RedisWithSentinelsFixture fixture) : 
     {
         const string unreachable = "127.0.0.1:1";
 
-        var failure = await FailureAsync($"{unreachable},serviceName={RedisWithSentinels.ServiceName}");
+        var failure = await GetFailureMessageAsync($"{unreachable},serviceName={RedisWithSentinels.ServiceName}");
 
         failure.ShouldContain($"no Sentinel responds at {unreachable}");
     }
@@ -55,7 +55,7 @@ public sealed class SentinelDiscoveryTests(RedisWithSentinelsFixture fixture) : 
         (await lease.ReleaseAsync()).ShouldBeTrue();
     }
 
-    private static async Task<string> FailureAsync(string connectionString)
+    private static async Task<string> GetFailureMessageAsync(string connectionString)
     {
         await using var locks = new RedisLockProvider(new RedisLockOptions
         {

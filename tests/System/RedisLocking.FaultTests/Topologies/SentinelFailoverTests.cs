@@ -94,7 +94,7 @@ public sealed class SentinelFailoverTests
         var previous = redis.Primary;
 
         await redis.SwitchOverAsync();
-        await using var next = await SeparateAsyncFlow.RunAsync(() => GrantedOnAsync(locks, redis.Primary));
+        await using var next = await SeparateAsyncFlow.RunAsync(() => AcquireOnPrimaryAsync(locks, redis.Primary));
 
         (await previous.CliAsync("EXISTS", $"locks:{{{next.Name}}}")).Number.ShouldBe(0);
         lease.ThrowIfLost();
@@ -102,7 +102,7 @@ public sealed class SentinelFailoverTests
     }
 
     // The previous primary accepts writes until a Sentinel reconfigures it. This test doesn't measure how long a client keeps using it.
-    private static async Task<ILockLease> GrantedOnAsync(RedisLockProvider locks, RedisServer primary)
+    private static async Task<ILockLease> AcquireOnPrimaryAsync(RedisLockProvider locks, RedisServer primary)
     {
         for (var number = 0; ; number++)
         {

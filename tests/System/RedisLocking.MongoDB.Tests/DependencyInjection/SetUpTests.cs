@@ -60,7 +60,7 @@ public sealed class SetUpTests(MongoFixture mongo)
         (await shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 5)).ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain("--replSet");
 
         await shop.RecordAsync(session, 5).ShouldThrowAsync<Exception>();
-        (await shop.TokensAsync()).ShouldBeEmpty();
+        (await shop.ReadTokensAsync()).ShouldBeEmpty();
     }
 
     private static async Task StartAsync(IMongoDatabase? database)

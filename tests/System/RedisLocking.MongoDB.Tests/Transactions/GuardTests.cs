@@ -19,7 +19,7 @@ public sealed class GuardTests(MongoFixture mongo)
         await shop.WriteAsync(second);
 
         (await shop.WriteAsync(first).ShouldThrowAsync<LockLostException>()).Message.ShouldContain("'lock_fence'");
-        (await shop.TokensAsync()).ShouldBe([9_007_199_254_740_990, 9_007_199_254_740_990, 9_007_199_254_740_991]);
+        (await shop.ReadTokensAsync()).ShouldBe([9_007_199_254_740_990, 9_007_199_254_740_990, 9_007_199_254_740_991]);
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class GuardTests(MongoFixture mongo)
         (await shop.WriteAsync(both).ShouldThrowAsync<LockLostException>()).Message.ShouldContain("lock 'b'");
 
         await shop.WriteAsync(new TestLease("a", 1));
-        (await shop.TokensAsync()).ShouldBe([1, 6]);
+        (await shop.ReadTokensAsync()).ShouldBe([1, 6]);
     }
 
     // The guard of a lease that has already written stores the same token, but must still lock the document.
@@ -71,7 +71,7 @@ public sealed class GuardTests(MongoFixture mongo)
 
         conflict.HasErrorLabel("TransientTransactionError").ShouldBeTrue();
         await first.CommitTransactionAsync();
-        (await shop.TokensAsync()).ShouldBe([5, 5]);
+        (await shop.ReadTokensAsync()).ShouldBe([5, 5]);
     }
 
     [Fact]

@@ -16,13 +16,13 @@ public sealed class PausedHolderTests(MongoFixture mongo)
     {
         var shop = await Shop.CreateAsync(mongo);
         using var paused = await shop.BeginAsync(new TestLease(Shop.Order, 5));
-        var next = shop.Through(mongo.Connect());
+        var next = shop.WithClient(mongo.Connect());
 
         await next.Fence.EnsureCollectionsAsync().WithTestTimeout();
         await next.WriteAsync(new TestLease(Shop.Order, 6));
 
         await paused.CommitTransactionAsync().ShouldThrowAsync<MongoCommandException>();
-        (await shop.TokensAsync()).ShouldBe([6]);
+        (await shop.ReadTokensAsync()).ShouldBe([6]);
     }
 
     [Fact]
@@ -34,11 +34,11 @@ public sealed class PausedHolderTests(MongoFixture mongo)
         await shop.RecordAsync(paused, 5);
         await shop.ResponseStore.KeepAsync(paused, new(Shop.Order, new(5), Request, Response, Day));
 
-        var record = await shop.Through(mongo.Connect()).ResponseStore.BeginAsync(Shop.Order, new(6), Request, Day).WithTestTimeout();
+        var record = await shop.WithClient(mongo.Connect()).ResponseStore.BeginAsync(Shop.Order, new(6), Request, Day).WithTestTimeout();
 
         (record.Token.Value, record.Answer.HasValue).ShouldBe((6, false));
         await paused.CommitTransactionAsync().ShouldThrowAsync<MongoCommandException>();
-        (await shop.TokensAsync()).ShouldBeEmpty();
+        (await shop.ReadTokensAsync()).ShouldBeEmpty();
     }
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class PausedHolderTests(MongoFixture mongo)
         await shop.RecordAsync(paused, 6);
         await shop.WriteAsync(new TestLease(Shop.Order, 7));
 
-        (await shop.TokensAsync()).ShouldBe([7]);
+        (await shop.ReadTokensAsync()).ShouldBe([7]);
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class PausedHolderTests(MongoFixture mongo)
         await shop.WriteAsync(new TestLease(Shop.Order, 6));
 
         await reused.CommitTransactionAsync();
-        (await shop.TokensAsync()).ShouldBe([4, 6, 100]);
+        (await shop.ReadTokensAsync()).ShouldBe([4, 6, 100]);
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class PausedHolderTests(MongoFixture mongo)
     {
         var shop = await Shop.CreateAsync(mongo);
         using var paused = await shop.BeginAsync(new TestLease(Shop.Order, 5));
-        var other = shop.Through(mongo.Connect("other"));
+        var other = shop.WithClient(mongo.Connect("other"));
         var next = new TestLease(Shop.Order, 6);
 
         using (var blocked = await other.BeginAsync())
@@ -89,6 +89,6 @@ public sealed class PausedHolderTests(MongoFixture mongo)
         await paused.CommitTransactionAsync();
         await other.WriteAsync(next);
 
-        (await shop.TokensAsync()).ShouldBe([5, 6]);
+        (await shop.ReadTokensAsync()).ShouldBe([5, 6]);
     }
 }

@@ -26,7 +26,7 @@ internal sealed class Shop(IMongoDatabase database)
     }
 
     /// <summary>Returns the same database, accessed through another client.</summary>
-    public Shop Through(IMongoClient client) => new(client.GetDatabase(database.DatabaseNamespace.DatabaseName));
+    public Shop WithClient(IMongoClient client) => new(client.GetDatabase(database.DatabaseNamespace.DatabaseName));
 
     public async Task<IClientSessionHandle> BeginAsync()
     {
@@ -62,7 +62,7 @@ internal sealed class Shop(IMongoDatabase database)
 
     public Task RecordAsync(IClientSessionHandle session, long token) => Writes.InsertOneAsync(session, new BsonDocument("token", token));
 
-    public async Task<long[]> TokensAsync()
+    public async Task<long[]> ReadTokensAsync()
     {
         var writes = await Writes.Find("{}").ToListAsync();
         return [.. writes.Select(write => write["token"].AsInt64).Order()];

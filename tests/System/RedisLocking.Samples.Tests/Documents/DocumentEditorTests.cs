@@ -21,7 +21,7 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
         try
         {
             (await ann.SaveAsync()).ShouldBe(204);
-            (await site.Database.TextAsync(document)).ShouldBe("<b>what Ann typed</b>");
+            (await site.Database.ReadTextAsync(document)).ShouldBe("<b>what Ann typed</b>");
             await ann.WaitForHeartbeatsAsync(1); // The edit continues after the save.
             await ann.Draft.FillAsync("<b>what Ann typed then</b>");
             (await ann.SaveAsync("Save and close")).ShouldBe(204);
@@ -33,7 +33,7 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
 
         await Expect(ann.Stored).ToHaveTextAsync("<b>what Ann typed then</b>");
         await Expect(ann.EditorStatus).ToBeEmptyAsync();
-        (await site.Database.TextAsync(document)).ShouldBe("<b>what Ann typed then</b>");
+        (await site.Database.ReadTextAsync(document)).ShouldBe("<b>what Ann typed then</b>");
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
         await bob.ClickAsync("Edit");
         await Expect(bob.Banner).ToHaveTextAsync("ann is editing this document.");
         await Expect(bob.Draft).ToBeHiddenAsync();
-        await Expect(bob.Button("Take over")).ToBeHiddenAsync(); // Bob isn't an administrator.
+        await Expect(bob.FindButton("Take over")).ToBeHiddenAsync(); // Bob isn't an administrator.
 
         await ann.ClickAsync("Cancel");
         await Expect(ann.Draft).ToBeHiddenAsync();
@@ -75,7 +75,7 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
         await Expect(ann.Banner).ToContainTextAsync("Further changes aren't saved. What you typed is still on this page.");
         await Expect(ann.Draft).ToHaveValueAsync("what Ann typed");
         await Expect(ann.Stored).ToHaveTextAsync("what the administrator typed");
-        (await site.Database.TextAsync(document)).ShouldBe("what the administrator typed");
+        (await site.Database.ReadTextAsync(document)).ShouldBe("what the administrator typed");
 
         (await root.SaveAsync("Save and close")).ShouldBe(204);
         await ann.ClickAsync("Edit again");
@@ -103,6 +103,6 @@ public sealed class DocumentEditorTests(EditorSite site) : IClassFixture<EditorS
         await Expect(ann.Banner).ToContainTextAsync("You are no longer editing");
         await Expect(ann.Draft).ToHaveValueAsync("what Ann typed");
         await Expect(ann.Stored).ToHaveTextAsync("what Bob typed");
-        (await site.Database.TextAsync(document)).ShouldBe("what Bob typed");
+        (await site.Database.ReadTextAsync(document)).ShouldBe("what Bob typed");
     }
 }

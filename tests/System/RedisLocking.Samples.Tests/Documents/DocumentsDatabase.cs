@@ -8,7 +8,7 @@ namespace RedisLocking.Samples.Tests;
 internal sealed class DocumentsDatabase : IAsyncDisposable
 {
     private readonly NpgsqlDataSource _database;
-    private int _last = 100; // IDs start above those of the example documents.
+    private int _lastId = 100; // IDs start above those of the example documents.
 
     private DocumentsDatabase(string connectionString) => _database = NpgsqlDataSource.Create(connectionString);
 
@@ -32,7 +32,7 @@ internal sealed class DocumentsDatabase : IAsyncDisposable
     /// <summary>Adds a document with a unique ID, and returns the ID.</summary>
     public async Task<int> AddAsync(string text)
     {
-        var id = Interlocked.Increment(ref _last);
+        var id = Interlocked.Increment(ref _lastId);
         await using var insert = _database.CreateCommand("INSERT INTO documents (id, title, text) VALUES ($1, $2, $3)");
         insert.Parameters.Add(new() { Value = id });
         insert.Parameters.Add(new() { Value = $"Document {id}" });
@@ -41,7 +41,7 @@ internal sealed class DocumentsDatabase : IAsyncDisposable
         return id;
     }
 
-    public async Task<string> TextAsync(int id)
+    public async Task<string> ReadTextAsync(int id)
     {
         var document = await Store.FindAsync(id);
         return document!.Text;

@@ -20,45 +20,45 @@ public sealed class EditingRequestTests : IAsyncLifetime
     {
         foreach (var handle in new[] { _handle[..^1], $"{_handle}A", "AQAB", "no handle", "", null })
         {
-            (await _api.StatusAsync("ann", HttpMethod.Post, "documents/1/heartbeat", new { handle })).ShouldBe(HttpStatusCode.BadRequest);
-            (await _api.StatusAsync("ann", HttpMethod.Put, "documents/1", new { handle, text = "forged" })).ShouldBe(HttpStatusCode.BadRequest);
-            (await _api.StatusAsync("ann", HttpMethod.Post, "documents/1/cancel", new { handle })).ShouldBe(HttpStatusCode.BadRequest);
+            (await _api.GetStatusAsync("ann", HttpMethod.Post, "documents/1/heartbeat", new { handle })).ShouldBe(HttpStatusCode.BadRequest);
+            (await _api.GetStatusAsync("ann", HttpMethod.Put, "documents/1", new { handle, text = "forged" })).ShouldBe(HttpStatusCode.BadRequest);
+            (await _api.GetStatusAsync("ann", HttpMethod.Post, "documents/1/cancel", new { handle })).ShouldBe(HttpStatusCode.BadRequest);
         }
 
-        (await _api.StatusAsync("ann", HttpMethod.Post, "documents/1/heartbeat", new { handle = _handle })).ShouldBe(HttpStatusCode.NoContent);
+        (await _api.GetStatusAsync("ann", HttpMethod.Post, "documents/1/heartbeat", new { handle = _handle })).ShouldBe(HttpStatusCode.NoContent);
     }
 
     [Fact]
     public async Task Handle_for_another_document_or_user_returns_400()
     {
-        (await _api.StatusAsync("ann", HttpMethod.Put, "documents/2", new { handle = _handle, text = "of 1" })).ShouldBe(HttpStatusCode.BadRequest);
-        (await _api.StatusAsync("bob", HttpMethod.Put, "documents/1", new { handle = _handle, text = "of Bob" })).ShouldBe(HttpStatusCode.BadRequest);
-        (await _api.StatusAsync("bob", HttpMethod.Post, "documents/1/cancel", new { handle = _handle })).ShouldBe(HttpStatusCode.BadRequest);
+        (await _api.GetStatusAsync("ann", HttpMethod.Put, "documents/2", new { handle = _handle, text = "of 1" })).ShouldBe(HttpStatusCode.BadRequest);
+        (await _api.GetStatusAsync("bob", HttpMethod.Put, "documents/1", new { handle = _handle, text = "of Bob" })).ShouldBe(HttpStatusCode.BadRequest);
+        (await _api.GetStatusAsync("bob", HttpMethod.Post, "documents/1/cancel", new { handle = _handle })).ShouldBe(HttpStatusCode.BadRequest);
     }
 
     [Fact]
     public async Task Invalid_text_returns_400_and_the_edit_continues()
     {
         foreach (var text in new[] { null, "a\0b", new string('x', 100_001) })
-            (await _api.StatusAsync("ann", HttpMethod.Put, "documents/1", new { handle = _handle, text })).ShouldBe(HttpStatusCode.BadRequest);
+            (await _api.GetStatusAsync("ann", HttpMethod.Put, "documents/1", new { handle = _handle, text })).ShouldBe(HttpStatusCode.BadRequest);
 
-        (await _api.StatusAsync("ann", HttpMethod.Put, "documents/1", new { handle = _handle, text = "some text" })).ShouldBe(HttpStatusCode.NoContent);
+        (await _api.GetStatusAsync("ann", HttpMethod.Put, "documents/1", new { handle = _handle, text = "some text" })).ShouldBe(HttpStatusCode.NoContent);
     }
 
     [Fact]
     public async Task Editing_requires_sign_in_and_takeover_requires_an_administrator()
     {
-        (await _api.StatusAsync(user: null, HttpMethod.Post, "documents/2/edit")).ShouldBe(HttpStatusCode.Unauthorized);
-        (await _api.StatusAsync("bob", HttpMethod.Post, "documents/1/take-over")).ShouldBe(HttpStatusCode.Forbidden);
-        (await _api.StatusAsync("admin", HttpMethod.Post, "documents/1/take-over")).ShouldBe(HttpStatusCode.OK);
-        (await _api.StatusAsync("ann", HttpMethod.Put, "documents/1", new { handle = _handle, text = "too late" })).ShouldBe(HttpStatusCode.Gone);
+        (await _api.GetStatusAsync(user: null, HttpMethod.Post, "documents/2/edit")).ShouldBe(HttpStatusCode.Unauthorized);
+        (await _api.GetStatusAsync("bob", HttpMethod.Post, "documents/1/take-over")).ShouldBe(HttpStatusCode.Forbidden);
+        (await _api.GetStatusAsync("admin", HttpMethod.Post, "documents/1/take-over")).ShouldBe(HttpStatusCode.OK);
+        (await _api.GetStatusAsync("ann", HttpMethod.Put, "documents/1", new { handle = _handle, text = "too late" })).ShouldBe(HttpStatusCode.Gone);
     }
 
     [Fact]
     public async Task Editing_a_missing_document_returns_404_and_leaves_it_unlocked()
     {
-        (await _api.StatusAsync("ann", HttpMethod.Post, "documents/99/edit")).ShouldBe(HttpStatusCode.NotFound);
-        (await _api.StatusAsync("bob", HttpMethod.Post, "documents/99/edit")).ShouldBe(HttpStatusCode.NotFound);
+        (await _api.GetStatusAsync("ann", HttpMethod.Post, "documents/99/edit")).ShouldBe(HttpStatusCode.NotFound);
+        (await _api.GetStatusAsync("bob", HttpMethod.Post, "documents/99/edit")).ShouldBe(HttpStatusCode.NotFound);
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class EditingRequestTests : IAsyncLifetime
         await using var api = new EditorApi(documents);
         var handle = await api.EditAsync("ann", 1);
 
-        (await api.StatusAsync("ann", HttpMethod.Put, "documents/1", new { handle, text = "too late" })).ShouldBe(HttpStatusCode.Gone);
+        (await api.GetStatusAsync("ann", HttpMethod.Put, "documents/1", new { handle, text = "too late" })).ShouldBe(HttpStatusCode.Gone);
     }
 
     [Fact]
@@ -82,10 +82,10 @@ public sealed class EditingRequestTests : IAsyncLifetime
         await using var api = new EditorApi(documents);
         var handle = await api.EditAsync("ann", 1);
 
-        (await api.StatusAsync("ann", HttpMethod.Put, "documents/1", new { handle, text = "some text", close = true }))
+        (await api.GetStatusAsync("ann", HttpMethod.Put, "documents/1", new { handle, text = "some text", close = true }))
             .ShouldBe(HttpStatusCode.ServiceUnavailable);
-        (await api.StatusAsync("bob", HttpMethod.Post, "documents/1/edit")).ShouldBe(HttpStatusCode.Conflict);
-        (await api.StatusAsync("ann", HttpMethod.Put, "documents/1", new { handle, text = "some text", close = true })).ShouldBe(HttpStatusCode.NoContent);
-        (await api.StatusAsync("bob", HttpMethod.Post, "documents/1/edit")).ShouldBe(HttpStatusCode.OK);
+        (await api.GetStatusAsync("bob", HttpMethod.Post, "documents/1/edit")).ShouldBe(HttpStatusCode.Conflict);
+        (await api.GetStatusAsync("ann", HttpMethod.Put, "documents/1", new { handle, text = "some text", close = true })).ShouldBe(HttpStatusCode.NoContent);
+        (await api.GetStatusAsync("bob", HttpMethod.Post, "documents/1/edit")).ShouldBe(HttpStatusCode.OK);
     }
 }

@@ -33,7 +33,7 @@ internal sealed class EditorApi : IAsyncDisposable
         return edit!.Handle.Value;
     }
 
-    public async Task<HttpStatusCode> StatusAsync(string? user, HttpMethod method, string path, object? body = null)
+    public async Task<HttpStatusCode> GetStatusAsync(string? user, HttpMethod method, string path, object? body = null)
     {
         using var response = await SendAsync(user, method, path, body);
         return response.StatusCode;

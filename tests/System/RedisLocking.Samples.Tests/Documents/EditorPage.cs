@@ -44,14 +44,14 @@ internal sealed class EditorPage : IAsyncDisposable
         await page._page.GotoAsync($"/documents/{document}");
         await page._page.GetByLabel("Your name").FillAsync(user);
         await page.ClickAsync("Sign in");
-        await Expect(page.Button("Sign out")).ToBeVisibleAsync();
-        await Expect(page.Button("Edit")).ToBeVisibleAsync();
+        await Expect(page.FindButton("Sign out")).ToBeVisibleAsync();
+        await Expect(page.FindButton("Edit")).ToBeVisibleAsync();
         return page;
     }
 
-    public ILocator Button(string name) => _page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
+    public ILocator FindButton(string name) => _page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
 
-    public Task ClickAsync(string button) => Button(button).ClickAsync();
+    public Task ClickAsync(string button) => FindButton(button).ClickAsync();
 
     public async Task EditAsync()
     {

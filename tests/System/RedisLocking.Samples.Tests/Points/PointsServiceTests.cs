@@ -37,7 +37,7 @@ public sealed class PointsServiceTests(RedisServerFixture redis)
         using var response = await http.PutAsJsonAsync($"points/{Guid.NewGuid()}", new { points = -1 });
 
         response.StatusCode.ShouldBe(HttpStatusCode.BadRequest);
-        await response.ProblemTypeAsync();
+        await response.ReadProblemTypeAsync();
     }
 
     [Fact]
@@ -50,8 +50,8 @@ public sealed class PointsServiceTests(RedisServerFixture redis)
 
         (await api.RegisterAsync("Ada")).StatusCode.ShouldBe(HttpStatusCode.Created);
 
-        var user = (await api.RowsAsync("Ada")).ShouldHaveSingleItem();
-        (await api.PointsAsync(user.Id)).ShouldBe(100);
+        var user = (await api.FindUsersAsync("Ada")).ShouldHaveSingleItem();
+        (await api.GetPointsAsync(user.Id)).ShouldBe(100);
         using var http = service.CreateClient();
         (await http.GetFromJsonAsync<PointsTotal>("points")).ShouldBe(new PointsTotal(100));
     }

@@ -50,7 +50,7 @@ public sealed class DeletedLockTests(RedisServerFixture redis)
         _mayStore.SetResult();
 
         using var response = await late.WithTestTimeout();
-        return (response.StatusCode, other.StatusCode, (await b.RowsAsync("Ada")).Count);
+        return (response.StatusCode, other.StatusCode, (await b.FindUsersAsync("Ada")).Count);
     }
 
     private RegistrationApi Start(bool useFence, Action<IServiceCollection>? services = null) => new(
@@ -74,7 +74,7 @@ public sealed class DeletedLockTests(RedisServerFixture redis)
             return await store.AddAsync(name, user, grant, registered, lease);
         }
 
-        public Task<IReadOnlyList<PointsGrant>> UnsentAsync() => store.UnsentAsync();
+        public Task<IReadOnlyList<PointsGrant>> GetUnsentGrantsAsync() => store.GetUnsentGrantsAsync();
 
         public Task MarkSentAsync(PointsGrant grant) => store.MarkSentAsync(grant);
     }

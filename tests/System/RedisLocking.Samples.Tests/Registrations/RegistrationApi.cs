@@ -34,10 +34,10 @@ public sealed class RegistrationApi : IAsyncDisposable
 
     public Task<HttpResponseMessage> RegisterAsync(string? userName) => Http.PostAsJsonAsync("users", new { userName });
 
-    public async Task<IReadOnlyList<User>> RowsAsync(string userName) =>
+    public async Task<IReadOnlyList<User>> FindUsersAsync(string userName) =>
         (await Http.GetFromJsonAsync<User[]>($"users?userName={Uri.EscapeDataString(userName)}"))!;
 
-    public async Task<int> PointsAsync(Guid userId) => (await Http.GetFromJsonAsync<PointsResponse>($"points/{userId}"))!.Points;
+    public async Task<int> GetPointsAsync(Guid userId) => (await Http.GetFromJsonAsync<PointsResponse>($"points/{userId}"))!.Points;
 
     public async ValueTask DisposeAsync()
     {
@@ -49,7 +49,7 @@ public sealed class RegistrationApi : IAsyncDisposable
 internal static class ProblemResponseExtensions
 {
     /// <summary>Validates the common fields of a problem response, and returns its type.</summary>
-    public static async Task<string?> ProblemTypeAsync(this HttpResponseMessage response)
+    public static async Task<string?> ReadProblemTypeAsync(this HttpResponseMessage response)
     {
         response.Content.Headers.ContentType!.MediaType.ShouldBe("application/problem+json");
         var problem = await response.Content.ReadFromJsonAsync<JsonElement>();

@@ -37,8 +37,8 @@ public abstract class RegistrationContract : IAsyncDisposable
         registration.Points.ShouldBe(100);
         registration.Id.Version.ShouldBe(7);
         registration.SessionId.Length.ShouldBe(32);
-        (await Api.RowsAsync("ada")).ShouldHaveSingleItem().Id.ShouldBe(registration.Id);
-        (await Api.PointsAsync(registration.Id)).ShouldBe(100);
+        (await Api.FindUsersAsync("ada")).ShouldHaveSingleItem().Id.ShouldBe(registration.Id);
+        (await Api.GetPointsAsync(registration.Id)).ShouldBe(100);
         (await Api.Http.GetAsync(response.Headers.Location)).StatusCode.ShouldBe(HttpStatusCode.OK);
     }
 
@@ -53,7 +53,7 @@ public abstract class RegistrationContract : IAsyncDisposable
         retry.StatusCode.ShouldBe(HttpStatusCode.Created);
         (await retry.Content.ReadAsStringAsync()).ShouldBe(await first.Content.ReadAsStringAsync());
         other.StatusCode.ShouldBe(HttpStatusCode.UnprocessableEntity);
-        (await Api.RowsAsync("ada")).ShouldHaveSingleItem();
+        (await Api.FindUsersAsync("ada")).ShouldHaveSingleItem();
 
         Task<HttpResponseMessage> SendAsync(string userName) => Api.Http.SendAsync(
             new HttpRequestMessage(HttpMethod.Post, "users") { Headers = { { "Idempotency-Key", "a" } }, Content = JsonContent.Create(new { userName }) });
@@ -69,8 +69,8 @@ public abstract class RegistrationContract : IAsyncDisposable
         using var second = await Api.RegisterAsync(spelling);
 
         second.StatusCode.ShouldBe(HttpStatusCode.Conflict);
-        (await second.ProblemTypeAsync()).ShouldBe(Problems.AlreadyRegisteredType);
-        (await Api.RowsAsync(spelling)).ShouldHaveSingleItem();
+        (await second.ReadProblemTypeAsync()).ShouldBe(Problems.AlreadyRegisteredType);
+        (await Api.FindUsersAsync(spelling)).ShouldHaveSingleItem();
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public abstract class RegistrationContract : IAsyncDisposable
             using var rejected = await Api.RegisterAsync("Grace");
             rejected.StatusCode.ShouldBe(HttpStatusCode.Conflict);
             rejected.Headers.RetryAfter!.Delta.ShouldBe(TimeSpan.FromSeconds(1));
-            (await rejected.ProblemTypeAsync()).ShouldBe(Problems.InProgressType);
+            (await rejected.ReadProblemTypeAsync()).ShouldBe(Problems.InProgressType);
         }
 
         using var accepted = await Api.RegisterAsync("Grace");
@@ -95,7 +95,7 @@ public abstract class RegistrationContract : IAsyncDisposable
         using var response = await Api.RegisterAsync(name);
 
         response.StatusCode.ShouldBe(HttpStatusCode.Created);
-        (await Api.RowsAsync(name)).ShouldHaveSingleItem().UserName.ShouldBe(name);
+        (await Api.FindUsersAsync(name)).ShouldHaveSingleItem().UserName.ShouldBe(name);
         await using var free = await Api.Locks.Mutex(LockName.Format($"register:{name.ToLowerInvariant()}")).TryAcquireAsync();
         free.ShouldNotBeNull();
     }
@@ -114,7 +114,7 @@ public abstract class RegistrationContract : IAsyncDisposable
         using var response = await Api.RegisterAsync(name);
 
         response.StatusCode.ShouldBe(HttpStatusCode.BadRequest);
-        (await response.ProblemTypeAsync()).ShouldBe(Problems.InvalidUserNameType);
+        (await response.ReadProblemTypeAsync()).ShouldBe(Problems.InvalidUserNameType);
         (await response.Content.ReadAsStringAsync()).ShouldContain("1 to 200 characters");
     }
 
@@ -130,18 +130,18 @@ public abstract class RegistrationContract : IAsyncDisposable
         using var response = await Api.Http.PostAsync("users", content);
 
         response.StatusCode.ShouldBe(HttpStatusCode.BadRequest);
-        await response.ProblemTypeAsync();
+        await response.ReadProblemTypeAsync();
     }
 
     [Fact]
     public async Task User_lookup_requires_a_name_and_returns_nothing_for_an_unknown_user()
     {
-        (await Api.RowsAsync("unknown")).ShouldBeEmpty();
+        (await Api.FindUsersAsync("unknown")).ShouldBeEmpty();
 
         using var nameless = await Api.Http.GetAsync("users");
         nameless.StatusCode.ShouldBe(HttpStatusCode.BadRequest);
-        (await nameless.ProblemTypeAsync()).ShouldBe(Problems.InvalidUserNameType);
-        (await Api.PointsAsync(Guid.NewGuid())).ShouldBe(0);
+        (await nameless.ReadProblemTypeAsync()).ShouldBe(Problems.InvalidUserNameType);
+        (await Api.GetPointsAsync(Guid.NewGuid())).ShouldBe(0);
     }
 
     [Fact]
@@ -151,8 +151,8 @@ public abstract class RegistrationContract : IAsyncDisposable
 
         responses.Count(response => response.StatusCode == HttpStatusCode.Created).ShouldBe(1);
         responses.Count(response => response.StatusCode == HttpStatusCode.Conflict).ShouldBe(199);
-        var row = (await Api.RowsAsync("crowd")).ShouldHaveSingleItem();
-        (await Api.PointsAsync(row.Id)).ShouldBe(100);
+        var row = (await Api.FindUsersAsync("crowd")).ShouldHaveSingleItem();
+        (await Api.GetPointsAsync(row.Id)).ShouldBe(100);
     }
 
     public async ValueTask DisposeAsync()

@@ -20,7 +20,7 @@ public sealed class RegistrationOnPostgresTests(RedisServerFixture redis, Postgr
 
         responses.Count(response => response.StatusCode == HttpStatusCode.Created).ShouldBe(1);
         responses.Count(response => response.StatusCode == HttpStatusCode.Conflict).ShouldBe(199);
-        (await other.RowsAsync("ada")).ShouldHaveSingleItem();
+        (await other.FindUsersAsync("ada")).ShouldHaveSingleItem();
     }
 
     [Fact]

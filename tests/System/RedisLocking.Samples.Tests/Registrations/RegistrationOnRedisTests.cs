@@ -15,7 +15,7 @@ public sealed class RegistrationOnRedisTests(RedisServerFixture redis) : Registr
 
         responses.Count(response => response.StatusCode == HttpStatusCode.Created).ShouldBe(1);
         responses.Count(response => response.StatusCode == HttpStatusCode.Conflict).ShouldBe(199);
-        (await other.RowsAsync("ada")).ShouldHaveSingleItem();
+        (await other.FindUsersAsync("ada")).ShouldHaveSingleItem();
         (await redis.Server.CliAsync("KEYS", $"{_keySpace}:locks:*")).Texts.ShouldBe([$"{_keySpace}:locks:token"]);
     }
 

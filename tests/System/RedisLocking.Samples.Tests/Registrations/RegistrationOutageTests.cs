@@ -60,7 +60,7 @@ public sealed class RegistrationOutageTests
 
         using var response = await api.RegisterAsync("Ada");
         response.StatusCode.ShouldBe(HttpStatusCode.Created);
-        var user = (await api.RowsAsync("Ada")).ShouldHaveSingleItem();
+        var user = (await api.FindUsersAsync("Ada")).ShouldHaveSingleItem();
         points.Granted.ShouldBeEmpty();
 
         points.Fails = false;
@@ -72,7 +72,7 @@ public sealed class RegistrationOutageTests
         using var response = await api.RegisterAsync(name);
         response.StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
         response.Headers.RetryAfter!.Delta.ShouldBe(TimeSpan.FromSeconds(1));
-        (await response.ProblemTypeAsync()).ShouldBe(Problems.UnavailableType);
+        (await response.ReadProblemTypeAsync()).ShouldBe(Problems.UnavailableType);
     }
 
     private sealed class FailingHandler : HttpMessageHandler

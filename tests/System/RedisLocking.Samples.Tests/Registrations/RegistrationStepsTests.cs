@@ -48,7 +48,7 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
             Lock();
             Find();
             Store();
-            Points();
+            GrantPoints();
             _users.MarkSentAsync(Arg.Any<PointsGrant>());
             Unlock();
         });
@@ -62,7 +62,7 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
         (await Should.ThrowAsync<LockConflictException>(RegisterAsync)).Name.ShouldBe(Name);
 
         Lock(_mutex.Received(1));
-        await MustNotHaveRunAsync(find: true, store: true, points: true, unlock: true);
+        await ShouldNotHaveRunAsync(find: true, store: true, points: true, unlock: true);
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
         await Should.ThrowAsync<LockUnavailableException>(RegisterAsync);
 
         Lock(_mutex.Received(1));
-        await MustNotHaveRunAsync(find: true, store: true, points: true, unlock: true);
+        await ShouldNotHaveRunAsync(find: true, store: true, points: true, unlock: true);
     }
 
     [Fact]
@@ -89,13 +89,13 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
             Find();
             Unlock();
         });
-        await MustNotHaveRunAsync(store: true, points: true);
+        await ShouldNotHaveRunAsync(store: true, points: true);
     }
 
     [Fact]
     public async Task Store_failure_grants_no_points_and_releases_the_lock()
     {
-        StoreFailsWith(new InvalidOperationException("disk full"));
+        MakeStoreThrow(new InvalidOperationException("disk full"));
 
         await Should.ThrowAsync<InvalidOperationException>(RegisterAsync);
 
@@ -106,7 +106,7 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
             Store();
             Unlock();
         });
-        await MustNotHaveRunAsync(points: true);
+        await ShouldNotHaveRunAsync(points: true);
     }
 
     [Fact]
@@ -121,7 +121,7 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
             Lock();
             Find();
             Store();
-            Points();
+            GrantPoints();
             Unlock();
         });
         await _users.DidNotReceiveWithAnyArgs().MarkSentAsync(default!);
@@ -130,7 +130,7 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
     [Fact]
     public async Task Lease_lost_before_the_write_grants_no_points()
     {
-        StoreFailsWith(new LockLostException(Name, "stale"));
+        MakeStoreThrow(new LockLostException(Name, "stale"));
 
         await Should.ThrowAsync<LockLostException>(RegisterAsync);
 
@@ -141,7 +141,7 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
             Store();
             Unlock();
         });
-        await MustNotHaveRunAsync(points: true);
+        await ShouldNotHaveRunAsync(points: true);
     }
 
     [Fact]
@@ -151,7 +151,7 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
 
         (await RegisterAsync()).ShouldBeNull();
 
-        await MustNotHaveRunAsync(points: true);
+        await ShouldNotHaveRunAsync(points: true);
         _ = _lease.Received(1).DisposeAsync();
     }
 
@@ -159,7 +159,7 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
 
     private Task<RegistrationResponse?> RegisterAsync() => _services.GetRequiredService<ISender>().Send(new RegisterUser(" Ada "));
 
-    private void StoreFailsWith(Exception failure) =>
+    private void MakeStoreThrow(Exception failure) =>
         _users.AddAsync(Arg.Any<UserName>(), Arg.Any<User>(), Arg.Any<PointsGrant>(), Arg.Any<RegistrationResponse>(), _lease).ThrowsAsync(failure);
 
     private void Lock() => Lock(_mutex);
@@ -176,11 +176,11 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
             Arg.Any<RegistrationResponse>(),
             _lease);
 
-    private void Points() => _points.GrantAsync(Arg.Is<PointsGrant>(grant => grant.Points == 100));
+    private void GrantPoints() => _points.GrantAsync(Arg.Is<PointsGrant>(grant => grant.Points == 100));
 
     private void Unlock() => _ = _lease.DisposeAsync();
 
-    private async Task MustNotHaveRunAsync(bool find = false, bool store = false, bool points = false, bool unlock = false)
+    private async Task ShouldNotHaveRunAsync(bool find = false, bool store = false, bool points = false, bool unlock = false)
     {
         if (find)
             await _users.DidNotReceiveWithAnyArgs().FindAsync(default!);

@@ -53,7 +53,7 @@ internal sealed class ConcurrentClients(IReadOnlyList<ApiProcess> servers, int r
                 return new FinalResponse(HttpStatusCode.Created, registration!.Id);
             }
 
-            var problem = await response.ProblemTypeAsync();
+            var problem = await response.ReadProblemTypeAsync();
             if (problem == Problems.AlreadyRegisteredType)
                 return new FinalResponse(HttpStatusCode.Conflict, UserId: null);
 

@@ -8,10 +8,10 @@ internal sealed class HeldLocks(RedisServer redis, string keySpace, TimeSpan ttl
 {
     private const int MissingKeyTtl = -2;
 
-    public Task<IReadOnlyList<string>> AllAsync() => FindAsync("");
+    public Task<IReadOnlyList<string>> FindAllAsync() => FindAsync("");
 
     /// <summary>Returns the locks that one instance holds. Their values include its process ID.</summary>
-    public Task<IReadOnlyList<string>> HeldByAsync(ApiProcess server) => FindAsync(string.Create(CultureInfo.InvariantCulture, $"/{server.Id}/"));
+    public Task<IReadOnlyList<string>> FindHeldByAsync(ApiProcess server) => FindAsync(string.Create(CultureInfo.InvariantCulture, $"/{server.Id}/"));
 
     private async Task<IReadOnlyList<string>> FindAsync(string holder)
     {

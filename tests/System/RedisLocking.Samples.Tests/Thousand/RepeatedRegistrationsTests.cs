@@ -36,7 +36,7 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
         var receivedIds = new Dictionary<string, Guid?>();
 
         // Continue until at least one instance has been killed, even on a fast machine.
-        while (receivedIds.Count < Registrations || site.Killed == 0)
+        while (receivedIds.Count < Registrations || site.KillCount == 0)
         {
             string[] names = [.. Enumerable.Range(receivedIds.Count + 1, Concurrency).Select(number => $"User {number}")];
             var ids = await Task.WhenAll(names.Select(clients.RegisterAsync));
@@ -48,9 +48,9 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
         await Task.WhenAll(dropping, killing);
         clients.UnexpectedResults.ShouldBeEmpty();
         clients.Retries.ShouldBeGreaterThan(0);
-        var users = await _database.UsersAsync();
+        var users = await _database.ReadUsersAsync();
         users.Select(row => (row.UserName, (Guid?)row.Id)).ShouldBe(receivedIds.Select(entry => (entry.Key, entry.Value)), ignoreOrder: true);
-        await Eventually.BecomesTrueAsync(async () => await _database.UnsentPointsAsync() == 0, "all points are sent", TimeSpan.FromMinutes(2));
+        await Eventually.BecomesTrueAsync(async () => await _database.CountUnsentPointsAsync() == 0, "all points are sent", TimeSpan.FromMinutes(2));
         (await points.Http.GetFromJsonAsync<PointsTotal>("points")).ShouldBe(new PointsTotal(receivedIds.Count * 100));
     }
 
@@ -64,7 +64,7 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
         await using var first = await ApiProcess.StartAsync<RegisterUser>(settings);
         await using var second = await ApiProcess.StartAsync<RegisterUser>(settings);
         var lost = SendAsync(first);
-        await Eventually.BecomesTrueAsync(async () => (await _database.UsersAsync()).Count == 1, "the user is stored");
+        await Eventually.BecomesTrueAsync(async () => (await _database.ReadUsersAsync()).Count == 1, "the user is stored");
 
         await first.KillAsync();
         await Should.ThrowAsync<HttpRequestException>(() => lost.WithTestTimeout());
@@ -80,7 +80,7 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
         response.StatusCode.ShouldBe(HttpStatusCode.Created);
         response.Headers.GetValues("Idempotent-Replayed").ShouldBe(["true"]);
         var registration = await response.Content.ReadFromJsonAsync<RegistrationResponse>();
-        var users = await _database.UsersAsync();
+        var users = await _database.ReadUsersAsync();
         registration!.Id.ShouldBe(users.ShouldHaveSingleItem().Id);
 
         static Task<HttpResponseMessage> SendAsync(ApiProcess server) => server.Http.SendAsync(new HttpRequestMessage(HttpMethod.Post, "users")

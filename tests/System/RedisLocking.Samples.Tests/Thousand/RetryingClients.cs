@@ -34,7 +34,7 @@ internal sealed class RetryingClients(UnreliableSite site) : IDisposable
                 Interlocked.Increment(ref _retries);
             try
             {
-                using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(site.NextServer(), "users"))
+                using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(site.GetNextAddress(), "users"))
                 {
                     Headers = { { "Idempotency-Key", key } },
                     Content = JsonContent.Create(new { userName = name }),
@@ -44,7 +44,7 @@ internal sealed class RetryingClients(UnreliableSite site) : IDisposable
                     return (await response.Content.ReadFromJsonAsync<RegistrationResponse>())!.Id;
 
                 // Another attempt might still be running, or a killed instance might still hold the lock.
-                var problemType = response.StatusCode == HttpStatusCode.Conflict ? await response.ProblemTypeAsync() : null;
+                var problemType = response.StatusCode == HttpStatusCode.Conflict ? await response.ReadProblemTypeAsync() : null;
                 if (response.StatusCode == HttpStatusCode.ServiceUnavailable || problemType == Problems.InProgressType)
                 {
                     await Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.Next(100, 400)));

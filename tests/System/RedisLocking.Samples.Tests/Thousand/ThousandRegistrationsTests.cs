@@ -49,7 +49,7 @@ public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) :
             secondHalf = clients.RegisterAsync(names[Half..]);
             var busierName = await _database.WaitForBlockedWritesAsync(Half);
             var busier = busierName == "a" ? a : b;
-            (await locks.HeldByAsync(busier)).ShouldNotBeEmpty();
+            (await locks.FindHeldByAsync(busier)).ShouldNotBeEmpty();
             if (serverIsKilled)
                 await busier.KillAsync();
             if (redisIsRestarted)
@@ -62,12 +62,12 @@ public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) :
                     clients.UnexpectedResults.ShouldBeEmpty();
                     if (serverIsKilled)
                     {
-                        var heldByKilled = await locks.HeldByAsync(busier);
+                        var heldByKilled = await locks.FindHeldByAsync(busier);
                         if (heldByKilled.Count > 0)
                             return false;
                     }
 
-                    var held = await locks.AllAsync();
+                    var held = await locks.FindAllAsync();
                     return held.Count == Half;
                 },
                 "every name is locked by a running instance",
@@ -76,7 +76,7 @@ public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) :
 
         FinalResponse[] responses = [.. firstHalf, .. await secondHalf];
         await Task.Delay(Ttl + TimeSpan.FromSeconds(1));
-        (await locks.AllAsync()).ShouldBeEmpty();
+        (await locks.FindAllAsync()).ShouldBeEmpty();
         await ShouldBeRegisteredOnceAsync(names, responses, points);
         if (!serverIsKilled && !redisIsRestarted)
             responses.Count(response => response.Status == HttpStatusCode.Created).ShouldBe(NameCount);
@@ -84,7 +84,7 @@ public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) :
 
     private async Task ShouldBeRegisteredOnceAsync(string[] names, FinalResponse[] responses, ApiProcess points)
     {
-        var rows = await _database.UsersAsync();
+        var rows = await _database.ReadUsersAsync();
         rows.Select(row => row.UserName).ShouldBe(names, ignoreOrder: true);
 
         // A killed instance doesn't respond for the users that it stored, so there can be fewer 201 responses than users.
@@ -94,7 +94,7 @@ public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) :
         registered.ShouldBeUnique();
         registered.ShouldBeSubsetOf(rows.Select(row => row.Id));
 
-        await Eventually.BecomesTrueAsync(async () => await _database.UnsentPointsAsync() == 0, "all points are sent", TimeSpan.FromMinutes(2));
+        await Eventually.BecomesTrueAsync(async () => await _database.CountUnsentPointsAsync() == 0, "all points are sent", TimeSpan.FromMinutes(2));
         foreach (var row in rows)
             (await points.Http.GetFromJsonAsync<PointsBalance>($"points/{row.Id}")).ShouldBe(new PointsBalance(row.Id, 100));
         (await points.Http.GetFromJsonAsync<PointsTotal>("points")).ShouldBe(new PointsTotal(NameCount * 100));

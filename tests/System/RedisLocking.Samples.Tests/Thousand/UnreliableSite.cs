@@ -10,7 +10,7 @@ internal sealed class UnreliableSite(IReadOnlyDictionary<string, string> setting
     private int _turn;
 
     /// <summary>Gets the number of instances that were killed.</summary>
-    public int Killed { get; private set; }
+    public int KillCount { get; private set; }
 
     public async Task StartAsync()
     {
@@ -19,7 +19,7 @@ internal sealed class UnreliableSite(IReadOnlyDictionary<string, string> setting
     }
 
     /// <summary>Returns the address of the next instance in round-robin order.</summary>
-    public Uri NextServer()
+    public Uri GetNextAddress()
     {
         var turn = (uint)Interlocked.Increment(ref _turn);
         return new Uri($"http://{_servers[turn % _servers.Length].Connections.Endpoint}");
@@ -41,8 +41,8 @@ internal sealed class UnreliableSite(IReadOnlyDictionary<string, string> setting
         using var timer = new PeriodicTimer(interval);
         while (!cancellationToken.IsCancellationRequested && await timer.WaitForNextTickAsync(CancellationToken.None))
         {
-            var index = Killed % _servers.Length;
-            Killed++;
+            var index = KillCount % _servers.Length;
+            KillCount++;
             var old = _servers[index];
             await old.Server.KillAsync();
             _servers[index] = await StartServerAsync();

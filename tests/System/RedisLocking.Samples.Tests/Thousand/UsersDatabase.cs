@@ -47,10 +47,10 @@ internal sealed class UsersDatabase : IAsyncDisposable
         return waiting.MaxBy(server => server.Writes).Server[$"{_schema}-".Length..];
     }
 
-    public Task<IReadOnlyList<(Guid Id, string UserName)>> UsersAsync() =>
+    public Task<IReadOnlyList<(Guid Id, string UserName)>> ReadUsersAsync() =>
         ReadAsync("SELECT id, user_name FROM users", row => (row.GetGuid(0), row.GetString(1)));
 
-    public async Task<long> UnsentPointsAsync() => (await ReadAsync("SELECT count(*) FROM points_unsent", row => row.GetInt64(0)))[0];
+    public async Task<long> CountUnsentPointsAsync() => (await ReadAsync("SELECT count(*) FROM points_unsent", row => row.GetInt64(0)))[0];
 
     public ValueTask DisposeAsync() => _database.DisposeAsync();
 

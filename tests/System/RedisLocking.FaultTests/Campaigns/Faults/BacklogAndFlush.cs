@@ -50,13 +50,13 @@ internal sealed class BacklogAndFlush : CampaignFault
         {
             var counter = await connection.SendAsync("GET", key!);
             var time = await connection.SendAsync("TIME");
-            var serverMicroseconds = (Number(time.Items[0].Text) * 1_000_000) + Number(time.Items[1].Text);
-            var lead = TimeSpan.FromMicroseconds(Number(counter.Text) - serverMicroseconds);
+            var serverMicroseconds = (ParseInt64(time.Items[0].Text) * 1_000_000) + ParseInt64(time.Items[1].Text);
+            var lead = TimeSpan.FromMicroseconds(ParseInt64(counter.Text) - serverMicroseconds);
             readings.Add(new CounterRead(Clock.Now, server.Endpoint, key!, lead));
         }
 
         return readings;
     }
 
-    private static long Number(string? text) => long.Parse(text ?? "0", CultureInfo.InvariantCulture);
+    private static long ParseInt64(string? text) => long.Parse(text ?? "0", CultureInfo.InvariantCulture);
 }

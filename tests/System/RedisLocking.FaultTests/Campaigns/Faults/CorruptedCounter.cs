@@ -16,7 +16,7 @@ internal sealed class CorruptedCounter : CampaignFault
     public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
         var length = RandomDuration(random, 100, 600);
-        var keys = await environment.Servers.KeysAsync();
+        var keys = await environment.Servers.GetKeysAsync();
         var counters = keys.Where(key => key.StartsWith("locks:token", StringComparison.Ordinal)).ToList();
         if (_isGarbage)
         {

@@ -24,14 +24,14 @@ internal sealed class CutNetwork : CampaignFault
     {
         var worker = environment.Workers[random.Next(environment.Workers.Count)];
         var length = RandomDuration(random, 100, 3000);
-        var breaks = random.Next(2) == 0;
+        var dropsConnections = random.Next(2) == 0;
         var networks = worker.Access.PickMinority(random);
         foreach (var network in networks)
             _hold(network);
         await Task.Delay(length);
         foreach (var network in networks)
         {
-            if (breaks)
+            if (dropsConnections)
                 network.DropConnections();
             _pass(network);
         }

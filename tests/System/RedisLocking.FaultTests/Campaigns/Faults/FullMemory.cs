@@ -8,14 +8,14 @@ internal sealed class FullMemory : CampaignFault
     public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
         var length = RandomDuration(random, 200, 2500);
-        await SetAsync(environment, "100kb");
+        await SetMaxMemoryAsync(environment, "100kb");
         await Task.Delay(length);
-        await SetAsync(environment, "0");
+        await SetMaxMemoryAsync(environment, "0");
         return "redis";
     }
 
     // Sets the limit on every primary. The fault uses a limit that even an idle server exceeds.
-    private static async Task SetAsync(CampaignEnvironment environment, string limit)
+    private static async Task SetMaxMemoryAsync(CampaignEnvironment environment, string limit)
     {
         foreach (var primary in await environment.Servers.GetPrimariesAsync())
             await primary.CliAsync("CONFIG", "SET", "maxmemory", limit);

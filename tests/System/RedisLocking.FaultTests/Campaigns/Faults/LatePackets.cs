@@ -46,7 +46,7 @@ internal sealed class LatePacketsOnOneConnection : ProbedFault
         foreach (var round in Enumerable.Range(first, Rounds))
         {
             var delayedConnections = networks
-                .Select(network => network.OpenConnections())
+                .Select(network => network.GetOpenConnections())
                 .Where(open => open.Count > 0)
                 .Select(open => open[round % open.Count])
                 .ToList();

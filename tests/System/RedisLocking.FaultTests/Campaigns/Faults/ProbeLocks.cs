@@ -20,7 +20,7 @@ internal static class ProbeLocks
         {
             await Task.Delay(PollInterval);
             var haveCompleted = worker.HasProbed(prefix);
-            var names = await environment.Servers.LockNamesAsync();
+            var names = await environment.Servers.GetLockNamesAsync();
             var left = names.Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).ToList();
             if (haveCompleted && left.Count == 0)
                 return;

@@ -57,6 +57,6 @@ internal abstract class ProbedFault : CampaignFault
     protected static List<OpenConnection> GetConnections(CampaignWorker worker, Random random)
     {
         var networks = random.Next(2) == 0 ? worker.Access.Networks : worker.Access.PickMinority(random);
-        return [.. networks.SelectMany(network => network.OpenConnections())];
+        return [.. networks.SelectMany(network => network.GetOpenConnections())];
     }
 }

@@ -8,7 +8,7 @@ namespace RedisLocking.FaultTests.Campaigns.Faults;
 /// </summary>
 internal sealed class StaleReplicaPromotion(string name, GuardedPair pair, Func<Task> promote) : CampaignFault
 {
-    private const string Forgotten = "forgotten";
+    private const string UnreplicatedLock = "forgotten";
 
     // This must be well below the TTL, because the session expires on the disconnected replica.
     private static readonly TimeSpan AcquireTimeout = TimeSpan.FromMilliseconds(400);
@@ -28,13 +28,13 @@ internal sealed class StaleReplicaPromotion(string name, GuardedPair pair, Func<
         var waiter = environment.Workers[(first + 1) % environment.Workers.Count];
         await holder.SendAsync("stay");
         await pair.CutReplicaOffAsync();
-        await holder.SendAsync($"keep {Forgotten} session");
+        await holder.SendAsync($"keep {UnreplicatedLock} session");
         var started = Clock.Now;
-        while (!holder.HoldsLock(Forgotten) && Clock.Now - started < AcquireTimeout)
+        while (!holder.HoldsLock(UnreplicatedLock) && Clock.Now - started < AcquireTimeout)
             await Task.Delay(5);
 
         await promote();
-        await waiter.SendAsync($"keep {Forgotten} mutex");
+        await waiter.SendAsync($"keep {UnreplicatedLock} mutex");
         await Task.WhenAll(pair.RestoreReplicaAsync(), Task.Delay(environment.HoldOff + RandomDuration(random, 600, 1000)));
         await holder.SendAsync("heal");
         await waiter.SendAsync("heal");

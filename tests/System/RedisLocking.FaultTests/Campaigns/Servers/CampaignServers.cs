@@ -17,7 +17,7 @@ internal abstract class CampaignServers : IAsyncDisposable
     public virtual bool HasRestartHoldOff => false;
 
     /// <summary>Returns how far a fencing token counter can be ahead of its server's clock. The scripts keep it within about 2.5 ms.</summary>
-    public virtual TimeSpan MaxTokenLead(TimeSpan holdOff) => TimeSpan.FromMilliseconds(10);
+    public virtual TimeSpan GetMaxTokenLead(TimeSpan holdOff) => TimeSpan.FromMilliseconds(10);
 
     /// <summary>Creates the connection settings and proxies for a new worker.</summary>
     public abstract WorkerAccess Connect();
@@ -31,7 +31,7 @@ internal abstract class CampaignServers : IAsyncDisposable
     public abstract ValueTask DisposeAsync();
 
     /// <summary>Returns all current keys.</summary>
-    public async Task<IReadOnlyList<string>> KeysAsync()
+    public async Task<IReadOnlyList<string>> GetKeysAsync()
     {
         var keys = new List<string>();
         foreach (var primary in await GetPrimariesAsync())
@@ -44,9 +44,9 @@ internal abstract class CampaignServers : IAsyncDisposable
     }
 
     /// <summary>Returns the names of the locks that are currently held in Redis.</summary>
-    public async Task<IEnumerable<string>> LockNamesAsync()
+    public async Task<IEnumerable<string>> GetLockNamesAsync()
     {
-        var keys = await KeysAsync();
+        var keys = await GetKeysAsync();
         return keys
             .Distinct()
             .Select(key => key.Split('{', '}'))
@@ -55,7 +55,7 @@ internal abstract class CampaignServers : IAsyncDisposable
     }
 
     /// <summary>Returns the lock channels that have subscribers.</summary>
-    public async Task<IReadOnlyList<string>> ChannelsAsync()
+    public async Task<IReadOnlyList<string>> GetChannelsAsync()
     {
         var channels = new List<string>();
         foreach (var server in All.Where(server => server.IsRunning))

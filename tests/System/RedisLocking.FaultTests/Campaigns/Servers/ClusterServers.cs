@@ -32,7 +32,7 @@ internal sealed class ClusterServers : CampaignServers
     /// <summary>
     /// Starts a cluster whose workers set <c>ReplicaAcks</c> and <c>RestartHoldOff</c>, so no server fault is allowed to produce two holders.
     /// </summary>
-    public static async Task<CampaignServers> GuardedAsync() => new ClusterServers(await RedisCluster.StartWithAutomaticFailoverAsync(), isGuarded: true);
+    public static async Task<CampaignServers> StartGuardedAsync() => new ClusterServers(await RedisCluster.StartWithAutomaticFailoverAsync(), isGuarded: true);
 
     public override WorkerAccess Connect() => new(_cluster.ConnectionString) { IsHeldOff = HasRestartHoldOff, ReplicaAcks = HasRestartHoldOff ? 1 : 0 };
 

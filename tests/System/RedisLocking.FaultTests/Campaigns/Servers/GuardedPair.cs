@@ -55,7 +55,7 @@ internal sealed class GuardedPair : CampaignServers
         await SingleEndpointRedis.FollowAsync(_replica, _primary);
     }
 
-    public override WorkerAccess Connect() => new(_redis.Name.Endpoint) { IsHeldOff = true };
+    public override WorkerAccess Connect() => new(_redis.Proxy.Endpoint) { IsHeldOff = true };
 
     public override Task<IReadOnlyList<RedisServer>> GetPrimariesAsync() => Task.FromResult<IReadOnlyList<RedisServer>>([_primary]);
 
@@ -67,15 +67,15 @@ internal sealed class GuardedPair : CampaignServers
     {
         await _primary.KillAsync();
         (_primary, _replica) = (_replica, _primary);
-        _redis.Name.ServerPort = _primary.Port;
+        _redis.Proxy.ServerPort = _primary.Port;
     }
 
     // Makes the primary copy the other server's older data, and then promotes it again. Requests are held meanwhile, so no client receives an error.
     private async Task FailbackAsync()
     {
-        _redis.Name.HoldRequests();
+        _redis.Proxy.HoldRequests();
         await SingleEndpointRedis.FollowAsync(_primary, _replica);
         await _primary.CliAsync("REPLICAOF", "NO", "ONE");
-        _redis.Name.PassRequests();
+        _redis.Proxy.PassRequests();
     }
 }

@@ -18,7 +18,7 @@ internal sealed class QuorumServers : CampaignServers
 
     public override bool HasRestartHoldOff => true;
 
-    public override TimeSpan MaxTokenLead(TimeSpan holdOff) => base.MaxTokenLead(holdOff) + (holdOff / 2);
+    public override TimeSpan GetMaxTokenLead(TimeSpan holdOff) => base.GetMaxTokenLead(holdOff) + (holdOff / 2);
 
     public static async Task<CampaignServers> StartAsync()
     {

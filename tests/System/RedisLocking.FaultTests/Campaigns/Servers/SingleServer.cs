@@ -8,10 +8,10 @@ namespace RedisLocking.FaultTests.Campaigns.Servers;
 internal sealed class SingleServer : CampaignServers
 {
     private readonly RedisServer _server;
-    private readonly Func<TcpProxy> _network;
+    private readonly Func<TcpProxy> _startProxy;
     private readonly string _options;
     private readonly IAsyncDisposable _owner;
-    private readonly string? _trusted;
+    private readonly string? _certificateHash;
 
     private SingleServer(
         RedisServer server,
@@ -19,15 +19,15 @@ internal sealed class SingleServer : CampaignServers
         IAsyncDisposable? owner = null,
         int? port = null,
         string options = "",
-        string? trusted = null,
+        string? certificateHash = null,
         RequestRewriter? rewriter = null)
     {
         _server = server;
         Faults = faults;
         _owner = owner ?? server;
         _options = options;
-        _trusted = trusted;
-        _network = () => TcpProxy.Start(port ?? server.Port, rewriter);
+        _certificateHash = certificateHash;
+        _startProxy = () => TcpProxy.Start(port ?? server.Port, rewriter);
     }
 
     public override IReadOnlyList<RedisServer> All => [_server];
@@ -35,20 +35,20 @@ internal sealed class SingleServer : CampaignServers
     public override IReadOnlyList<CampaignFault> Faults { get; }
 
     /// <summary>Starts a server that loses its data on restart.</summary>
-    public static async Task<CampaignServers> InMemoryAsync() =>
+    public static async Task<CampaignServers> StartInMemoryAsync() =>
         new SingleServer(await RedisServer.StartAsync(), [.. FaultSets.SingleServerFaults, RestartedServer.WithoutData]);
 
     /// <summary>Starts a non-persistent server whose proxies rewrite scripts.</summary>
-    public static async Task<CampaignServers> InMemoryAsync(RequestRewriter rewriter) =>
+    public static async Task<CampaignServers> StartInMemoryAsync(RequestRewriter rewriter) =>
         new SingleServer(await RedisServer.StartAsync(), FaultSets.SingleServerFaults, rewriter: rewriter);
 
     /// <summary>Starts a server that persists each write before it replies.</summary>
-    public static async Task<CampaignServers> WithAofAsync() =>
+    public static async Task<CampaignServers> StartWithAofAsync() =>
         new SingleServer(
             await RedisServer.StartAsync(new RedisServerOptions { AppendOnly = true, ExtraArguments = ["--appendfsync", "always"] }),
             [.. FaultSets.SingleServerFaults, RestartedServer.WithData]);
 
-    public static async Task<CampaignServers> WithPasswordAsync()
+    public static async Task<CampaignServers> StartWithPasswordAsync()
     {
         const string Password = "correct-horse";
         return new SingleServer(
@@ -56,7 +56,7 @@ internal sealed class SingleServer : CampaignServers
             [.. FaultSets.SingleServerFaults, RestartedServer.WithoutData], options: $",password={Password}");
     }
 
-    public static async Task<CampaignServers> WithTlsAsync()
+    public static async Task<CampaignServers> StartWithTlsAsync()
     {
         var tls = await RedisTls.StartAsync();
         return new SingleServer(
@@ -65,11 +65,11 @@ internal sealed class SingleServer : CampaignServers
             owner: tls,
             port: tls.Port,
             options: ",ssl=true,sslHost=localhost",
-            trusted: tls.Certificate.GetCertHashString());
+            certificateHash: tls.Certificate.GetCertHashString());
     }
 
     /// <summary>Starts a server that denies access to all channels, so that handoff messages are never delivered.</summary>
-    public static async Task<CampaignServers> WithoutChannelsAsync()
+    public static async Task<CampaignServers> StartWithoutChannelsAsync()
     {
         var server = await RedisServer.StartAsync();
         await server.CliAsync("ACL", "SETUSER", "default", "resetchannels");
@@ -78,8 +78,8 @@ internal sealed class SingleServer : CampaignServers
 
     public override WorkerAccess Connect()
     {
-        var network = _network();
-        return new WorkerAccess(network.Endpoint + _options, _trusted, network);
+        var network = _startProxy();
+        return new WorkerAccess(network.Endpoint + _options, _certificateHash, network);
     }
 
     public override Task<IReadOnlyList<RedisServer>> GetPrimariesAsync() => Task.FromResult(All);

@@ -62,8 +62,8 @@ internal sealed class CampaignWorker : IAsyncDisposable
         string[] trusted = access.TrustedCertificateHash is { } hash ? [hash] : [];
         string[] arguments =
         [
-            "campaign", Text(seed), Flows, Milliseconds(plan.Ttl), Milliseconds(plan.MaxHoldTime), register.Endpoint,
-            $"{access.IsHeldOff}", Text(access.ReplicaAcks), $"{releasesInBackground}", .. trusted,
+            "campaign", Format(seed), Flows, FormatMilliseconds(plan.Ttl), FormatMilliseconds(plan.MaxHoldTime), register.Endpoint,
+            $"{access.IsHeldOff}", Format(access.ReplicaAcks), $"{releasesInBackground}", .. trusted,
         ];
         var process = await WorkerProcess.StartAsync(access.ConnectionString, arguments);
         return new CampaignWorker(name, process, access);
@@ -82,10 +82,10 @@ internal sealed class CampaignWorker : IAsyncDisposable
     }
 
     /// <summary>Blocks the worker's thread pool for the specified time.</summary>
-    public Task StarveAsync(TimeSpan length) => SendAsync($"starve {Milliseconds(length)}");
+    public Task StarveAsync(TimeSpan length) => SendAsync($"starve {FormatMilliseconds(length)}");
 
     /// <summary>Makes the worker close its provider under load after the delay, and continue with a new one.</summary>
-    public Task ReplaceProviderAsync(TimeSpan delay) => SendAsync($"replace {Milliseconds(delay)}");
+    public Task ReplaceProviderAsync(TimeSpan delay) => SendAsync($"replace {FormatMilliseconds(delay)}");
 
     /// <summary>Returns whether the worker has reported that it holds the specified lock.</summary>
     public bool HoldsLock(string name)
@@ -152,7 +152,7 @@ internal sealed class CampaignWorker : IAsyncDisposable
     }
 
     /// <summary>Returns all events of the worker. The worker must have exited.</summary>
-    public IEnumerable<HistoryEvent> Events()
+    public IEnumerable<HistoryEvent> GetEvents()
     {
         var exitedAt = _exitedAt ?? throw new InvalidOperationException($"{Name} has not exited.");
         return [.. _events, new Exited(exitedAt, Name)];
@@ -164,9 +164,9 @@ internal sealed class CampaignWorker : IAsyncDisposable
         await Access.DisposeAsync();
     }
 
-    private static string Milliseconds(TimeSpan time) => Text((int)time.TotalMilliseconds);
+    private static string FormatMilliseconds(TimeSpan time) => Format((int)time.TotalMilliseconds);
 
-    private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
+    private static string Format(int number) => number.ToString(CultureInfo.InvariantCulture);
 
     private async Task ReadAsync()
     {
@@ -193,7 +193,7 @@ internal sealed class CampaignWorker : IAsyncDisposable
                 if (_waiting.Remove(granted.AttemptId, out var name))
                     _holding.Add(granted.AttemptId, name);
                 break;
-            case Refused or Unavailable:
+            case Rejected or Unavailable:
                 _waiting.Remove(((AttemptEvent)historyEvent).AttemptId);
                 break;
             case Releasing or Lost or Released:

@@ -14,22 +14,22 @@ internal static class EventLine
     public static HistoryEvent Parse(string process, string line)
     {
         var words = line.Split(' ')[..^1];
-        var at = Clock.At(long.Parse(words[1], CultureInfo.InvariantCulture));
+        var at = Clock.FromTimestamp(long.Parse(words[1], CultureInfo.InvariantCulture));
         return words switch
         {
             ["asked", _, var attemptId, var name, var kind, var wait, var minHold] =>
-                new Requested(at, process, Number(attemptId), name, ParseKind(kind), Milliseconds(wait)) { MinHold = Milliseconds(minHold) },
-            ["granted", _, var attemptId, var id, var token] => new Granted(at, process, Number(attemptId), id, Long(token)),
-            ["refused", _, var attemptId] => new Refused(at, process, Number(attemptId)),
-            ["unavailable", _, var attemptId] => new Unavailable(at, process, Number(attemptId)),
-            ["kept", _, var attemptId] => new StillHeld(at, process, Number(attemptId)),
-            ["lost", _, var attemptId] => new Lost(at, process, Number(attemptId)),
-            ["releasing", _, var attemptId] => new Releasing(at, process, Number(attemptId)),
-            ["released", _, var attemptId, var outcome] => new Released(at, process, Number(attemptId), ParseReleaseOutcome(outcome)),
+                new Requested(at, process, ParseInt32(attemptId), name, ParseKind(kind), ParseMilliseconds(wait)) { MinHold = ParseMilliseconds(minHold) },
+            ["granted", _, var attemptId, var id, var token] => new Granted(at, process, ParseInt32(attemptId), id, ParseInt64(token)),
+            ["refused", _, var attemptId] => new Rejected(at, process, ParseInt32(attemptId)),
+            ["unavailable", _, var attemptId] => new Unavailable(at, process, ParseInt32(attemptId)),
+            ["kept", _, var attemptId] => new StillHeld(at, process, ParseInt32(attemptId)),
+            ["lost", _, var attemptId] => new Lost(at, process, ParseInt32(attemptId)),
+            ["releasing", _, var attemptId] => new Releasing(at, process, ParseInt32(attemptId)),
+            ["released", _, var attemptId, var outcome] => new Released(at, process, ParseInt32(attemptId), ParseReleaseOutcome(outcome)),
             ["wrote", _, var name, var token, var outcome, var sent] =>
-                new Wrote(at, process, name, Long(token), ParseWriteOutcome(outcome), Clock.At(Long(sent))),
-            ["figures", _, var threads, var timers, var heap] => new ResourceUsage(at, process, Number(threads), Number(timers), Long(heap)),
-            ["closed", _, var startedAt] => new Closed(at, process, Clock.At(Long(startedAt))),
+                new Wrote(at, process, name, ParseInt64(token), ParseWriteOutcome(outcome), Clock.FromTimestamp(ParseInt64(sent))),
+            ["figures", _, var threads, var timers, var heap] => new ResourceUsage(at, process, ParseInt32(threads), ParseInt32(timers), ParseInt64(heap)),
+            ["closed", _, var startedAt] => new Closed(at, process, Clock.FromTimestamp(ParseInt64(startedAt))),
             ["probed", _, var prefix] => new Probed(at, process, prefix),
             ["failed", _, .. var reason] => new Failed(at, process, string.Join(' ', reason)),
             _ => throw new InvalidDataException($"{process} wrote an unknown event: {line}"),
@@ -41,7 +41,7 @@ internal static class EventLine
         ["mutex"] => HeldAs.Mutex,
         ["read"] => HeldAs.Reader,
         ["write"] => HeldAs.Writer,
-        ["semaphore", var permits] => HeldAs.OnePermitOf(Number(permits)),
+        ["semaphore", var permits] => HeldAs.OnePermitOf(ParseInt32(permits)),
         _ => throw new InvalidDataException($"'{kind}' is not a valid lock type."),
     };
 
@@ -55,13 +55,13 @@ internal static class EventLine
     private static WriteOutcome ParseWriteOutcome(string word) => word switch
     {
         "accepted" => WriteOutcome.Accepted,
-        "refused" => WriteOutcome.Refused,
+        "refused" => WriteOutcome.Rejected,
         _ => WriteOutcome.Unknown,
     };
 
-    private static TimeSpan Milliseconds(string text) => TimeSpan.FromMilliseconds(Number(text));
+    private static TimeSpan ParseMilliseconds(string text) => TimeSpan.FromMilliseconds(ParseInt32(text));
 
-    private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
+    private static int ParseInt32(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 
-    private static long Long(string text) => long.Parse(text, CultureInfo.InvariantCulture);
+    private static long ParseInt64(string text) => long.Parse(text, CultureInfo.InvariantCulture);
 }

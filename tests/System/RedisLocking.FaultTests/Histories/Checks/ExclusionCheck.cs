@@ -4,15 +4,15 @@ namespace RedisLocking.FaultTests.Histories.Checks;
 /// Checks that conflicting leases don't overlap. An overlap is allowed only within a fault window, and only if the later acquisition has the greater
 /// fencing token.
 /// </summary>
-internal sealed class ExclusionCheck(IReadOnlyList<FaultWindow> windows) : IHistoryCheck, IDocumentedDoubleHolds
+internal sealed class ExclusionCheck(IReadOnlyList<FaultWindow> windows) : IHistoryCheck, IDocumentedOverlapCounter
 {
     public string Name => "one holder at a time";
 
-    public int Documented { get; private set; }
+    public int DocumentedOverlapCount { get; private set; }
 
     public IEnumerable<Violation> Find(History history)
     {
-        Documented = 0;
+        DocumentedOverlapCount = 0;
         foreach (var leases in history.ByLock)
         {
             var held = new List<Lease>();
@@ -24,7 +24,7 @@ internal sealed class ExclusionCheck(IReadOnlyList<FaultWindow> windows) : IHist
                     if (DescribeViolation(earlier, later) is { } message)
                         yield return Violation.Create(this, history, message, [.. earlier.Events, .. later.Events]);
                     else
-                        Documented++;
+                        DocumentedOverlapCount++;
                 }
 
                 held.Add(later);

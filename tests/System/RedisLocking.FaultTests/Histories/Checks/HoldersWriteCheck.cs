@@ -13,7 +13,7 @@ internal sealed class HoldersWriteCheck(IReadOnlyList<FaultWindow> windows) : IH
         var leases = history.Leases.Where(lease => lease.As.IsExclusive).ToLookup(lease => (lease.Request.Process, lease.Lock, lease.Token));
         return
             from write in history.Events.OfType<Wrote>()
-            where write.Outcome is WriteOutcome.Refused && !windows.Overlap(write.Sent, write.At)
+            where write.Outcome is WriteOutcome.Rejected && !windows.Overlap(write.Sent, write.At)
             from lease in leases[(write.Process, write.Lock, write.Token)]
             where lease.From <= write.Sent && write.At <= lease.Until
             select Violation.Create(

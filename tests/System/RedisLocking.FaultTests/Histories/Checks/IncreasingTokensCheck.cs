@@ -30,7 +30,7 @@ internal sealed class IncreasingTokensCheck(IReadOnlyList<FaultWindow> windows) 
             while (arriving.TryPeek(out var arrived) && arrived.From < later.Earliest)
             {
                 arriving.Dequeue();
-                greatest = Greater(greatest, arrived);
+                greatest = MaxByToken(greatest, arrived);
             }
 
             if (greatest?.Token > later.Token)
@@ -47,11 +47,11 @@ internal sealed class IncreasingTokensCheck(IReadOnlyList<FaultWindow> windows) 
             var earlier = later.As.IsExclusive ? greatest : greatestExclusive;
             if (earlier?.Token > later.Token && earlier.Until <= later.From && !windows.Overlap(earlier.From, later.From))
                 yield return (earlier, later);
-            greatest = Greater(greatest, later);
+            greatest = MaxByToken(greatest, later);
             if (later.As.IsExclusive)
-                greatestExclusive = Greater(greatestExclusive, later);
+                greatestExclusive = MaxByToken(greatestExclusive, later);
         }
     }
 
-    private static Lease Greater(Lease? current, Lease other) => current?.Token > other.Token ? current : other;
+    private static Lease MaxByToken(Lease? current, Lease other) => current?.Token > other.Token ? current : other;
 }

@@ -12,6 +12,6 @@ internal sealed class NoFailureCheck : IHistoryCheck
     // Returns the oldest incomplete attempt of the process, which is the likely cause of a hang.
     private static IReadOnlyList<HistoryEvent> FindOldestPendingAttempt(History history, Failed failed) =>
         history.Attempts
-            .Where(attempt => attempt[0].Process == failed.Process && !attempt.Any(historyEvent => historyEvent is Refused or Unavailable or Released))
+            .Where(attempt => attempt[0].Process == failed.Process && !attempt.Any(historyEvent => historyEvent is Rejected or Unavailable or Released))
             .MinBy(attempt => attempt[0].At) ?? [];
 }

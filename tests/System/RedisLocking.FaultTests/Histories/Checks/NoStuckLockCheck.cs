@@ -17,15 +17,15 @@ internal sealed class NoStuckLockCheck(TimeSpan tolerance) : IHistoryCheck
             var first = excerpt.Min(historyEvent => historyEvent.At);
             var closings = history.Events
                 .OfType<Closed>()
-                .Where(closed => closed.Process == stuck.Process && closed.At > first && closed.Began < stuck.At)
+                .Where(closed => closed.Process == stuck.Process && closed.At > first && closed.StartedAt < stuck.At)
                 .ToArray();
-            if (closings.All(closed => closed.At - closed.Began < DisposeTimeout))
+            if (closings.All(closed => closed.At - closed.StartedAt < DisposeTimeout))
                 yield return Violation.Create(this, history, $"{stuck.Lock} stayed in Redis without a holder", [.. excerpt, .. closings]);
         }
 
         foreach (var attempts in attemptsByLock)
         {
-            if (attempts.ToList() is [[Requested { IsProbe: true }, Refused] only])
+            if (attempts.ToList() is [[Requested { IsProbe: true }, Rejected] only])
                 yield return Violation.Create(this, history, $"the only caller that ever requested {attempts.Key} was rejected", only);
             else if (FindProlongedRejection(attempts) is { } excerpt)
                 yield return Violation.Create(this, history, $"{attempts.Key} was busy for more than {tolerance.TotalSeconds:0} s without a holder", excerpt);
@@ -45,7 +45,7 @@ internal sealed class NoStuckLockCheck(TimeSpan tolerance) : IHistoryCheck
             {
                 firstRejected = null;
             }
-            else if (historyEvent is Refused)
+            else if (historyEvent is Rejected)
             {
                 firstRejected ??= attempt;
                 if (attempt[0].At - firstRejected[^1].At > tolerance)

@@ -1,15 +1,15 @@
 namespace RedisLocking.FaultTests.Histories.Checks;
 
 /// <summary>Checks that a semaphore never has more holders than permits, except within a fault window.</summary>
-internal sealed class PermitsCheck(IReadOnlyList<FaultWindow> windows) : IHistoryCheck, IDocumentedDoubleHolds
+internal sealed class PermitsCheck(IReadOnlyList<FaultWindow> windows) : IHistoryCheck, IDocumentedOverlapCounter
 {
     public string Name => "permits never above n";
 
-    public int Documented { get; private set; }
+    public int DocumentedOverlapCount { get; private set; }
 
     public IEnumerable<Violation> Find(History history)
     {
-        Documented = 0;
+        DocumentedOverlapCount = 0;
         foreach (var leases in history.ByLock)
         {
             var held = new List<Lease>();
@@ -26,7 +26,7 @@ internal sealed class PermitsCheck(IReadOnlyList<FaultWindow> windows) : IHistor
                 var end = held.Select(lease => lease.Until).Order().ElementAt(tooMany - 1);
                 if (windows.Cover(newest.From, end))
                 {
-                    Documented++;
+                    DocumentedOverlapCount++;
                     continue;
                 }
 

@@ -13,7 +13,7 @@ internal sealed class WaitCompletionCheck(TimeSpan tolerance) : IHistoryCheck
         foreach (var attempt in history.Attempts)
         {
             var request = (Requested)attempt[0];
-            var result = attempt.FirstOrDefault(historyEvent => historyEvent is Granted or Refused or Unavailable);
+            var result = attempt.FirstOrDefault(historyEvent => historyEvent is Granted or Rejected or Unavailable);
             var exitTime = history.GetExitTime(request.Process);
             var observedUntil = exitTime < history.End ? exitTime : history.End;
             var end = result?.At ?? observedUntil;

@@ -1,0 +1,98 @@
+using Microsoft.AspNetCore.Antiforgery;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.AspNetCore.Mvc.Filters;
+using RedisLocking.AspNetCore.Endpoints;
+using RedisLocking.AspNetCore.Values;
+
+namespace RedisLocking.AspNetCore.Idempotency;
+
+/// <summary>
+/// Notifies a running request when its handler starts, so that a rejection before that point isn't stored. For controllers and pages, this is the
+/// last filter. Frameworks that expose their handler arguments also call it. For other endpoints, it runs immediately before the endpoint.
+/// </summary>
+internal sealed class HandlerStartFilter : IAsyncActionFilter, IAsyncPageFilter, IOrderedFilter
+{
+    public static readonly HandlerStartFilter Filter = new();
+
+    public int Order => int.MaxValue;
+
+    /// <inheritdoc cref="PendingResponse.BeginHandlerAsync"/>
+    public static ValueTask<bool> BeginAsync(HttpContext context) => PendingResponse.Find(context)?.BeginHandlerAsync() ?? new(true);
+
+    /// <summary>Wraps the endpoint in a delegate that reports the start of the handler, unless a filter or the framework reports it.</summary>
+    public static RequestDelegate Wrap(Endpoint endpoint, RequestDelegate run) => IsStartReportedByFramework(endpoint) ? run : async context =>
+    {
+        // Reject an invalid antiforgery token here. The endpoint would also reject it, but only after the AtMostOnce record is written, which can't
+        // be undone.
+        if (PendingResponse.Find(context) is { Policy.AtMostOnce: true } && HasInvalidAntiforgeryToken(context))
+        {
+            context.Response.StatusCode = StatusCodes.Status400BadRequest;
+            return;
+        }
+
+        var canStart = await BeginAsync(context).ConfigureAwait(false);
+        if (canStart)
+            await run(context).ConfigureAwait(false);
+    };
+
+    /// <summary>
+    /// Returns whether the endpoint rejected the request because of its headers, before it called the handler. If that's uncertain, the result is
+    /// false, because the handler must not run twice. A rejection because of the path or the body can be stored, because a duplicate request would be
+    /// rejected too.
+    /// </summary>
+    public static bool WasRejectedBeforeHandler(HttpContext context, Endpoint endpoint, StoredResponse response) => !IsStartReportedByFramework(endpoint) && response switch
+    {
+        { Status: StatusCodes.Status400BadRequest } =>
+            HasInvalidAntiforgeryToken(context) || (response.Body is { IsEmpty: true } && IsRequiredHeaderMissing(context.Request, endpoint)),
+        { Status: StatusCodes.Status415UnsupportedMediaType, Body.IsEmpty: true } =>
+            context.Request.ContentType is null && endpoint.Metadata.GetMetadata<IAcceptsMetadata>() is not null,
+        _ => false,
+    };
+
+    // This method isn't async, because an async method discards the AsyncLocal values that the action sets for its result.
+    public Task OnActionExecutionAsync(ActionExecutingContext context, ActionExecutionDelegate next)
+    {
+        var canStart = BeginAsync(context.HttpContext);
+        if (!canStart.IsCompletedSuccessfully)
+            return AwaitAndRunActionAsync(canStart, context.HttpContext, next);
+
+        return canStart.Result ? ReportCompletionAsync(context.HttpContext, next()) : Task.CompletedTask;
+    }
+
+    public Task OnPageHandlerSelectionAsync(PageHandlerSelectedContext context) => Task.CompletedTask;
+
+    public async Task OnPageHandlerExecutionAsync(PageHandlerExecutingContext context, PageHandlerExecutionDelegate next)
+    {
+        var canStart = await BeginAsync(context.HttpContext).ConfigureAwait(false);
+        if (!canStart)
+            return;
+
+        var executed = await next().ConfigureAwait(false);
+        PartialResponseGuard.OnHandlerCompleted(context.HttpContext, executed.Exception);
+    }
+
+    private static async Task AwaitAndRunActionAsync(ValueTask<bool> pendingStart, HttpContext context, ActionExecutionDelegate next)
+    {
+        var canStart = await pendingStart.ConfigureAwait(false);
+        if (canStart)
+            await ReportCompletionAsync(context, next()).ConfigureAwait(false);
+    }
+
+    private static async Task ReportCompletionAsync(HttpContext context, Task<ActionExecutedContext> action)
+    {
+        var executed = await action.ConfigureAwait(false);
+        PartialResponseGuard.OnHandlerCompleted(context, executed.Exception);
+    }
+
+    private static bool IsStartReportedByFramework(Endpoint endpoint) => endpoint.Metadata.GetMetadata<ArgumentCheckMetadata>() is not null || endpoint.HasFilter(Filter);
+
+    private static bool HasInvalidAntiforgeryToken(HttpContext context) => context.Features.Get<IAntiforgeryValidationFeature>() is { IsValid: false };
+
+    private static bool IsRequiredHeaderMissing(HttpRequest request, Endpoint endpoint) =>
+        endpoint.Metadata.GetOrderedMetadata<IParameterBindingMetadata>().Any(parameter =>
+            parameter is { IsOptional: false, ParameterInfo.ParameterType.IsArray: false }
+            && parameter.ParameterInfo.GetCustomAttributes(inherit: true)
+                .OfType<IFromHeaderMetadata>()
+                .Any(header => !request.Headers.ContainsKey(header.Name ?? parameter.Name)));
+}

@@ -1,0 +1,186 @@
+using System.CommandLine;
+using RedisLocking.Cli.Backends;
+using RedisLocking.Cli.Output;
+using RedisLocking.Cli.Redis;
+using RedisLocking.Cli.Service;
+using RedisLocking.Configuration;
+using RedisLocking.Core.Text;
+
+namespace RedisLocking.Cli.Commands;
+
+/// <summary>Defines the options that select the lock store. Each has an environment variable, which the command line overrides.</summary>
+internal sealed class ConnectionOptions
+{
+    private const string DefaultRedis = "localhost:6379";
+    private const string ApplicationPrefixVariable = "RedisLocking__KeyPrefix";
+    private const string RedisSetting = "--redis (or REDISLOCK_REDIS, or ConnectionStrings__Redis)";
+
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MinTimeout = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(1);
+
+    private readonly Option<string> _redis = new("--redis")
+    {
+        Description = "The Redis server: host:port,password=…,ssl=true or redis://…, Sentinels with serviceName=…, or some nodes of a Cluster "
+            + $"(REDISLOCK_REDIS, or ConnectionStrings__Redis; default: {DefaultRedis})",
+        HelpName = "connection",
+        Recursive = true,
+    };
+
+    private readonly Option<string> _passwordFile = new("--password-file")
+    {
+        Description = "A file that contains the Redis password. It is read again if a login is rejected, so the password can change while a lock is held "
+            + "(REDISLOCK_PASSWORD_FILE)",
+        HelpName = "file",
+        Recursive = true,
+    };
+
+    private readonly Option<string> _server = new("--server")
+    {
+        Description = "The address of a lock service, instead of a Redis server (REDISLOCK_SERVER)",
+        HelpName = "url",
+        Recursive = true,
+    };
+
+    private readonly Option<string> _apiKey = new("--api-key")
+    {
+        Description = "The API key for the lock service. Use the variable to hide it from ps (REDISLOCK_API_KEY)",
+        HelpName = "key",
+        Recursive = true,
+    };
+
+    private readonly Option<string> _prefix = new("--prefix")
+    {
+        Description = "The prefix of all keys in Redis. Locks with different prefixes are independent (REDISLOCK_PREFIX; default: locks)",
+        HelpName = "prefix",
+        Recursive = true,
+    };
+
+    private readonly Option<string> _timeout = new("--timeout")
+    {
+        Description = "The timeout of one operation: 10ms to 1m (REDISLOCK_TIMEOUT; default: 2s)",
+        HelpName = "duration",
+        Recursive = true,
+    };
+
+    public IEnumerable<Option> Options => [_redis, _passwordFile, _server, _apiKey, _prefix, _timeout];
+
+    /// <summary>Creates the backend that the options specify, without connecting yet.</summary>
+    /// <exception cref="CommandException">Both a Redis server and a lock service are specified, or a value is invalid.</exception>
+    /// <exception cref="ArgumentException">A value is out of range.</exception>
+    public ILockBackend Open(ParseResult parsed, Report report, TimeProvider clock)
+    {
+        if (SelectStore(parsed).Server is { } server)
+            return new ServiceBackend(ParseServerAddress(server), GetValue(parsed, _apiKey, "REDISLOCK_API_KEY"), report.WriteNote, GetTimeout(parsed), clock);
+
+        var options = CreateRedisOptions(parsed);
+        foreach (var warning in GetWarnings(parsed, options))
+            report.WriteNote(warning);
+        return new RedisBackend(options, clock);
+    }
+
+    /// <summary>Creates the provider options for the specified Redis server.</summary>
+    /// <exception cref="CommandException">A lock service is specified, or a value is invalid.</exception>
+    public RedisLockOptions CreateRedisOptions(ParseResult parsed)
+    {
+        var (redis, server) = SelectStore(parsed);
+        if (server is not null)
+        {
+            throw CommandException.Usage(
+                $"{parsed.CommandResult.Command.Name} is for a Redis server, and not for a lock service. Specify the service's Redis server with --redis.");
+        }
+
+        var connectionString = redis ?? GetVariable("ConnectionStrings__Redis");
+        return new RedisLockOptions
+        {
+            ConnectionString = ValidateConnectionString(connectionString ?? DefaultRedis),
+            PasswordFile = GetPasswordPath(parsed),
+            KeyPrefix = GetValue(parsed, _prefix, "REDISLOCK_PREFIX") ?? new RedisLockOptions().KeyPrefix,
+            OperationDeadline = GetTimeout(parsed),
+        };
+    }
+
+    /// <summary>Returns the store that the command line specifies. If it specifies none, the environment variables are used.</summary>
+    private (string? Redis, string? Server) SelectStore(ParseResult parsed)
+    {
+        (string? Redis, string? Server) fromArguments = (parsed.GetValue(_redis), parsed.GetValue(_server));
+        var chosen = fromArguments is (null, null) ? (GetVariable("REDISLOCK_REDIS"), GetVariable("REDISLOCK_SERVER")) : fromArguments;
+        var error = chosen switch
+        {
+            (not null, not null) when fromArguments is (null, null) =>
+                "REDISLOCK_REDIS and REDISLOCK_SERVER are both set. Set only one of them: a Redis server, or a lock service.",
+            (not null, not null) => "--redis and --server cannot be used together. Specify either a Redis server or a lock service.",
+            (_, not null) when parsed.GetValue(_prefix) is not null => "--prefix is for a Redis server. A lock service has its own prefix.",
+            (_, not null) when parsed.GetValue(_passwordFile) is not null => "--password-file is for a Redis server. A lock service takes --api-key.",
+            (not null, _) when parsed.GetValue(_apiKey) is not null =>
+                "--api-key is for a lock service (--server); the password of a Redis server is a part of its connection string, password=…",
+            _ => null,
+        };
+        if (error is not null)
+            throw CommandException.Usage(error);
+        return chosen;
+    }
+
+    private IEnumerable<string> GetWarnings(ParseResult parsed, RedisLockOptions options)
+    {
+        if (ConnectionString.Parse(options.ConnectionString!).IsMalformed)
+            yield return $"{RedisSetting} {ParsedConnectionString.MalformedPartWarning}";
+        if (SettingValue.GetPrefixWarning("--prefix (or REDISLOCK_PREFIX)", options.KeyPrefix) is { } prefixWarning)
+            yield return prefixWarning;
+
+        // .NET applications read environment variables case-insensitively.
+        var applicationPrefix = GetVariable(ApplicationPrefixVariable) ?? GetVariable(ApplicationPrefixVariable.ToUpperInvariant());
+        var usesDefaultPrefix = GetValue(parsed, _prefix, "REDISLOCK_PREFIX") is null;
+        if (usesDefaultPrefix && applicationPrefix is not null && applicationPrefix != options.KeyPrefix)
+        {
+            yield return $"{ApplicationPrefixVariable} is '{applicationPrefix}', but redislock doesn't read that variable and uses the prefix "
+                + $"'{options.KeyPrefix}'. To share locks with the application, set --prefix or REDISLOCK_PREFIX to the same value.";
+        }
+    }
+
+    private static string ValidateConnectionString(string connectionString)
+    {
+        if (RedisLockOptionsRules.ValidateConnectionString(connectionString) is { } reason)
+            throw CommandException.Usage($"{RedisSetting} cannot be used: {reason}");
+        if (ConnectionString.Read(connectionString).EndPoints.Count == 0)
+            throw CommandException.Usage($"{RedisSetting} has no valid server address. Write {ConnectionString.Formats}.");
+        return connectionString;
+    }
+
+    // The library also checks the file, but its message refers to the library's option instead of the flag.
+    private string? GetPasswordPath(ParseResult parsed)
+    {
+        var path = GetValue(parsed, _passwordFile, "REDISLOCK_PASSWORD_FILE");
+        if (path is null)
+            return null;
+        if (string.IsNullOrWhiteSpace(path))
+            throw CommandException.Usage("--password-file (or REDISLOCK_PASSWORD_FILE) is the path of a file; it is empty.");
+        if (PasswordFile.Validate(path) is { } reason)
+            throw CommandException.Usage($"--password-file (or REDISLOCK_PASSWORD_FILE) cannot be used: {reason}");
+        return path;
+    }
+
+    private TimeSpan GetTimeout(ParseResult parsed)
+    {
+        if (GetValue(parsed, _timeout, "REDISLOCK_TIMEOUT") is not { } text)
+            return DefaultTimeout;
+
+        var timeout = DurationSetting.Parse(text);
+        var isValid = timeout.IsExplicit && timeout.Value >= MinTimeout && timeout.Value <= MaxTimeout;
+        if (!isValid)
+            throw CommandException.Usage($"--timeout (or REDISLOCK_TIMEOUT) is 10ms to 1m; {SettingValue.FormatForMessage(text)} is not.");
+
+        return timeout.Value;
+    }
+
+    private static Uri ParseServerAddress(string server) =>
+        Uri.TryCreate(server, UriKind.Absolute, out var address) && address.Scheme is "http" or "https"
+            ? address
+            : throw CommandException.Usage(
+                $"--server (or REDISLOCK_SERVER) is an address such as https://locks.example.org; {SettingValue.FormatForMessage(server)} is not.");
+
+    private static string? GetValue(ParseResult parsed, Option<string> option, string variable) => parsed.GetValue(option) ?? GetVariable(variable);
+
+    // An empty variable in a systemd unit or a manifest is treated as not set.
+    private static string? GetVariable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
+}

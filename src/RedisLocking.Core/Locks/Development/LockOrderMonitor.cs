@@ -1,0 +1,67 @@
+using System.Runtime.CompilerServices;
+
+namespace RedisLocking.Core.Locks.Development;
+
+/// <summary>
+/// Records the order in which async flows acquire locks during development. Two flows that acquire the same two locks in opposite orders
+/// can deadlock. That rarely happens on a developer's machine, so the opposite orders are reported even if no deadlock occurs.
+/// </summary>
+/// <param name="report">
+/// A delegate that is called once for each pair of locks. It receives the held lock, the requested lock, the call site of the request, and
+/// the call site of the opposite order.
+/// </param>
+internal sealed class LockOrderMonitor(Action<LockName, LockName, string, string> report)
+{
+    private const int MaxOrders = 1024;
+
+    // A field in each lease would also use memory outside of development.
+    private readonly ConditionalWeakTable<ILockLease, string> _sites = [];
+    private readonly Lock _gate = new();
+    private readonly Dictionary<(LockName Held, LockName Requested), string> _orders = [];
+
+    /// <summary>Records that a caller with these leases will wait for these locks.</summary>
+    public void RecordRequest(IEnumerable<ILockLease> leases, IEnumerable<LockName> names, string site)
+    {
+        foreach (var (held, name) in leases.SelectMany(_ => names, (lease, name) => (lease.Name, name)))
+        {
+            if (held == name)
+                continue;
+
+            var oppositeSite = RecordOrder(held, name, site);
+            if (oppositeSite is not null)
+                report(held, name, site, oppositeSite);
+        }
+    }
+
+    /// <summary>Records the call site that acquired the lease.</summary>
+    public async ValueTask<ILockLease?> RecordAcquisitionAsync(ValueTask<ILockLease?> request, string site)
+    {
+        var lease = await request.ConfigureAwait(false);
+        if (lease is null)
+            return null;
+
+        var individualLeases = lease.Parts is { Count: > 0 } parts ? parts : [lease];
+        foreach (var part in individualLeases)
+            _sites.AddOrUpdate(part, site);
+        return lease;
+    }
+
+    /// <summary>Returns the call site at which the application acquired the lease.</summary>
+    public string GetCallSite(ILockLease lease) => _sites.TryGetValue(lease, out var site) ? site : "framework code";
+
+    // Returns the call site of the opposite order the first time that both orders have been seen; otherwise, null.
+    private string? RecordOrder(LockName held, LockName requested, string site)
+    {
+        lock (_gate)
+        {
+            if (_orders.ContainsKey((held, requested)))
+                return null;
+            // The limit keeps many different names from filling the memory. After the list is cleared, a pair may be
+            // reported again.
+            if (_orders.Count >= MaxOrders)
+                _orders.Clear();
+            _orders.Add((held, requested), site);
+            return _orders.GetValueOrDefault((requested, held));
+        }
+    }
+}

@@ -1,0 +1,185 @@
+using RedisLocking.Core.Locks.Flows;
+
+namespace RedisLocking.Core.Locks.MultiLocks;
+
+/// <summary>
+/// Acquires multiple locks together, either all of them or none. It first tries to acquire all of them in one step, and holds none if one
+/// is unavailable. If the caller specified a wait time, it then acquires them one at a time in name order. Two callers therefore can't
+/// deadlock, and can't both fail because of each other.
+/// </summary>
+internal abstract class MultiLock : DistributedLock
+{
+    private readonly TimeProvider _time;
+
+    /// <exception cref="ArgumentException">A lock occurs twice.</exception>
+    protected MultiLock(DistributedLock[] locks, TimeProvider time)
+        : base(locks[0].Name)
+    {
+        Locks = locks;
+        _time = time;
+        Order = SortIndexesByName(locks);
+        for (var position = 1; position < Order.Length; position++)
+        {
+            var name = locks[Order[position]].Name;
+            if (name == locks[Order[position - 1]].Name)
+                throw new ArgumentException($"Lock '{name}' occurs twice in AllOf. Pass each lock once.", nameof(locks));
+        }
+    }
+
+    /// <summary>Gets the locks in the order that the caller specified.</summary>
+    public DistributedLock[] Locks { get; }
+
+    public override IEnumerable<LockName> Names => Order.Select(index => Locks[index].Name);
+
+    public override FlowRules Rules => Locks[0].Rules;
+
+    /// <summary>Gets the indexes of the locks in acquisition order.</summary>
+    protected int[] Order { get; }
+
+    public override bool IsLockOf(LockLease lease) => Array.Exists(Locks, part => part.IsLockOf(lease));
+
+    public override void CheckRecursion(TimeSpan wait)
+    {
+        foreach (var part in Locks)
+            part.CheckRecursion(wait);
+    }
+
+    /// <summary>
+    /// Releases locks after a conflict, a cancellation or a failure. Callers wait for the release, so that no other
+    /// caller waits for unused locks.
+    /// </summary>
+    /// <param name="leases">The leases in the order that the caller specified.</param>
+    /// <param name="order">The indexes of the locks in acquisition order.</param>
+    /// <param name="acquiredCount">The number of locks that were acquired.</param>
+    public static Task ReleaseUnusedAsync(ILockLease[] leases, int[] order, int acquiredCount)
+    {
+        var released = new Task[acquiredCount];
+        for (var index = 0; index < acquiredCount; index++)
+            released[index] = LockLease.ReleaseUnusedAsync(leases[order[index]]).AsTask();
+        return Task.WhenAll(released);
+    }
+
+    protected override ILockLease?[]? FindSharedParts()
+    {
+        if (!Array.Exists(Locks, static part => part.SharesHeld))
+            return null;
+        var shared = Array.ConvertAll(Locks, static part => part.FindShared());
+        return Array.Exists(shared, static lease => lease is not null) ? shared : null;
+    }
+
+    protected override ValueTask<ILockLease?> AcquireSharingAsync(
+        ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        foreach (var part in Locks.Where((_, index) => shared[index] is null))
+            part.EnforceFlowRules(wait);
+
+        var entry = FlowEntry.Add();
+        return entry.CompleteAsync(AcquireOthersAsync(shared, wait, onConflict, cancellationToken));
+    }
+
+    protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        var budget = new WaitBudget(_time, wait);
+        MultiLockAttempt attempt;
+        if (wait == TimeSpan.Zero)
+        {
+            attempt = await TryAcquireAllAsync(cancellationToken).ConfigureAwait(false);
+        }
+        else
+        {
+            var immediate = await TryAcquireAllBeforeWaitAsync(budget, cancellationToken).ConfigureAwait(false);
+            if (immediate is not null)
+                attempt = immediate.Value;
+            else
+                attempt = await AcquireInOrderAsync(budget, onConflict, cancellationToken).ConfigureAwait(false);
+        }
+
+        return attempt.ToLease(Order, wait, onConflict);
+    }
+
+    /// <summary>
+    /// Tries to acquire all locks in one step. Returns null if the caller must wait, because a lock is held or the store is temporarily
+    /// unavailable.
+    /// </summary>
+    protected async ValueTask<MultiLockAttempt?> TryAcquireAllBeforeWaitAsync(WaitBudget wait, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var attempt = await TryAcquireAllAsync(cancellationToken).ConfigureAwait(false);
+            return attempt.Leases is not null ? attempt : null;
+        }
+        catch (LockUnavailableException failure) when (wait.Remaining != TimeSpan.Zero && Locks[0].ContinuesWaitingAfter(failure))
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Acquires all locks if all of them are available; otherwise, acquires none.</summary>
+    protected abstract ValueTask<MultiLockAttempt> TryAcquireAllAsync(CancellationToken cancellationToken);
+
+    /// <summary>Acquires the locks one at a time without waiting. If one is unavailable, the others are released.</summary>
+    protected ValueTask<MultiLockAttempt> AcquireInOrderAsync(CancellationToken cancellationToken) =>
+        AcquireInOrderAsync(new WaitBudget(_time, TimeSpan.Zero), OnConflict.Throw, cancellationToken);
+
+    private async ValueTask<ILockLease?> AcquireOthersAsync(ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        var attempt = await AcquireInOrderAsync(new WaitBudget(_time, wait), onConflict, cancellationToken, shared).ConfigureAwait(false);
+        return attempt.ToLease(Order, wait, onConflict);
+    }
+
+    private async ValueTask<MultiLockAttempt> AcquireInOrderAsync(
+        WaitBudget wait, OnConflict onConflict, CancellationToken cancellationToken, ILockLease?[]? shared = null)
+    {
+        var leases = new ILockLease[Order.Length];
+        var acquiredCount = 0;
+        try
+        {
+            for (; acquiredCount < Order.Length; acquiredCount++)
+            {
+                var index = Order[acquiredCount];
+                var lease = shared?[index];
+                if (lease is null)
+                    lease = await Locks[index].AcquirePartAsync(wait.Remaining, onConflict, cancellationToken).ConfigureAwait(false);
+                if (lease is null)
+                    return MultiLockAttempt.Conflict(Locks[index].Name, retryAfter: null);
+
+                leases[index] = lease;
+                FlowLeases.AddToFlow(lease);
+            }
+
+            return MultiLockAttempt.Acquired(leases);
+        }
+        catch (LockConflictException conflict)
+        {
+            return MultiLockAttempt.Conflict(conflict.Name, conflict.RetryAfter) with { Deadlock = conflict as LockDeadlockException };
+        }
+        finally
+        {
+            if (acquiredCount < Order.Length)
+                await ReleaseUnusedAsync(leases, Order, acquiredCount).ConfigureAwait(false);
+        }
+    }
+
+    private static int[] SortIndexesByName(DistributedLock[] locks)
+    {
+        var order = new int[locks.Length];
+        var isSorted = true;
+        for (var index = 0; index < order.Length; index++)
+        {
+            order[index] = index;
+            isSorted &= index == 0 || NameOrder.Compare(locks[index - 1].Name.Value, locks[index].Name.Value) <= 0;
+        }
+
+        if (isSorted)
+            return order;
+        if (order.Length == 2)
+            Array.Reverse(order);
+        else
+            Sort(order, locks);
+        return order;
+    }
+
+    // This is a separate method so that the caller allocates the closure only if sorting is necessary.
+    private static void Sort(int[] order, DistributedLock[] locks) =>
+        Array.Sort(order, (left, right) => NameOrder.Compare(locks[left].Name.Value, locks[right].Name.Value));
+}

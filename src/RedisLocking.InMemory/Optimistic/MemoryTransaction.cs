@@ -1,0 +1,187 @@
+using System.Globalization;
+using RedisLocking.Core.Optimistic;
+using RedisLocking.Leases;
+
+namespace RedisLocking.Optimistic;
+
+/// <summary>
+/// Executes one transaction, with the same steps in the same order as <c>transact.lua</c>. Changes are buffered until the commit, so a
+/// failed transaction changes nothing. The caller must hold the store's gate.
+/// </summary>
+internal sealed class MemoryTransaction(
+    MemoryEntries committed,
+    MemoryHistory history,
+    MemoryLifetimes lifetimes,
+    IReadOnlySet<InMemoryLease> held,
+    IReadOnlyDictionary<Lifetime, ILifetimeOwner> owners,
+    long now)
+{
+    private readonly Dictionary<string, StoredEntry?> _entries = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, MemoryGroup?> _groups = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _next = new(StringComparer.Ordinal);
+    private readonly OrderedDictionary<string, VersionConflict> _conflicts = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, MemoryExpiration> _expirations = new(StringComparer.Ordinal);
+    private readonly long _revision = Math.Max(committed.Revision + 1, now);
+
+    public TransactionReply Execute(TransactionRequest request)
+    {
+        var succeeded = request.Comparisons.All(IsMet);
+        var operations = succeeded ? request.Then : request.Else;
+
+        // Commit sets the revision.
+        return new TransactionReply(succeeded, Revision: 0, [.. operations.Select(Execute)]);
+    }
+
+    /// <summary>Commits the changes.</summary>
+    /// <exception cref="VersionConflictException">An entry did not have the version that a put expected.</exception>
+    public TransactionReply Commit(TransactionReply reply)
+    {
+        if (_conflicts.Count > 0)
+            throw new VersionConflictException([.. _conflicts.Values]);
+
+        // Deleting an entry that didn't exist before the transaction isn't a change.
+        var changedKeys = _entries
+            .Where(item => item.Value is not null || committed.Entries.ContainsKey(item.Key))
+            .Select(item => item.Key);
+        history.Record(changedKeys, _revision);
+        foreach (var (key, entry) in _entries)
+        {
+            Set(committed.Entries, key, entry);
+            lifetimes.Set_NeedsGate(key, _expirations.GetValueOrDefault(key));
+            if (entry is null)
+                committed.Index.Remove(key);
+            else
+                committed.Index.Add(key);
+        }
+
+        foreach (var (name, group) in _groups)
+            Set(committed.Groups, name, group);
+        foreach (var (name, next) in _next)
+            committed.Sequences.Set(name, next);
+        if (_entries.Count > 0)
+            committed.Revision = _revision;
+        return WithRevision(reply, committed.Revision);
+
+        static void Set<T>(Dictionary<string, T> table, string key, T? value)
+            where T : class
+        {
+            if (value is null)
+                table.Remove(key);
+            else
+                table[key] = value;
+        }
+    }
+
+    private static TransactionReply WithRevision(TransactionReply reply, long revision) => reply with
+    {
+        Revision = revision,
+        Replies = [.. reply.Replies.Select(item => item.Transaction is { } nested ? item with { Transaction = WithRevision(nested, revision) } : item)],
+    };
+
+    private OperationReply Execute(Operation operation) => operation.Kind switch
+    {
+        OperationKind.Get => new OperationReply(Entry: Find(operation.Key)),
+        OperationKind.Put => new OperationReply(Entry: Put(operation)),
+        OperationKind.Delete => new OperationReply(DeletedVersion: Delete(operation.Key)),
+        OperationKind.GetGroup when FindGroup(operation.Key) is { } group => new OperationReply(GroupVersion: group.Version) { ChangedMember = group.LastChangedMember },
+        OperationKind.GetGroup => new OperationReply(),
+        OperationKind.Next => Allocate(operation),
+        _ => new OperationReply(Transaction: Execute(operation.Transaction!)),
+    };
+
+    private bool IsMet(Comparison comparison) => comparison.Target switch
+    {
+        ComparisonTarget.Lease => held.Contains((InMemoryLease)comparison.Lease!),
+        ComparisonTarget.Text or ComparisonTarget.Number or ComparisonTarget.Json => ComparisonEvaluator.IsMet(comparison, Find(comparison.Key)),
+        ComparisonTarget.Version => IsMet(comparison, Find(comparison.Key)?.Version ?? 0),
+        ComparisonTarget.CreateRevision => IsMet(comparison, Find(comparison.Key)?.CreateRevision ?? 0),
+        ComparisonTarget.ModifyRevision => IsMet(comparison, Find(comparison.Key)?.ModifyRevision ?? 0),
+        ComparisonTarget.ChangeCount => IsMet(comparison, Find(comparison.Key) is { } entry ? entry.Version - entry.CreateRevision + 1 : 0),
+        ComparisonTarget.NextNumber => IsMet(comparison, FindNext(comparison.Key, comparison.Range).Next),
+        _ => IsMet(comparison, FindGroup(comparison.Key)?.Version ?? 0),
+    };
+
+    private static bool IsMet(Comparison comparison, long number) =>
+        ComparisonEvaluator.IsMet(comparison.Operator, number.CompareTo(long.Parse(comparison.Operand, CultureInfo.InvariantCulture)));
+
+    private StoredEntry? Find(string key) => _entries.TryGetValue(key, out var entry) ? entry : committed.Entries.GetValueOrDefault(key);
+
+    private MemoryGroup? FindGroup(string name) => _groups.TryGetValue(name, out var group) ? group : committed.Groups.GetValueOrDefault(name);
+
+    private (long Next, SequenceOptions Range) FindNext(string name, SequenceOptions? requestedRange)
+    {
+        var (next, range) = committed.Sequences.Find(name, requestedRange);
+        return (_next.GetValueOrDefault(name, next), range);
+    }
+
+    private OperationReply Allocate(Operation operation)
+    {
+        var (next, range) = FindNext(operation.Key, operation.Range);
+        var after = SequenceSteps.Advance(range, next, operation.Count)
+            ?? throw SequenceSteps.CreateExhaustedException(range, operation.Key, next, operation.Count);
+        if (operation.Count > 0)
+            _next[operation.Key] = after;
+        return new OperationReply { NextNumber = next, Range = range };
+    }
+
+    private StoredEntry Put(Operation operation)
+    {
+        // Copy the bytes, because the caller may change them later.
+        var key = operation.Key;
+        var copy = operation.Value.ToArray();
+        var before = Find(key);
+        if (operation.ExpectedVersion is { } expected)
+            CheckVersion(key, expected, before);
+        var after = before switch
+        {
+            null => new StoredEntry(key, copy, _revision, _revision, _revision),
+            _ when before.ModifyRevision == _revision => before with { Value = copy },
+            _ => before with { Value = copy, Version = before.Version + 1, ModifyRevision = _revision },
+        };
+        _entries[key] = after;
+        _expirations.Remove(key);
+        if (operation.Lifetime is { } lifetime)
+            _expirations[key] = GetExpiration(lifetime);
+        UpdateGroup(key, memberDelta: before is null ? 1 : 0);
+        return after;
+    }
+
+    private MemoryExpiration GetExpiration(Lifetime lifetime)
+    {
+        if (lifetime.Ttl is { } ttl)
+            return new MemoryExpiration(now + (ttl.Ticks / TimeSpan.TicksPerMicrosecond), Owner: null);
+        var owner = owners.GetValueOrDefault(lifetime);
+        var isHeld = owner is InMemoryLease lease ? held.Contains(lease) : owner is { HasEnded: false };
+        if (isHeld)
+            return new MemoryExpiration(Time: null, owner);
+
+        var lockName = lifetime.Lease?.Name ?? lifetime.DetachedLease?.Name;
+        throw LifetimeRules.CreateLeaseLostException(lockName ?? "session");
+    }
+
+    // The version before the transaction is also accepted, because only this transaction can have changed the entry since then.
+    private void CheckVersion(string key, long version, StoredEntry? current)
+    {
+        var entry = committed.Entries.GetValueOrDefault(key);
+        if (version != (current?.Version ?? 0) && version != (entry?.Version ?? 0))
+            _conflicts.TryAdd(key, new VersionConflict(key, version, entry));
+    }
+
+    private long Delete(string key)
+    {
+        if (Find(key) is not { } before)
+            return 0;
+        _entries[key] = null;
+        _expirations.Remove(key);
+        UpdateGroup(key, memberDelta: -1);
+        return before.Version;
+    }
+
+    private void UpdateGroup(string key, int memberDelta)
+    {
+        if (EntryNames.FindGroup(key) is not { } name)
+            return;
+        var count = (FindGroup(name)?.MemberCount ?? 0) + memberDelta;
+        _groups[name] = count > 0 ? new MemoryGroup(_revision, count, key) : null;
+    }
+}

@@ -1,0 +1,80 @@
+using RedisLocking.Diagnostics;
+
+namespace RedisLocking.Server.Events;
+
+/// <summary>
+/// Indexes the held leases by ID and by lock name, and reports the number of detached leases in <c>redislocking.leases.held</c>. Applications report their
+/// other leases. This type isn't thread-safe.
+/// </summary>
+internal sealed class KnownLeaseIndex(LockMetrics metrics)
+{
+    private readonly Dictionary<string, KnownLease> _byId = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, List<KnownLease>> _byName = new(StringComparer.Ordinal);
+    private Dictionary<string, int> _unknownByKind = [];
+
+    public int Count => _byId.Count;
+
+    public IEnumerable<KnownLease> All => _byId.Values;
+
+    public KnownLease? Find(string id) => _byId.GetValueOrDefault(id);
+
+    /// <summary>Returns a copy of the leases of one lock.</summary>
+    public KnownLease[] GetByName(string name) => _byName.TryGetValue(name, out var leases) ? [.. leases] : [];
+
+    public void Add(KnownLease lease)
+    {
+        _byId.Add(lease.Id, lease);
+        if (!_byName.TryGetValue(lease.Name, out var leases))
+        {
+            leases = [];
+            _byName.Add(lease.Name, leases);
+        }
+
+        leases.Add(lease);
+        ChangeHeldCount(lease, 1);
+    }
+
+    public void Remove(string id)
+    {
+        if (!_byId.Remove(id, out var lease))
+            return;
+        var leases = _byName[lease.Name];
+        leases.Remove(lease);
+        if (leases.Count == 0)
+            _byName.Remove(lease.Name);
+        ChangeHeldCount(lease, -1);
+    }
+
+    public void Clear()
+    {
+        foreach (var lease in _byId.Values)
+            ChangeHeldCount(lease, -1);
+        _byId.Clear();
+        _byName.Clear();
+    }
+
+    /// <summary>Adjusts the metric for locks whose holders a poll has counted but not fully listed. It replaces the previous adjustment.</summary>
+    public void AdjustMetric(IEnumerable<LockInfo> locks)
+    {
+        var unknown = new Dictionary<string, int>(StringComparer.Ordinal);
+        foreach (var info in locks)
+        {
+            if (info.Holders.FirstOrDefault(holder => LeaseKind.IsDetached(holder.LeaseId)) is not { } detached)
+                continue;
+            var kind = LeaseKind.GetTagValue(detached.LeaseId);
+            var held = info.HolderCount - info.Holders.Count(holder => !LeaseKind.IsDetached(holder.LeaseId));
+            var known = GetByName(info.Name.Value).Count(lease => LeaseKind.IsDetached(lease.Id));
+            unknown[kind] = unknown.GetValueOrDefault(kind) + held - known;
+        }
+
+        foreach (var kind in unknown.Keys.Union(_unknownByKind.Keys, StringComparer.Ordinal))
+            metrics.ChangeHeldCount(kind, unknown.GetValueOrDefault(kind) - _unknownByKind.GetValueOrDefault(kind));
+        _unknownByKind = unknown;
+    }
+
+    private void ChangeHeldCount(KnownLease lease, int change)
+    {
+        if (LeaseKind.IsDetached(lease.Id))
+            metrics.ChangeHeldCount(LeaseKind.GetTagValue(lease.Id), change);
+    }
+}

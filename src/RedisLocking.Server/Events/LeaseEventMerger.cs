@@ -1,0 +1,221 @@
+using RedisLocking.Core.Locks;
+
+namespace RedisLocking.Server.Events;
+
+/// <summary>
+/// Merges two sources into one event sequence. Messages from service instances are exact and fast, but can arrive in any order. Polls of the store see all
+/// leases, but later. The start and the end of each lease are reported once.
+/// </summary>
+/// <remarks>
+/// <list type="bullet">
+/// <item>The acquisition of an exclusive lock proves that its previous leases are no longer valid, even if no message reported that.</item>
+/// <item>An ended lease is never started again, because its acquisition message can arrive after its release message.</item>
+/// <item>
+/// A poll proves nothing about a lease that became known after the poll started. A poll skips a lease that is younger than
+/// <see cref="MaxMessageDelay"/>, because the lease's message also contains the fencing token and the wait time.
+/// </item>
+/// </list>
+/// </remarks>
+internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector lost, Action<LockEvent> publish)
+{
+    /// <summary>The time that is allowed for the delivery of a message.</summary>
+    public static readonly TimeSpan MaxMessageDelay = TimeSpan.FromSeconds(1);
+
+    /// <summary>The minimum time for which an ended lease is remembered.</summary>
+    private static readonly TimeSpan EndRetention = TimeSpan.FromSeconds(10);
+
+    /// <summary>The maximum number of tracked leases. At the limit, all leases are discarded, and the next poll starts over.</summary>
+    public const int MaxTrackedLeases = 50_000;
+
+    private readonly Lock _gate = new();
+    private readonly RecentTimeCache _endTimesByLeaseId = new(EndRetention);
+    private readonly RecentTimeCache _lastEndTimesByName = new(EndRetention);
+    private bool _hasPolled;
+
+    /// <summary>Applies an event that a service instance reported.</summary>
+    public void Apply(LockEvent lockEvent)
+    {
+        lock (_gate)
+        {
+            Rotate(lockEvent.At);
+            switch (lockEvent.Type)
+            {
+                case LockEventType.Granted or LockEventType.HandedOff when lockEvent.LeaseId is { } id:
+                    if (!_endTimesByLeaseId.Contains(id) && leases.Find(id) is null)
+                        StartLease(lockEvent, id, GetExpiration(lockEvent));
+                    break;
+
+                case LockEventType.Forced:
+                    EndForced(lockEvent);
+                    publish(lockEvent);
+                    break;
+
+                case LockEventType.Released or LockEventType.Expired when lockEvent.LeaseId is { } id:
+                    if (_endTimesByLeaseId.Contains(id))
+                        break;
+                    MarkEnded(id, lockEvent.Name, lockEvent.At);
+                    publish(lockEvent);
+                    break;
+
+                default:
+                    publish(lockEvent);
+                    break;
+            }
+        }
+    }
+
+    /// <summary>Applies the result of a poll of all locks.</summary>
+    /// <param name="locks">The held locks.</param>
+    /// <param name="startedAt">The time when the poll started.</param>
+    /// <param name="now">The time when the poll completed.</param>
+    public void ApplyPoll(IEnumerable<LockInfo> locks, DateTimeOffset startedAt, DateTimeOffset now)
+    {
+        lock (_gate)
+        {
+            Rotate(now);
+            var seen = locks
+                .SelectMany(info => info.Holders.Select(holder => (info, holder)))
+                .DistinctBy(pair => pair.holder.LeaseId, StringComparer.Ordinal)
+                .ToList();
+            var heldIds = seen.Select(pair => pair.holder.LeaseId).ToHashSet(StringComparer.Ordinal);
+
+            // If a lock has more holders than the poll lists, it is unknown which of its leases still exist.
+            var truncated = locks
+                .Where(info => info.HolderCount > info.Holders.Count)
+                .DistinctBy(info => info.Name)
+                .ToDictionary(info => info.Name.Value, StringComparer.Ordinal);
+            var missing = leases.All
+                .Where(known => known.DiscoveredAt < startedAt && !heldIds.Contains(known.Id) && !truncated.ContainsKey(known.Name))
+                .ToList();
+            foreach (var known in missing)
+                EndUnreported(known, now);
+            foreach (var (info, holder) in seen)
+                ApplyHolder(info, holder, now);
+            leases.AdjustMetric(truncated.Values);
+            _hasPolled = true;
+        }
+    }
+
+    /// <summary>Discards the tracked leases because there are too many locks to poll. Only messages produce events afterward.</summary>
+    /// <param name="polledLocks">The locks that the poll has read. The metric counts their leases as held until the next poll.</param>
+    public void StopPolling(IEnumerable<LockInfo> polledLocks)
+    {
+        lock (_gate)
+        {
+            Reset();
+            leases.AdjustMetric(polledLocks);
+        }
+    }
+
+    public KnownLease? Find(string id)
+    {
+        lock (_gate)
+            return leases.Find(id);
+    }
+
+    private void ApplyHolder(LockInfo info, LockHolder holder, DateTimeOffset now)
+    {
+        if (leases.Find(holder.LeaseId) is { } known)
+        {
+            known.Expires = now + holder.ExpiresIn;
+            return;
+        }
+
+        var hasEnded = _endTimesByLeaseId.Contains(holder.LeaseId) || LeaseIdText.IsReleased(holder.LeaseId);
+        var isMessagePending = _hasPolled && holder.Since > now - MaxMessageDelay;
+        if (hasEnded || isMessagePending)
+            return;
+        var acquisition = new LockEvent(LockEventType.Granted, info.Name.Value, now, GetForm(info, holder), holder.LeaseId, holder.Owner);
+        if (_hasPolled)
+        {
+            StartLease(acquisition, holder.LeaseId, now + holder.ExpiresIn);
+        }
+        else
+        {
+            // The first poll can find leases from the instances before a deployment. A crash of their holders must still count as a loss.
+            Track(new KnownLease(holder.LeaseId, acquisition) { Expires = now + holder.ExpiresIn, IsFromService = true });
+        }
+    }
+
+    private void StartLease(LockEvent acquisition, string id, DateTimeOffset? expires)
+    {
+        var lease = new KnownLease(id, acquisition) { Expires = expires };
+        var previousLeases = acquisition.IsExclusive ? leases.GetByName(acquisition.Name) : [];
+
+        // Messages can arrive out of order. If a newer lease is already known, this lease is the outdated one.
+        if (Array.Exists(previousLeases, other => other.Token > acquisition.Token))
+        {
+            publish(acquisition);
+            lost.RecordMissing(lease);
+            return;
+        }
+
+        foreach (var other in previousLeases)
+            EndUnreported(other, acquisition.At);
+
+        var waitedSince = acquisition.At - TimeSpan.FromSeconds(acquisition.Waited ?? 0);
+        var mayHaveWaited = acquisition.Waited is null or > 0;
+        var isHandedOff = mayHaveWaited && _lastEndTimesByName.TryFind(acquisition.Name, out var ended) && ended >= waitedSince;
+        Track(lease);
+        publish(isHandedOff ? acquisition with { Type = LockEventType.HandedOff } : acquisition);
+    }
+
+    private void Track(KnownLease lease)
+    {
+        if (leases.Count >= MaxTrackedLeases)
+            Reset();
+        leases.Add(lease);
+    }
+
+    /// <summary>Reports the end of a lease for which no message was received.</summary>
+    private void EndUnreported(KnownLease known, DateTimeOffset now)
+    {
+        MarkEnded(known.Id, known.Name, now);
+        lost.RecordMissing(known);
+        var type = known.Expires <= now ? LockEventType.Expired : LockEventType.Released;
+        publish(new LockEvent(type, known.Name, now, known.Form, known.Id, known.Owner, known.Token));
+    }
+
+    // Skip leases with a greater fencing token, because the next holder might have been reported already.
+    private void EndForced(LockEvent forced)
+    {
+        foreach (var known in leases.GetByName(forced.Name).Where(known => !(known.Token > forced.Token)))
+        {
+            MarkEnded(known.Id, known.Name, forced.At);
+            lost.RecordMissing(known);
+        }
+
+        _lastEndTimesByName.Set(forced.Name, forced.At);
+    }
+
+    private void MarkEnded(string id, string name, DateTimeOffset now)
+    {
+        _endTimesByLeaseId.Set(id, now);
+        _lastEndTimesByName.Set(name, now);
+        leases.Remove(id);
+    }
+
+    private void Reset()
+    {
+        leases.Clear();
+        _hasPolled = false;
+    }
+
+    private void Rotate(DateTimeOffset now)
+    {
+        _endTimesByLeaseId.Rotate(now);
+        _lastEndTimesByName.Rotate(now);
+    }
+
+    private static DateTimeOffset? GetExpiration(LockEvent acquisition) =>
+        acquisition.ExpiresIn is { } seconds ? acquisition.At + TimeSpan.FromSeconds(seconds) : null;
+
+    private static LockForm GetForm(LockInfo info, LockHolder holder) => (info.Type, holder.Mode) switch
+    {
+        (LockType.Semaphore, _) => LockForm.Semaphore,
+        (LockType.ReadWrite, LockMode.Read) => LockForm.Read,
+        (LockType.ReadWrite, _) => LockForm.Write,
+        (LockType.Election, _) => LockForm.Election,
+        _ => LockForm.Mutex,
+    };
+}

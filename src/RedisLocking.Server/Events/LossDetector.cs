@@ -1,0 +1,139 @@
+using RedisLocking.Diagnostics;
+
+namespace RedisLocking.Server.Events;
+
+/// <summary>Determines which client leases ended without a release. The store shows only that a lease no longer exists.</summary>
+/// <remarks>
+/// <para>
+/// A missing lease is a suspect for <see cref="GracePeriod"/>, because its release message might still be in flight from another service instance.
+/// If no message arrives, the lease counts as lost in each of these cases:
+/// </para>
+/// <list type="bullet">
+/// <item>Its client used the handle and received 410 Gone.</item>
+/// <item>It has expired, and was acquired through the service or held when this instance started. Its client might never return.</item>
+/// <item>An administrator force-released the lock through the service.</item>
+/// </list>
+/// <para>Any other lease might have been released by an application that has its handle, which sends no message.</para>
+/// </remarks>
+internal sealed class LossDetector(TimeProvider time)
+{
+    /// <summary>How long to wait for a release message. It's long enough for an instance that stalls for a second.</summary>
+    public static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(3);
+
+    private const int MaxSuspects = 50_000;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, Suspect> _suspects = new(StringComparer.Ordinal);
+    private readonly RecentLeaseCache<LeaseOutcome> _outcomes = new();
+    private readonly RecentTimeCache _forced = new(GracePeriod * 3);
+
+    private enum LeaseOutcome
+    {
+        Released,
+        Lost,
+
+        /// <summary>The lease disappeared before it expired, and its client hasn't used the handle since.</summary>
+        EndedEarly,
+    }
+
+    public bool IsReleased(string leaseId)
+    {
+        lock (_gate)
+            return _outcomes.Find(leaseId) == LeaseOutcome.Released;
+    }
+
+    public void RecordRelease(string leaseId)
+    {
+        lock (_gate)
+        {
+            _suspects.Remove(leaseId);
+            _outcomes.Set(leaseId, LeaseOutcome.Released);
+        }
+    }
+
+    /// <summary>Records that a lock was force-released. The next holder might have been reported already.</summary>
+    public void RecordForcedRelease(string name)
+    {
+        lock (_gate)
+            _forced.Set(name, time.GetUtcNow());
+    }
+
+    /// <summary>Records that a poll, another acquisition or a forced release has shown that a lease no longer exists.</summary>
+    public void RecordMissing(KnownLease lease)
+    {
+        if (!LeaseKind.IsDetached(lease.Id))
+            return;
+        var now = time.GetUtcNow();
+        var isEarly = !lease.MayHaveExpiredAt(now);
+        Add(lease.Id, new Suspect(lease.Name, lease.Owner, now, isEarly, IsLostUnlessReleased: lease.IsFromService && !isEarly));
+    }
+
+    /// <summary>Records that a client used a lease that is no longer valid.</summary>
+    /// <param name="lease">The lease of the handle.</param>
+    /// <param name="known">The tracked lease, or null if it was never tracked or has already been removed.</param>
+    public void RecordGone(IDetachedLease lease, KnownLease? known)
+    {
+        var now = time.GetUtcNow();
+        var isEarly = known is not null && !known.MayHaveExpiredAt(now);
+        Add(lease.LeaseId, new Suspect(lease.Name.Value, lease.Owner, now, isEarly, IsLostUnlessReleased: true));
+    }
+
+    /// <summary>Resolves the suspects whose grace period has elapsed. Each lost lease is returned once.</summary>
+    public List<LostLease> CollectLost()
+    {
+        List<LostLease> lost = [];
+        var now = time.GetUtcNow();
+        lock (_gate)
+        {
+            foreach (var (id, suspect) in _suspects.Where(pair => now - pair.Value.Since >= GracePeriod).ToList())
+            {
+                _suspects.Remove(id);
+                var isForced = _forced.TryFind(suspect.Name, out var forcedAt) && forcedAt >= suspect.Since - GracePeriod;
+                if (isForced || suspect.IsLostUnlessReleased)
+                {
+                    _outcomes.Set(id, LeaseOutcome.Lost);
+                    lost.Add(new LostLease(id, suspect.Name, suspect.Owner, GetLossReason(suspect, isForced)));
+                }
+                else if (suspect.IsEarly)
+                {
+                    _outcomes.Set(id, LeaseOutcome.EndedEarly);
+                }
+            }
+
+            _forced.Rotate(now);
+        }
+
+        return lost;
+    }
+
+    private static string GetLossReason(Suspect suspect, bool isForced)
+    {
+        if (isForced)
+            return LockResults.Forced;
+        return suspect.IsEarly ? LockResults.Refused : LockResults.Expired;
+    }
+
+    private void Add(string id, Suspect suspect)
+    {
+        lock (_gate)
+        {
+            var outcome = _outcomes.Find(id);
+            if (outcome is LeaseOutcome.Released or LeaseOutcome.Lost)
+                return;
+            if (_suspects.TryGetValue(id, out var existing))
+                _suspects[id] = existing with { IsLostUnlessReleased = existing.IsLostUnlessReleased || suspect.IsLostUnlessReleased };
+            else if (_suspects.Count < MaxSuspects)
+                _suspects.Add(id, outcome == LeaseOutcome.EndedEarly ? suspect with { IsEarly = true } : suspect);
+        }
+    }
+
+    /// <summary>Represents a missing lease during its grace period. <c>IsEarly</c> indicates that it disappeared before it could have expired.</summary>
+    private sealed record Suspect(string Name, string? Owner, DateTimeOffset Since, bool IsEarly, bool IsLostUnlessReleased);
+}
+
+/// <summary>Represents a lease that ended without a release.</summary>
+/// <param name="Id">The ID of the lease.</param>
+/// <param name="Name">The lock.</param>
+/// <param name="Owner">The owner label, or null if there is none.</param>
+/// <param name="Reason">The reason, as the value of a metric tag.</param>
+internal sealed record LostLease(string Id, string Name, string? Owner, string Reason);

@@ -1,0 +1,41 @@
+namespace RedisLocking.Server.Overview;
+
+/// <summary>
+/// Runs an expensive store operation once for all concurrent callers. The result is then reused for at least ten times the duration of the operation, so
+/// the operation uses at most a tenth of the store's time.
+/// </summary>
+internal sealed class SharedOperation(Func<Task> work, TimeSpan minCooldown, TimeProvider time)
+{
+    private const int CooldownFactor = 10;
+
+    private readonly Lock _gate = new();
+    private Task? _last;
+    private long _completedAt;
+    private TimeSpan _cooldown;
+
+    /// <summary>Runs the operation unless it's running or has succeeded recently. After a failure, the next call runs it again.</summary>
+    /// <param name="isUrgent">Whether to run the operation even if it has succeeded recently.</param>
+    public Task EnsureFreshAsync(bool isUrgent = false)
+    {
+        lock (_gate)
+        {
+            var isRunning = _last is { IsCompleted: false };
+            var isFresh = !isUrgent && _last is { IsCompletedSuccessfully: true } && time.GetElapsedTime(_completedAt) < _cooldown;
+            if (!isRunning && !isFresh)
+                _last = Task.Run(RunAsync);
+            return _last!;
+        }
+    }
+
+    private async Task RunAsync()
+    {
+        var startedAt = time.GetTimestamp();
+        await work();
+        var duration = time.GetElapsedTime(startedAt);
+        lock (_gate)
+        {
+            _completedAt = time.GetTimestamp();
+            _cooldown = duration * CooldownFactor > minCooldown ? duration * CooldownFactor : minCooldown;
+        }
+    }
+}

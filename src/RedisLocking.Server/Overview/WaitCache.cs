@@ -1,0 +1,23 @@
+namespace RedisLocking.Server.Overview;
+
+/// <summary>Reads the waits once for all concurrent clients, because one listing reads up to a thousand locks.</summary>
+internal sealed class WaitCache
+{
+    private static readonly TimeSpan MinReadInterval = TimeSpan.FromMilliseconds(400);
+
+    private readonly SharedOperation _reads;
+    private volatile IReadOnlyList<LockWait> _waits = [];
+
+    public WaitCache(ILockAdministration administration, TimeProvider time) =>
+        _reads = new SharedOperation(() => RefreshAsync(administration), MinReadInterval, time);
+
+    /// <summary>Returns the waits, from a recent or a new read.</summary>
+    /// <exception cref="LockUnavailableException">The store didn't respond.</exception>
+    public async Task<IReadOnlyList<LockWait>> ReadAsync(CancellationToken cancellationToken)
+    {
+        await _reads.EnsureFreshAsync().WaitAsync(cancellationToken);
+        return _waits;
+    }
+
+    private async Task RefreshAsync(ILockAdministration administration) => _waits = await administration.ListWaitsAsync(CancellationToken.None);
+}

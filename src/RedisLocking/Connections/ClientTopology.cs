@@ -1,0 +1,44 @@
+using StackExchange.Redis;
+
+namespace RedisLocking.Connections;
+
+/// <summary>Reads the state that a client has cached about its servers, without sending any commands.</summary>
+internal static class ClientTopology
+{
+    public static IEnumerable<IServer> GetPrimaries(IConnectionMultiplexer client) =>
+        client.GetServers().Where(static server => server is { IsConnected: true, IsReplica: false });
+
+    /// <summary>Determines whether the client has recognized a Cluster. A false result doesn't prove that the server isn't part of one.</summary>
+    public static bool RecognizesCluster(IConnectionMultiplexer client) =>
+        client.GetServers().Any(static server => server is { IsConnected: true, ServerType: ServerType.Cluster });
+
+    /// <summary>Determines whether the client is connected, but not to any primary.</summary>
+    public static bool HasOnlyReplicas(IConnectionMultiplexer client) =>
+        client.GetServers().Any(static server => server is { IsConnected: true, IsReplica: true }) && !GetPrimaries(client).Any();
+
+    /// <summary>
+    /// Determines whether a server has listed its Cluster nodes, but the client treats it as a standalone server and therefore ignores hash slots.
+    /// Before version 2.12.27, the client relies on an <c>INFO</c> field that some servers lack. With RESP3, it uses the reply to <c>HELLO</c>.
+    /// </summary>
+    public static bool HasMissedCluster(IConnectionMultiplexer client) =>
+        client.GetServers().Any(static server =>
+            server is { IsConnected: true, ServerType: ServerType.Standalone, ClusterConfiguration: not null, Protocol: RedisProtocol.Resp2 });
+
+    /// <summary>Formats the configured servers for use in messages.</summary>
+    public static string FormatEndPoints(IConnectionMultiplexer client) =>
+        string.Join(", ", client.GetEndPoints(configuredOnly: true).Select(EndPointFormatter.Format));
+
+    /// <summary>Returns the reason why a connected client can't run scripts, with advice, or null if its cached state shows no problem.</summary>
+    public static string? Diagnose(IConnectionMultiplexer client, bool isLibraryManaged) => isLibraryManaged switch
+    {
+        true when HasOnlyReplicas(client) =>
+            $"only a replica responds at {FormatEndPoints(client)}, and it rejects writes: unless a failover is in progress, "
+            + "connect to the primary, or to the Sentinels with serviceName=…",
+        false when HasOnlyReplicas(client) =>
+            "the application's Redis client reaches only a replica, which rejects writes. After a failover behind one DNS name it stays there: "
+            + "set ConnectionString, so that RedisLocking has a client that it can replace",
+        false when HasMissedCluster(client) =>
+            "the application's Redis client treats the Cluster as a single server: set protocol=resp3 for it, or use StackExchange.Redis 2.12.27 or later",
+        _ => null,
+    };
+}

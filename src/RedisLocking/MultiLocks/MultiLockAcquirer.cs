@@ -1,0 +1,171 @@
+using RedisLocking.Contention;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.MultiLocks;
+using RedisLocking.Leases;
+using RedisLocking.Scripting;
+using RedisLocking.Waiting;
+using StackExchange.Redis;
+
+namespace RedisLocking.MultiLocks;
+
+/// <summary>Acquires multiple locks atomically in one script call.</summary>
+/// <param name="acquire">The script.</param>
+/// <param name="runner">Sends the script.</param>
+/// <param name="table">The table that tracks the locks.</param>
+/// <param name="host">The host of their leases.</param>
+/// <param name="operationDeadline">The timeout of a call.</param>
+/// <param name="session">The key of the session, which the script checks, or null if the locks don't belong to a session.</param>
+internal sealed class MultiLockAcquirer(
+    RedisScript acquire, ScriptRunner runner, LockTable table, LeaseHost host, TimeSpan operationDeadline, RedisKey? session = null)
+{
+    private readonly RedisKey[] _session = session is { } key ? [key] : [];
+
+    public TimeProvider Time => host.Clock.Provider;
+
+    public TimeSpan Now => host.Clock.Now;
+
+    public LockTable Table => table;
+
+    /// <summary>
+    /// Acquires all of the locks or none of them. Returns null if a single call can't decide, because the locks are in different hash slots or
+    /// because this process is already requesting one of them.
+    /// </summary>
+    public async ValueTask<MultiLockAttempt?> AcquireAllAsync(IReadOnlyList<RedisLock> locks)
+    {
+        var participants = new List<Participant>(locks.Count);
+        try
+        {
+            foreach (var redisLock in locks)
+            {
+                var coordinator = table.TryAddCoordinator(redisLock, out var caller, out var knownConflict);
+                if (coordinator is not null)
+                {
+                    participants.Add(new Participant(redisLock, coordinator, caller!));
+                    continue;
+                }
+
+                Withdraw(participants);
+                return knownConflict is { } conflict ? MultiLockAttempt.Conflict(redisLock.Name, conflict.RetryAfter) : null;
+            }
+        }
+        catch (ObjectDisposedException)
+        {
+            Withdraw(participants);
+            throw;
+        }
+
+        MultiLockAttempt? rejected = null;
+        var deadline = host.Clock.Now + operationDeadline;
+        try
+        {
+            await runner.OpenAsync(deadline).ConfigureAwait(false);
+            if (runner.IsCluster() && (runner.Connection.Cluster.NeedsEqualTags || SpansMultipleSlots(locks)))
+            {
+                Withdraw(participants);
+                return null;
+            }
+
+            rejected = await SendAsync(participants, deadline).ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            var failure = ServerErrors.ToFailure(error);
+            foreach (var participant in participants)
+                participant.LockCoordinator.OnFailure(failure, deadline);
+        }
+
+        if (rejected is not null)
+            return rejected;
+
+        var leases = await GetLeasesAsync(participants).ConfigureAwait(false);
+        return MultiLockAttempt.Acquired(leases);
+    }
+
+    private static bool SpansMultipleSlots(IReadOnlyList<RedisLock> locks)
+    {
+        var slots = locks.Select(redisLock => KeySpace.GetSlot(redisLock.Name)).Distinct();
+        return slots.Skip(1).Any();
+    }
+
+    /// <summary>Sends the call and delivers the result to each coordinator. Returns the conflict if one of the locks is held.</summary>
+    private async Task<MultiLockAttempt?> SendAsync(List<Participant> participants, TimeSpan deadline)
+    {
+        var sent = host.Clock.Now;
+        var result = await runner.RunAsync(
+            acquire,
+            cluster =>
+            [
+                runner.GetCounterKey(participants[0].Lock.Name, cluster),
+                .. participants.Select(participant => (RedisKey)participant.Lock.Keys.LockBytes),
+                .. participants.Select(participant => participant.Lock.Keys.QueueBytes),
+                .. _session,
+            ],
+            [
+                LeaseClock.ToMilliseconds(WaitTimes.HandoffWindow),
+                runner.Keys.WakeChannels,
+                host.StartedAt.ToUnixTimeMilliseconds(),
+                .. participants.SelectMany(participant => GetArguments(participant)),
+            ],
+            deadline).ConfigureAwait(false);
+        var reply = (RedisResult[])result!;
+
+        // The reply starts with 0 and the first fencing token, or with the one-based position of the lock that failed and its remaining TTL.
+        // A negative second value indicates an error.
+        var failedPosition = (int)reply[0];
+        var tokenOrTtl = (long)reply[1];
+        if (failedPosition == 0)
+        {
+            for (var index = 0; index < participants.Count; index++)
+                participants[index].LockCoordinator.OnGrantedWithOthers(sent, tokenOrTtl + index);
+            return null;
+        }
+
+        var rejected = participants[failedPosition - 1];
+        if (tokenOrTtl < 0)
+        {
+            rejected.LockCoordinator.OnFailure(ServerErrors.FromScriptError((string)reply[2]!), deadline);
+            Withdraw(participants.Where(participant => participant != rejected));
+            return null;
+        }
+
+        Withdraw(participants);
+        return MultiLockAttempt.Conflict(rejected.Lock.Name, LockAttempt.Conflict(TimeSpan.FromMilliseconds(tokenOrTtl)).RetryAfter);
+    }
+
+    private static RedisValue[] GetArguments(Participant participant) => [participant.LockCoordinator.Id, LeaseClock.ToMilliseconds(participant.Lock.Terms.Ttl)];
+
+    /// <summary>
+    /// Withdraws from the coordinators because the locks aren't acquired together. A coordinator that other callers have joined in the meantime then
+    /// requests its lock separately.
+    /// </summary>
+    private static void Withdraw(IEnumerable<Participant> participants)
+    {
+        foreach (var participant in participants)
+            participant.LockCoordinator.Withdraw(participant.Caller);
+    }
+
+    /// <summary>
+    /// Returns the coordinators' leases. If the reply was lost, each coordinator has queried the outcome, and either all of them
+    /// hold their locks or none does.
+    /// </summary>
+    private static async Task<ILockLease[]> GetLeasesAsync(List<Participant> participants)
+    {
+        var results = participants.ConvertAll(participant => participant.Caller.Task.AsTask());
+        try
+        {
+            var leases = await Task.WhenAll(results).ConfigureAwait(false);
+            if (Array.TrueForAll(leases, lease => lease is not null))
+                return leases!;
+        }
+        catch (LockUnavailableException)
+        {
+            foreach (var granted in results.Where(result => result is { IsCompletedSuccessfully: true, Result: not null }))
+                await LockLease.ReleaseUnusedAsync(granted.Result!).ConfigureAwait(false);
+            throw;
+        }
+
+        throw new InvalidOperationException("A coordinator that was granted its lock has no lease.");
+    }
+
+    private sealed record Participant(RedisLock Lock, LockCoordinator LockCoordinator, Caller Caller);
+}

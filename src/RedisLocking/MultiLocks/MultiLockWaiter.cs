@@ -1,0 +1,110 @@
+using System.Threading.Tasks.Sources;
+using RedisLocking.Contention;
+using RedisLocking.Core.Locks;
+using RedisLocking.Core.Locks.MultiLocks;
+using RedisLocking.Leases;
+using RedisLocking.Waiting;
+
+namespace RedisLocking.MultiLocks;
+
+/// <summary>
+/// Waits for multiple locks, one at a time. It requests the next lock on the thread that delivered the previous one. When a holder releases the locks
+/// in acquisition order, the waiter that receives the first lock is therefore already waiting for the second, and all locks pass to the same local
+/// waiter without a round trip.
+/// </summary>
+internal sealed class MultiLockWaiter(RedisLock[] locks, int[] order, LockTable table, TimeSpan wait, OnConflict onConflict, CancellationToken cancellation)
+    : Waiter(wait, onConflict, cancellation), IValueTaskSource<ILockLease?>
+{
+    private readonly ILockLease[] _leases = new ILockLease[locks.Length];
+    private ManualResetValueTaskSourceCore<MultiLockAttempt> _completion = new() { RunContinuationsAsynchronously = true };
+    private int _acquiredCount;
+
+    // Each fencing token that remains for the previous lock represents a waiter that will request this lock next.
+    public override int ExpectedFollowers => _acquiredCount > 0 && _leases[order[_acquiredCount - 1]] is RedisLease previous ? previous.RemainingPasses : 0;
+
+    protected override bool MayHoldLocks => true;
+
+    private RedisLock NextLock => locks[order[_acquiredCount]];
+
+    /// <summary>Starts waiting for the remaining time.</summary>
+    public ValueTask<ILockLease?> Start(TimeSpan remaining, TimeSpan now)
+    {
+        if (remaining == TimeSpan.Zero)
+            MarkTimedOut();
+        RequestNext();
+        return OnJoined(now - (Wait - remaining));
+    }
+
+    /// <summary>Starts the timeout for a waiter that is already in the queue of the first lock.</summary>
+    public ValueTask<ILockLease?> OnJoined(TimeSpan startedAt)
+    {
+        Arm(startedAt);
+        return new ValueTask<ILockLease?>(this, _completion.Version);
+    }
+
+    public override RedisLease[] GetAcquired_NeedsGate() => Array.ConvertAll(order[.._acquiredCount], index => (RedisLease)_leases[index]);
+
+    public override void Complete(LockAttempt attempt)
+    {
+        if (attempt.Lease is not { } lease)
+        {
+            var conflict = MultiLockAttempt.Conflict(NextLock.Name, attempt.RetryAfter) with { Deadlock = FindDeadlock(NextLock.Name, attempt) };
+            ReleaseAcquired(() => _completion.SetResult(conflict));
+            return;
+        }
+
+        _leases[order[_acquiredCount]] = lease;
+        _acquiredCount++;
+        if (_acquiredCount < order.Length)
+        {
+            RequestNext();
+            CheckTimeoutAndCancellation();
+            return;
+        }
+
+        Disarm();
+        _completion.SetResult(MultiLockAttempt.Acquired(_leases));
+    }
+
+    public override void Fail(Exception failure) => ReleaseAcquired(() => _completion.SetException(failure));
+
+    ILockLease? IValueTaskSource<ILockLease?>.GetResult(short token)
+    {
+        UnregisterCancellation();
+        var attempt = _completion.GetResult(token);
+        var lease = attempt.ToLease(order, Wait, OnConflict);
+        return AddToFlow(lease);
+    }
+
+    ValueTaskSourceStatus IValueTaskSource<ILockLease?>.GetStatus(short token) => _completion.GetStatus(token);
+
+    void IValueTaskSource<ILockLease?>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+        _completion.OnCompleted(continuation, state, token, flags);
+
+    private void RequestNext()
+    {
+        try
+        {
+            var immediateResult = table.Enqueue(NextLock, isLastAttempt: HasTimedOut, this);
+            if (immediateResult is { } rejected)
+                Complete(rejected);
+        }
+        catch (Exception failure) when (failure is ObjectDisposedException or LockUnavailableException)
+        {
+            // This can run on the thread that passed the previous lock, so the exception must be delivered only to the waiter.
+            Fail(failure);
+        }
+    }
+
+    private void ReleaseAcquired(Action complete)
+    {
+        Disarm();
+        _ = ReleaseAcquiredAsync(complete);
+    }
+
+    private async Task ReleaseAcquiredAsync(Action complete)
+    {
+        await MultiLock.ReleaseUnusedAsync(_leases, order, _acquiredCount).ConfigureAwait(false);
+        complete();
+    }
+}

@@ -1,0 +1,23 @@
+using RedisLocking.Contention;
+using RedisLocking.Core.Locks;
+using RedisLocking.MultiLocks;
+
+namespace RedisLocking.Sessions;
+
+/// <summary>Represents multiple mutexes of a session as a single lock.</summary>
+internal sealed class SessionMultiLock(RedisSession session, RedisLock[] locks, MultiLockAcquirer acquirer) : RedisMultiLock(locks, acquirer)
+{
+    protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        session.ThrowIfOver(Name);
+        try
+        {
+            return await base.AcquireCoreAsync(wait, onConflict, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is LockUnavailableException or ObjectDisposedException)
+        {
+            session.ThrowIfCausedBySession(Name, failure);
+            throw;
+        }
+    }
+}

@@ -1,7 +1,0 @@
-namespace RedisLocking.AspNetCore.Tests.Values;
-
-/// <summary>A model that changes its value in a setter, so the final value is known only after model binding.</summary>
-public sealed class LowerCase
-{
-    public string? Name { get; set => field = value?.ToLowerInvariant(); }
-}

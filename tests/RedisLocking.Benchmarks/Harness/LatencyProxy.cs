@@ -1,0 +1,115 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
+
+namespace RedisLocking.Benchmarks.Harness;
+
+/// <summary>
+/// Adds 1 ms to each round trip to a local server. Only requests are delayed, which clients can't distinguish from half the delay in each
+/// direction. Unlike the test proxy, it keeps reading during a delay, so calls overlap as on a real network. It uses no thread pool threads.
+/// </summary>
+internal sealed class LatencyProxy : IDisposable
+{
+    private const int BufferSize = 16 * 1024;
+
+    private readonly DelayLine<(Socket To, byte[] Buffer, int Length)> _toServer = new(TimeSpan.FromMilliseconds(1), Deliver);
+    private readonly Socket _listener = CreateSocket();
+    private readonly ConcurrentBag<Socket> _sockets = [];
+    private readonly ConcurrentBag<Thread> _readers = [];
+    private readonly Thread _accepting;
+
+    private LatencyProxy(int serverPort)
+    {
+        _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        _listener.Listen();
+        Endpoint = $"{_listener.LocalEndPoint}";
+        _accepting = StartThread(() => Accept(serverPort));
+    }
+
+    /// <summary>Gets the proxy's endpoint as <c>127.0.0.1:port</c>.</summary>
+    public string Endpoint { get; }
+
+    /// <summary>Starts the proxy. Returns null for a remote server, which already has network latency.</summary>
+    public static LatencyProxy? TryStart(string endpoint)
+    {
+        var colon = endpoint.LastIndexOf(':');
+        return endpoint[..colon] is "localhost" or "127.0.0.1" ? new LatencyProxy(int.Parse(endpoint[(colon + 1)..])) : null;
+    }
+
+    public void Dispose()
+    {
+        _listener.Dispose();
+        _accepting.Join();
+        foreach (var socket in _sockets)
+            socket.Dispose();
+        foreach (var reader in _readers)
+            reader.Join();
+        _toServer.Dispose();
+    }
+
+    private void Accept(int serverPort)
+    {
+        while (true)
+        {
+            var client = _listener.Accept();
+            var server = CreateSocket();
+            _sockets.Add(client);
+            _sockets.Add(server);
+            client.NoDelay = true;
+            server.Connect(IPAddress.Loopback, serverPort);
+            _readers.Add(StartThread(() => Read(client, (buffer, length) => _toServer.Add((server, buffer, length)))));
+            _readers.Add(StartThread(() => Read(server, (buffer, length) => Deliver((client, buffer, length)))));
+        }
+    }
+
+    // The last chunk is empty, which forwards the end of the stream.
+    private static void Read(Socket from, Action<byte[], int> forward)
+    {
+        int length;
+        do
+        {
+            var buffer = ArrayPool<byte>.Shared.Rent(BufferSize);
+            length = from.Receive(buffer, SocketFlags.None, out _);
+            forward(buffer, length);
+        }
+        while (length > 0);
+    }
+
+    private static void Deliver((Socket To, byte[] Buffer, int Length) chunk)
+    {
+        try
+        {
+            if (chunk.Length == 0)
+                chunk.To.Shutdown(SocketShutdown.Send);
+            else
+                chunk.To.Send(chunk.Buffer.AsSpan(0, chunk.Length));
+        }
+        catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
+        {
+            // The receiver has disconnected. Other connections are unaffected.
+        }
+
+        ArrayPool<byte>.Shared.Return(chunk.Buffer);
+    }
+
+    private static Socket CreateSocket() => new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+
+    private static Thread StartThread(Action untilClosed)
+    {
+        var thread = new Thread(() =>
+        {
+            try
+            {
+                untilClosed();
+            }
+            catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
+            {
+                // Dispose stops the threads by closing their sockets.
+            }
+        });
+        thread.IsBackground = true;
+        thread.Start();
+        return thread;
+    }
+}

@@ -1,0 +1,66 @@
+using System.Globalization;
+using RedisLocking.Leases;
+using RedisLocking.Simulation.Tests.World;
+
+namespace RedisLocking.Simulation.Tests.Promises;
+
+/// <summary>Checks that fencing tokens only increase, and that the counter stays close to the clock, which replaces it after data loss.</summary>
+internal sealed class FencingTokenChecker(Run run)
+{
+    // In microseconds: the lead that Scripting/token.lua allows, plus one for each lock in a call.
+    private const long MaxLead = 2500 + 64;
+
+    private readonly HashSet<(string Name, long Token)> _issued = [];
+    private readonly Dictionary<string, (long Overall, long Exclusive)> _last = [];
+    private readonly bool _isNearClock = !run.Scenario.IsQuorum && GetCounterLead(run.Servers[0]) < 0;
+    private int _version;
+
+    /// <summary>Returns the greatest token that any worker has received for the lock.</summary>
+    public long GetLastToken(string name) => _last.GetValueOrDefault(name).Overall;
+
+    public void Check()
+    {
+        if (!_isNearClock || _version == run.History.Version)
+            return;
+        _version = run.History.Version;
+        var lead = GetCounterLead(run.Servers[0]);
+        if (lead > MaxLead)
+            throw new BrokenPromiseException($"tokens follow the clock: the counter is {lead} microseconds ahead");
+    }
+
+    public void OnGranted(Tenure tenure)
+    {
+        foreach (var (part, before) in tenure.Parts.Zip(tenure.Attempt.TokensBefore))
+        {
+            var name = part.Name.Value;
+            var token = part.FencingToken.Value;
+            var shares = tenure.Shares(part);
+            var (lastOverall, lastExclusive) = _last.GetValueOrDefault(name);
+            if (!_issued.Add((name, token)))
+                throw new BrokenPromiseException($"tokens rise: {tenure.Attempt.Worker.Name} got {token}, which another lease has had");
+
+            // Overlapping acquisitions by readers or of a semaphore have no defined order.
+            var minToken = lastOverall;
+            if (name == Request.Main && run.Scenario.Permits > 1)
+                minToken = before;
+            else if (shares)
+                minToken = Math.Max(before, lastExclusive);
+
+            if (token < minToken && !MayBeUnawareOfLoss(part.Entry) && !part.Entry.IsOver)
+                throw new BrokenPromiseException($"tokens rise: {tenure.Attempt.Worker.Name} got {token} after {minToken}");
+            _last[name] = (Math.Max(lastOverall, token), shares ? lastExclusive : Math.Max(lastExclusive, token));
+        }
+    }
+
+    // Redis can lose a lock while the reply that grants it is in flight. After a loss, the lock can also pass to another lease, but only within the budget.
+    private bool MayBeUnawareOfLoss(LockEntry entry)
+    {
+        if (run.History.GetLossTime(entry) is not { } lostAt)
+            return false;
+
+        var previous = run.Referee.Tenures.FindLast(tenure => tenure.ReleasedAt is not null && tenure.Parts.Any(part => part.Entry == entry));
+        return previous is null || previous.ReleasedAt <= lostAt + run.Scenario.LocalPassBudget;
+    }
+
+    private static long GetCounterLead(Server server) => long.Parse(server.Keys[Server.Counter]?.Text ?? "0", CultureInfo.InvariantCulture) - server.Microseconds;
+}

@@ -1,0 +1,61 @@
+using RedisLocking.Leases;
+using RedisLocking.Simulation.Tests.World;
+
+namespace RedisLocking.Simulation.Tests.Promises;
+
+/// <summary>Checks that a lock passes within a process only shortly after Redis confirmed it, and only for one turn if another process is waiting.</summary>
+internal sealed class TurnChecker(Run run)
+{
+    private readonly Dictionary<LockEntry, (Tenure First, Tenure Last)> _entries = [];
+
+    private Scenario Scenario => run.Scenario;
+
+    public void OnGranted(Tenure granted)
+    {
+        // A part of AllOf might have been acquired long before, and an upgrade or downgrade continues an existing lease.
+        if (Scenario.HasAllOf || Scenario.HasModeChanges || granted.Parts is not [var lease])
+            return;
+        if (!_entries.TryGetValue(lease.Entry, out var earlier))
+        {
+            _entries[lease.Entry] = (granted, granted);
+            return;
+        }
+
+        _entries[lease.Entry] = (earlier.First, granted);
+        if (earlier.Last.ReleasedAt is not { } passed)
+            return;
+        if (!granted.Process.CompletedCalls.Exists(call => Confirms(call, lease.Entry, passed)))
+            throw new BrokenPromiseException($"a lock passes on only after a confirmation: {granted.Attempt.Worker.Name} got it without one");
+
+        var maxTurn = TimeSpan.FromTicks(Math.Max(Scenario.LocalPassBudget.Ticks, Scenario.MaxTurn.Ticks));
+        if (GetTurnStart(earlier.First, lease) + maxTurn < passed)
+            throw new BrokenPromiseException($"a turn ends: {granted.Attempt.Worker.Name} got the lock after it, while another process waited");
+    }
+
+    // A reply confirms only the entries that its request refers to, as of the time the request was sent.
+    private bool Confirms(CompletedCall completed, LockEntry entry, TimeSpan releasedAt)
+    {
+        var isRecent = completed.SentAt + Scenario.LocalPassBudget >= releasedAt;
+        if (!isRecent || !completed.Call.Ids.Any(id => id.TrimEnd('?') == entry.Id))
+            return false;
+
+        var isInRedis = HolderChecker.GetExpiration(run, entry.Keys.Lock, entry.Id) is not null;
+        var ranAfterLoss = !isInRedis && completed.RanAt > run.History.GetLossTime(entry);
+        return !ranAfterLoss;
+    }
+
+    // A turn starts with the acquisition, and restarts with each reply that Redis sent before the other process arrived. A quorum has no queue.
+    private TimeSpan? GetTurnStart(Tenure first, RedisLease lease)
+    {
+        if (Scenario.IsQuorum || Scenario.LosesData)
+            return null;
+        if (run.History.GetOtherWaiterSince(lease.Entry.Keys.Lock, first.Process) is not { } since)
+            return null;
+
+        return first.Process.CompletedCalls
+            .Where(call => call.RanAt <= since)
+            .Select(call => call.ArrivedAt)
+            .Append(first.StartedAt)
+            .Max();
+    }
+}

@@ -1,0 +1,93 @@
+using RedisLocking.Simulation.Tests.World;
+using RedisLocking.Waiting;
+
+namespace RedisLocking.Simulation.Tests.Promises;
+
+/// <summary>
+/// Checks that every wait completes in time, including releases and provider shutdown, and that adjacent waiters in a process are served in order.
+/// </summary>
+internal sealed class WaitChecker(Run run)
+{
+    // Each call in a chain can be late by up to 6 ms for the timing wheel, plus a grace period of 20 ms.
+    private static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(30);
+
+    private readonly List<Tenure> _releasing = [];
+    private readonly List<(Attempt Earlier, Attempt Later)> _overtaken = [];
+    private readonly TimeSpan _maxCallTime = run.Scenario.OperationDeadline + Slack;
+
+    public void OnReleasing(Tenure tenure) => _releasing.Add(tenure);
+
+    public void Check()
+    {
+        foreach (var attempt in run.Referee.OpenAttempts)
+        {
+            if (!attempt.Process.HasEnded)
+                Check(attempt);
+        }
+
+        // Callers that are served in the same step can continue in any order.
+        foreach (var (earlier, later) in _overtaken)
+        {
+            if (earlier.EndedAt is null)
+                throw new BrokenPromiseException($"waiters are served in their order: {later.Worker.Name} has overtaken {earlier.Worker.Name}");
+        }
+
+        _overtaken.Clear();
+
+        // A release that passes the lock might need an extension first.
+        _releasing.RemoveAll(static tenure => tenure.EndedAt is not null || tenure.Process.HasEnded);
+        foreach (var tenure in _releasing)
+        {
+            if (tenure.Process.RunningTime > tenure.ReleasedAfter + (2 * _maxCallTime))
+                throw new BrokenPromiseException($"every wait ends: the release of {tenure.Attempt.Worker.Name} has no result");
+        }
+
+        // Allow time for the releases, one second for the sweeps, and time to unsubscribe.
+        var maxCloseTime = (2 * _maxCallTime) + TimeSpan.FromSeconds(1);
+        if (run.Processes[0] is { HasEnded: false } closing && closing.RunningTime > closing.ClosingSince + maxCloseTime)
+            throw new BrokenPromiseException($"every wait ends: {closing.Name} still closes its provider");
+    }
+
+    // Compare only adjacent waiters with the same request, because the calls of other waiters can be reordered.
+    public void OnGranted(Attempt granted)
+    {
+        if (run.Scenario.LocalPassBudget == TimeSpan.Zero || granted.Request.Wait == TimeSpan.Zero || MayAwaitCleanUp(granted))
+            return;
+        if (granted.Request.Reads && run.Scenario.HasAllOf)
+            return; // A part of AllOf can be queued between two readers, and each reader then makes a separate call.
+        var attempts = run.Referee.Attempts;
+        for (var index = attempts.LastIndexOf(granted) - 1; index >= 0; index--)
+        {
+            var earlier = attempts[index];
+            if (earlier.Process != granted.Process || earlier.Request.Wait == TimeSpan.Zero)
+                continue;
+            if (!earlier.Request.IsEquivalentTo(granted.Request))
+                return;
+            if (earlier.EndedAt is null && !MayAwaitCleanUp(earlier))
+                _overtaken.Add((earlier, granted));
+        }
+    }
+
+    // If such a caller gets a conflict, it waits for its process's pending cleanup calls and then tries once more without a wait.
+    private bool MayAwaitCleanUp(Attempt attempt) => run.Scenario.ReleasesInBackground || attempt.FollowsAbandoned;
+
+    private void Check(Attempt attempt)
+    {
+        var request = attempt.Request;
+        var name = attempt.Worker.Name;
+
+        // AllOf and upgrades first wait for a pending call, or release what they have acquired.
+        var isSimple = request is { Names.Length: 1, Upgraded: null };
+        var mayAwaitCleanUp = MayAwaitCleanUp(attempt);
+        var isInterruptedByClose = attempt.Process.ClosingSince is not null && !mayAwaitCleanUp;
+        if (isSimple && (attempt.Cancellation.IsCancellationRequested || isInterruptedByClose))
+            throw new BrokenPromiseException($"every wait ends: {name} was cancelled or closed, and still waits");
+
+        // A wait that expires during a call gets that call's result. The longest chain is an extension, a release, and an attempt. During an outage,
+        // a caller without a wait gets the result of the next poll.
+        var maxCalls = isSimple && !mayAwaitCleanUp ? 3 : 7;
+        var grace = (maxCalls * _maxCallTime) + WaitTimes.PollInterval;
+        if (request.Wait >= TimeSpan.Zero && attempt.RunningTime > request.Wait + grace)
+            throw new BrokenPromiseException($"every wait ends: {name} still waits, long after its timeout");
+    }
+}

@@ -1,5 +1,0 @@
-namespace RedisLocking.Tests.Diagnostics;
-
-/// <summary>Isolates tests that listen to all activities. Concurrent tests would also be traced, and would send additional Redis commands.</summary>
-[CollectionDefinition(nameof(Listeners), DisableParallelization = true)]
-public sealed class Listeners;

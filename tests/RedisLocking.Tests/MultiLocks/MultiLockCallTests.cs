@@ -1,0 +1,117 @@
+using RedisLocking.Tests.Permits;
+using RedisLocking.Tests.Waiting;
+using RedisLocking.TestSupport;
+
+namespace RedisLocking.Tests.MultiLocks;
+
+/// <summary>Tests the single call that acquires multiple locks, including faults and concurrent calls.</summary>
+[Tier.System]
+public sealed class MultiLockCallTests : DedicatedRedisTestBase
+{
+    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
+
+    private Peer _others = null!;
+    private Peer _peer = null!;
+
+    public override async ValueTask InitializeAsync()
+    {
+        await base.InitializeAsync();
+        _others = DisposeAfterTest(await Peer.OpenAsync(Server));
+        _peer = DisposeAfterTest(
+            await Peer.OpenAsync(Server, configure: options =>
+            {
+                options.Ttl = TimeSpan.FromHours(1);
+                options.OperationDeadline = TimeSpan.FromSeconds(8);
+            }));
+    }
+
+    [Fact]
+    public async Task Multi_lock_call_acquires_nothing_when_the_last_of_three_locks_is_held()
+    {
+        await using var third = await _others.Locks.Mutex("c").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+
+        (await _peer.Locks.AllOf("a", "b", "c").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+
+        (await Server.GetKeysAsync()).ShouldBe(["locks:token", "locks:{c}"]);
+    }
+
+    [Fact]
+    public async Task Multi_lock_call_recovers_each_lock_after_a_lost_reply()
+    {
+        var cut = _peer.Network.CutAfterNextRequestContaining("{b}");
+
+        var lease = await CreateMixedLock(_peer).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+
+        await cut.WithTestTimeout();
+        lease.ThrowIfLost();
+        (await Server.CliAsync("GET", "locks:{a}")).Text.ShouldBe(lease.Parts[0].LeaseId);
+        (await Server.GetHoldersAsync("locks:{b}")).ShouldBe([lease.Parts[1].LeaseId]);
+        (await Server.GetHoldersAsync("locks:{c}")).ShouldBe([lease.Parts[2].LeaseId]);
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        await Server.UntilNothingIsLeftAsync();
+    }
+
+    [Fact]
+    public async Task All_locks_are_swept_when_the_lost_reply_to_a_multi_lock_call_cannot_be_recovered()
+    {
+        await _peer.Network.RefuseConnectionsAsync();
+        var cut = _peer.Network.CutAfterNextRequestContaining("{b}");
+        await Should.ThrowAsync<LockUnavailableException>(() => CreateMixedLock(_peer).TryAcquireAsync().WithTestTimeout());
+        await cut.WithTestTimeout();
+        (await Server.GetKeysAsync()).ShouldBe(["locks:token", "locks:{a}", "locks:{b}", "locks:{c}"]);
+
+        _peer.Network.AcceptConnections();
+
+        await Server.UntilNothingIsLeftAsync();
+    }
+
+    [Fact]
+    public async Task Multi_lock_call_that_arrives_after_its_timeout_leaves_no_lock_held()
+    {
+        var detained = _peer.Network.DetainNextRequestContaining("{b}");
+        await Should.ThrowAsync<LockUnavailableException>(() => CreateMixedLock(_peer).TryAcquireAsync().WithTestTimeout());
+        await detained.Caught.WithTestTimeout();
+
+        await detained.DeliverAsync();
+
+        await Server.UntilNothingIsLeftAsync();
+    }
+
+    [Fact]
+    public async Task Caller_of_a_single_lock_succeeds_when_a_concurrent_multi_lock_call_fails_on_another_lock()
+    {
+        await using var third = await _others.Locks.Mutex("c").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        _peer.Network.HoldReplies();
+        var before = _peer.Network.ScriptCalls;
+        var three = _peer.Locks.AllOf("a", "b", "c").TryAcquireAsync().AsTask();
+        await Eventually.BecomesTrueAsync(() => _peer.Network.ScriptCalls > before, "the call was sent");
+
+        var single = _peer.Locks.Mutex("a").TryAcquireAsync().AsTask();
+        _peer.Network.PassReplies();
+
+        (await three.WithTestTimeout()).ShouldBeNull();
+        await using var lease = (await single.WithTestTimeout()).ShouldNotBeNull();
+    }
+
+    [Fact]
+    public async Task AllOf_waits_in_turn_for_each_lock_that_is_held_elsewhere()
+    {
+        var writer = await _others.Locks.WriteLock("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var permit = await _others.Locks.Semaphore("c", 1).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        (await CreateMixedLock(_peer).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+        var waiting = CreateMixedLock(_peer).AcquireAsync(LongWait).AsTask();
+        await Server.UntilQueuedAsync("locks:{b}");
+
+        await writer.DisposeAsync();
+        await Server.UntilQueuedAsync("locks:{c}");
+        await permit.DisposeAsync();
+
+        var lease = await waiting.WithTestTimeout();
+        lease.Parts.Select(part => part.Name.Value).ShouldBe(["a", "b", "c"]);
+        await using var otherReader = await _others.Locks.ReadLock("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+    }
+
+    private static IDistributedLock CreateMixedLock(Peer peer) =>
+        peer.Locks.AllOf(peer.Locks.Mutex("a"), peer.Locks.ReadLock("b"), peer.Locks.Semaphore("c", 1));
+}
