@@ -41,10 +41,11 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
     }
 
     [Theory]
-    [InlineData(IsolationLevel.RepeatableRead, true, 1)]
-    [InlineData(IsolationLevel.RepeatableRead, false, 0)]
-    [InlineData(IsolationLevel.ReadCommitted, true, 0)]
-    public async Task Only_a_snapshot_from_before_the_lock_is_reported(IsolationLevel level, bool readsBeforeLock, int warnings)
+    [InlineData(IsolationLevel.RepeatableRead, true, 1, 1)]
+    [InlineData(IsolationLevel.RepeatableRead, false, 1, 0)]
+    [InlineData(IsolationLevel.ReadCommitted, true, 0, 0)]
+    public async Task Only_a_snapshot_from_before_the_token_is_recorded_is_reported(
+        IsolationLevel level, bool readsBeforeLock, int postgreSqlWarnings, int mySqlWarnings)
     {
         Start();
         await using var transaction = await Db.Database.BeginTransactionAsync(level);
@@ -55,7 +56,7 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
         await RunLockedAsync(() => BuyAsync(Db));
         await transaction.CommitAsync();
 
-        Log.CountEvent(LogEventIds.SnapshotBeforeLock).ShouldBe(warnings);
+        Log.CountEvent(LogEventIds.SnapshotBeforeLock).ShouldBe(Database.IsMySql ? mySqlWarnings : postgreSqlWarnings);
     }
 
     [Fact]
