@@ -44,7 +44,7 @@ public sealed class SqlServerTests
         var names = lengths.SelectMany(
             length => ends.SelectMany(end => new[] { new string('x', length) + end, new string('x', length) + end + "twenty more of these" })).ToList();
 
-        var keys = names.Select(name => (string)table.Key(name)).ToList();
+        var keys = names.Select(name => (string)table.GetKey(name)).ToList();
 
         keys.ShouldAllBe(key => key.Length <= 450 && !key.EndsWith(' ') && !key.EnumerateRunes().Contains(System.Text.Rune.ReplacementChar));
         keys.ShouldBeUnique();
