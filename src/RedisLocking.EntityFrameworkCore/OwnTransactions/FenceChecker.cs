@@ -65,7 +65,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
         {
             return await CheckPendingAsync(locks, attempted, session, check, cancellationToken).ConfigureAwait(false);
         }
-        catch (DbException failure) when (FenceRows.CannotWrite(failure))
+        catch (DbException failure) when (FenceRows.CannotWrite(failure) && !BecameReadOnlyAfterWrite(check, failure))
         {
             // If the application's command writes, it fails with the same error.
             return Skip(attempted, check, SkipReason.ReadOnly);
@@ -93,6 +93,14 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
             await Rows.AbortAsync(transaction).ConfigureAwait(false);
             throw;
         }
+    }
+
+    // PostgreSQL lets a transaction become read-only after it has written. The failed check then aborts the transaction, and the commit would
+    // discard its writes without an error, so the failure must reach the application.
+    private bool BecameReadOnlyAfterWrite(RowCheck check, DbException failure)
+    {
+        var isCommitOfWrite = check.IsCommitNext && check.Effect.Writes();
+        return isCommitOfWrite && !_hasSkippedCheck && failure.SqlState == FenceRows.ReadOnlyTransaction;
     }
 
     private async Task<CheckResult> CheckPendingAsync(
@@ -141,7 +149,8 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
             return SkipReason.None;
         }
 
-        // Save the round trip before a commit. If the table couldn't be used, the check before the first command would already have been skipped.
+        // Save the round trip before a commit. If the table couldn't be used from the start, the check before the first command was skipped.
+        // If a later setting has made it unusable, the check fails, and so does the commit.
         if (check.IsCommitNext && !_hasSkippedCheck)
             return SkipReason.None;
 

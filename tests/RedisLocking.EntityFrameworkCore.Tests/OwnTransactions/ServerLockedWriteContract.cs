@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Transactions;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
@@ -154,6 +155,24 @@ public sealed class PostgreSqlServerLockedWriteTests(Databases databases) : Serv
         await using var older = await Db.Database.BeginTransactionAsync();
         await RunLockedAsync(() => Db.Products.CountAsync());
         await older.CommitAsync();
+    }
+
+    [Fact]
+    public async Task Commit_throws_if_the_transaction_became_read_only_after_a_write()
+    {
+        Start();
+
+        await RunLockedAsync(async () =>
+        {
+            await using var transaction = await Db.Database.BeginTransactionAsync();
+            await BuyAsync(Db);
+            await Db.Database.ExecuteSqlRawAsync("SET TRANSACTION READ ONLY");
+
+            var exception = await Should.ThrowAsync<DbException>(() => transaction.CommitAsync());
+            exception.Message.ShouldContain("read-only transaction");
+        });
+
+        await StockShouldBeAsync(100);
     }
 
     [Fact]
