@@ -7,8 +7,33 @@ namespace RedisLocking;
 /// as it would without the attribute. With <c>AddEndpointLocking()</c>, it's rejected with status code 400.
 /// </summary>
 /// <remarks>
-/// The attribute applies to every HTTP method except GET, HEAD, OPTIONS, TRACE, CONNECT, and QUERY. If the attribute is invalid, the application
-/// fails to start.
+/// <para>
+/// The attribute applies to every HTTP method except GET, HEAD, OPTIONS, TRACE, CONNECT, and QUERY. If the attribute is invalid, the application fails to
+/// start.
+/// </para>
+/// <para>
+/// Endpoints with the same route must differ in name, group name, hosts, or accepted content types. Otherwise, a warning is logged, and you should call
+/// <c>WithName</c>.
+/// </para>
+/// <para>
+/// The whole request body is buffered and hashed before the handler runs, and the handler can still read it. A body above 1 MB is buffered in a file in
+/// <c>ASPNETCORE_TEMP</c> or the system's temporary folder, or in memory if that folder isn't writable. A form of 30 KB or more might also be buffered in
+/// a file, in which case the folder must be writable. Multipart forms and raw bodies are hashed in blocks, but JSON and URL-encoded forms are loaded into
+/// memory for sorting. If the key is in the JSON body, the body stays in memory for the whole request.
+/// </para>
+/// <para>
+/// A replay has the original <c>Content-Security-Policy</c> so that its nonce matches, unless middleware sets that header in <c>OnStarting</c>. If a
+/// retry doesn't accept the stored <c>Content-Encoding</c>, the response is decompressed. For an encoding other than <c>br</c>, <c>gzip</c>, or
+/// <c>deflate</c>, the retry receives 406.
+/// </para>
+/// <para>
+/// Because the response is buffered, an endpoint can set its status code and headers after its first write. However, setting the status code after a
+/// write throws if part of the response was sent, the endpoint has thrown an exception, or it's <c>[Fenced]</c>.
+/// </para>
+/// <para>
+/// If a response is too large to store, a duplicate that arrives before the first request has completed waits or receives 409 instead of 410. That's
+/// possible even just after the client has read the first response.
+/// </para>
 /// </remarks>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
 public sealed class IdempotentAttribute : Attribute

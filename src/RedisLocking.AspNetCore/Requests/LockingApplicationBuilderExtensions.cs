@@ -15,8 +15,13 @@ public static class LockingApplicationBuilderExtensions
     /// </summary>
     /// <param name="app">The application builder.</param>
     /// <remarks>
-    /// With <c>AddRedisLocks</c>, this call is required only if later middleware must run under the lock. With <c>AddLocking</c>, requests to a
-    /// locked endpoint fail without it.
+    /// <para>
+    /// With <c>AddRedisLocks</c>, this call is required only if later middleware must run under the lock. With <c>AddLocking</c>, requests to a locked
+    /// endpoint fail without it.
+    /// </para>
+    /// <para>
+    /// With <c>app.UseMvc()</c>, the lock is held around the resource filters, and this method has no effect.
+    /// </para>
     /// </remarks>
     /// <exception cref="InvalidOperationException"><c>AddRedisLocks</c> was not called, or no <see cref="ILockProvider"/> is registered.</exception>
     public static IApplicationBuilder UseLocking(this IApplicationBuilder app)

@@ -12,6 +12,10 @@ public static class LockAttributesEndpointConventionBuilderExtensions
     /// </summary>
     /// <param name="builder">The endpoint or group.</param>
     /// <param name="type">The class. Its attributes take precedence over the attributes of its base classes.</param>
+    /// <remarks>
+    /// With FastEndpoints, the library adds pre-processors before and after yours that compare the bound request with the lock name. If they reject a
+    /// request, post-processors see an <c>OperationCanceledException</c>. They aren't available with native AOT, which is logged at startup.
+    /// </remarks>
     public static TBuilder WithLockAttributesOf<TBuilder>(this TBuilder builder, Type type)
         where TBuilder : IEndpointConventionBuilder
     {

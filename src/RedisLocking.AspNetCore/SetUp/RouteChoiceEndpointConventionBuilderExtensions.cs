@@ -18,7 +18,20 @@ public static class RouteChoiceEndpointConventionBuilderExtensions
     /// </summary>
     /// <param name="builder">The result of <c>MapIdentityApi</c>, <c>MapRazorPages</c>, <c>MapControllers</c>, or a similar call.</param>
     /// <param name="routes">The full routes, including their group prefixes. Case, constraints, and optional parameters are ignored.</param>
-    /// <remarks>The application fails to start if a route matches no endpoint, or if a selected page or action has another route that isn't selected.</remarks>
+    /// <remarks>
+    /// <para>
+    /// The application fails to start if a route matches no endpoint, or if a selected page or action has another route that isn't selected.
+    /// </para>
+    /// <para>
+    /// If the builder has no endpoints at all, an unmatched route is detected only for a route group. Startup also fails if the lock name requires the
+    /// form or the body but the route serves only GET, or if another builder maps the same page or action without protection. Protect that route too, or
+    /// call <c>DisableLocking</c> or <c>DisableIdempotency</c> on it.
+    /// </para>
+    /// <para>
+    /// An error is logged if the selected minimal API handler has another route without the lock, or if the selected page or action appears only to
+    /// display a form.
+    /// </para>
+    /// </remarks>
     /// <exception cref="ArgumentException"><paramref name="routes"/> is empty.</exception>
     public static IEndpointConventionBuilder ForRoute(this IEndpointConventionBuilder builder, [StringSyntax("Route")] params string[] routes)
     {

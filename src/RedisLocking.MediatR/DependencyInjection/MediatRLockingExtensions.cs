@@ -9,6 +9,16 @@ using RedisLocking.Pipeline;
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Provides extension methods that add locking to the MediatR pipeline.</summary>
+/// <remarks>
+/// <para>
+/// For a locked request, transient behaviors are created twice but run once.
+/// </para>
+/// <para>
+/// <c>AddRedisLocks</c> registers its behavior when the host is built, so you can add other behaviors with <c>TryAdd</c> after that call. To add a
+/// behavior for one specific locked request, use <c>AddBehavior</c> or <c>TryAddEnumerable</c>. In that case, <c>TryAdd</c> works only for a non-generic
+/// behavior class in an already loaded assembly that references RedisLocking.
+/// </para>
+/// </remarks>
 public static class MediatRLockingExtensions
 {
     /// <summary>
