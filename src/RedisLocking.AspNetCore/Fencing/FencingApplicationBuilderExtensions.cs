@@ -14,9 +14,15 @@ public static class FencingApplicationBuilderExtensions
     /// </summary>
     /// <param name="app">The application builder.</param>
     /// <remarks>
-    /// Use this middleware only for calls between trusted services, and add it after authorization, because a client that sends a very large token
-    /// blocks all other clients. Tokens are stored in the registered <see cref="IFencingTokenStore"/>. If none is registered, the process stores the
-    /// tokens of about 100,000 resources in memory.
+    /// <para>
+    /// Use this middleware only for calls between trusted services, and add it after authorization, because a client that sends a very large token blocks
+    /// all other clients. Tokens are stored in the registered <see cref="IFencingTokenStore"/>. If none is registered, the process stores the tokens of
+    /// about 100,000 resources in memory.
+    /// </para>
+    /// <para>
+    /// When the in-memory store is full, it evicts the older half of the resources. For an evicted resource, it accepts only a token that's greater than
+    /// all evicted tokens.
+    /// </para>
     /// </remarks>
     public static IApplicationBuilder UseFencingTokens(this IApplicationBuilder app)
     {

@@ -21,7 +21,19 @@ public static class DbContextGuardExtensions
     /// <exception cref="System.Data.Common.DbException">
     /// The database reported an error, such as a serialization failure (40001). Retry the transaction.
     /// </exception>
-    /// <remarks>If the lease is rejected, the transaction can't be committed, and the context rejects all commands until you dispose the transaction.</remarks>
+    /// <remarks>
+    /// <para>
+    /// If the lease is rejected, the transaction can't be committed, and the context rejects all commands until you dispose the transaction.
+    /// </para>
+    /// <para>
+    /// Tracked entities are reloaded in place with their owned types and loaded navigations. The reload costs one query per entity type and navigation
+    /// for every 1,000 entities, so use <c>AsNoTracking</c> for entities that you don't change.
+    /// </para>
+    /// <para>
+    /// Unsaved changes cause an <c>InvalidOperationException</c>. A change that EF Core hasn't detected is preserved, and causes the exception only if
+    /// the reload would discard it.
+    /// </para>
+    /// </remarks>
     public static Task GuardAsync(this DbContext context, ILockLease lease, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(context);

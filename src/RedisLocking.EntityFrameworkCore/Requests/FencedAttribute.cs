@@ -13,7 +13,34 @@ namespace RedisLocking;
 /// newer lock holder has recorded its fencing token. The transaction is committed before the lock is released, together with the response of an idempotent
 /// endpoint. An exception or a status code of 400 or above rolls it back. Requires <c>AddFence&lt;TContext&gt;()</c>.
 /// </summary>
-/// <remarks>For an endpoint or a group without attributes, pass an instance to <c>WithMetadata</c>.</remarks>
+/// <remarks>
+/// <para>
+/// For an endpoint or a group without attributes, pass an instance to <c>WithMetadata</c>.
+/// </para>
+/// <para>
+/// The application fails to start if the attribute is used without <c>[Locked]</c> or <c>[Idempotent]</c>, with <c>WhenUnavailable.Proceed</c>, with only
+/// a read lock or semaphore, or for two databases on one handler. It also isn't allowed on SignalR hubs, gRPC methods, Razor Pages handler methods, or
+/// MediatR stream requests.
+/// </para>
+/// <para>
+/// The locks of nested requests are held until the transaction ends. A later request for the same lock reuses the lease, unless it needs the write lock
+/// after the read lock, or either request has a <c>MinHold</c>. Requests that are sent in parallel run sequentially, and the commit waits for any that
+/// weren't awaited.
+/// </para>
+/// <para>
+/// Don't end the fenced transaction through the driver, a second context, or SQL. That causes an <c>InvalidOperationException</c>, and nothing more is
+/// written. If you committed it, a duplicate idempotent request receives 410.
+/// </para>
+/// <para>
+/// If the handler catches a failed save, those changes are discarded. Nothing is committed if EF Core didn't undo that save, because it was canceled or
+/// savepoints are turned off. If unsaved changes remain after a failed save or a savepoint rollback, the context's next save throws once, even if it's
+/// unrelated. After a rollback, entities from before the handler are reloaded if possible, and all others are detached.
+/// </para>
+/// <para>
+/// The context must be scoped. With a transient one, error 126 is logged at startup. Each save under <c>[Locked]</c> and <c>AddFence</c> is then fenced
+/// and committed separately, and other writes throw <c>InvalidOperationException</c>.
+/// </para>
+/// </remarks>
 /// <typeparam name="TContext">The context type that the handler resolves from the container.</typeparam>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct | AttributeTargets.Method)]
 public sealed class FencedAttribute<TContext> : Attribute, IFencedWork

@@ -13,7 +13,15 @@ public static class FencingDbContextOptionsBuilderExtensions
     /// <param name="options">The options of the context.</param>
     /// <param name="idleLimit">See <see cref="DbContextFencingOptions.IdleLimit"/>.</param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="idleLimit"/> is outside its range.</exception>
-    /// <remarks>This method doesn't turn on <see cref="DbContextFencingOptions.GuardOwnTransactions"/>.</remarks>
+    /// <remarks>
+    /// <para>
+    /// This method doesn't turn on <see cref="DbContextFencingOptions.GuardOwnTransactions"/>.
+    /// </para>
+    /// <para>
+    /// <c>GuardAsync</c> works without this call, with these limitations: it doesn't detect a savepoint, it doesn't detect a deadlock that you catch on
+    /// MySQL or SQL Server, and the context remains closed after it loses its connection.
+    /// </para>
+    /// </remarks>
     public static DbContextOptionsBuilder UseFencing(this DbContextOptionsBuilder options, TimeSpan? idleLimit = null)
     {
         ArgumentNullException.ThrowIfNull(options);

@@ -15,6 +15,10 @@ public static class FencingCleanupServiceCollectionExtensions
     /// </summary>
     /// <param name="services">The service collection.</param>
     /// <param name="configure">A delegate that configures the options.</param>
+    /// <remarks>
+    /// The hosted service deletes 1,000 rows per statement, skips locked rows except on SQLite, and never enlists in a <c>TransactionScope</c>. It logs
+    /// failures as event 2 in the category <c>RedisLocking.Fencing</c>.
+    /// </remarks>
     public static IServiceCollection AddSqlCleanup(this IServiceCollection services, Action<FencingCleanupOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);

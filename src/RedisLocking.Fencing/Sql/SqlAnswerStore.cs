@@ -9,8 +9,14 @@ namespace RedisLocking;
 /// are committed or neither is, even if the process crashes. Register it as <see cref="IAnswerStore"/>.
 /// </summary>
 /// <remarks>
-/// Expired records are ignored, and <see cref="RemoveOldRowsAsync"/> deletes them. A method without a transaction parameter commits immediately, and doesn't
-/// enlist in a <see cref="TransactionScope"/>.
+/// <para>
+/// Expired records are ignored, and <see cref="RemoveOldRowsAsync"/> deletes them. A method without a transaction parameter commits immediately, and
+/// doesn't enlist in a <see cref="TransactionScope"/>.
+/// </para>
+/// <para>
+/// Registering a lock provider never replaces the <c>IAnswerStore</c> of the application, even with <c>AddTestLocking</c>. A warning is logged if this
+/// store is registered, but not as <c>IAnswerStore</c>.
+/// </para>
 /// </remarks>
 public sealed class SqlAnswerStore : IAnswerStore
 {

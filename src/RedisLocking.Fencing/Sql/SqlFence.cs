@@ -9,8 +9,14 @@ namespace RedisLocking;
 /// older leases are rejected. This class is immutable and thread-safe.
 /// </summary>
 /// <remarks>
-/// The guard must be the first statement of the transaction, before the reads that determine what is written. From then on, the transactions of one lock run
-/// sequentially. It works with any ADO.NET transaction, including those of Dapper and Entity Framework Core.
+/// <para>
+/// The guard must be the first statement of the transaction, before the reads that determine what is written. From then on, the transactions of one lock
+/// run sequentially. It works with any ADO.NET transaction, including those of Dapper and Entity Framework Core.
+/// </para>
+/// <para>
+/// On MySQL and MariaDB, <c>GuardAsync</c> can also fail with a deadlock (1213) at any level. This occurs if the first transaction for a lock name rolls
+/// back while two others wait for it. Retry the transaction.
+/// </para>
 /// </remarks>
 public sealed class SqlFence
 {

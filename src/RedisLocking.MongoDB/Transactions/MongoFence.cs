@@ -9,7 +9,12 @@ namespace RedisLocking;
 /// older leases are rejected. This class is immutable and thread-safe.
 /// </summary>
 /// <remarks>
+/// <para>
 /// It requires a replica set or a sharded cluster. To fence a single document without a transaction, use <see cref="FencedDocumentExtensions"/>.
+/// </para>
+/// <para>
+/// <c>GuardAsync</c> needs two round trips, because it first records its transaction so that the next holder can find it.
+/// </para>
 /// </remarks>
 public sealed class MongoFence
 {
