@@ -10,9 +10,15 @@ namespace RedisLocking;
 /// Code that uses the DistributedLock interfaces doesn't need to change.
 /// </summary>
 /// <remarks>
+/// <para>
 /// The adapter shares its locks with the <see cref="ILockProvider"/>, so <c>CreateLock("a")</c> and <c>locks.Mutex("a")</c> exclude each other.
 /// RedisLocking exceptions that have no equivalent in DistributedLock are propagated, such as <see cref="LockUnavailableException"/> during an outage.
 /// A handle that is garbage collected without being disposed keeps its lock for one more TTL.
+/// </para>
+/// <para>
+/// A name that's empty, longer than 1,024 bytes or invalid Unicode is replaced with its first characters, <c>~redislocking-sha256:</c> and its
+/// hash. An upgradeable reader also holds the mutex <c>name/upgradeable</c>.
+/// </para>
 /// </remarks>
 public sealed class DistributedSynchronizationProvider
     : IDistributedLockProvider, IDistributedUpgradeableReaderWriterLockProvider, IDistributedSemaphoreProvider

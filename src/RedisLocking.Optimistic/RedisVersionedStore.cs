@@ -25,6 +25,10 @@ namespace RedisLocking.Optimistic;
 /// executed at most once, even if the connection fails: if a reply is lost, the request is resent, and Redis recognizes the duplicate by
 /// its number.
 /// </summary>
+/// <remarks>
+/// If a Redis key contains data that the store didn't write, the call leaves it unchanged and throws <c>StoreUnavailableException</c> with the
+/// key's name.
+/// </remarks>
 public sealed class RedisVersionedStore : IVersionedStore, IHasConnections, IAsyncDisposable, IDisposable
 {
     private const string LogCategory = "RedisLocking.Optimistic";

@@ -18,6 +18,14 @@ namespace RedisLocking;
 /// holds the lock, and <see cref="RedLockStatus.NoQuorum"/> if the store is unavailable.
 /// </para>
 /// <para>If a lock is lost because its key disappeared or Redis was unavailable, it's reacquired when it becomes available again.</para>
+/// <para>
+/// A reacquired lock starts a new <c>MaxHold</c>. In-memory providers, and custom providers that wrap their leases, don't support reacquisition.
+/// </para>
+/// <para>
+/// A name that's empty, longer than 1,024 bytes or invalid Unicode is replaced with its first characters, <c>~redislocking-sha256:</c> and its
+/// hash.
+/// </para>
+/// <para>The adapter tries to reacquire a lost lock immediately and then three times per expiry, until you dispose the <c>IRedLock</c>.</para>
 /// </remarks>
 public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposable
 {
@@ -54,8 +62,11 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
     /// </summary>
     /// <value>From zero (a single attempt) to 1 minute. The default is 400 ms, the average duration of RedLock.net's attempts.</value>
     /// <remarks>
+    /// <para>
     /// For locks in Redis, this time is added to a call's wait time. For other locks, the greater of the two is used. If both this value and
     /// a call's retry time are zero, the call makes a single attempt.
+    /// </para>
+    /// <para>If this value is zero, a call whose wait time is zero also makes a single attempt.</para>
     /// </remarks>
     /// <exception cref="ArgumentOutOfRangeException">The value is negative or greater than 1 minute.</exception>
     public TimeSpan DefaultWait { get; init => field = ValidateDefaultWait(value, nameof(value)); } = AverageRetryDuration;

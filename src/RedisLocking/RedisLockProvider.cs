@@ -32,9 +32,34 @@ namespace RedisLocking;
 /// <c>AddRedisLocking</c> registers it.
 /// </summary>
 /// <remarks>
+/// <para>
 /// Disposing the provider fails all pending waits with <see cref="LockUnavailableException"/>. It cancels <see cref="ILockLease.Lost"/> for all held
 /// leases, and <see cref="DisposeAsync"/> gives their holders up to the operation deadline to release them. Locks that aren't released expire by
 /// their TTL, so that disposal doesn't hand a lock to another caller while the holder's code might still be running.
+/// </para>
+/// <para>
+/// The threads that renew leases don't call loggers, listeners or callbacks. The provider queues up to 10,000 log entries for them, drops
+/// further entries, and logs how many. Histogram samples are dropped in the same way without a warning, but counters remain exact. If a logger
+/// or listener throws during an acquisition or a release, the call still succeeds, and the exception goes to
+/// <c>TaskScheduler.UnobservedTaskException</c>.
+/// </para>
+/// <para>
+/// While 64 callbacks of <c>Lost</c> are running, further ones use the thread pool. The <c>Post</c> method of a <c>SynchronizationContext</c>
+/// must only queue its work.
+/// </para>
+/// <para>
+/// If a test's <c>TimeProvider</c> overrides only <c>GetUtcNow</c>, you can change its date without aging any lease. If it also supplies
+/// timestamps, advance both together, because the provider treats a date that jumps ahead of the timestamps as time for which the machine was
+/// suspended.
+/// </para>
+/// <para>
+/// During disposal, a release within the operation deadline still returns <c>true</c>, although <c>Lost</c> was canceled. A later release throws
+/// <c>LockUnavailableException</c>.
+/// </para>
+/// <para>
+/// If an adapter for DistributedLock or RedLock.net, or <c>TogetherWith</c>, is registered, the provider uses real time and reads only the date
+/// from the registered <c>TimeProvider</c>. An adapter that you create with <c>new</c> doesn't have this effect.
+/// </para>
 /// </remarks>
 public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasConnections, IAsyncDisposable, IDisposable
 {

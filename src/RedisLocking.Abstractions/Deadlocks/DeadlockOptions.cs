@@ -2,8 +2,26 @@ namespace RedisLocking;
 
 /// <summary>Provides options for how a lock provider detects and prevents deadlocks.</summary>
 /// <remarks>
+/// <para>
 /// An async flow is considered to hold the leases that it acquired, the leases that its callers held when it started, and the leases in
 /// <see cref="ILockLeaseAccessor"/>. It isn't considered to hold a lease that another <c>async</c> method acquired and returned.
+/// </para>
+/// <para>
+/// If an async flow waits again for a lock that it has acquired, detection assumes that the first lease was passed to another task, and ignores
+/// that lease and all later ones. A loop can therefore acquire a permit for each task that it starts. This doesn't apply to leases from
+/// <c>RunAsync</c> and <c>[Locked]</c>, or if <c>Recursion</c> is <c>Refuse</c>.
+/// </para>
+/// <para>
+/// While processes disagree about a semaphore's number of permits, a waiter with the smaller number can become a victim unnecessarily.
+/// </para>
+/// <para>
+/// A process reports its oldest waits, up to about 10,000 held locks. With thousands of long waits, detection slows down to limit its traffic to
+/// about 8 MB per second. A wait shorter than <c>SearchAfter</c> causes no traffic.
+/// </para>
+/// <para>
+/// Tracking allocates about 100 bytes per request, unless <c>Detect</c>, <c>Recursion</c>, <c>OutOfOrder</c>, and <c>DevelopmentHelp</c> are all
+/// disabled.
+/// </para>
 /// </remarks>
 public sealed class DeadlockOptions
 {
@@ -42,6 +60,26 @@ public sealed class DeadlockOptions
     /// Default: false, unless <see cref="Detect"/> or <see cref="SearchAfter"/> was set, in code or by configuration. Writing
     /// back a value that was just read does not set an option. Ignored if <see cref="Detect"/> is false.
     /// </value>
+    /// <remarks>
+    /// <para>
+    /// If only some providers in a cycle enable this option, the victim is a caller of one of those providers. With this option, the time that a
+    /// wait has left doesn't affect the choice of the victim.
+    /// </para>
+    /// <para>The following patterns form a cycle that would resolve without intervention, so avoid them if you enable this option:</para>
+    /// <list type="bullet">
+    /// <item>
+    /// An async flow passes its lease to another task and then waits for another lock. Acquire the first lease in a separate <c>async</c>
+    /// method.
+    /// </item>
+    /// <item>
+    /// A holder starts a task without awaiting it, and the task waits for a lock or a permit. Start the task under
+    /// <c>ExecutionContext.SuppressFlow()</c>.
+    /// </item>
+    /// <item>An async flow requests a lock, and releases another lock before it awaits the request. Release first.</item>
+    /// <item>A caller intends to release its locks when its wait times out. Use <c>TryAcquireAsync</c>, so that this caller is the victim.</item>
+    /// <item>A reader is queued behind a writer that will time out. Acquire the locks in a consistent order.</item>
+    /// </list>
+    /// </remarks>
     public bool QuickVictim
     {
         get => _quickVictim.GetValue(_detect.IsSet || _searchAfter.IsSet);

@@ -8,6 +8,10 @@ namespace RedisLocking;
 /// cycle blocked it. The caller still holds its other locks. Release them so that the other callers can continue, and then retry the
 /// operation.
 /// </summary>
+/// <remarks>
+/// A wait of a second or less that times out behind a cycle might get a plain <c>LockConflictException</c> instead. In the DistributedLock
+/// adapter, a caller that isn't the victim gets <c>TimeoutException</c>.
+/// </remarks>
 public sealed class LockDeadlockException : LockConflictException
 {
     /// <summary>Initializes a new instance of the <see cref="LockDeadlockException"/> class for the victim of a deadlock.</summary>

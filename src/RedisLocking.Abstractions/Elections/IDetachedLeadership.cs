@@ -5,6 +5,10 @@ namespace RedisLocking;
 /// an <see cref="ILeadership"/>. The proclaimed value remains visible while the lease is valid. To resign, call
 /// <see cref="IDetachedLease.ReleaseAsync"/>.
 /// </summary>
+/// <remarks>
+/// Detaching creates a new fencing token, so observers might see the same leader with both tokens. <c>HoldAsync</c> returns an ordinary lease,
+/// which can't proclaim a value.
+/// </remarks>
 public interface IDetachedLeadership : IDetachedLease
 {
     /// <summary>

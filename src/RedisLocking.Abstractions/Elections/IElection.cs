@@ -58,9 +58,15 @@ public interface IElection
     /// decrease.
     /// </summary>
     /// <remarks>
+    /// <para>
     /// A change is usually reported immediately, and otherwise within about one second. If the leader crashes, the change is reported when
     /// its lease expires. Nothing is reported while the store is unavailable. When it's available again, the current state is reported if
     /// it has changed.
+    /// </para>
+    /// <para>
+    /// A slow observer doesn't delay other observers. An older state never follows a newer one: if a promoted replica shows a previous leader,
+    /// no leader is reported.
+    /// </para>
     /// </remarks>
     /// <exception cref="LockUnavailableException">The name is held as a different lock type, or the provider was closed.</exception>
     /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was canceled.</exception>

@@ -44,9 +44,20 @@ public sealed record LeaseOptions
     /// </summary>
     /// <value>0 to 24 h. Default: null, which is equivalent to 0 and makes the lock available as soon as it's released.</value>
     /// <remarks>
+    /// <para>
     /// This option applies only to a lease that is released. After a crash, the lock still expires after <see cref="Ttl"/>, and
     /// <see cref="MaxHold"/> or a forced release can also make it available sooner. Elections, upgrades and downgrades throw
     /// <see cref="NotSupportedException"/>.
+    /// </para>
+    /// <para>
+    /// The option also applies to a release through the handle of a detached lease. If the release never reaches Redis, the lock expires after
+    /// its TTL. During the remaining time, administration shows a holder with <c>released-</c> in its ID.
+    /// </para>
+    /// <para>
+    /// With <c>AllOf</c>, the time is measured from when the caller has all locks, whereas each lock's <c>MaxHold</c> is measured from its
+    /// acquisition.
+    /// </para>
+    /// <para>At the moment when the time elapses, a new caller can acquire a mutex ahead of its waiters.</para>
     /// </remarks>
     /// <exception cref="ArgumentOutOfRangeException">The value is outside that range.</exception>
     public TimeSpan? MinHold
@@ -62,8 +73,14 @@ public sealed record LeaseOptions
     /// </summary>
     /// <value>Default: false.</value>
     /// <remarks>
+    /// <para>
     /// A reader can share a write lease, but a writer can't share a read lease. For a semaphore, the permit is shared. The outer lease must
     /// have at least the <see cref="MinHold"/> of these options. Elections throw <see cref="NotSupportedException"/>.
+    /// </para>
+    /// <para>
+    /// An inner <c>AllOf</c> acquires only the locks that aren't held yet. After an upgrade or a downgrade, inner calls share the new lease.
+    /// Losing the lease cancels both calls. A task that requests the lock after the outer call has completed acquires the lock itself.
+    /// </para>
     /// </remarks>
     public bool ShareHeld { get; init; }
 
@@ -87,8 +104,21 @@ public sealed record LeaseOptions
     /// </summary>
     /// <value>Default: null, which uses the provider's value (false unless configured). This option has no effect on in-memory locks.</value>
     /// <remarks>
+    /// <para>
     /// If only the reply reveals that the lease was lost, for example because the key was deleted, a warning is logged and <c>RunAsync</c>
     /// doesn't throw.
+    /// </para>
+    /// <para>
+    /// A caller of the same provider that immediately requests the same semaphore or <c>AllOf</c> first waits for the reply. Despite this
+    /// option, a release waits for its reply in these cases:
+    /// </para>
+    /// <list type="bullet">
+    /// <item>You call <c>ReleaseAsync</c>, or the synchronous <c>Dispose</c> of an adapter for another library.</item>
+    /// <item>The lock protects an idempotency key, or an unfenced message that has <c>WhenLost.Abort</c>.</item>
+    /// <item>The lease came from a handle, or uses <c>TogetherWith</c>.</item>
+    /// <item>A fenced Redis transaction or a versioned value depends on the lease.</item>
+    /// <item>1,024 releases are already pending.</item>
+    /// </list>
     /// </remarks>
     public bool? ReleaseInBackground { get; init; }
 

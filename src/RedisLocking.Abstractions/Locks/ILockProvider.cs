@@ -6,6 +6,18 @@ namespace RedisLocking;
 /// Creates locks by name. Inject this service wherever you need a lock. A name can be used for only one lock type at a time: while it's
 /// held as one type, acquiring it as another type throws <see cref="LockUnavailableException"/>.
 /// </summary>
+/// <remarks>
+/// <para>
+/// A provider that wraps another provider must return its locks and leases unwrapped, and forward every method. The default implementations for
+/// elections, jobs, handles and sessions throw <c>NotSupportedException</c>. Forward both overloads of <c>OpenSessionAsync</c>, or a session
+/// without a TTL argument uses 30 seconds instead of the provider's TTL.
+/// </para>
+/// <para>
+/// A wrapper must also implement <c>IServiceProvider</c> and forward <c>GetService</c>, from which the library gets <c>ILockAdministration</c>,
+/// <c>IAnswerStore</c>, health check warnings and the TTL limit. If the wrapper changes names, those two services use the inner provider's names
+/// unless you wrap them too.
+/// </para>
+/// </remarks>
 public interface ILockProvider
 {
     /// <summary>The maximum number of permits of a semaphore: 1,000,000.</summary>
@@ -30,6 +42,10 @@ public interface ILockProvider
     /// writer blocks later readers. The leases implement <see cref="IReadWriteLease"/>.
     /// </summary>
     /// <inheritdoc cref="Mutex"/>
+    /// <remarks>
+    /// If more than 64 readers of one process are waiting, the rest can overtake a writer of another process. To prevent that, set
+    /// <c>LocalPassBudget</c> to 0.
+    /// </remarks>
     IDistributedLock ReadLock(LockName name, LeaseOptions? options = null);
 
     /// <summary>
@@ -48,6 +64,16 @@ public interface ILockProvider
     /// number of the newest provider applies to later acquisitions. Existing holders keep their permits.
     /// </param>
     /// <param name="options">The lease options, such as the TTL. If null, the provider options are used.</param>
+    /// <remarks>
+    /// <para>
+    /// If the calls of one provider specify different numbers of permits, its latest call applies.
+    /// </para>
+    /// <para>
+    /// For semaphores and read locks, a fencing token is greater than the tokens of all leases acquired before it was requested, and a reader's token is
+    /// greater than every previous writer's token. A caller that acquires a permit or read lock while you wait can have a greater token than
+    /// yours, unless <c>LocalPassBudget</c> is 0.
+    /// </para>
+    /// </remarks>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="permits"/> is below 1 or above 1,000,000.</exception>
     /// <exception cref="ArgumentException">The name is empty or over 1,024 bytes, or an option is out of its range.</exception>
     /// <exception cref="ObjectDisposedException">The provider has been disposed.</exception>

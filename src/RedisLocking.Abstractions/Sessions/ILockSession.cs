@@ -15,6 +15,31 @@ namespace RedisLocking;
 /// A lease in a session works like any other lease and has its own fencing token. It has no separate TTL or maximum hold time, and
 /// detaching it throws <see cref="NotSupportedException"/>.
 /// </para>
+/// <para>
+/// A session's lease supports <c>GuardAsync</c>, and administration reports the session's remaining TTL for it. <c>ReplicaAcks</c> applies to
+/// opening the session and to each lease.
+/// </para>
+/// <para>
+/// To detect a promoted replica that lacks a lock, the library checks each new lease four times. If Redis doesn't reply to these checks for one
+/// TTL, the whole session is lost.
+/// </para>
+/// <para>In a Cluster or on a sharded endpoint, the following rules apply:</para>
+/// <list type="bullet">
+/// <item>If the node of one lock is unreachable for the TTL, the whole session is lost.</item>
+/// <item>If the key of one lock is deleted, that lease is lost within a third of the TTL.</item>
+/// <item>
+/// If the session's key is deleted, the locks remain held until you close the session or the TTL elapses. A session's leaderships behave this
+/// way on any Redis server.
+/// </item>
+/// <item>
+/// If versioned values expire with the session, the session has an additional key in each of their slots, and is lost if one is deleted.
+/// </item>
+/// </list>
+/// <para>
+/// If a single Redis server becomes sharded, its open sessions are lost. Close each session and open a new one. Until you do, other callers get
+/// <c>LockUnavailableException</c> for its locks. If the session's process has crashed, they get the exception for about an hour, unless you
+/// force-release the locks.
+/// </para>
 /// </remarks>
 public interface ILockSession : IAsyncDisposable
 {
@@ -72,6 +97,10 @@ public interface ILockSession : IAsyncDisposable
     /// <see langword="true"/> if the session was still valid; <see langword="false"/> if it was lost. Another holder's lock is never
     /// affected.
     /// </returns>
+    /// <remarks>
+    /// If this method releases a lease that's still in use, that lease's <c>ReleaseAsync</c> returns <c>false</c>, because another caller might
+    /// have acquired the lock while the holder was working.
+    /// </remarks>
     /// <exception cref="LockUnavailableException">
     /// The store did not respond, so the outcome is unknown. The locks are released when the store is available again, or at the latest
     /// when the session expires.

@@ -28,6 +28,28 @@ public static class CronJobServiceCollectionExtensions
     /// <param name="name">The name of the job and of its mutex, which must be the same on all instances.</param>
     /// <param name="cron">Five fields such as <c>0 2 * * *</c>, six fields with the seconds first, or a name such as <c>@daily</c>.</param>
     /// <param name="configure">A callback that configures the time zone, the handling of missed runs, and retries.</param>
+    /// <remarks>
+    /// <para>A changed expression or time zone takes effect at its next occurrence. The following rules apply during the deployment:</para>
+    /// <list type="bullet">
+    /// <item>
+    /// While old and new instances are both running, the job follows both schedules and logs a warning. When a run starts, older pending
+    /// occurrences of the other schedule are skipped.
+    /// </item>
+    /// <item>If the deployment interrupts a run, the new instances restart it within a minute.</item>
+    /// <item>
+    /// If no instance runs an occurrence during the deployment, the new instances catch up on it only if both schedules include it. They skip
+    /// even that occurrence if a later one, which only the new schedule includes, is already due. A skipped occurrence is logged as a warning.
+    /// </item>
+    /// <item>
+    /// A rollback is also a schedule change, and takes up to a minute to be recorded in Redis. If you deploy the new schedule again within that
+    /// minute, the job doesn't detect the rollback. It catches up on missed occurrences as it does after an outage, and logs a warning.
+    /// </item>
+    /// </list>
+    /// <para>
+    /// If the Redis clock was far ahead during a run, the job's record contains a future occurrence. The job then logs an error, and doesn't run
+    /// until that time unless you delete the record.
+    /// </para>
+    /// </remarks>
     /// <exception cref="ArgumentException">The expression, the time zone or an option is invalid, or a job with this name already exists.</exception>
     public static IServiceCollection AddCronJob<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TJob>(
         this IServiceCollection services, LockName name, string cron, Action<CronJobOptions>? configure = null)

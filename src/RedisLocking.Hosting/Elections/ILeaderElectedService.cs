@@ -4,6 +4,9 @@ namespace RedisLocking;
 /// Defines a service that runs only on the leader. Register it with <c>services.AddLeaderElectedService&lt;T&gt;("billing")</c>. The same
 /// object is used each time that the process becomes the leader.
 /// </summary>
+/// <remarks>
+/// A warning is logged if the service is still running 5 seconds after it was canceled.
+/// </remarks>
 public interface ILeaderElectedService
 {
     /// <summary>Runs while this application instance is the leader.</summary>

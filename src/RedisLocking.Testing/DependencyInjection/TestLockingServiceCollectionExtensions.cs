@@ -22,6 +22,10 @@ public static class TestLockingServiceCollectionExtensions
     /// The provider to register, which the test must dispose. If null, a provider is created with the registered
     /// <see cref="TimeProvider"/>, if any. You can resolve it as <see cref="TestLocks"/>.
     /// </param>
+    /// <remarks>
+    /// Tests with fake clocks can share a fenced database. In an application with a fence, the instances that <c>AddTestLocking</c> creates
+    /// share one token sequence if their clocks started at the same time.
+    /// </remarks>
     public static IServiceCollection AddTestLocking(this IServiceCollection services, TestLocks? locks = null)
     {
         ArgumentNullException.ThrowIfNull(services);

@@ -17,6 +17,10 @@ public sealed class RedisLockOptions : IRedisOptions
     /// <c>ConnectionStrings:Redis</c> from its configuration. If a connection is passed in, only <see cref="ReplicaAcks"/>
     /// uses this string.
     /// </value>
+    /// <remarks>
+    /// If no Sentinel responds or knows the service, calls throw <c>LockUnavailableException</c> with the Sentinels' addresses. Commands that
+    /// Redis rejects during a failover are retried until <c>OperationDeadline</c>.
+    /// </remarks>
     public string? ConnectionString { get; set; }
 
     /// <summary>
@@ -134,6 +138,14 @@ public sealed class RedisLockOptions : IRedisOptions
     /// From 0 to 8. The default is 0, which doesn't wait for replicas. Requires <see cref="ConnectionString"/>, even if a connection is
     /// passed in, and permission to use <c>WAIT</c>. It can't be combined with <see cref="Quorum"/>.
     /// </value>
+    /// <remarks>
+    /// <para>This option doesn't replace fencing tokens, for these reasons:</para>
+    /// <list type="bullet">
+    /// <item>Renewals, downgrades, and releases don't wait for replicas, so a promoted replica might have a different expiration time.</item>
+    /// <item>A replica might restart without its data before it's promoted.</item>
+    /// <item>If there are more replicas than <c>ReplicaAcks</c>, Sentinel might promote one that lacks the lock.</item>
+    /// </list>
+    /// </remarks>
     public int ReplicaAcks { get; set; }
 
     /// <summary>
@@ -153,6 +165,21 @@ public sealed class RedisLockOptions : IRedisOptions
     /// From 1 s to 24 hours, or from 100 ms with <see cref="Quorum"/>. The default is null, which means 1 minute with
     /// <see cref="Quorum"/>, and otherwise no delay.
     /// </value>
+    /// <remarks>
+    /// <para>The delay also applies to a previous primary that is promoted again.</para>
+    /// <para>
+    /// In a Cluster, only the slots of the affected node are delayed, and a slot is also delayed after it moves. Tracking all slots uses about 5
+    /// MB.
+    /// </para>
+    /// <para>
+    /// If scripts aren't allowed to call <c>INFO</c>, each scripted acquisition and release takes two more round trips. A StackExchange.Redis 3
+    /// client that you provide then needs <c>AllowAdmin</c>.
+    /// </para>
+    /// <para>
+    /// In a Cluster with <c>ReplicaAcks</c>, the locks of a failed node are unavailable until the delay has elapsed and the new primary has a
+    /// replica.
+    /// </para>
+    /// </remarks>
     public TimeSpan? RestartHoldOff { get; set; }
 
     /// <summary>Gets or sets the timeout for replica acknowledgments. Tests set it so that they don't depend on the speed of the machine.</summary>

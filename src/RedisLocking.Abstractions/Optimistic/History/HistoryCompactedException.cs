@@ -6,6 +6,10 @@ namespace RedisLocking.Optimistic;
 /// The exception that is thrown when the history no longer contains the requested revision, or when the store has lost changes that the
 /// reader has already seen.
 /// </summary>
+/// <remarks>
+/// If <c>MaxVersions</c> or <c>MaxAgeOfDeleted</c> has removed states of an entry, only ranges that contain that entry are affected. However, if
+/// more than 1,000 entries were trimmed after the revision that you read, all ranges are affected.
+/// </remarks>
 public sealed class HistoryCompactedException : Exception
 {
     /// <summary>Initializes a new instance of the <see cref="HistoryCompactedException"/> class.</summary>

@@ -7,8 +7,14 @@ namespace RedisLocking.Optimistic;
 /// Provides extension methods that read the history of a store. To enable the history, call <see cref="IStoreHistory.EnableAsync"/>.
 /// </summary>
 /// <remarks>
+/// <para>
 /// Revisions are based on the server's clock, so a time can be used as a revision by converting it to Unix time in microseconds. A time in
 /// the future refers to the current state.
+/// </para>
+/// <para>
+/// If you read by time, an entry that expired after a duration is absent from its expiration time onward. If you read by revision, or the entry
+/// expired with a lease, the history shows it until the moment when a call to the store detected the expiration.
+/// </para>
 /// </remarks>
 public static class HistoryExtensions
 {
@@ -115,6 +121,10 @@ public static class HistoryExtensions
     /// pass its position instead, because a transaction can make multiple changes with the same revision.
     /// </param>
     /// <param name="cancellationToken">A cancellation token that stops the watch.</param>
+    /// <remarks>
+    /// A slow consumer doesn't delay other watches. Up to 4 MB of changes are buffered for it, and the rest are read from Redis on demand. A
+    /// lost pub/sub message, or a client with a <c>channelPrefix</c>, delays a change by up to a second.
+    /// </remarks>
     /// <exception cref="HistoryCompactedException">
     /// Some of the unread changes are no longer retained, or the store has lost a change that the watch has returned. List the entries
     /// again.

@@ -4,6 +4,12 @@ namespace RedisLocking.Optimistic;
 /// Specifies when an entry expires. The store then deletes the entry, which watches and the history report as a deletion. A later put
 /// replaces the lifetime. An entry without a lifetime exists until it's deleted.
 /// </summary>
+/// <remarks>
+/// <para>
+/// If a read lease is upgraded, the entry expires with the write lease.
+/// </para>
+/// <para>An expired entry uses memory until a process next calls the store.</para>
+/// </remarks>
 public sealed class Lifetime
 {
     private static readonly TimeSpan MinTtl = TimeSpan.FromMilliseconds(1);

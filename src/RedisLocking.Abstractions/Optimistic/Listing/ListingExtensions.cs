@@ -15,6 +15,9 @@ public static class ListingExtensions
     /// <param name="after">The <see cref="EntryPage{T}.Next"/> value of the previous page. If null, the page starts with the first entry.</param>
     /// <param name="limit">The maximum number of entries: 1 to 1,000. A page is also limited to about 1 MB of values.</param>
     /// <param name="cancellationToken">A cancellation token that cancels the wait.</param>
+    /// <remarks>
+    /// In Redis, a page contains at most 250 entries, so that other clients aren't delayed.
+    /// </remarks>
     /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     /// <exception cref="ArgumentException">The key is not in the range, or the range is in multiple hash slots of a Redis Cluster.</exception>
     public static async ValueTask<EntryPage<T>> ListAsync<T>(

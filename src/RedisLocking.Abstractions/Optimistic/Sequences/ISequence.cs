@@ -43,6 +43,9 @@ public interface ISequence
     /// <param name="amount">The amount to add. A negative value moves the sequence backward.</param>
     /// <param name="cancellationToken">A cancellation token that is checked before the request is sent.</param>
     /// <returns>The new next number.</returns>
+    /// <remarks>
+    /// Moving the sequence backward can cause a number to be issued twice.
+    /// </remarks>
     /// <exception cref="ArgumentOutOfRangeException">
     /// The result would be below the minimum, or more than one above the maximum. Nothing was changed.
     /// </exception>

@@ -15,6 +15,9 @@ public static class SequenceExtensions
     /// </summary>
     /// <param name="sequence">The underlying sequence. Reuse the returned object, because each one has a separate block.</param>
     /// <param name="size">The block size, from 2 to 1,000,000. This is the maximum count of numbers that are skipped.</param>
+    /// <remarks>
+    /// After <c>SetAsync</c>, other processes still issue their remaining blocks.
+    /// </remarks>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="size"/> is out of range, or larger than the range of a cycling sequence.</exception>
     public static ISequence InBlocksOf(this ISequence sequence, int size)
     {

@@ -4,6 +4,9 @@ namespace RedisLocking.Optimistic;
 /// Specifies which changes by other transactions the body of an <see cref="StmExtensions"/> transaction can see. The levels are ordered
 /// from strictest to weakest, and have the same names as in etcd.
 /// </summary>
+/// <remarks>
+/// At every level, a write without a read recreates an entry that was deleted concurrently.
+/// </remarks>
 public enum StmIsolation
 {
     /// <summary>

@@ -7,6 +7,11 @@ namespace RedisLocking.Optimistic;
 /// <summary>
 /// Represents one attempt of a transaction. The body reads and writes through this object, which can't be used after the body returns.
 /// </summary>
+/// <remarks>
+/// A body can read 1,000 distinct keys and write 1,000, including groups and sequences. The call that exceeds a limit throws
+/// <c>ArgumentException</c>. The commit can also check at most 1,000 items: the keys that were read, the leases passed to <c>RequireHeld</c>,
+/// and, with <c>SerializableSnapshot</c>, keys that were only written. With <c>ReadCommitted</c>, the read limit applies to each call.
+/// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "A SemaphoreSlim without a wait handle holds no resources.")]
 public sealed class StmTransaction
 {
@@ -56,8 +61,11 @@ public sealed class StmTransaction
 
     /// <summary>Gets the values of multiple entries in one call, as <see cref="GetAsync{T}"/> does for a single entry.</summary>
     /// <remarks>
+    /// <para>
     /// To get the version of one of these entries, call <see cref="GetEntryAsync{T}"/> afterward. That call doesn't send a request,
     /// except at <see cref="StmIsolation.ReadCommitted"/>.
+    /// </para>
+    /// <para>In a busy store, this method is much less expensive than individual reads for looking up many keys that don't exist.</para>
     /// </remarks>
     /// <param name="keys">The keys of the entries. A key can occur more than once.</param>
     /// <returns>The values in the order of the keys, with the type's default for each entry that doesn't exist.</returns>

@@ -9,6 +9,10 @@ namespace RedisLocking.Optimistic;
 /// for a value of a different type, the transaction throws <see cref="InvalidOperationException"/> and changes nothing. For a missing
 /// value, both conditions are false.
 /// </summary>
+/// <remarks>
+/// A numeric operand must be finite and within ±(2^53 − 1). A <c>float</c> is compared by its serialized digits, so <c>0.1f</c> equals a stored
+/// <c>0.1</c>. In Redis, an object that contains a number of 16 or more digits is compared byte by byte, so store long IDs as strings.
+/// </remarks>
 public readonly struct ValueComparison
 {
     private readonly string _key;

@@ -16,6 +16,11 @@ namespace RedisLocking.Optimistic;
 /// base class. If the store can't get or set the property, the first use of the type throws <see cref="InvalidOperationException"/>.
 /// With Native AOT, the store can find only the properties in a source-generated JSON contract.
 /// </para>
+/// <para>
+/// The property must be an instance property with a getter and a <c>set</c> or <c>init</c> accessor, and can have <c>[JsonIgnore]</c>. A
+/// constructor parameter can replace the accessor if the property is serialized and you pass the value as its own type. If you pass the value as
+/// an interface or a base class, only that type's properties are serialized, unless you use <c>[JsonDerivedType]</c>.
+/// </para>
 /// </remarks>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class VersionAttribute : Attribute;
