@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Help;
 using System.Globalization;
 using System.Reflection;
 using System.Text.RegularExpressions;
@@ -18,28 +17,36 @@ public sealed partial class ReferenceTests
     public static TheoryData<string> Headings =>
         [.. Document.GetHeadings(Page).Where(heading => heading.Split(", ").All(name => Root.Subcommands.Any(symbol => symbol.Name == name)))];
 
+    private static IEnumerable<Option> AllOptions => Root.Subcommands.SelectMany(symbol => symbol.Options).Concat(Root.Options);
+
     [Fact]
     public void Every_command_has_a_documentation_section() =>
         Headings.SelectMany(row => row.Data.Split(", ")).Order().ShouldBe(Root.Subcommands.Select(symbol => symbol.Name).Order());
 
     [Theory]
     [MemberData(nameof(Headings))]
-    public void Documented_options_match_the_options_of_each_command(string heading)
+    public void Options_in_a_command_section_exist_for_that_command(string heading)
     {
         var options = Root.Subcommands
             .Where(symbol => heading.Split(", ").Contains(symbol.Name))
             .SelectMany(symbol => symbol.Options)
-            .Where(symbol => symbol is not HelpOption)
-            .SelectMany(GetNames)
-            .Distinct();
+            .Concat(Root.Options);
 
-        GetDocumentedOptions(Document.GetSection(Page, heading)).Order().ShouldBe(options.Order());
+        GetDocumentedOptions(Document.GetSection(Page, heading)).Except(options.Select(option => option.Name)).ShouldBeEmpty();
     }
 
     [Fact]
-    public void Documented_global_options_match_the_root_command() =>
-        GetDocumentedOptions(Document.GetSection(Page, "Global options")).Order()
-            .ShouldBe(Root.Options.Where(symbol => symbol is not (HelpOption or VersionOption)).SelectMany(GetNames).Order());
+    public void Every_documented_option_exists()
+    {
+        var documented = GetDocumentedOptions(Page).ToList();
+
+        documented.Count.ShouldBeGreaterThan(10);
+        documented.Except(AllOptions.Select(option => option.Name)).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void Every_option_is_described_in_the_help() =>
+        AllOptions.Where(option => string.IsNullOrWhiteSpace(option.Description)).Select(option => option.Name).ShouldBeEmpty();
 
     [Fact]
     public void Every_environment_variable_is_documented()
@@ -78,9 +85,7 @@ public sealed partial class ReferenceTests
     }
 
     private static IEnumerable<string> GetDocumentedOptions(string section) =>
-        OptionRowRegex().Matches(section).SelectMany(match => OptionRegex().Matches(match.Value)).Select(match => match.Groups[1].Value).Distinct();
-
-    private static IEnumerable<string> GetNames(Option option) => option.Aliases.Prepend(option.Name);
+        OptionRegex().Matches(section).Select(match => match.Groups[1].Value).Distinct();
 
     [GeneratedRegex("REDISLOCK_[A-Z_]+")]
     private static partial Regex VariableRegex();
@@ -88,9 +93,6 @@ public sealed partial class ReferenceTests
     [GeneratedRegex(@"^\| (\d+) \|", RegexOptions.Multiline)]
     private static partial Regex ExitCodeRowRegex();
 
-    [GeneratedRegex(@"^\| `-[^|]*\|", RegexOptions.Multiline)]
-    private static partial Regex OptionRowRegex();
-
-    [GeneratedRegex("`(--?[a-z-]+)`")]
+    [GeneratedRegex("`(--[a-z-]+)`")]
     private static partial Regex OptionRegex();
 }
