@@ -4,6 +4,7 @@ namespace RedisLocking;
 /// Provides methods that administration pages and tools use to inspect and force-release locks. This service is registered separately from
 /// <see cref="ILockProvider"/>, so code that only acquires locks doesn't get these capabilities.
 /// </summary>
+/// <remarks>A quorum doesn't support administration, so resolving this service throws <see cref="InvalidOperationException"/>.</remarks>
 public interface ILockAdministration
 {
     /// <summary>The maximum number of locks on a page: 1,000.</summary>
@@ -47,6 +48,17 @@ public interface ILockAdministration
     /// <exception cref="LockUnavailableException">
     /// The store did not respond. <see cref="LockException.Name"/> is the prefix, or <c>*</c> if the prefix is empty.
     /// </exception>
+    /// <remarks>
+    /// <para>
+    /// A lock can appear twice, because a Redis server is scanned again after a restart, failover, or hash slot migration. If a slot is unavailable for
+    /// longer than <c>OperationDeadline</c>, the call throws <see cref="LockUnavailableException"/> and the cursor remains valid.
+    /// </para>
+    /// <para>
+    /// A listing can miss locks in three cases. If <c>INFO</c> doesn't report a run ID, a restart or failover is detected only if the connection breaks
+    /// and the same provider reads all pages. On a single server, a restart or failover between two pages isn't detected if the cursor was sent out of
+    /// the process, as the lock service does. Behind a sharded endpoint, the listing is complete only if <c>SCAN</c> covers all shards.
+    /// </para>
+    /// </remarks>
     ValueTask<LockPage> ListAsync(string prefix = "", string? cursor = null, int size = 100, CancellationToken cancellationToken = default);
 
     /// <summary>

@@ -20,6 +20,7 @@ public static class LockingHealthChecksBuilderExtensions
     /// <param name="tags">The tags that can be used to filter health checks.</param>
     /// <param name="timeout">The timeout of the check. By default, there is none, because the provider has its own timeouts.</param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="degradedAbove"/> is zero or negative.</exception>
+    /// <remarks>The description warns if Redis can evict locks, based on <c>INFO memory</c>, which is read at most every 30 seconds.</remarks>
     public static IHealthChecksBuilder AddLocking(
         this IHealthChecksBuilder builder,
         string name = "locking",

@@ -18,8 +18,17 @@ public sealed class RedisLockOptions : IRedisOptions
     /// uses this string.
     /// </value>
     /// <remarks>
+    /// <para>
     /// If no Sentinel responds or knows the service, calls throw <c>LockUnavailableException</c> with the Sentinels' addresses. Commands that
     /// Redis rejects during a failover are retried until <c>OperationDeadline</c>.
+    /// </para>
+    /// <para>
+    /// With Sentinel, the library subscribes to Sentinel events, and uses the reported server after that server confirms that it's the primary.
+    /// </para>
+    /// <para>
+    /// If an application-managed client has a <c>ChannelPrefix</c>, the library opens a second connection for pub/sub from that client's configuration
+    /// string, without its certificate callback. If that connection fails, waiters fall back to polling.
+    /// </para>
     /// </remarks>
     public string? ConnectionString { get; set; }
 
@@ -29,6 +38,10 @@ public sealed class RedisLockOptions : IRedisOptions
     /// connection string.
     /// </summary>
     /// <value>The path of a file that exists at startup. The default is null. It has no effect on a connection that is passed in.</value>
+    /// <remarks>
+    /// The line ending and byte order mark are ignored, and the user name in the connection string still applies. If the file is missing or empty at
+    /// startup, the application fails to start. Later, only the current connection attempt fails.
+    /// </remarks>
     public string? PasswordFile { get; set; }
 
     /// <summary>
@@ -42,6 +55,10 @@ public sealed class RedisLockOptions : IRedisOptions
     /// The default is null. The callback must not change the servers or the database. It has no effect on a connection that is
     /// passed in.
     /// </value>
+    /// <remarks>
+    /// After the callback, the library sets <c>AbortOnConnectFail</c>, <c>AllowAdmin</c>, <c>BacklogPolicy</c>, <c>ChannelPrefix</c>,
+    /// <c>ReconnectRetryPolicy</c>, and a long <c>AsyncTimeout</c>.
+    /// </remarks>
     public Func<ConfigurationOptions, CancellationToken, Task>? ConfigureClient { get; set; }
 
     /// <summary>
