@@ -64,7 +64,8 @@ public sealed class SimulationTests
 
     private static async Task<string> GetOutputAsync(params string[] arguments)
     {
-        using var seeds = Process.Start(new ProcessStartInfo("dotnet", [typeof(SeedRunner).Assembly.Location, .. arguments]) { RedirectStandardOutput = true })!;
+        var startInfo = new ProcessStartInfo("dotnet", [typeof(SeedRunner).Assembly.Location, .. arguments]) { RedirectStandardOutput = true };
+        using var seeds = Process.Start(startInfo)!;
         return await seeds.StandardOutput.ReadToEndAsync();
     }
 }

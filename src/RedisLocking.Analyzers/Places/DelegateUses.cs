@@ -9,7 +9,8 @@ internal sealed class DelegateUses(AnalyzedProject project)
 {
     /// <summary>Determines whether the project might use reflection to create endpoints from methods, or to copy their attributes to endpoints.</summary>
     public static bool MapsByReflection(SourceNames names) =>
-        names.ContainsAny("CreateDelegate", "RequestDelegateFactory") || (names.ContainsAny("GetCustomAttributes") && names.ContainsAny("WithMetadata", "Metadata"));
+        names.ContainsAny("CreateDelegate", "RequestDelegateFactory")
+        || (names.ContainsAny("GetCustomAttributes") && names.ContainsAny("WithMetadata", "Metadata"));
 
     public static bool IsMap(string? method) =>
         method is "Map" or "MapGet" or "MapPost" or "MapPut" or "MapDelete" or "MapPatch" or "MapMethods" or "MapFallback";

@@ -29,7 +29,8 @@ internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpo
         if (CanBeAction(method) && typeAndDerivedTypes.Exists(type => Frameworks.IsController(type) || Frameworks.IsGrpcService(type)))
             return Place.Endpoint;
 
-        var mightBeEndpoint = (CanBeAction(method) && typeAndDerivedTypes.Exists(Frameworks.IsNamedController)) || typeAndDerivedTypes.Exists(Frameworks.IsServiceContract);
+        var mightBeAction = CanBeAction(method) && typeAndDerivedTypes.Exists(Frameworks.IsNamedController);
+        var mightBeEndpoint = mightBeAction || typeAndDerivedTypes.Exists(Frameworks.IsServiceContract);
         if (mightBeEndpoint)
             return null;
 

@@ -34,7 +34,8 @@ internal sealed class CustomReaders(AnalyzedProject project, LockingTypes types)
 
     private bool MightLock(Place place)
     {
-        var hasCustomBehavior = place == Place.Request && (InspectsType("ILockedRequest") || project.Names.ContainsAny("LockingBehavior", "LockingStreamBehavior"));
+        var hasCustomBehavior = place == Place.Request
+            && (InspectsType("ILockedRequest") || project.Names.ContainsAny("LockingBehavior", "LockingStreamBehavior"));
         return hasCustomBehavior || (place.Kinds.HasFlag(AttributePlaces.Messages) && UsesMessageLocks());
     }
 

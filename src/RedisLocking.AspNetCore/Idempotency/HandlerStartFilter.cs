@@ -41,14 +41,15 @@ internal sealed class HandlerStartFilter : IAsyncActionFilter, IAsyncPageFilter,
     /// false, because the handler must not run twice. A rejection because of the path or the body can be stored, because a duplicate request would be
     /// rejected too.
     /// </summary>
-    public static bool WasRejectedBeforeHandler(HttpContext context, Endpoint endpoint, StoredResponse response) => !IsStartReportedByFramework(endpoint) && response switch
-    {
-        { Status: StatusCodes.Status400BadRequest } =>
-            HasInvalidAntiforgeryToken(context) || (response.Body is { IsEmpty: true } && IsRequiredHeaderMissing(context.Request, endpoint)),
-        { Status: StatusCodes.Status415UnsupportedMediaType, Body.IsEmpty: true } =>
-            context.Request.ContentType is null && endpoint.Metadata.GetMetadata<IAcceptsMetadata>() is not null,
-        _ => false,
-    };
+    public static bool WasRejectedBeforeHandler(HttpContext context, Endpoint endpoint, StoredResponse response) =>
+        !IsStartReportedByFramework(endpoint) && response switch
+        {
+            { Status: StatusCodes.Status400BadRequest } =>
+                HasInvalidAntiforgeryToken(context) || (response.Body is { IsEmpty: true } && IsRequiredHeaderMissing(context.Request, endpoint)),
+            { Status: StatusCodes.Status415UnsupportedMediaType, Body.IsEmpty: true } =>
+                context.Request.ContentType is null && endpoint.Metadata.GetMetadata<IAcceptsMetadata>() is not null,
+            _ => false,
+        };
 
     // This method isn't async, because an async method discards the AsyncLocal values that the action sets for its result.
     public Task OnActionExecutionAsync(ActionExecutingContext context, ActionExecutionDelegate next)
@@ -85,7 +86,8 @@ internal sealed class HandlerStartFilter : IAsyncActionFilter, IAsyncPageFilter,
         PartialResponseGuard.OnHandlerCompleted(context, executed.Exception);
     }
 
-    private static bool IsStartReportedByFramework(Endpoint endpoint) => endpoint.Metadata.GetMetadata<ArgumentCheckMetadata>() is not null || endpoint.HasFilter(Filter);
+    private static bool IsStartReportedByFramework(Endpoint endpoint) =>
+        endpoint.Metadata.GetMetadata<ArgumentCheckMetadata>() is not null || endpoint.HasFilter(Filter);
 
     private static bool HasInvalidAntiforgeryToken(HttpContext context) => context.Features.Get<IAntiforgeryValidationFeature>() is { IsValid: false };
 

@@ -105,7 +105,8 @@ internal sealed class EndpointPipeline(IServiceProvider services, bool addsMiddl
 
     private RequestDelegate WrapInIdempotency(Endpoint endpoint, CallerResolver callerResolver, RequestDelegate run)
     {
-        var failIfCallerChanged = CreateFailingDelegate(endpoint, $"[Idempotent], but the caller was not known yet when its middleware ran. {UseIdempotencyRemedy}");
+        var failIfCallerChanged = CreateFailingDelegate(
+            endpoint, $"[Idempotent], but the caller was not known yet when its middleware ran. {UseIdempotencyRemedy}");
         var runIfSkipped = CreateFailingDelegate(endpoint, $"[Idempotent], but its middleware did not run. {UseIdempotencyRemedy}");
         if (addsMiddleware)
         {

@@ -167,7 +167,8 @@ internal sealed class LockNameReader
                 body = body with { Json = json };
             }
         }
-        catch (InvalidRequestException failure) when (_isBodyChecked && (Rules.AcceptsAnyValue || failure.StatusCode is StatusCodes.Status415UnsupportedMediaType))
+        catch (InvalidRequestException failure)
+            when (_isBodyChecked && (Rules.AcceptsAnyValue || failure.StatusCode is StatusCodes.Status415UnsupportedMediaType))
         {
             return Read(context, body, bodyFailure: failure);
         }

@@ -23,7 +23,8 @@ internal class InMemoryDetachedLease(DetachedGrant grant, LockTable table) : IDe
     /// <summary>Returns the lease's entry in the table, or null if the lease no longer exists.</summary>
     public DetachedHolder? FindHolder() => table.FindDetachedHolder(LeaseId);
 
-    public ValueTask<TimeSpan?> CheckAsync(CancellationToken cancellationToken = default) => ExecuteAsync(() => table.GetRemainingTtl(LeaseId), cancellationToken);
+    public ValueTask<TimeSpan?> CheckAsync(CancellationToken cancellationToken = default) =>
+        ExecuteAsync(() => table.GetRemainingTtl(LeaseId), cancellationToken);
 
     public ValueTask<bool> RenewAsync(CancellationToken cancellationToken = default) => ExecuteAsync(() => table.Renew(LeaseId), cancellationToken);
 

@@ -260,7 +260,10 @@ internal sealed partial class LockTable : ILeaseTable
             return;
 
         var conflict = LockAttempt.Conflict(holder.ExpiresIn);
-        if (onConflict == OnConflict.Throw && _recentDeadlocks.FindDeadlockException(waiter.Name, waiter.Request.Permits, wait, conflict.RetryAfter, Now) is { } deadlock)
+        var deadlock = onConflict == OnConflict.Throw
+            ? _recentDeadlocks.FindDeadlockException(waiter.Name, waiter.Request.Permits, wait, conflict.RetryAfter, Now)
+            : null;
+        if (deadlock is not null)
             waiter.Fail(deadlock);
         else
             waiter.Complete(conflict);

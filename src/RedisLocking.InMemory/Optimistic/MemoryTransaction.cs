@@ -83,7 +83,8 @@ internal sealed class MemoryTransaction(
         OperationKind.Get => new OperationReply(Entry: Find(operation.Key)),
         OperationKind.Put => new OperationReply(Entry: Put(operation)),
         OperationKind.Delete => new OperationReply(DeletedVersion: Delete(operation.Key)),
-        OperationKind.GetGroup when FindGroup(operation.Key) is { } group => new OperationReply(GroupVersion: group.Version) { ChangedMember = group.LastChangedMember },
+        OperationKind.GetGroup when FindGroup(operation.Key) is { } group =>
+            new OperationReply(GroupVersion: group.Version) { ChangedMember = group.LastChangedMember },
         OperationKind.GetGroup => new OperationReply(),
         OperationKind.Next => Allocate(operation),
         _ => new OperationReply(Transaction: Execute(operation.Transaction!)),

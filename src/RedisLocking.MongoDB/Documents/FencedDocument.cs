@@ -40,7 +40,8 @@ internal sealed class FencedDocument<TDocument>
     public async Task<TDocument?> FindAsync(CancellationToken cancellationToken)
     {
         _lease.ThrowIfLost();
-        var found = await _collection.FindOneAndUpdateAsync(_filter, WithMarks(new BsonDocument()), ReturnUpdatedDocument, cancellationToken).ConfigureAwait(false);
+        var marks = WithMarks(new BsonDocument());
+        var found = await _collection.FindOneAndUpdateAsync(_filter, marks, ReturnUpdatedDocument, cancellationToken).ConfigureAwait(false);
         if (found is null)
             await ThrowIfRejectedAsync(collation: null, cancellationToken).ConfigureAwait(false);
         return found;

@@ -8,7 +8,8 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Optimistic.Transactions;
 
 /// <summary>Represents a call of <c>transact.lua</c>.</summary>
-internal sealed class TransactionCall(TransactionRequest request, EncodedTransaction encoded) : StoreCall(request.Writes ? WriteKind : ReadKind, request.FirstKey)
+internal sealed class TransactionCall(TransactionRequest request, EncodedTransaction encoded)
+    : StoreCall(request.Writes ? WriteKind : ReadKind, request.FirstKey)
 {
     private const string NotComparablePrefix = "COMPARE ";
     private const string LeaseInvalidPrefix = "ENDED ";

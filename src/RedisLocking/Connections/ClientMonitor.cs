@@ -51,7 +51,11 @@ internal sealed class ClientMonitor : IAsyncDisposable
     private string? _loggedFailure;
 
     public ClientMonitor(
-        ClientFactory factory, Func<IConnectionMultiplexer?> getCurrentClient, Func<IConnectionMultiplexer, bool> trySwitchTo, MonotonicClock clock, ILogger logger)
+        ClientFactory factory,
+        Func<IConnectionMultiplexer?> getCurrentClient,
+        Func<IConnectionMultiplexer, bool> trySwitchTo,
+        MonotonicClock clock,
+        ILogger logger)
     {
         _factory = factory;
         _getCurrentClient = getCurrentClient;

@@ -22,7 +22,9 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
 
     public async ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, RecordToBegin[] records, TimeSpan wait, CancellationToken cancellationToken)
     {
-        var requestLock = mutex is RedisLock redisMutex && CanUseCombinedScript(redisMutex) ? new RequestLock(redisMutex, records, _acquireScript, runner) : null;
+        var requestLock = mutex is RedisLock redisMutex && CanUseCombinedScript(redisMutex)
+            ? new RequestLock(redisMutex, records, _acquireScript, runner)
+            : null;
         var lease = await (requestLock ?? mutex).TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
         return new KeyAttempt(lease, requestLock?.FindRecords(lease, wait));
     }

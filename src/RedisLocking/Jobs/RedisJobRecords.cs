@@ -24,7 +24,8 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
     public ValueTask<JobStatus> RegisterAsync(LockName name, CancellationToken cancellationToken) => ReadAsync(name, [Lifetime], cancellationToken);
 
     public async ValueTask RecordSchedulerAsync(LockName name, JobScheduler scheduler, DateTimeOffset since, CancellationToken cancellationToken) =>
-        await RunAsync(ScheduleScript, name, [JobSchedulers.Format(scheduler), since.ToUnixTimeMilliseconds(), Lifetime], cancellationToken).ConfigureAwait(false);
+        await RunAsync(ScheduleScript, name, [JobSchedulers.Format(scheduler), since.ToUnixTimeMilliseconds(), Lifetime], cancellationToken)
+            .ConfigureAwait(false);
 
     public async ValueTask<JobStart> BeginAsync(
         JobLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler? scheduler, CancellationToken cancellationToken)

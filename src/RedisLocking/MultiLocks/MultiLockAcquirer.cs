@@ -132,7 +132,8 @@ internal sealed class MultiLockAcquirer(
         return MultiLockAttempt.Conflict(rejected.Lock.Name, LockAttempt.Conflict(TimeSpan.FromMilliseconds(tokenOrTtl)).RetryAfter);
     }
 
-    private static RedisValue[] GetArguments(Participant participant) => [participant.LockCoordinator.Id, LeaseClock.ToMilliseconds(participant.Lock.Terms.Ttl)];
+    private static RedisValue[] GetArguments(Participant participant) =>
+        [participant.LockCoordinator.Id, LeaseClock.ToMilliseconds(participant.Lock.Terms.Ttl)];
 
     /// <summary>
     /// Withdraws from the coordinators because the locks aren't acquired together. A coordinator that other callers have joined in the meantime then

@@ -109,7 +109,8 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         var call = Evaluate(database, keys, arguments);
         var firstReply = HedgedCall.RunAsync(
             call,
-            () => spare.ConnectedClient?.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(script.Script, keys, arguments), ScriptRunner.OnPrimary),
+            () => spare.ConnectedClient?.GetDatabase()
+                .ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(script.Script, keys, arguments), ScriptRunner.OnPrimary),
             runner.Clock,
             batch.Deadline);
         return new ReaderAwaitable(firstReply);

@@ -93,6 +93,7 @@ internal sealed partial class ScriptRunner
             return diagnosis;
         if (LastTransientError is { } transientError)
             return transientError;
-        return ThreadPoolProbe.StarvationMessage ?? "there is no connection to Redis yet (check the address, or increase OperationDeadline if connecting is slow)";
+        return ThreadPoolProbe.StarvationMessage
+            ?? "there is no connection to Redis yet (check the address, or increase OperationDeadline if connecting is slow)";
     }
 }

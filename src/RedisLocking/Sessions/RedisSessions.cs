@@ -73,7 +73,13 @@ internal sealed class RedisSessions
 
     /// <summary>Creates the object that acquires multiple locks of a session in one call.</summary>
     public MultiLockAcquirer CreateMultiLockAcquirer(SessionLayout layout, LockTable table) =>
-        new(layout.HasSlots ? _plainMultiLockScript : _sessionMultiLockScript, _runner, table, _services.Host, _sessionStore.OperationDeadline, layout.CheckedKey);
+        new(
+            layout.HasSlots ? _plainMultiLockScript : _sessionMultiLockScript,
+            _runner,
+            table,
+            _services.Host,
+            _sessionStore.OperationDeadline,
+            layout.CheckedKey);
 
     /// <summary>Prevents all sessions from acquiring more locks, because the provider is being disposed.</summary>
     public void Close()

@@ -119,7 +119,8 @@ public sealed class HandleTextTests
     [InlineData(0)]
     [InlineData(-1)]
     [InlineData(long.MaxValue)]
-    public void Handle_with_an_invalid_TTL_is_rejected(long ticks) => AssertRejected(LeaseHandleFormat.Write([Grant with { Ttl = TimeSpan.FromTicks(ticks) }]).Value);
+    public void Handle_with_an_invalid_TTL_is_rejected(long ticks) =>
+        AssertRejected(LeaseHandleFormat.Write([Grant with { Ttl = TimeSpan.FromTicks(ticks) }]).Value);
 
     [Fact]
     public void Handle_with_an_invalid_owner_is_rejected() => AssertRejected(LeaseHandleFormat.Write([Grant with { Owner = new string('a', 129) }]).Value);
@@ -128,7 +129,8 @@ public sealed class HandleTextTests
     public void Handle_without_locks_is_rejected() => AssertRejected(LeaseHandleFormat.Write([]).Value);
 
     [Fact]
-    public void Handle_with_too_many_locks_is_rejected() => AssertRejected(LeaseHandleFormat.Write([.. Enumerable.Repeat(Grant, ILockProvider.MaxLocks + 1)]).Value);
+    public void Handle_with_too_many_locks_is_rejected() =>
+        AssertRejected(LeaseHandleFormat.Write([.. Enumerable.Repeat(Grant, ILockProvider.MaxLocks + 1)]).Value);
 
     [Fact]
     public void LeaseId_changes_when_any_field_of_the_grant_changes()

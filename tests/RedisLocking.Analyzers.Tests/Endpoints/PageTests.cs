@@ -21,7 +21,8 @@ public sealed class PageTests
         Verify.DiagnosticsAsync(CreatePage(attribute, "public void OnGet() { } public void OnPostAsync() { }"));
 
     [Fact]
-    public Task Locked_page_with_only_GET_handlers_is_not_reported() => Verify.DiagnosticsAsync(CreatePage("""[Locked("report")]""", "public void OnGetAsync() { }"));
+    public Task Locked_page_with_only_GET_handlers_is_not_reported() =>
+        Verify.DiagnosticsAsync(CreatePage("""[Locked("report")]""", "public void OnGetAsync() { }"));
 
     private static string CreatePage(string attribute, string members) =>
         $$"""

@@ -34,7 +34,8 @@ public sealed class EndpointCallTests
     [InlineData("""app.MapPost("/old", () => Inner()).WithMetadata(new LockedAttribute("a"));""")]
     [InlineData("""app.MapPost("/old", async (IDistributedLock one) => { await using var held = await one.AcquireAsync(TimeSpan.Zero); Inner(); });""")]
     [InlineData("Inner();")]
-    public Task Call_to_a_locked_handler_is_not_reported_if_the_caller_might_hold_the_lock(string statements) => Verify.DiagnosticsAsync(CreateRoutes(statements));
+    public Task Call_to_a_locked_handler_is_not_reported_if_the_caller_might_hold_the_lock(string statements) =>
+        Verify.DiagnosticsAsync(CreateRoutes(statements));
 
     [Theory]
     [InlineData($$"""public class Orders : ControllerBase { {{Inner}} [Locked("b")] public string Outer() => Inner(); }""")]

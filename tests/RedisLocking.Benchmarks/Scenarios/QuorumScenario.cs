@@ -45,7 +45,10 @@ internal sealed class QuorumScenario : IScenario
     }
 
     private static (string Name, double Value)[] GetWaitPercentiles(IReadOnlyList<ContentionResult> turns) =>
-        [("p50 µs", turns.Median(turn => turn.Waits.GetPercentileMicroseconds(0.5))), ("p99 µs", turns.Median(turn => turn.Waits.GetPercentileMicroseconds(0.99)))];
+    [
+        ("p50 µs", turns.Median(turn => turn.Waits.GetPercentileMicroseconds(0.5))),
+        ("p99 µs", turns.Median(turn => turn.Waits.GetPercentileMicroseconds(0.99))),
+    ];
 
     // Measures the latency of one acquire and release pair at the specified concurrency.
     private async Task<Measurement> CompareAsync(

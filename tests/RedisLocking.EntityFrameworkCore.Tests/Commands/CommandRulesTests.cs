@@ -67,7 +67,9 @@ public sealed class CommandRulesTests
 
     [Fact]
     public void No_token_is_recorded_for_a_setting_or_in_the_database_of_a_fenced_handler() =>
-        AssertRule(facts => facts.IsInFencedDatabase || facts.Effect is SqlEffect.Setting, steps => (steps & ~GuardSteps & ~FenceSteps.ClearKnownRows) == FenceSteps.None);
+        AssertRule(
+            facts => facts.IsInFencedDatabase || facts.Effect is SqlEffect.Setting,
+            steps => (steps & ~GuardSteps & ~FenceSteps.ClearKnownRows) == FenceSteps.None);
 
     [Fact]
     public void Token_is_recorded_before_every_locked_read_and_write()
@@ -112,7 +114,9 @@ public sealed class CommandRulesTests
     [Fact]
     public void Write_that_cannot_be_fenced_logs_a_warning()
     {
-        AssertRule(facts => IsLocked(facts) && facts.Effect is SqlEffect.Unguardable or SqlEffect.MustRunFirst, steps => steps.HasFlag(FenceSteps.WarnOfUnguardedSql));
+        AssertRule(
+            facts => IsLocked(facts) && facts.Effect is SqlEffect.Unguardable or SqlEffect.MustRunFirst,
+            steps => steps.HasFlag(FenceSteps.WarnOfUnguardedSql));
         AssertRule(
             facts => IsLocked(facts) && facts.Effect.Writes(),
             steps => (steps & (FenceSteps.DependOnLocks | FenceSteps.BeginTransaction | FenceSteps.WarnOfUnguardedSql)) != FenceSteps.None);

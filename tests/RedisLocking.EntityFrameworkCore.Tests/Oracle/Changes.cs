@@ -41,7 +41,9 @@ internal static class Changes
         Clear,
         OnItem("item#.Tags = [\"other\"]", (_, item) => item.Tags = ["other"]),
         OnItem("item#.Box.Width++", (_, item) => item.Box.Width++),
-        OnItem("item#.Label = new Label(item#.Label?.Text + \"x\")", (db, item) => item.Label = db.CreateEntity<Label>(label => label.Text = item.Label?.Text + "x")),
+        OnItem(
+            "item#.Label = new Label(item#.Label?.Text + \"x\")",
+            (db, item) => item.Label = db.CreateEntity<Label>(label => label.Text = item.Label?.Text + "x")),
         OnItem("item#.DeletedAt = item#.DeletedAt is null ? now : null", (_, item) => item.DeletedAt = item.DeletedAt is null ? Now : null),
         OnItem("db.Remove(item#)", (db, item) => db.Remove(item)),
         OnItem("db.Entry(item#).State = Detached", (db, item) => db.Entry(item).State = EntityState.Detached),

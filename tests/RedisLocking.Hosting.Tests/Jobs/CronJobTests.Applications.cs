@@ -72,7 +72,8 @@ public sealed partial class CronJobTests
             (await Should.ThrowAsync<InvalidOperationException>(() => StartAsAsync("Shop", EachMinute, configureScheduler: configureScheduler))).Message;
     }
 
-    private Task<CronServer> StartAsAsync(string application, string cron, string environment = "Production", Action<JobSchedulerOptions>? configureScheduler = null) =>
+    private Task<CronServer> StartAsAsync(
+        string application, string cron, string environment = "Production", Action<JobSchedulerOptions>? configureScheduler = null) =>
         CronServer.StartAsync(_locks, _time, cron, Succeed, build: builder =>
         {
             builder.Environment.ApplicationName = application;

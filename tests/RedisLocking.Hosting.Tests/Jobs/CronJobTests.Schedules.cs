@@ -81,7 +81,8 @@ public sealed partial class CronJobTests
         var now = Midnight + Minute + TimeSpan.FromSeconds(1);
         var status = new JobStatus(now, LastStarted: Midnight, Attempts: 2, LastCompleted: Midnight, LastSuccess: now) { StartedBy = own };
 
-        new CronPlanner(own, CronSchedule.Parse(cron, "UTC"), MissedRuns.Skip).SelectNext(status, since: Midnight).Occurrence.ShouldBe(Midnight + (next * Minute));
+        var planner = new CronPlanner(own, CronSchedule.Parse(cron, "UTC"), MissedRuns.Skip);
+        planner.SelectNext(status, since: Midnight).Occurrence.ShouldBe(Midnight + (next * Minute));
     }
 
     [Fact]

@@ -5,7 +5,8 @@ using Locks.Models;
 using Microsoft.Kiota.Abstractions.Authentication;
 using Microsoft.Kiota.Bundle;
 
-var http = new DefaultRequestAdapter(new AnonymousAuthenticationProvider()) { BaseUrl = Environment.GetEnvironmentVariable("LOCKS_URL") ?? "http://localhost:8080" };
+var baseUrl = Environment.GetEnvironmentVariable("LOCKS_URL") ?? "http://localhost:8080";
+var http = new DefaultRequestAdapter(new AnonymousAuthenticationProvider()) { BaseUrl = baseUrl };
 var locks = new LockClient(http);
 
 var acquired = await locks.V1.Locks["order/42"].PostAsync(new AcquireRequest { Ttl = "1m", Owner = "job-7" });

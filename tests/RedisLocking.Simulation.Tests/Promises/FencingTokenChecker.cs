@@ -62,5 +62,6 @@ internal sealed class FencingTokenChecker(Run run)
         return previous is null || previous.ReleasedAt <= lostAt + run.Scenario.LocalPassBudget;
     }
 
-    private static long GetCounterLead(Server server) => long.Parse(server.Keys[Server.Counter]?.Text ?? "0", CultureInfo.InvariantCulture) - server.Microseconds;
+    private static long GetCounterLead(Server server) =>
+        long.Parse(server.Keys[Server.Counter]?.Text ?? "0", CultureInfo.InvariantCulture) - server.Microseconds;
 }

@@ -30,7 +30,8 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
     /// <summary>Makes a call and returns its reply with rounded times.</summary>
     public async Task<object?> CallAsync(string call, string id, long ttl, bool useVariant) => call switch
     {
-        "acquire" when scripts.AcquireArgumentCount == 2 => RoundTimes(AcquireReply.From(await RunBatchScriptAsync(scripts.Acquire, [_counter, _lock], ttl, 2, id))),
+        "acquire" when scripts.AcquireArgumentCount == 2 => RoundTimes(AcquireReply.From(
+            await RunBatchScriptAsync(scripts.Acquire, [_counter, _lock], ttl, 2, id))),
         "acquire" => RoundTimes(AcquireReply.From(
             await RunBatchScriptAsync(scripts.Acquire, [_counter, _lock, _queue], ttl, 1, HandoffWindow, Channels, 0, QueueTtl, useVariant ? id : id + "?"))),
         "join" or "ask" => RoundTimes(AcquireReply.From(
@@ -41,7 +42,8 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
         "extend" => ExtendReply.From(await RunLockScriptAsync(scripts.Extend, id, ttl, 2)),
         "release" => await RunBatchScriptAsync(scripts.Release, [_counter, _lock, _queue], HandoffWindow, Channels, id),
         "leave" => (long)await RunLockScriptAsync(scripts.Leave, id, HandoffWindow, Channels),
-        "leave at" => (long)await RunLockScriptAsync(scripts.ReleaseWithMinHold, id, HandoffWindow, Channels, LeaseIdText.ToReleasedId(id), useVariant ? 0 : ttl, 0),
+        "leave at" => (long)await RunLockScriptAsync(
+            scripts.ReleaseWithMinHold, id, HandoffWindow, Channels, LeaseIdText.ToReleasedId(id), useVariant ? 0 : ttl, 0),
         "evict" => (long)await RunCommandAsync("DEL", useVariant ? _queue : _lock),
         _ => await AdvanceTimeAsync(ttl),
     };
@@ -105,7 +107,8 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
 
     private Task<RedisResult> RunCommandAsync(params object[] words) => evaluate("return redis.call(unpack(ARGV))", [], ToWords(words));
 
-    private Task<RedisResult> RunLockScriptAsync(RedisScript script, params object[] arguments) => evaluate(script.Text, [_lock, _queue, _counter], ToWords(arguments));
+    private Task<RedisResult> RunLockScriptAsync(RedisScript script, params object[] arguments) =>
+        evaluate(script.Text, [_lock, _queue, _counter], ToWords(arguments));
 
     private async Task<long> RunBatchScriptAsync(RedisScript script, string[] keys, params object[] arguments) =>
         BinaryPrimitives.ReadInt64BigEndian((byte[])(await evaluate(script.Text, keys, ToWords(arguments)))!);

@@ -57,7 +57,8 @@ internal static class SentinelCheck
                 "Set down-after-milliseconds to a few seconds, or use a longer TTL.");
         }
 
-        return Verdict.Ok($"{Sentence.FormatCount((int)count, "Sentinel is", "Sentinels are")} known. A failover starts after {DurationText.Format(downAfter)}.");
+        var subject = Sentence.FormatCount((int)count, "Sentinel is", "Sentinels are");
+        return Verdict.Ok($"{subject} known. A failover starts after {DurationText.Format(downAfter)}.");
 
         long ReadNumber(string field) => Node.ParseNumber(service.GetValueOrDefault(field)) ?? 0;
     }

@@ -62,7 +62,8 @@ internal sealed class UnreadAttributesCheck(
         from entry in GetEndpointMetadata(services)
         where entry.Item is LockedAttribute or IFencedWork
         let name = entry.Item is IFencedWork ? AttributeWithoutReader.Fenced : AttributeWithoutReader.Locked
-        select AttributeWithoutReader.ForEndpoint(name, entry.Endpoint, FormatRemedy(services, AttributeWithoutReader.EndpointRemedy, "RedisLocking.AspNetCore"));
+        select AttributeWithoutReader.ForEndpoint(
+            name, entry.Endpoint, FormatRemedy(services, AttributeWithoutReader.EndpointRemedy, "RedisLocking.AspNetCore"));
 
     private static IEnumerable<AttributeWithoutReader> FindOnRequests(IServiceCollection registrations, IServiceProvider services) =>
         from registration in registrations

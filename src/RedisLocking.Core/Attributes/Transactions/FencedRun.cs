@@ -22,7 +22,8 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
     /// <param name="cancellationToken">A token that cancels the start of the transaction and the guard.</param>
     /// <exception cref="LockLostException">A lease was lost or rejected. Nothing is committed.</exception>
     /// <exception cref="LockUnavailableException">The database failed, and the request can be retried.</exception>
-    public async Task<TResult> RunAsync<TResult>(ILockLease? guard, ILockLease? additionalLease, Func<Task<TResult>> handler, CancellationToken cancellationToken)
+    public async Task<TResult> RunAsync<TResult>(
+        ILockLease? guard, ILockLease? additionalLease, Func<Task<TResult>> handler, CancellationToken cancellationToken)
     {
         if (guard is not null)
             ThrowIfGuardsOtherScope(guard);
@@ -72,7 +73,8 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
     }
 
     /// <inheritdoc cref="IUnknownOutcomeMarker.MarkOutcomeUnknownAsync"/>
-    public Task MarkOutcomeUnknownAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken) => Transaction!.MarkOutcomeUnknownAsync(outcomeUnknown, cancellationToken);
+    public Task MarkOutcomeUnknownAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken) =>
+        Transaction!.MarkOutcomeUnknownAsync(outcomeUnknown, cancellationToken);
 
     /// <inheritdoc cref="OpenTransaction.CommitAsync"/>
     public async Task CommitAsync(AnswerToKeep? response, CancellationToken cancellationToken)

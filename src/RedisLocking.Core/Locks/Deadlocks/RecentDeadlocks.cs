@@ -65,7 +65,8 @@ internal sealed class RecentDeadlocks
     }
 
     /// <summary>Determines whether a victim was just aborted, so that the other waits in its cycle might be about to time out.</summary>
-    public bool IsInHandoff(TimeSpan now) => _releasedByVictims is { Count: > 0 } releasedByVictims && releasedByVictims.Values.Any(abortedAt => IsInHandoff(abortedAt, now));
+    public bool IsInHandoff(TimeSpan now) =>
+        _releasedByVictims is { Count: > 0 } releasedByVictims && releasedByVictims.Values.Any(abortedAt => IsInHandoff(abortedAt, now));
 
     /// <summary>
     /// Determines whether the current async flow holds a lock that a victim just released for the other callers in its cycle. Such a flow

@@ -38,7 +38,8 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, LockOrd
     public bool HasQuickVictims { get; } = options.QuickVictim;
 
     /// <summary>Gets a value indicating whether any enabled feature needs to track the leases that an async flow acquires.</summary>
-    public bool TracksLeases => SearchAfter is not null || orderMonitor is not null || _recursion != LockRuleAction.Allow || _outOfOrder != LockRuleAction.Allow;
+    public bool TracksLeases =>
+        SearchAfter is not null || orderMonitor is not null || _recursion != LockRuleAction.Allow || _outOfOrder != LockRuleAction.Allow;
 
     /// <summary>Determines whether a wait of this length can last long enough to search for a deadlock.</summary>
     public bool MaySearchForDeadlock(TimeSpan wait) => SearchAfter is { } after && (wait > after || wait == Timeout.InfiniteTimeSpan);
@@ -73,7 +74,8 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, LockOrd
         if (requested.SharesHeld)
             logger.CannotShare(held.Name);
         else if (wait != TimeSpan.Zero)
-            logger.RequestedAgain(held.Name, CallSite.Capture(), orderMonitor?.GetCallSite(held) ?? "an unknown location (enable DevelopmentHelp to record it)");
+            logger.RequestedAgain(
+                held.Name, CallSite.Capture(), orderMonitor?.GetCallSite(held) ?? "an unknown location (enable DevelopmentHelp to record it)");
     }
 
     /// <summary>Checks the order of the locks. A request that does not wait cannot deadlock, so it may have any order.</summary>

@@ -104,7 +104,10 @@ public sealed class ResponseRulesTests
     [Fact]
     public void Message_commit_is_reported_only_if_a_crash_would_run_the_work_again() =>
         Deliveries.Where(row => row.Delivery.IsStoredAfterCommit)
-            .ShouldAllBe(row => row.Outcome.HasMessageCommitted && !row.Policy.AtMostOnce && row.State.WithData == StoredWithData.None && !row.Delivery.AwaitsRelease);
+            .ShouldAllBe(row => row.Outcome.HasMessageCommitted
+                && !row.Policy.AtMostOnce
+                && row.State.WithData == StoredWithData.None
+                && !row.Delivery.AwaitsRelease);
 
     [Fact]
     public void Every_rejection_and_every_result_other_than_executed_is_logged() =>

@@ -76,7 +76,8 @@ public sealed partial class AlertRuleTests(ChartTools tools)
 
     private static string CreateValues(string alertValues) => $"metrics: {{ alerts: {{ enabled: true, {alertValues} }} }}";
 
-    private async Task<Dictionary<string, JsonNode>> RenderAsync(string alertValues) => AlertRules.GetRulesByName(await tools.RenderAsync(CreateValues(alertValues)));
+    private async Task<Dictionary<string, JsonNode>> RenderAsync(string alertValues) =>
+        AlertRules.GetRulesByName(await tools.RenderAsync(CreateValues(alertValues)));
 
     [GeneratedRegex(@"redislocking_(?:leases|service)_\w+")]
     private static partial Regex MetricNameRegex();

@@ -88,7 +88,8 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
         var written = writtenReply.Texts.Select(token => long.Parse(token!, CultureInfo.InvariantCulture)).ToList();
         written.ShouldBe(written.Order());
         output.WriteLine(
-            $"{leaderTokens.Count} leaders, {written.Count} guarded writes; observed {observer.LeaderTokens.Count} and {flakyObserver.LeaderTokens.Count} of them");
+            $"{leaderTokens.Count} leaders, {written.Count} guarded writes; "
+            + $"observed {observer.LeaderTokens.Count} and {flakyObserver.LeaderTokens.Count} of them");
         foreach (var observed in new[] { observer.LeaderTokens, flakyObserver.LeaderTokens })
         {
             observed.ShouldBe(observed.Distinct().Order());

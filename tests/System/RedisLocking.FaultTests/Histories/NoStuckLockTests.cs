@@ -33,7 +33,8 @@ public sealed class NoStuckLockTests
         CreateProbe().Then(new Rejected(Ms(5), "a", 1)).SingleViolation().Check.ShouldBe("no lock is stuck");
 
     [Fact]
-    public void Unavailable_result_for_the_only_caller_is_not_a_violation() => CreateProbe().Then(new Unavailable(Ms(5), "a", 1)).Check().IsClean.ShouldBeTrue();
+    public void Unavailable_result_for_the_only_caller_is_not_a_violation() =>
+        CreateProbe().Then(new Unavailable(Ms(5), "a", 1)).Check().IsClean.ShouldBeTrue();
 
     [Fact]
     public void Rejections_without_a_holder_are_a_violation_only_beyond_the_tolerance()
