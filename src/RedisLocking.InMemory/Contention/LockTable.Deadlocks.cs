@@ -110,7 +110,7 @@ internal sealed partial class LockTable
             return;
 
         alarm.Start();
-        if (victim.Waiter.Outcome.IsCompleted) // EndSearch may have missed the alarm.
+        if (victim.Waiter.Outcome.IsCompleted) // StopSearch may have missed the alarm.
             alarm.Dispose();
         if (unused is null)
             cycle.Log(Rules.Logger, now);

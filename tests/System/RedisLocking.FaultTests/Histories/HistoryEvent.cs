@@ -129,7 +129,7 @@ internal sealed record Stuck(TimeSpan At, string Process, string Lock) : History
     protected override string Description => $"has left {Lock} in Redis";
 }
 
-/// <summary>Records that the process closed a provider with <c>DisposeAsync</c>, from <c>Began</c> until <c>At</c>.</summary>
+/// <summary>Records that the process closed a provider with <c>DisposeAsync</c>, from <c>StartedAt</c> until <c>At</c>.</summary>
 internal sealed record Closed(TimeSpan At, string Process, TimeSpan StartedAt) : HistoryEvent(At, Process)
 {
     protected override string Description => FormattableString.Invariant($"has closed a provider in {(At - StartedAt).TotalMilliseconds:0} ms");
