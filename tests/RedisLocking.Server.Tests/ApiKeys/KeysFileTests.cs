@@ -44,7 +44,7 @@ public sealed class KeysFileTests
     [InlineData("""{"ApiKeys":[{"Prefixes":[["order:"]]}]}""", "ApiKeys:0:Prefixes:0 must be a string")]
     [InlineData("""{"ApiKeys":[{"Name":"a","name":"b"}]}""", "ApiKeys:0:Name")]
     [InlineData("{}", "The file has no ApiKeys")]
-    [InlineData("[]", "")]
+    [InlineData("[]", "Top-level JSON element must be an object. Instead, 'Array' was found.")]
     [InlineData("", "The file is not valid JSON at line 1, character 1: it ends too early.")]
     [InlineData("{\n  \"ApiKeys\": [}", "The file is not valid JSON at line 2, character 15: '}' is not expected there.")]
     [InlineData("{'ApiKeys': []}", "strings and names need straight double quotes")]

@@ -57,8 +57,10 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
         FindFormatErrors(response.Text).ShouldBeEmpty();
     }
 
+    [Fact]
+    public void Format_validator_finds_no_errors_in_valid_text() => FindFormatErrors("# TYPE a counter\na{b=\"c\"} 1\n").ShouldBeEmpty();
+
     [Theory]
-    [InlineData("# TYPE a counter\na{b=\"c\"} 1\n", "")]
     [InlineData("a 1\n", "a has no TYPE")]
     [InlineData("# TYPE a counter\n# TYPE a counter\na 1\n", "two TYPEs")]
     [InlineData("# TYPE a counter\na{b=c} 1\n", "is not a sample")]
