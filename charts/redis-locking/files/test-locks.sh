@@ -17,7 +17,7 @@ call() {
     curl --config - --noproxy '*' --silent --show-error --max-time 30 --output "$body" --write-out '%{http_code}' \
       --request "$method" --header 'Content-Type: application/json' ${4:+--data "$4"} "$LOCKS$path")
   if [ "$status" != "$wanted" ]; then
-    echo "FAILED: $method $path answered $status, and not $wanted:"
+    echo "FAILED: $method $path returned $status instead of $wanted:"
     cat "$body"
     exit 1
   fi

@@ -25,7 +25,7 @@ switches_on() {
   fails_with "no-rollback" helm rollback "$release" 1
   helm rollback "$release" 2
   confirm "It moves the locks" --set redis.replication.enabled=false
-  fails_with "data-$release-redis-1 is left from an earlier replicated Redis" upgrade "${replicated[@]}"
+  fails_with "data-$release-redis-1 remains from a previous replicated Redis" upgrade "${replicated[@]}"
 }
 
 switches_released_on() {

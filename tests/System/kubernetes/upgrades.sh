@@ -12,7 +12,7 @@ refuses_emptied_prefixes() {
   install_released "$1" --set-json "apiKeys.keys=[$open, $(key ci 2 '["ci:"]')]"
   fails_with 'the key "ci" has an empty list of prefixes' upgrade --set-json "apiKeys.keys=[$open, $(key ci 2 '[]')]"
   fails_with 'the key "open" has an empty list of prefixes' upgrade --set-json "apiKeys.keys=[$(key open 2 '[]')]"
-  says 'The key "open" has an empty list of prefixes, and may use all names as before' upgrade --reuse-values
+  says 'The key "open" has an empty list of prefixes, so it can still use all names' upgrade --reuse-values
 }
 
 confirms_emptied_lists() {

@@ -8,7 +8,7 @@
 {{- $selector := $alerts.selector | default "" | trim | trimPrefix "{" | trimSuffix "}" | trim | trimSuffix "," -}}
 {{- $matcher := `\s*[A-Za-z_]\w*\s*(=|!=|=~|!~)\s*("([^"\\\n]|\\.)*"|'([^'\\\n]|\\.)*')\s*` -}}
 {{- if and $selector (not (regexMatch (printf "^%s(,%s)*$" $matcher $matcher) $selector)) -}}
-{{- fail (printf "metrics.alerts.selector must be label matchers of Prometheus, such as job=\"locks\", namespace=\"shop\"; it is '%s'." $alerts.selector) -}}
+{{- fail (printf "metrics.alerts.selector must consist of Prometheus label matchers, such as job=\"locks\", namespace=\"shop\"; it is '%s'." $alerts.selector) -}}
 {{- end -}}
 {{- $own := printf "namespace=%q, job=\"%s-metrics\"" .Release.Namespace (include "redis-locking.fullname" .) -}}
 {{- dict "thresholds" $thresholds "selector" (regexReplaceAll `\s*\n\s*` $selector " " | default $own) | toJson -}}

@@ -1,7 +1,7 @@
 {{- $alerts := .Values.metrics.alerts | default dict -}}
 {{- if $alerts.enabled -}}
 {{- if not (or .Values.metrics.enabled $alerts.selector) -}}
-{{- fail "metrics.alerts.enabled=true needs metrics.enabled=true. If the metrics reach Prometheus by OTLP, set metrics.alerts.selector." -}}
+{{- fail "metrics.alerts.enabled=true requires metrics.enabled=true. If the metrics reach Prometheus by OTLP, set metrics.alerts.selector." -}}
 {{- end -}}
 {{- $isFile := eq ($alerts.kind | default "") "ConfigMap" -}}
 apiVersion: {{ ternary "v1" "monitoring.coreos.com/v1" $isFile }}

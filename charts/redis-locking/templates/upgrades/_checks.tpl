@@ -1,14 +1,14 @@
 {{/* Compares the values with what is installed. It fails before Helm changes anything; Kubernetes would refuse only one object of many. */}}
 {{- define "redis-locking.checkUpgrade" -}}
 {{- with concat (include "redis-locking.checkUpgrade.names" . | fromJsonArray) (include "redis-locking.checkUpgrade.redis" . | fromJsonArray) -}}
-{{- fail (printf "\n\nThis upgrade is not possible, and has changed nothing:\n  - %s\n" (join "\n  - " .)) -}}
+{{- fail (printf "\n\nThis upgrade is not possible. Nothing was changed.\n  - %s\n" (join "\n  - " .)) -}}
 {{- end -}}
 {{- with $risks := concat (include "redis-locking.checkUpgrade.move" . | fromJsonArray) (include "redis-locking.checkUpgrade.emptiedLists" . | fromJsonArray) -}}
 {{- /* The code is valid for these risks alone, so it does no harm if it stays in a file of values. */ -}}
 {{- $code := printf "accept-%s" (toJson $risks | sha256sum | trunc 6) -}}
 {{- if ne $code ($.Values.confirmUpgrade | default "") -}}
 {{- $parent := ternary (printf "%s." $.Chart.Name) "" (contains "/charts/" $.Template.BasePath) -}}
-{{- fail (printf "\n\nThis upgrade can do harm, and has changed nothing:\n  - %s\nIf you want it, repeat it with --set %sconfirmUpgrade=%s\n" (join "\n  - " $risks) $parent $code) -}}
+{{- fail (printf "\n\nThis upgrade is unsafe and requires confirmation. Nothing was changed.\n  - %s\nTo proceed, upgrade again with --set %sconfirmUpgrade=%s\n" (join "\n  - " $risks) $parent $code) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -34,13 +34,13 @@
 {{- $wrong = append $wrong (printf "%s differs from the installed volume, and a StatefulSet cannot change that. For a larger volume, enlarge its PersistentVolumeClaims, run `%s`, and upgrade again." . $orphan) -}}
 {{- end -}}
 {{- if and (include "redis-locking.redis.isReplicated" .) (ne $installed.spec.podManagementPolicy "Parallel") -}}
-{{- $wrong = append $wrong (printf "redis.replication.enabled=true needs a StatefulSet whose pods start in parallel. Run `%s`, and upgrade again. Redis keeps running, with its locks and values." $orphan) -}}
+{{- $wrong = append $wrong (printf "redis.replication.enabled=true requires a StatefulSet whose pods start in parallel. Run `%s`, and upgrade again. Redis keeps running, with its locks and values." $orphan) -}}
 {{- end -}}
 {{- end -}}
 {{- if include "redis-locking.startsReplication" . -}}
 {{- range list (printf "data-%s-1" $name) (printf "data-%s-2" $name) -}}
 {{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace . -}}
-{{- $wrong = append $wrong (printf "The PersistentVolumeClaim %s is left from an earlier replicated Redis, and its old data could replace the current data. Delete it." .) -}}
+{{- $wrong = append $wrong (printf "The PersistentVolumeClaim %s remains from a previous replicated Redis, and its old data could replace the current data. Delete it." .) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -10,40 +10,40 @@ public sealed class InvalidValuesTests(ChartTools tools)
     /// <summary>Gets combinations of values that are invalid together, and the expected messages.</summary>
     public static TheoryData<string, string> IncompatibleValues => new()
     {
-        { "store: memory", "replicas=2 are several that know nothing of each other. Set replicas=1, or store=embedded." },
+        { "store: memory", "replicas=2 starts multiple instances that do not share locks. Set replicas=1, or store=embedded." },
         { "{ store: memory, replicas: 1, autoscaling: { enabled: true } }", "Set autoscaling.enabled=false, or store=embedded." },
-        { "{ store: memory, replicas: 1, locks: { restartHoldOff: '00:01:00' } }", "are about Redis, and store=memory has none" },
-        { "locks: { replicaAcks: 1 }", "the Redis of store=embedded has none: no lock would ever be granted" },
+        { "{ store: memory, replicas: 1, locks: { restartHoldOff: '00:01:00' } }", "require Redis, which store=memory does not use" },
+        { "locks: { replicaAcks: 1 }", "the embedded Redis has none, so no lock could be acquired" },
         { "{ redis: { replication: { enabled: true } }, locks: { replicaAcks: 3 } }", "locks.replicaAcks is at most 2" },
-        { "redis: { replication: { enabled: true }, persistence: { enabled: false } }", "needs redis.persistence.enabled=true" },
-        { "{ store: memory, replicas: 1, redis: { replication: { enabled: true } } }", "store=memory has none. Set store=embedded." },
-        { "{ store: memory, replicas: 1, limits: { valuesMemory: 50% } }", "limits.valuesMemory is about Redis" },
+        { "redis: { replication: { enabled: true }, persistence: { enabled: false } }", "requires redis.persistence.enabled=true" },
+        { "{ store: memory, replicas: 1, redis: { replication: { enabled: true } } }", "store=memory does not use. Set store=embedded." },
+        { "{ store: memory, replicas: 1, limits: { valuesMemory: 50% } }", "limits.valuesMemory requires Redis" },
         { "redis: { maxMemory: 1gb }", "Set redis.resources.limits.memory to 1152Mi or more." },
         { "redis: { maxMemory: 1gb, resources: { limits: { memory: 1G } } }", "redis.maxMemory=1gb does not fit" },
         { "redis: { maxMemory: 512mb, resources: { limits: { memory: 0.5Gi } } }", "redis.maxMemory=512mb does not fit" },
         { "redis: { resources: { limits: { memory: 200000000 } } }", "redis.maxMemory=192mb does not fit" },
         { $"apiKeys: {{ keys: [{{ name: ci, hash: '{Hash}', scopes: [lock], prefixes: [] }}] }}", "the key \"ci\" has an empty list of prefixes" },
-        { "store: external", "needs externalRedis.hosts (host:port), or a Secret with a connection string" },
+        { "store: external", "requires externalRedis.hosts (host:port), or a Secret with a connection string" },
         { "externalRedis: { hosts: ['a:6379'] }", "store=embedded does not use it. Set store=external." },
         { "{ store: external, externalRedis: { hosts: ['a:1', 'b:1'] } }", "Set topology to sentinel or cluster." },
-        { "{ store: external, externalRedis: { hosts: ['a:1'], topology: sentinel } }", "needs externalRedis.sentinel.masterName" },
-        { "{ store: external, externalRedis: { hosts: ['a:1'], sentinel: { masterName: m } } }", "masterName is for externalRedis.topology=sentinel alone" },
-        { "{ store: external, externalRedis: { hosts: ['a:1'], tls: { caSecret: ca } } }", "are for externalRedis.tls.enabled=true" },
-        { "{ store: external, externalRedis: { hosts: ['a:1'], auth: { passwordAsFile: true } } }", "passwordAsFile mounts a key of a Secret" },
-        { "{ store: external, externalRedis: { auth: { connectionStringKey: c } } }", "set externalRedis.auth.existingSecret" },
-        { "{ store: external, externalRedis: { hosts: ['a:1'], auth: { existingSecret: s, connectionStringKey: c } } }", "leave out externalRedis.hosts" },
-        { "{ store: external, externalRedis: { auth: { existingSecret: s, connectionStringKey: c } } }", "name them in externalRedis.ports" },
-        { $"apiKeys: {{ existingSecret: s, keys: [{{ name: a, hash: '{Hash}', scopes: [lock] }}] }}", "apiKeys.keys would make another: give one of them" },
-        { "apiKeys: { existingSecret: s, allowAnonymous: true }", "opens the service to everybody" },
-        { "apiKeys: { generateAdmin: false }", "Nobody could use the service" },
+        { "{ store: external, externalRedis: { hosts: ['a:1'], topology: sentinel } }", "requires externalRedis.sentinel.masterName" },
+        { "{ store: external, externalRedis: { hosts: ['a:1'], sentinel: { masterName: m } } }", "masterName requires externalRedis.topology=sentinel" },
+        { "{ store: external, externalRedis: { hosts: ['a:1'], tls: { caSecret: ca } } }", "require externalRedis.tls.enabled=true" },
+        { "{ store: external, externalRedis: { hosts: ['a:1'], auth: { passwordAsFile: true } } }", "passwordAsFile mounts a key from a Secret" },
+        { "{ store: external, externalRedis: { auth: { connectionStringKey: c } } }", "Set externalRedis.auth.existingSecret" },
+        { "{ store: external, externalRedis: { hosts: ['a:1'], auth: { existingSecret: s, connectionStringKey: c } } }", "Omit externalRedis.hosts" },
+        { "{ store: external, externalRedis: { auth: { existingSecret: s, connectionStringKey: c } } }", "Specify them in externalRedis.ports" },
+        { $"apiKeys: {{ existingSecret: s, keys: [{{ name: a, hash: '{Hash}', scopes: [lock] }}] }}", "with apiKeys.keys. Set only one of them" },
+        { "apiKeys: { existingSecret: s, allowAnonymous: true }", "allowAnonymous=true disables authentication" },
+        { "apiKeys: { generateAdmin: false }", "No client could access the service" },
         { $"apiKeys: {{ keys: [{{ name: admin, hash: '{Hash}', scopes: [lock] }}] }}", "two keys have the name \"admin\"" },
         { "autoscaling: { enabled: true, minReplicas: 5, maxReplicas: 4 }", "autoscaling.minReplicas is greater than autoscaling.maxReplicas" },
-        { "podDisruptionBudget: { minAvailable: 1 }", "exclude each other: set the other to null" },
-        { "podDisruptionBudget: { minAvailable: 2, maxUnavailable: null }", "minAvailable=2 of 2 servers would let no node be drained" },
-        { "podDisruptionBudget: { maxUnavailable: null }", "needs maxUnavailable or minAvailable" },
-        { "ingress: { enabled: true }", "needs ingress.hosts" },
-        { "metrics: { enabled: false, serviceMonitor: { enabled: true } }", "metrics.serviceMonitor.enabled=true needs metrics.enabled=true" },
-        { "metrics: { port: 8080 }", "is the port of the service itself" },
+        { "podDisruptionBudget: { minAvailable: 1 }", "are mutually exclusive. Set one of them to null" },
+        { "podDisruptionBudget: { minAvailable: 2, maxUnavailable: null }", "minAvailable=2 with 2 service instances would prevent node drains" },
+        { "podDisruptionBudget: { maxUnavailable: null }", "requires maxUnavailable or minAvailable" },
+        { "ingress: { enabled: true }", "requires ingress.hosts" },
+        { "metrics: { enabled: false, serviceMonitor: { enabled: true } }", "metrics.serviceMonitor.enabled=true requires metrics.enabled=true" },
+        { "metrics: { port: 8080 }", "is already used by the service" },
     };
 
     /// <summary>Gets individual values that the schema rejects, and the expected messages.</summary>
@@ -80,7 +80,7 @@ public sealed class InvalidValuesTests(ChartTools tools)
         var rejected = await tools.TryRenderAsync(values);
 
         rejected.ExitCode.ShouldNotBe(0);
-        rejected.Errors.ShouldContain("These values cannot work together:");
+        rejected.Errors.ShouldContain("The following values are invalid or conflict with each other:");
         rejected.Errors.ShouldContain(expected);
     }
 

@@ -75,7 +75,7 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
         var test = await RunTestAsync(chart, service.Address);
 
         test.ExitCode.ShouldBe(1);
-        test.Output.ShouldContain("answered 401, and not 201");
+        test.Output.ShouldContain("returned 401 instead of 201");
     }
 
     [Fact]
