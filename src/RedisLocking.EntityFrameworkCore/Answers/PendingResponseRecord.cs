@@ -18,7 +18,7 @@ internal static class PendingResponseRecord
     /// <exception cref="InvalidOperationException">The record doesn't exist in the transaction's database.</exception>
     public static async Task WriteAsync(TransactionWatch watch, AnswerToKeep response, CancellationToken cancellationToken)
     {
-        const string Write = $"UPDATE {{table}} SET answer = @answer WHERE {MatchesRequest};\nSELECT token FROM {{table}} WHERE name = @name";
+        const string Write = $"UPDATE {{table}} SET answer = @response WHERE {MatchesRequest};\nSELECT token FROM {{table}} WHERE name = @name";
         var row = await SendAsync(watch, Write, response, cancellationToken).ConfigureAwait(false);
         var token = (long?)row?[0];
         if (token > response.Token.Value)
@@ -38,13 +38,13 @@ internal static class PendingResponseRecord
 
     /// <summary>Removes the response from the record, unless the handler has stored a different one.</summary>
     public static Task ClearAsync(TransactionWatch watch, AnswerToKeep response) =>
-        SendAsync(watch, $"UPDATE {{table}} SET answer = NULL WHERE {MatchesRequest} AND answer = @answer", response, CancellationToken.None);
+        SendAsync(watch, $"UPDATE {{table}} SET answer = NULL WHERE {MatchesRequest} AND answer = @response", response, CancellationToken.None);
 
     private static Task<object[]?> SendAsync(TransactionWatch watch, string statements, AnswerToKeep response, CancellationToken cancellationToken)
     {
         var table = watch.Tables.Responses;
         var session = new SqlSession(watch.Connection, watch.Local) { CommandTimeout = watch.Context.Database.GetCommandTimeout() };
-        SqlValue[] values = [new("@name", table.GetKey(response.Name)), new("@token", response.Token.Value), new("@answer", response.Answer.ToArray())];
+        SqlValue[] values = [new("@name", table.GetKey(response.Name)), new("@token", response.Token.Value), new("@response", response.Answer.ToArray())];
         return table.UseAsync(session, () => session.FindAsync(table.Fill(statements), values, cancellationToken), cancellationToken);
     }
 }

@@ -180,5 +180,5 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
 
     private InvalidOperationException CreateEndedByHandlerException() => new(
         $"A fenced handler cannot end the transaction of {connection.Context.GetType().Name} that it runs in. Return to commit it, or throw to roll it back. "
-        + "The handler may end a transaction that it has begun itself.");
+        + "The handler can commit or roll back only a transaction that it started.");
 }

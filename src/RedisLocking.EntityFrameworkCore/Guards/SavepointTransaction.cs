@@ -110,6 +110,6 @@ internal sealed class SavepointTransaction(IDbContextTransaction inner, Transact
     private void ThrowIfEnded()
     {
         if (!OpenSavepoints.Contains(this))
-            throw new InvalidOperationException("This transaction has ended.");
+            throw new InvalidOperationException("This transaction has completed and can no longer be used.");
     }
 }

@@ -152,8 +152,8 @@ internal sealed class TransactionWatch
     }
 
     public InvalidOperationException CreateEndedEarlyException(DbException? cause) => new(
-        $"The guarded transaction of {Name} has ended early, and nothing more is written in it. Either the database has rolled back after an error "
-        + "that the application caught, or SQL of the handler has committed, as a procedure or TRUNCATE can.",
+        $"The guarded transaction of {Name} completed prematurely and accepts no more writes. Either the database rolled it back after an error "
+        + "that the application caught, or the handler's SQL committed it, for example in a stored procedure or with TRUNCATE.",
         cause);
 
     /// <summary>

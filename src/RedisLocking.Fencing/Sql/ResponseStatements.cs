@@ -1,7 +1,7 @@
 namespace RedisLocking.Sql;
 
 /// <summary>
-/// Holds the statements of a <see cref="SqlAnswerStore"/>. Their parameters are <c>@name</c>, <c>@token</c>, <c>@request</c>, <c>@answer</c>, and
+/// Holds the statements of a <see cref="SqlAnswerStore"/>. Their parameters are <c>@name</c>, <c>@token</c>, <c>@request</c>, <c>@response</c>, and
 /// <c>@milliseconds</c>.
 /// </summary>
 /// <param name="Begin">Creates a pending record. Returns a row if the record now has the token and no response.</param>

@@ -159,7 +159,7 @@ public sealed class SqlAnswerStore : IAnswerStore
         ArgumentNullException.ThrowIfNull(response);
         var open = LocalTransaction.Find(transaction)
             ?? throw new ArgumentException(
-                $"The transaction for the response of '{response.Name}' has ended, or its connection is not open.", nameof(transaction));
+                $"The transaction for the response of '{response.Name}' has already completed, or its connection is not open.", nameof(transaction));
         var sql = _table.Fill(_database.InTransaction(_database.Responses.Store));
         return open.RunOrAbortAsync(_table, idleLimit, async () =>
         {
@@ -190,7 +190,7 @@ public sealed class SqlAnswerStore : IAnswerStore
         session.FindAsync(_table.Fill(_database.WithAutocommit(statements)), values, cancellationToken);
 
     private SqlValue[] GetParameters(AnswerToKeep response) =>
-        [.. GetParameters(response.Name, response.Token, response.Request, response.KeepFor), new("@answer", response.Answer.ToArray())];
+        [.. GetParameters(response.Name, response.Token, response.Request, response.KeepFor), new("@response", response.Answer.ToArray())];
 
     private SqlValue[] GetParameters(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor) =>
         [new("@name", _table.GetKey(name)), new("@token", token.Value), new("@request", request.ToArray()), SqlValue.FromDuration(keepFor)];

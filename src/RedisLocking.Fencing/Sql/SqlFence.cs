@@ -178,7 +178,8 @@ public sealed class SqlFence
     {
         ArgumentNullException.ThrowIfNull(transaction);
         return LocalTransaction.Find(transaction)
-            ?? throw new ArgumentException($"The transaction to guard with lock '{name}' has ended, or its connection is not open.", nameof(transaction));
+            ?? throw new ArgumentException(
+                $"The transaction to guard with lock '{name}' has already completed, or its connection is not open.", nameof(transaction));
     }
 
     private DbConnection RequireOpen(DbConnection connection)

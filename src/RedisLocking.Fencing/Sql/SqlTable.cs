@@ -95,7 +95,7 @@ internal sealed class SqlTable
         catch (DbException failure) when (Database?.IsOutsideOfTransaction(failure) == true)
         {
 #pragma warning disable CA2208, MA0015 // It is the parameter of the public method.
-            throw new ArgumentException($"The transaction that is to write to '{Name}' has ended.", "transaction", failure);
+            throw new ArgumentException($"Cannot write to '{Name}' because the transaction has already completed.", "transaction", failure);
 #pragma warning restore CA2208, MA0015
         }
     }

@@ -41,7 +41,7 @@ internal sealed class WatchesScenario : IScenario
         foreach (var (title, ranges, written) in compared)
         {
             var (atStart, later) = await CountAsync(run, ranges, [.. Enumerable.Range(0, puts).Select(index => $"{written}{index}")]);
-            measurement.Add(title, [later / 1000.0], ("KB at the start", atStart / 1000.0));
+            measurement.Add(title, [later / 1000.0], ("initial KB", atStart / 1000.0));
         }
 
         yield return measurement;

@@ -163,7 +163,7 @@ public sealed class MySqlConnectorEarlyEndTests(Databases databases) : EarlyEndC
         {
             await TestDatabase.ExecuteScalarAsync(Db, "ROLLBACK");
             await BuyAsync(Db);
-        }), "has ended early");
+        }), "completed prematurely");
 
         await StockShouldBeAsync(100);
     }

@@ -62,11 +62,11 @@ public sealed class PausedHolderTests(PostgresServerFixture postgres)
         ParseToken(await other.NextLineAsync()).ShouldBeGreaterThan(token);
         await other.SendAsync($"register ann {mode}");
         (await other.NextLineAsync()).ShouldBe("looked");
-        await other.SendAsync("go on");
+        await other.SendAsync("continue");
         (await other.NextLineAsync()).ShouldBe("registered");
 
         paused.Resume();
-        await paused.SendAsync("go on");
+        await paused.SendAsync("continue");
         return await ReadOutcomeAsync(paused);
     }
 

@@ -93,7 +93,7 @@ public sealed class ThreeServersTests
                     worker.Resume();
                 }
 
-                await worker.SendAsync("go on");
+                await worker.SendAsync("continue");
             }
         }
         finally

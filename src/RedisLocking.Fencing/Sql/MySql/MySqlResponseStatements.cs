@@ -18,7 +18,7 @@ internal static class MySqlResponseStatements
     public const string Store =
         $$"""
         {{Insert}} ON DUPLICATE KEY UPDATE ends_at = IF(token <= @token AND answer IS NULL, {{EndsAt}}, ends_at);
-        UPDATE {table} SET token = @token, request = @request, answer = @answer, ends_at = {{EndsAt}} WHERE name = @name AND token <= @token;
+        UPDATE {table} SET token = @token, request = @request, answer = @response, ends_at = {{EndsAt}} WHERE name = @name AND token <= @token;
         SELECT token FROM {table} WHERE name = @name AND token = @token FOR UPDATE
         """;
 

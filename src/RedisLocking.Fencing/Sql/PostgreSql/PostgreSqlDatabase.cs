@@ -53,7 +53,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         """
         ROLLBACK;
         BEGIN;
-        DO $$ BEGIN RAISE EXCEPTION 'RedisLocking refused this transaction: its lease is not the latest of the lock'; END $$
+        DO $$ BEGIN RAISE EXCEPTION 'RedisLocking rejected this transaction because the lock has a newer lease'; END $$
         """;
 
     public override ResponseStatements Responses { get; } = new(PostgreSqlResponseStatements.Begin, PostgreSqlResponseStatements.Store);

@@ -18,7 +18,7 @@ internal static class PostgreSqlResponseStatements
     public const string Store =
         $$"""
         INSERT INTO {table} AS record (name, token, request, answer, ends_at)
-        VALUES (@name, @token, @request, @answer, {{PostgreSqlDatabase.NowPlusMilliseconds}})
+        VALUES (@name, @token, @request, @response, {{PostgreSqlDatabase.NowPlusMilliseconds}})
         ON CONFLICT (name) DO UPDATE
         SET token = excluded.token, request = excluded.request, answer = excluded.answer, ends_at = excluded.ends_at
         WHERE record.token <= excluded.token

@@ -24,10 +24,10 @@ internal static class SqlServerResponseStatements
     public static string Store { get; } =
         $$"""
         {{SqlServerDatabase.LockKey("@name")}}
-        UPDATE {table} SET token = @token, request = @request, answer = @answer, ends_at = {{EndsAt}} WHERE name = @name AND token <= @token;
+        UPDATE {table} SET token = @token, request = @request, answer = @response, ends_at = {{EndsAt}} WHERE name = @name AND token <= @token;
         IF @@ROWCOUNT = 0
           INSERT INTO {table} (name, token, request, answer, ends_at)
-          SELECT @name, @token, @request, @answer, {{EndsAt}} WHERE NOT EXISTS (SELECT 1 FROM {table} WHERE name = @name);
+          SELECT @name, @token, @request, @response, {{EndsAt}} WHERE NOT EXISTS (SELECT 1 FROM {table} WHERE name = @name);
         SELECT token FROM {table} WHERE name = @name AND token = @token
         """;
 }

@@ -42,7 +42,7 @@ internal sealed class SqliteDatabase : SqlDatabase
         Store:
             $$"""
             INSERT INTO {table} AS record (name, token, request, answer, ends_at)
-            VALUES (@name, @token, @request, @answer, {{NowPlusMilliseconds}})
+            VALUES (@name, @token, @request, @response, {{NowPlusMilliseconds}})
             ON CONFLICT (name) DO UPDATE
             SET token = excluded.token, request = excluded.request, answer = excluded.answer, ends_at = excluded.ends_at
             WHERE record.token <= excluded.token

@@ -34,7 +34,7 @@ public abstract class MySqlContract(Driver driver)
         await using var writer = await database.BeginAsync();
         await writer.Connection.ExecuteAsync("CREATE TABLE commits_implicitly (id int)", transaction: writer.Transaction);
 
-        (await database.Fence.GuardAsync(writer.Transaction, Lease).ShouldThrowAsync<ArgumentException>()).Message.ShouldContain("has ended");
+        (await database.Fence.GuardAsync(writer.Transaction, Lease).ShouldThrowAsync<ArgumentException>()).Message.ShouldContain("has already completed");
 
         await writer.ContinueAfterFailureAsync(Lease);
         (await database.ReadFencesAsync()).ShouldBeEmpty();
