@@ -52,7 +52,7 @@ internal static class ElectionEndpoints
             return ServiceProblems.NameNotAllowed();
         const string expectedBody = "a JSON object with a value, and optionally with ttl, wait and owner, all as strings such as \"30s\"";
         var request = await JsonRequestBody.ReadRequiredAsync(context, ElectionsJson.Default.CampaignRequest, expectedBody);
-        return await acquiring.ServeAsync(context, requested.Name, request.ToTerms(options.Value.MaxWait));
+        return await acquiring.ServeAsync(context, requested.Name, request.ToAcquireParameters(options.Value.MaxWait));
     }
 
     private static async Task<IResult> FindAsync(HttpContext context, RequestedLock requested, ILockProvider locks, LeaderStream stream, BodyMemory memory)

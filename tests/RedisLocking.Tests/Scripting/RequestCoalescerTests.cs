@@ -11,14 +11,13 @@ public sealed class RequestCoalescerTests
 {
     private readonly TaskCompletionSource _canReply = new();
     private readonly List<string> _sent = [];
-    private readonly RequestCoalescer<string, string> _rounds;
+    private readonly RequestCoalescer<string, string> _coalescer;
 
-    public RequestCoalescerTests() => _rounds = new(maxRequests: 2, (_, requests) =>
+    public RequestCoalescerTests() => _coalescer = new(maxRequests: 2, (_, requests) =>
     {
         lock (_sent)
             _sent.Add(string.Concat(requests));
-        if (requests.Contains("!"))
-            throw new ObjectDisposedException("client");
+        ObjectDisposedException.ThrowIf(requests.Contains("!"), this);
         return requests.Select(ReplyAsync);
     });
 
@@ -26,7 +25,7 @@ public sealed class RequestCoalescerTests
     public async Task Request_never_gets_the_reply_of_a_round_that_started_before_it()
     {
         var server = CreateServer(1);
-        Task<string>[] replies = [.. "abcd".Select(request => _rounds.JoinAsync(server, $"{request}"))];
+        Task<string>[] replies = [.. "abcd".Select(request => _coalescer.JoinAsync(server, $"{request}"))];
         _sent.ShouldBe(["a"]);
 
         _canReply.SetResult();
@@ -36,10 +35,10 @@ public sealed class RequestCoalescerTests
     }
 
     [Fact]
-    public void Unresponsive_server_does_not_delay_rounds_on_other_servers()
+    public void Unresponsive_server_does_not_delay_coalescer_on_other_servers()
     {
-        _ = _rounds.JoinAsync(CreateServer(1), "a");
-        _ = _rounds.JoinAsync(CreateServer(2), "b");
+        _ = _coalescer.JoinAsync(CreateServer(1), "a");
+        _ = _coalescer.JoinAsync(CreateServer(2), "b");
 
         _sent.ShouldBe(["a", "b"]);
     }
@@ -50,9 +49,9 @@ public sealed class RequestCoalescerTests
         var server = CreateServer(1);
         _canReply.SetResult();
 
-        await Should.ThrowAsync<ObjectDisposedException>(() => _rounds.JoinAsync(server, "!"));
+        await Should.ThrowAsync<ObjectDisposedException>(() => _coalescer.JoinAsync(server, "!"));
 
-        (await _rounds.JoinAsync(server, "a").WithTestTimeout()).ShouldBe("A");
+        (await _coalescer.JoinAsync(server, "a").WithTestTimeout()).ShouldBe("A");
     }
 
     private async Task<string> ReplyAsync(string request)
