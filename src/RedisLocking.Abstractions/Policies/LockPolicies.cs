@@ -9,7 +9,7 @@ public sealed class LockPolicies
     private readonly Dictionary<string, LockPolicy> _policiesByName = new(StringComparer.Ordinal);
 
     /// <summary>Gets or sets the policy that's used if an attribute doesn't specify one.</summary>
-    /// <value>The default policy doesn't wait, rejects the request if the lock store is unavailable, and signals a lost lease.</value>
+    /// <remarks>The default policy doesn't wait, rejects the request if the lock store is unavailable, and signals a lost lease.</remarks>
     /// <exception cref="ArgumentNullException">The value is null.</exception>
     public LockPolicy Default
     {
@@ -26,7 +26,8 @@ public sealed class LockPolicies
     /// with <see cref="WhenValueIsMissing.Proceed"/>, unless the policy or the attribute specifies otherwise. A body that can't be read is passed to
     /// model binding, and no value is rejected because of its characters or its length.
     /// </summary>
-    /// <value>The default is false. <c>AddRedisLocks</c> sets it to true.</value>
+    /// <value>The default is false.</value>
+    /// <remarks><c>AddRedisLocks</c> sets it to true.</remarks>
     public bool AcceptAnyValue { get; set; }
 
     /// <summary>Gets the names of the registered policies.</summary>

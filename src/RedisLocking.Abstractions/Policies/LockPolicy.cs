@@ -108,10 +108,8 @@ public sealed record LockPolicy
     }
 
     /// <summary>Gets what happens if the request has no value for a placeholder.</summary>
-    /// <value>
-    /// The default is <see cref="WhenValueIsMissing.Proceed"/> with <c>AddRedisLocks</c>, and otherwise <see cref="WhenValueIsMissing.Reject"/>.
-    /// The setting is ignored for a message that computes its lock name.
-    /// </value>
+    /// <value>The default is <see cref="WhenValueIsMissing.Proceed"/> with <c>AddRedisLocks</c>, and otherwise <see cref="WhenValueIsMissing.Reject"/>.</value>
+    /// <remarks>The setting is ignored for a message that computes its lock name.</remarks>
     /// <exception cref="ArgumentOutOfRangeException">The value isn't a defined enumeration value.</exception>
     public WhenValueIsMissing WhenValueIsMissing
     {

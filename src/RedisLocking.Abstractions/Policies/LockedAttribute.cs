@@ -107,7 +107,8 @@ public sealed class LockedAttribute : Attribute
     /// Gets or sets the placeholders whose values a valid request can omit, without braces and modifiers: <c>OptionalValues = ["cookie:basket"]</c>.
     /// Such a request runs without the locks that need the value, regardless of <see cref="WhenValueIsMissing"/>, and no warning is logged.
     /// </summary>
-    /// <value>The default is null, which makes no value optional. Each entry must match a placeholder in <see cref="Templates"/>.</value>
+    /// <value>The default is null, which makes no value optional.</value>
+    /// <remarks>Each entry must match a placeholder in <see cref="Templates"/>.</remarks>
     public string[]? OptionalValues { get; set; }
 
     /// <summary>Gets or sets a value indicating whether a conflict displays the page and its form again in the browser. The page handler doesn't run.</summary>
@@ -123,19 +124,18 @@ public sealed class LockedAttribute : Attribute
 
     /// <summary>Gets or sets the HTTP methods that acquire the lock, for an endpoint that serves multiple methods: <c>Methods = ["POST"]</c>.</summary>
     /// <value>
-    /// The default is null, which locks all methods, with two exceptions. A Razor Page or Blazor page whose lock name requires the form doesn't lock
-    /// GET requests, and a SignalR hub acquires the lock once per connection. <c>GET</c> includes <c>HEAD</c>. Doesn't apply to MediatR requests.
+    /// The default is null, which locks all methods, with two exceptions. A Razor Page or Blazor page whose lock name requires the form doesn't lock GET
+    /// requests, and a SignalR hub acquires the lock once per connection.
     /// </value>
+    /// <remarks><c>GET</c> includes <c>HEAD</c>. Doesn't apply to MediatR requests.</remarks>
     public string[]? Methods { get; set; }
 
     /// <summary>
     /// Gets or sets a value indicating whether the request can run under a lock that the current async flow already holds. This applies to a MediatR
     /// request that's sent by the handler of another request. An endpoint never runs inside another locked flow.
     /// </summary>
-    /// <value>
-    /// The default is false, which rejects such a request with an exception, because it would wait for itself. If true, a reader can also run under a
-    /// write lease, but a writer can't run under a read lease.
-    /// </value>
+    /// <value>The default is false, which rejects such a request with an exception, because it would wait for itself.</value>
+    /// <remarks>If true, a reader can also run under a write lease, but a writer can't run under a read lease.</remarks>
     public bool ShareHeld { get; set; }
 
     internal LockMode? ExplicitMode { get; private set; }

@@ -11,10 +11,8 @@ public sealed class LockingOptions
     /// Gets or sets the policy for endpoints that don't specify one. It's assigned to <see cref="LockPolicies.Default"/>, so it also applies to
     /// MediatR requests.
     /// </summary>
-    /// <value>
-    /// The default is null, which leaves <see cref="LockPolicies.Default"/> unchanged. Initially, that policy doesn't wait, and returns 503 if the
-    /// lock store is unavailable.
-    /// </value>
+    /// <value>The default is null, which leaves <see cref="LockPolicies.Default"/> unchanged.</value>
+    /// <remarks>Initially, that policy doesn't wait, and returns 503 if the lock store is unavailable.</remarks>
     public LockPolicy? DefaultPolicy { get; set; }
 
     /// <summary>Gets or sets the status code that's returned if another caller holds the lock.</summary>

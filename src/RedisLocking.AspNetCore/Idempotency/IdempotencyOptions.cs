@@ -8,7 +8,8 @@ public sealed class IdempotencyOptions
     private readonly Dictionary<string, IdempotencyPolicy> _policies = new(StringComparer.Ordinal);
 
     /// <summary>Gets or sets the policy that is used when an endpoint doesn't specify one.</summary>
-    /// <value>The default is a policy with default values. With <c>AddRedisLocks</c>, it doesn't require a key, waits 30 seconds, and accepts 30 MB.</value>
+    /// <value>The default is a policy with default values.</value>
+    /// <remarks>With <c>AddRedisLocks</c>, it doesn't require a key, waits 30 seconds, and accepts 30 MB.</remarks>
     /// <exception cref="ArgumentNullException">The value is null.</exception>
     public IdempotencyPolicy DefaultPolicy
     {
@@ -25,9 +26,10 @@ public sealed class IdempotencyOptions
     /// receiving each other's responses.
     /// </summary>
     /// <value>
-    /// The default is null, which uses the <c>sub</c> claim, the name identifier claim, or the user name, in that order. All anonymous callers are
-    /// treated as one caller. A multitenant application can include the tenant in the result.
+    /// The default is null, which uses the <c>sub</c> claim, the name identifier claim, or the user name, in that order. All anonymous callers are treated as
+    /// one caller.
     /// </value>
+    /// <remarks>A multitenant application can include the tenant in the result.</remarks>
     public Func<HttpContext, string>? Caller { get; set; }
 
     /// <summary>

@@ -24,7 +24,8 @@ public sealed record IdempotencyPolicy
     /// Gets the location of the idempotency key in a request, in <see cref="LockTemplate"/> syntax, such as <c>{header:x-requestid}</c> or
     /// <c>{form:RequestId}</c>. A key in a form is scoped to the browser and the form's content, so a corrected form is a new request.
     /// </summary>
-    /// <value>The default is null, which reads the <c>Idempotency-Key</c> header. If the template is invalid, the application fails to start.</value>
+    /// <value>The default is null, which reads the <c>Idempotency-Key</c> header.</value>
+    /// <remarks>If the template is invalid, the application fails to start.</remarks>
     public string? Key { get; init; }
 
     /// <summary>
@@ -66,7 +67,8 @@ public sealed record IdempotencyPolicy
     } = TimeSpan.FromHours(24);
 
     /// <summary>Gets the maximum size of a request body, in bytes. A larger request is rejected with status code 413.</summary>
-    /// <value>From 1 byte to 1 GB. The default is 1 MB. The body is buffered for the handler, in a temporary file if it exceeds 1 MB.</value>
+    /// <value>From 1 byte to 1 GB. The default is 1 MB.</value>
+    /// <remarks>The body is buffered for the handler, in a temporary file if it exceeds 1 MB.</remarks>
     /// <exception cref="ArgumentOutOfRangeException">The value is out of that range.</exception>
     public int MaxRequestBytes
     {
@@ -108,9 +110,10 @@ public sealed record IdempotencyPolicy
 
     /// <summary>Gets the names of the headers that aren't stored. Connection-specific headers, such as <c>Date</c>, are never stored.</summary>
     /// <value>
-    /// The default is <c>Set-Cookie</c>, because a cookie might sign in the client. With the default, cookies are still stored if the
-    /// <see cref="Key"/> is in a form and the browser has an antiforgery cookie. The names are case-insensitive.
+    /// The default is <c>Set-Cookie</c>, because a cookie might sign in the client. With the default, cookies are still stored if the <see cref="Key"/> is in
+    /// a form and the browser has an antiforgery cookie.
     /// </value>
+    /// <remarks>The names are case-insensitive.</remarks>
     /// <exception cref="ArgumentException">A name is empty.</exception>
     public IReadOnlyCollection<string> ExcludedHeaders
     {

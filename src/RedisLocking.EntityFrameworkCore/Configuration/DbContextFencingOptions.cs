@@ -17,8 +17,9 @@ public sealed class DbContextFencingOptions
 
     /// <summary>
     /// Gets or sets whether the fencing token is recorded as soon as a request acquires its lock, instead of before the context's first command. This also
-    /// protects reads through other contexts and connections to the primary database. Requires <see cref="GuardOwnTransactions"/>. The default is false.
+    /// protects reads through other contexts and connections to the primary database. The default is false.
     /// </summary>
+    /// <value>Requires <see cref="GuardOwnTransactions"/>.</value>
     /// <remarks>
     /// Every locked request then writes to the database through the context of its scope, even if its handler doesn't use the database. The
     /// tenant of the context must be known before the lock is acquired.
@@ -40,9 +41,9 @@ public sealed class DbContextFencingOptions
 
     /// <summary>
     /// Gets or sets whether the responses of idempotent requests are stored in the context's database, unless the application registers another
-    /// <see cref="IAnswerStore"/>. An endpoint that is both <c>[Fenced]</c> and <c>[Idempotent]</c> requires this option. The default is false with
-    /// <c>AddFence</c>, and true with <c>AddFencing</c>.
+    /// <see cref="IAnswerStore"/>. The default is false with <c>AddFence</c>, and true with <c>AddFencing</c>.
     /// </summary>
+    /// <value>An endpoint that is both <c>[Fenced]</c> and <c>[Idempotent]</c> requires this option.</value>
     public bool StoreAnswers { get; set; } = true;
 
     /// <summary>

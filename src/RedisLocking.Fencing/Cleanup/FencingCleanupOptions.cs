@@ -18,9 +18,7 @@ public sealed class FencingCleanupOptions
             : throw new ArgumentOutOfRangeException(nameof(Interval), value, "The cleanup interval must be 1 s to 24 h.");
     } = TimeSpan.FromHours(1);
 
-    /// <summary>
-    /// Gets or sets how long the fence row of a lock is retained after its last use. A holder that was paused for longer might be able to write.
-    /// </summary>
-    /// <value>2 to 3,650 days. The default is 30 days.</value>
+    /// <summary>Gets or sets how long the fence row of a lock is retained after its last use.</summary>
+    /// <value>2 to 3,650 days. The default is 30 days. A holder that was paused for longer might be able to write.</value>
     public TimeSpan KeepFencesFor { get; set => field = FenceAge.Validate(value, nameof(KeepFencesFor)); } = TimeSpan.FromDays(30);
 }

@@ -30,7 +30,8 @@ public sealed class CronJobOptions
     public LeaseOptions? Lease { get; set; }
 
     /// <summary>Gets or sets the service key of the provider to use, if the application has multiple providers.</summary>
-    /// <value>The service key of an <see cref="ILockProvider"/>. The default is null, which uses the provider without a key.</value>
+    /// <value>The default is null, which uses the provider without a key.</value>
+    /// <remarks>The service key of an <see cref="ILockProvider"/>.</remarks>
     public object? ProviderKey { get; set; }
 
     /// <summary>

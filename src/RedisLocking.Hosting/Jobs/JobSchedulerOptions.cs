@@ -7,7 +7,8 @@ public sealed class JobSchedulerOptions
     /// Gets or sets a prefix for the name of each cron job, which separates these jobs from other applications' jobs in the same store. Changing
     /// the prefix creates new jobs, which have no record of the runs under the previous names.
     /// </summary>
-    /// <value>A string that is valid at the start of a lock name, such as <c>billing:</c>. The default is null, which adds no prefix.</value>
+    /// <value>The default is null, which adds no prefix.</value>
+    /// <remarks>A string that is valid at the start of a lock name, such as <c>billing:</c>.</remarks>
     public string? NamePrefix { get; set; }
 
     /// <summary>

@@ -35,11 +35,12 @@ public sealed class RedisStoreOptions : IRedisOptions
     public string KeyPrefix { get; set; } = "store";
 
     /// <summary>
-    /// Gets or sets a name that puts all entries into one hash slot of a Redis Cluster, so that a transaction can use any of them. One server
-    /// then handles all operations. Without a partition, an entry's slot depends on the first pair of braces in its key, or else on the whole
-    /// key. All processes must use the same value.
+    /// Gets or sets a name that puts all entries into one hash slot of a Redis Cluster, so that a transaction can use any of them. One server then handles
+    /// all operations. Without a partition, an entry's slot depends on the first pair of braces in its key, or else on the whole key.
     /// </summary>
-    /// <value>From 1 to 128 characters, without braces or control characters. The default is null, which means no partition.</value>
+    /// <value>
+    /// From 1 to 128 characters, without braces or control characters. The default is null, which means no partition. All processes must use the same value.
+    /// </value>
     public string? Partition { get; set; }
 
     /// <summary>

@@ -13,11 +13,11 @@ public sealed class RedisLockOptions : IRedisOptions
     /// that they report, and uses the same password and TLS settings for both. For a Redis Cluster, list some of its nodes.
     /// </summary>
     /// <value>
-    /// The default is null, which uses the <c>IConnectionMultiplexer</c> that the application registered, or else
-    /// <c>ConnectionStrings:Redis</c> from its configuration. If a connection is passed in, only <see cref="ReplicaAcks"/>
-    /// uses this string.
+    /// The default is null, which uses the <c>IConnectionMultiplexer</c> that the application registered, or else <c>ConnectionStrings:Redis</c> from its
+    /// configuration.
     /// </value>
     /// <remarks>
+    /// <para>If a connection is passed in, only <see cref="ReplicaAcks"/> uses this string.</para>
     /// <para>
     /// If no Sentinel responds or knows the service, calls throw <c>LockUnavailableException</c> with the Sentinels' addresses. Commands that
     /// Redis rejects during a failover are retried until <c>OperationDeadline</c>.
@@ -72,11 +72,13 @@ public sealed class RedisLockOptions : IRedisOptions
     /// Gets or sets how long a lock outlives a crashed holder. A running holder renews its lease after each third of this time, so the work can
     /// take longer.
     /// </summary>
-    /// <value>From 100 ms to 24 hours. The default is 30 s. Ignored for locks that specify <see cref="LeaseOptions.Ttl"/>.</value>
+    /// <value>From 100 ms to 24 hours. The default is 30 s.</value>
+    /// <remarks>Ignored for locks that specify <see cref="LeaseOptions.Ttl"/>.</remarks>
     public TimeSpan Ttl { get; set; } = LeaseOptions.DefaultTtl;
 
     /// <summary>Gets or sets how long a lease is renewed if its holder doesn't release it. After this time, the lease is lost.</summary>
-    /// <value>100 ms or more. The default is null, which means no limit. Ignored for locks that specify <see cref="LeaseOptions.MaxHold"/>.</value>
+    /// <value>100 ms or more. The default is null, which means no limit.</value>
+    /// <remarks>Ignored for locks that specify <see cref="LeaseOptions.MaxHold"/>.</remarks>
     public TimeSpan? MaxHold { get; set; }
 
     /// <summary>
@@ -84,8 +86,11 @@ public sealed class RedisLockOptions : IRedisOptions
     /// Another process might then find the lock held for a moment longer. Callers of this provider never do, and disposing the provider waits
     /// for pending releases.
     /// </summary>
-    /// <value>The default is false. Ignored for locks that specify <see cref="LeaseOptions.ReleaseInBackground"/>.</value>
-    /// <remarks>If only the reply reveals a loss, such as a deleted key, a warning is logged and <c>RunAsync</c> doesn't throw.</remarks>
+    /// <value>The default is false.</value>
+    /// <remarks>
+    /// Ignored for locks that specify <see cref="LeaseOptions.ReleaseInBackground"/>. If only the reply reveals a loss, such as a deleted key, a warning is
+    /// logged and <c>RunAsync</c> doesn't throw.
+    /// </remarks>
     public bool ReleaseInBackground { get; set; }
 
     /// <summary>
@@ -99,9 +104,8 @@ public sealed class RedisLockOptions : IRedisOptions
     /// Gets or sets how long a caller continues to wait for a lock after an operation fails because Redis is unavailable. When this time or the
     /// caller's wait time elapses, <see cref="LockUnavailableException"/> is thrown.
     /// </summary>
-    /// <value>
-    /// Zero or more. With zero, the wait fails as soon as an operation fails. The default is 15 s. Ignored until the provider has connected once.
-    /// </value>
+    /// <value>Zero or more. The default is 15 s.</value>
+    /// <remarks>With zero, the wait fails as soon as an operation fails. Ignored until the provider has connected once.</remarks>
     public TimeSpan MaxOutage { get; set; } = TimeSpan.FromSeconds(15);
 
     /// <summary>
@@ -126,13 +130,13 @@ public sealed class RedisLockOptions : IRedisOptions
     /// increases the throughput of a contended lock if its work takes about as long as a round trip.
     /// </summary>
     /// <value>
-    /// From zero to 10 s. The default is null, which means 25 ms with <c>AddRedisLocks</c> unless <see cref="LocalPassBudget"/> is set, and
-    /// otherwise zero. Ignored if <see cref="LocalPassBudget"/> is zero.
+    /// From zero to 10 s. The default is null, which means 25 ms with <c>AddRedisLocks</c> unless <see cref="LocalPassBudget"/> is set, and otherwise zero.
     /// </value>
+    /// <remarks>Ignored if <see cref="LocalPassBudget"/> is zero.</remarks>
     public TimeSpan? MaxTurn { get; set; }
 
     /// <summary>Gets or sets the options for deadlock detection and prevention.</summary>
-    /// <value>By default, a caller that holds locks searches for a deadlock after it has waited for 1 s.</value>
+    /// <remarks>By default, a caller that holds locks searches for a deadlock after it has waited for 1 s.</remarks>
     public DeadlockOptions Deadlocks { get; set; } = new();
 
     /// <summary>
@@ -166,21 +170,19 @@ public sealed class RedisLockOptions : IRedisOptions
     public int ReplicaAcks { get; set; }
 
     /// <summary>
-    /// Gets or sets a list of independent Redis servers, each in the format of <see cref="ConnectionString"/>. A majority of them must grant
-    /// each lock. They must not replicate each other.
+    /// Gets or sets a list of independent Redis servers, each in the format of <see cref="ConnectionString"/>. A majority of them must grant each lock.
     /// </summary>
-    /// <value>3, 5, 7 or 9 servers. The default is an empty list, which stores the locks on a single Redis server.</value>
+    /// <value>3, 5, 7 or 9 servers. They must not replicate each other. The default is an empty list, which stores the locks on a single Redis server.</value>
     public IList<string> Quorum { get; set; } = [];
 
     /// <summary>
-    /// Gets or sets how long a Redis server grants no locks after it was started, flushed or promoted. The time is measured from when a process
-    /// first uses the server. This delay protects locks that the server has lost but that their holders still rely on. No lock or handle can
-    /// have a longer TTL, and all processes that share the servers must use the same value. The delay also applies to a new server, unless
+    /// Gets or sets how long a Redis server grants no locks after it was started, flushed or promoted. The time is measured from when a process first uses
+    /// the server. This delay protects locks that the server has lost but that their holders still rely on. The delay also applies to a new server, unless
     /// you call <see cref="RedisLockProvider.InitializeAsync"/> or <see cref="RedisQuorumLockProvider.InitializeAsync"/>.
     /// </summary>
     /// <value>
-    /// From 1 s to 24 hours, or from 100 ms with <see cref="Quorum"/>. The default is null, which means 1 minute with
-    /// <see cref="Quorum"/>, and otherwise no delay.
+    /// From 1 s to 24 hours, or from 100 ms with <see cref="Quorum"/>. The default is null, which means 1 minute with <see cref="Quorum"/>, and otherwise no
+    /// delay. No lock or handle can have a longer TTL, and all processes that share the servers must use the same value.
     /// </value>
     /// <remarks>
     /// <para>The delay also applies to a previous primary that is promoted again.</para>
