@@ -30,17 +30,26 @@ internal static partial class LogEventsPage
         var headingAndIntroduction = section[..entries[0].Index].TrimEnd();
         var rows =
             from entry in entries
-            let remedy = entry.Groups["remedy"].Value
             from logEvent in Events[entry.Groups["event"].Value]
-            select new[] { FormatId(logEvent), FormatMessage(logEvent), remedy == RemedyIsInMessage ? "" : remedy };
+            select CreateRow(logEvent, entry.Groups["remedy"].Value);
 
         return [$"## {headingAndIntroduction}", GeneratedPage.Table(["ID", "Message", "Remedy"], rows)];
+    }
+
+    private static string[] CreateRow(LogEvent logEvent, string remedy)
+    {
+        var (firstSentence, remainder) = Sentences.SplitFirst(FormatMessage(logEvent));
+        if (remedy != RemedyIsInMessage)
+            return [FormatId(logEvent), firstSentence, remedy];
+
+        remainder.ShouldNotBeEmpty($"The message of {logEvent.Name} has only one sentence. Add a remedy to {DataFile}.");
+        return [FormatId(logEvent), firstSentence, remainder];
     }
 
     private static string FormatId(LogEvent logEvent) => logEvent.Level is LogLevel.Error or LogLevel.Critical ? $"{logEvent.Id} (error)" : $"{logEvent.Id}";
 
     // Markdown would interpret the type argument in "AddFence<TContext>" as an HTML tag.
-    private static string FormatMessage(LogEvent logEvent) => Placeholder().Replace(logEvent.Message, "`{${name}}`").Replace("<", @"\<");
+    private static string FormatMessage(LogEvent logEvent) => Placeholder().Replace(logEvent.Message, "{${name}}").Replace("<", @"\<");
 
     [GeneratedRegex(@"^(?<event>\d+ \w+): (?<remedy>.+)$", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
     private static partial Regex Entry();

@@ -1,5 +1,7 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
+using RedisLocking.Jobs;
+using RedisLocking.Optimistic;
 using RedisLocking.TestSupport;
 
 namespace RedisLocking.Repository.Tests.Reference;
@@ -9,26 +11,74 @@ internal static partial class OptionsPage
 {
     public const string Path = "docs/reference/options.md";
 
-    public static IEnumerable<string> Generate() => OptionCatalog.Types.SelectMany(type => (string[])[$"## {type.Name}", CreateTable(type)]);
+    /// <summary>The most used types, which precede the others.</summary>
+    private static readonly Type[] FirstTypes = [typeof(RedisLockOptions), typeof(LeaseOptions), typeof(LockedAttribute), typeof(LockPolicy)];
 
-    private static string CreateTable(Type type)
+    /// <summary>Maps a type to the type whose table describes the options that both have.</summary>
+    private static readonly Dictionary<Type, Type> RelatedTypes = new()
     {
-        var options = OptionCatalog.GetOptions(type);
+        [typeof(IdempotentAttribute)] = typeof(IdempotencyPolicy),
+        [typeof(InMemoryLockOptions)] = typeof(RedisLockOptions),
+        [typeof(InMemoryStoreOptions)] = typeof(RedisStoreOptions),
+        [typeof(JobOptions)] = typeof(CronJobOptions),
+        [typeof(LeaderElectionOptions)] = typeof(CronJobOptions),
+        [typeof(LockedAttribute)] = typeof(LockPolicy),
+        [typeof(LockPolicy)] = typeof(LeaseOptions),
+        [typeof(RedisStoreOptions)] = typeof(RedisLockOptions),
+    };
 
-        // An attribute has no defaults of its own: the policy applies to the properties that aren't set.
-        if (type.IsSubclassOf(typeof(Attribute)))
-            return GeneratedPage.Table(["Property", "Type", "Description"], options.Select(CreateAttributeRow));
+    // An attribute has no defaults, because the policy applies to the properties that aren't set.
+    private static readonly Dictionary<Type, (object Registered, object Created)> Defaults =
+        OptionCatalog.Types.Where(type => !IsAttribute(type)).ToDictionary(type => type, OptionCatalog.GetDefaults);
 
-        var (registered, created) = OptionCatalog.GetDefaults(type);
-        return GeneratedPage.Table(["Option", "Type", "Default", "Description"], options.Select(option => CreateRow(option, registered, created)));
+    public static IEnumerable<string> Generate() => FirstTypes.Union(OptionCatalog.Types).SelectMany(GenerateSection);
+
+    private static List<string> GenerateSection(Type type)
+    {
+        var options = OptionCatalog.GetOptions(type).ToList();
+        var sharedOptions = options.FindAll(IsShared);
+        var otherOptions = options.FindAll(option => !IsShared(option));
+
+        List<string> blocks = [$"## {type.Name}"];
+        if (otherOptions.Count > 0)
+            blocks.Add(CreateTable(type, otherOptions));
+        if (sharedOptions.Count > 0)
+            blocks.Add(CreateLink(RelatedTypes[type], sharedOptions));
+        return blocks;
     }
+
+    private static bool IsAttribute(Type type) => type.IsSubclassOf(typeof(Attribute));
+
+    private static bool IsShared(PropertyInfo option)
+    {
+        var type = option.DeclaringType!;
+        if (!RelatedTypes.TryGetValue(type, out var relatedType))
+            return false;
+
+        // An attribute can't have a TimeSpan property, so WaitMilliseconds corresponds to Wait.
+        var name = option.Name.Replace("Milliseconds", "", StringComparison.Ordinal);
+        if (relatedType.GetProperty(name) is not { } relatedOption)
+            return false;
+
+        return IsAttribute(type) || FormatDefaults(option) == FormatDefaults(relatedOption);
+    }
+
+    private static string CreateLink(Type relatedType, List<PropertyInfo> options)
+    {
+        var names = OptionValues.Format(options.Select(option => option.Name));
+        var anchor = relatedType.Name.ToLowerInvariant();
+        return $"For {names}, see [`{relatedType.Name}`](#{anchor}).";
+    }
+
+    private static string CreateTable(Type type, List<PropertyInfo> options) => IsAttribute(type)
+        ? GeneratedPage.Table(["Property", "Type", "Description"], options.Select(CreateAttributeRow))
+        : GeneratedPage.Table(["Option", "Type", "Default", "Description"], options.Select(CreateRow));
 
     private static string[] CreateAttributeRow(PropertyInfo option) => [$"`{option.Name}`", FormatType(option), Describe(option, PlainDefault())];
 
-    private static string[] CreateRow(PropertyInfo option, object registered, object created)
+    private static string[] CreateRow(PropertyInfo option)
     {
-        var registeredDefault = FormatDefault(option, registered);
-        var createdDefault = FormatDefault(option, created);
+        var (registeredDefault, createdDefault) = FormatDefaults(option);
         if (registeredDefault == createdDefault)
             return [$"`{option.Name}`", FormatType(option), registeredDefault, Describe(option, PlainDefault())];
 
@@ -43,6 +93,12 @@ internal static partial class OptionsPage
         return type.IsEnum ? $"{name}: {OptionValues.Format(Enum.GetNames(type))}" : name;
     }
 
+    private static (string Registered, string Created) FormatDefaults(PropertyInfo option)
+    {
+        var (registered, created) = Defaults[option.DeclaringType!];
+        return (FormatDefault(option, registered), FormatDefault(option, created));
+    }
+
     private static string FormatDefault(PropertyInfo option, object instance) =>
         option == typeof(LeaderElectionOptions).GetProperty(nameof(LeaderElectionOptions.Value))
             ? "The machine name"
@@ -50,9 +106,13 @@ internal static partial class OptionsPage
 
     private static string Describe(PropertyInfo option, Regex omittedSentences)
     {
-        var summary = Accessors().Replace(XmlComments.Read(option, "summary"), "");
-        var description = $"{char.ToUpperInvariant(summary[0])}{summary[1..]} {XmlComments.Read(option, "value")}".TrimEnd();
-        return $"{omittedSentences.Replace(description, "")} {XmlComments.Read(option, "remarks")}".TrimEnd();
+        var (firstSentence, _) = Sentences.SplitFirst(XmlComments.Read(option, "summary"));
+        var summary = Accessors().Replace(firstSentence, "");
+        var value = XmlComments.Read(option, "value");
+
+        var description = $"{char.ToUpperInvariant(summary[0])}{summary[1..]} {value}".TrimEnd();
+        description = omittedSentences.Replace(description, "");
+        return ExplainedDefault().Replace(description, "The default ");
     }
 
     [GeneratedRegex("^Gets (or sets )?(a value (indicating|that indicates) )?", RegexOptions.ExplicitCapture)]
@@ -64,4 +124,8 @@ internal static partial class OptionsPage
 
     [GeneratedRegex(@" (The default is|Default:) .*?\.(?= |$)", RegexOptions.ExplicitCapture)]
     private static partial Regex AnyDefault();
+
+    // Matches the start of a sentence such as "The default is null, which uses the provider's options."
+    [GeneratedRegex("(The default is|Default:) [^,]+, which ", RegexOptions.ExplicitCapture)]
+    private static partial Regex ExplainedDefault();
 }
