@@ -7,7 +7,10 @@ namespace RedisLocking.Core.Locks;
 /// <summary>
 /// Provides the base class for the locks of all providers. It validates arguments and specifies whether a conflict throws or returns null.
 /// </summary>
-/// <remarks>The methods aren't async, because an additional async frame for each wait would use more memory than the waiter itself.</remarks>
+/// <remarks>
+/// The acquire methods aren't async, for two reasons. They add the request to the caller's async flow (see <see cref="FlowEntry"/>), and an
+/// async method would discard that change when it returns. An additional async frame would also use more memory than the waiter itself.
+/// </remarks>
 internal abstract class DistributedLock : IDistributedLock
 {
     protected DistributedLock(LockName name) => Name = name;
@@ -36,7 +39,7 @@ internal abstract class DistributedLock : IDistributedLock
         Acquire(wait, OnConflict.ReturnNull, cancellationToken);
 
     public ValueTask<ILockLease> AcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default) =>
-        Acquire(wait, OnConflict.Throw, cancellationToken)!;
+        Acquire(wait, OnConflict.Throw, cancellationToken)!; // A conflict throws, so the lease is never null.
 
     public ValueTask<LeaseHandle?> TryAcquireDetachedAsync(TimeSpan wait, CancellationToken cancellationToken = default)
     {
@@ -93,6 +96,7 @@ internal abstract class DistributedLock : IDistributedLock
     protected virtual ILockLease?[]? FindSharedParts() => FindShared() is { } shared ? [shared] : null;
 
     /// <summary>Acquires the locks for which <see cref="FindSharedParts"/> found no lease. This method and its callers must not be async.</summary>
+    /// <remarks>An individual lock has nothing left to acquire, so the default implementation returns its shared lease.</remarks>
     protected virtual ValueTask<ILockLease?> AcquireSharingAsync(
         ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
         new(shared[0]);
@@ -113,7 +117,7 @@ internal abstract class DistributedLock : IDistributedLock
     /// <summary>Acquires the lock as a detached lease. Returns null on a conflict.</summary>
     protected virtual async ValueTask<LeaseHandle?> AcquireDetachedCoreAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
-        var lease = await AcquireUnchecked(wait, OnConflict.ReturnNull, cancellationToken).ConfigureAwait(false);
+        var lease = await AcquireWithoutValidation(wait, OnConflict.ReturnNull, cancellationToken).ConfigureAwait(false);
         if (lease is null)
             return null;
 
@@ -147,16 +151,16 @@ internal abstract class DistributedLock : IDistributedLock
         }
 
         EnforceFlowRules(wait);
-        if (Rules.OrderMonitor is not { } watch)
-            return AcquireUnchecked(wait, onConflict, cancellationToken);
+        if (Rules.OrderMonitor is not { } orderMonitor)
+            return AcquireWithoutValidation(wait, onConflict, cancellationToken);
 
         var site = CallSite.Capture();
         if (wait != TimeSpan.Zero) // A request that doesn't wait can't deadlock.
-            watch.RecordRequest(FlowLeases.GetHeld(Rules), Names, site);
-        return watch.RecordAcquisitionAsync(AcquireUnchecked(wait, onConflict, cancellationToken), site);
+            orderMonitor.RecordRequest(FlowLeases.GetHeld(Rules), Names, site);
+        return orderMonitor.RecordAcquisitionAsync(AcquireWithoutValidation(wait, onConflict, cancellationToken), site);
     }
 
-    private ValueTask<ILockLease?> AcquireUnchecked(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    private ValueTask<ILockLease?> AcquireWithoutValidation(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         if (cancellationToken.IsCancellationRequested)
             return ValueTask.FromCanceled<ILockLease?>(cancellationToken);

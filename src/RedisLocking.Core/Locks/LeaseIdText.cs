@@ -14,7 +14,7 @@ internal readonly record struct LeaseIdText(string? Machine, int? ProcessId, str
     /// <summary>The placeholder for the machine name. A real machine name never contains <c>~</c>.</summary>
     private const string NoMachine = "~detached";
 
-    private const string ReleasedMark = "released-";
+    private const string ReleasedMarker = "released-";
 
     /// <summary>The prefix of the IDs of detached leases.</summary>
     public const string DetachedPrefix = Version + "/" + NoMachine + "/0/";
@@ -32,7 +32,7 @@ internal readonly record struct LeaseIdText(string? Machine, int? ProcessId, str
     {
         var lastSlash = leaseId.LastIndexOf('/');
         var randomPartStart = leaseId.LastIndexOf('/', lastSlash - 1) + 1;
-        return leaseId.Insert(randomPartStart, ReleasedMark);
+        return leaseId.Insert(randomPartStart, ReleasedMarker);
     }
 
     /// <summary>
@@ -43,18 +43,20 @@ internal readonly record struct LeaseIdText(string? Machine, int? ProcessId, str
     {
         var withoutSequence = leaseId.AsSpan(0, Math.Max(0, leaseId.LastIndexOf('/')));
         var randomPart = withoutSequence[(withoutSequence.LastIndexOf('/') + 1)..];
-        return randomPart.StartsWith(ReleasedMark, StringComparison.Ordinal);
+        return randomPart.StartsWith(ReleasedMarker, StringComparison.Ordinal);
     }
 
-    /// <summary>Parses an ID. Parts that cannot be read are null.</summary>
+    /// <summary>Parses an ID, such as <c>v1/host/42/owner/random/1700000000000000r</c>. Parts that cannot be read are null.</summary>
     public static LeaseIdText Parse(string leaseId)
     {
-        if (leaseId.Split('/') is not [Version, var machine, var process, .. var middle, _, var sequence] || middle.Length > 1)
+        if (leaseId.Split('/') is not [Version, var machine, var process, .. var ownerSegments, _, var sequence])
+            return default;
+        if (ownerSegments.Length > 1)
             return default;
         if (!int.TryParse(process, NumberStyles.None, CultureInfo.InvariantCulture, out var processId))
             return default;
 
-        var owner = middle is [var escaped] ? Uri.UnescapeDataString(escaped) : null;
+        var owner = ownerSegments is [var escaped] ? Uri.UnescapeDataString(escaped) : null;
         return machine == NoMachine
             ? new LeaseIdText(Machine: null, ProcessId: null, owner, ParseTime(sequence))
             : new LeaseIdText(machine, processId, owner, ParseTime(sequence));

@@ -37,6 +37,7 @@ internal sealed class LeaseSuccession
         }
     }
 
+    /// <summary>Makes the lease the latest one, and links its loss to <see cref="Lost"/>.</summary>
     public void Add(LockLease next)
     {
         Volatile.Write(ref _latest, next);

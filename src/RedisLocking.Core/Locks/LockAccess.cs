@@ -29,6 +29,8 @@ internal readonly record struct LockAccess(LockMode Mode, int Permits, TimeSpan?
     {
         LockMode.Write => requested.Mode != LockMode.Exclusive,
         LockMode.Read => requested.Mode == LockMode.Read,
+
+        // A mutex satisfies a request for a mutex or a permit, but a permit satisfies only a request for a permit.
         _ => requested.Mode == LockMode.Exclusive && (Permits <= 1 || requested.Permits > 1),
     };
 

@@ -13,6 +13,7 @@ namespace RedisLocking.Core.Locks;
 /// </summary>
 internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
 {
+    // The state changes only once, from StateHeld to one of the others. It's an integer because Volatile.Read doesn't accept an enum.
     private const int StateHeld = 0;
     private const int StateLost = 1;
     private const int StateReleased = 2;
@@ -22,9 +23,9 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     private const int StateClosed = 6;
 
     private int _state;
-    private CancellationTokenSource? _lost;
-    private CancellationTokenSource? _ended;
-    private TaskCompletionSource<bool>? _release;
+    private CancellationTokenSource? _lostSource;
+    private CancellationTokenSource? _endedSource;
+    private TaskCompletionSource<bool>? _releaseCompletion;
     private LeaseSuccession? _succession;
 
     protected LockLease(FencingToken fencingToken) => FencingToken = fencingToken;
@@ -54,7 +55,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         get
         {
             LoseIfExpired();
-            var source = Volatile.Read(ref _lost) ?? CreateLostSource();
+            var source = Volatile.Read(ref _lostSource) ?? CreateLostSource();
             return source.Token;
         }
     }
@@ -71,7 +72,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
             if (lost.IsCancellationRequested)
                 return lost;
 
-            var source = Volatile.Read(ref _ended) ?? CreateEndedSource();
+            var source = Volatile.Read(ref _endedSource) ?? CreateEndedSource();
             return source.Token;
         }
     }
@@ -84,9 +85,12 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     {
         get
         {
+            // Only a lease of a reader-writer lock can be upgraded or downgraded.
             if (this is not IReadWriteLease)
                 return Lost;
-            if (IsReplaced && Succession.Latest.WasReleasedTooLate)
+
+            // A loss that only the release revealed doesn't cancel any lease's token, so it's checked separately.
+            if (IsReplaced && Succession.Latest.WasLostBeforeRelease)
                 return new CancellationToken(canceled: true);
             return Succession.Lost;
         }
@@ -105,7 +109,10 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         }
     }
 
-    /// <summary>Gets a value indicating whether the lease was not released, lost, detached or replaced.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the lease was not released, lost, closed, detached or replaced. Unlike <see cref="IsLive"/>, this
+    /// property doesn't check the clock.
+    /// </summary>
     public bool IsHeld => Volatile.Read(ref _state) == StateHeld;
 
     /// <summary>Gets a value indicating whether a detached lease has replaced this lease.</summary>
@@ -122,7 +129,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
 
     private bool IsLostOrClosed => Volatile.Read(ref _state) is StateLost or StateClosed;
 
-    private bool WasReleasedTooLate => Volatile.Read(ref _release)?.Task is { IsCompletedSuccessfully: true, Result: false };
+    private bool WasLostBeforeRelease => Volatile.Read(ref _releaseCompletion)?.Task is { IsCompletedSuccessfully: true, Result: false };
 
     private LeaseSuccession Succession
     {
@@ -159,19 +166,19 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
 
     public ValueTask<bool> ReleaseAsync()
     {
-        var existing = Volatile.Read(ref _release);
+        var existing = Volatile.Read(ref _releaseCompletion);
         if (existing is not null)
             return new ValueTask<bool>(existing.Task);
 
         var completion = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        existing = Interlocked.CompareExchange(ref _release, completion, null);
+        existing = Interlocked.CompareExchange(ref _releaseCompletion, completion, null);
         if (existing is not null)
             return new ValueTask<bool>(existing.Task);
 
-        var state = Interlocked.CompareExchange(ref _state, StateReleased, StateHeld);
-        if (state == StateHeld)
+        var previousState = Interlocked.CompareExchange(ref _state, StateReleased, StateHeld);
+        if (previousState == StateHeld)
             OnEndedByHolder();
-        if (state is StateUpgraded or StateDowngraded or StateDetached)
+        if (previousState is StateUpgraded or StateDowngraded or StateDetached)
             completion.SetResult(true); // The lease held the lock until a new lease or a handle replaced it.
         else
             BeginRelease(completion);
@@ -189,7 +196,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
             return;
 
         var holderResult = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var holderRelease = Interlocked.CompareExchange(ref _release, holderResult, null);
+        var holderRelease = Interlocked.CompareExchange(ref _releaseCompletion, holderResult, null);
         if (holderRelease is not null)
         {
             await holderRelease.Task.ConfigureAwait(false);
@@ -278,7 +285,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
             return detachment;
         }
 
-        // The lease was released or lost while the store detached it, so no caller gets the handle.
+        // The lease was released or lost while the store detached it, so no caller gets the handle, and ThrowIfLost always throws.
         await detachment.Lease.ReleaseAsync().ConfigureAwait(false);
         ThrowIfLost();
         return detachment;
@@ -319,6 +326,8 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     /// Marks multiple leases as lost or closed, and cancels their tokens in one batch. Returns the leases that were still held. Call
     /// <see cref="ReportEnd"/> for each of them.
     /// </summary>
+    /// <param name="leases">The leases to invalidate.</param>
+    /// <param name="lost">True to mark the leases as lost, or false to mark them as closed with their session.</param>
     public static List<TLease> SignalAll<TLease>(IEnumerable<TLease> leases, bool lost)
         where TLease : LockLease
     {
@@ -330,7 +339,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
             if (!lease.TryLeaveHeldState(newState))
                 continue;
             ended.Add(lease);
-            if (Volatile.Read(ref lease._lost) is { } source)
+            if (Volatile.Read(ref lease._lostSource) is { } source)
                 sources.Add(source);
         }
 
@@ -361,7 +370,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     /// </summary>
     protected abstract void BeginRelease(TaskCompletionSource<bool> completion);
 
-    /// <summary>Determines whether the provider takes over the release of a disposed lease, so that the holder need not wait.</summary>
+    /// <summary>Lets the provider take over the release of a disposed lease. Returns true if it did, so that the holder need not wait.</summary>
     protected virtual bool TryContinueInBackground(Task<bool> release) => false;
 
     /// <summary>Called once when the lease stops being held: before its release is sent, or after it was replaced, detached or lost.</summary>
@@ -398,7 +407,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
 
     private void OnEndedByHolder()
     {
-        if (Volatile.Read(ref _ended) is { } ended)
+        if (Volatile.Read(ref _endedSource) is { } ended)
             LossThreads.Cancel(ended);
         OnEnded(lost: false);
     }
@@ -407,7 +416,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     private CancellationTokenSource CreateEndedSource()
     {
         var created = CancellationTokenSource.CreateLinkedTokenSource(Lost);
-        var existing = Interlocked.CompareExchange(ref _ended, created, null);
+        var existing = Interlocked.CompareExchange(ref _endedSource, created, null);
         if (existing is not null)
         {
             created.Dispose();
@@ -421,7 +430,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
 
     private void SignalLost()
     {
-        if (Volatile.Read(ref _lost) is { IsCancellationRequested: false } lost)
+        if (Volatile.Read(ref _lostSource) is { IsCancellationRequested: false } lost)
             LossThreads.Cancel(lost);
     }
 
@@ -431,7 +440,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     private CancellationTokenSource CreateLostSource()
     {
         var created = new CancellationTokenSource();
-        var existing = Interlocked.CompareExchange(ref _lost, created, null);
+        var existing = Interlocked.CompareExchange(ref _lostSource, created, null);
         if (existing is not null)
             return existing;
         if (IsLostOrClosed)

@@ -4,10 +4,10 @@ namespace RedisLocking.Core.Locks;
 /// Wraps a lease of the surrounding async flow or transaction so that a nested call can share it. The nested call can't release the lock.
 /// </summary>
 /// <param name="owned">The lease to share.</param>
-/// <param name="onReturn">A delegate that is called once instead of releasing the lease.</param>
+/// <param name="onReturn">For a transaction's lease, a delegate that is called once to return the lease to the transaction; otherwise, null.</param>
 internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? onReturn = null) : ILockLease
 {
-    private readonly bool _isBorrowed = onReturn is not null;
+    private readonly bool _isBorrowedFromTransaction = onReturn is not null;
     private Func<ValueTask>? _onReturn = onReturn;
 
     public LockName Name => owned.Name;
@@ -22,7 +22,7 @@ internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? onReturn = 
     /// Gets the loss token. The surrounding flow can release its lease while the nested call is still running, which also cancels this
     /// token. A transaction holds its lease until the nested call returns it.
     /// </summary>
-    public CancellationToken Lost => !_isBorrowed && owned is LockLease lockLease ? lockLease.Ended : owned.Lost;
+    public CancellationToken Lost => !_isBorrowedFromTransaction && owned is LockLease lockLease ? lockLease.Ended : owned.Lost;
 
     public IReadOnlyList<ILockLease> Parts { get; } = [owned];
 

@@ -41,8 +41,8 @@ internal static class OldNames
         var length = text.IndexOfAnyInRange('\uD800', '\uDFFF');
         if (length < 0)
             return text.Length;
-        while (Rune.DecodeFromUtf16(text[length..], out _, out var read) == OperationStatus.Done)
-            length += read;
+        while (Rune.DecodeFromUtf16(text[length..], out _, out var charsConsumed) == OperationStatus.Done)
+            length += charsConsumed;
         return length;
     }
 

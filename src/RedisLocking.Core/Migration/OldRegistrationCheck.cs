@@ -16,12 +16,12 @@ internal sealed class OldRegistrationCheck(IServiceProvider services, IServiceCo
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        // A test can add the adapter on top of the application's registrations.
+        // Tests are exempt, because a test can add the adapter on top of the application's registrations.
         if (BuildTime.IsGeneratingDocument || TestHost.HasTestLocks(services) || TogetherRegistration.IsRegistered(registrations))
             return;
 
         // The check might run a factory of the application, which can block while it connects, or throw. Neither may prevent startup.
-        var check = IgnoreFailureAsync(Task.Run(Check, cancellationToken));
+        var check = IgnoreFailureAsync(Task.Run(WarnIfOldLibraryIsRegistered, cancellationToken));
         await IgnoreFailureAsync(check.WaitAsync(MaxStartupDelay, TimeProvider.System, cancellationToken)).ConfigureAwait(false);
     }
 
@@ -40,7 +40,7 @@ internal sealed class OldRegistrationCheck(IServiceProvider services, IServiceCo
         return returnType.IsInterface || returnType == typeof(object) ? null : returnType;
     }
 
-    private void Check()
+    private void WarnIfOldLibraryIsRegistered()
     {
         if (FindOldService() is not { } serviceType)
             return;
@@ -60,18 +60,26 @@ internal sealed class OldRegistrationCheck(IServiceProvider services, IServiceCo
         if (original is not null)
             return original.ServiceType;
 
-        return library.Interfaces.FirstOrDefault(contract => HasOldFactory(unkeyed.FindAll(service => service.ServiceType == contract)));
+        foreach (var contract in library.Interfaces)
+        {
+            var candidates = unkeyed.FindAll(service => service.ServiceType == contract);
+            if (HasOldFactory(candidates))
+                return contract;
+        }
+
+        return null;
     }
 
     /// <summary>Determines whether the registrations of one interface include a factory that appears to create the old library's provider.</summary>
     private bool HasOldFactory(List<ServiceDescriptor> candidates)
     {
-        // The container never runs a factory that the adapter replaces, so the check doesn't run it either. It's a leftover in any case.
+        // The container never runs a factory that was registered before the adapter, so the check doesn't run it either. The factory is
+        // reported regardless of what it creates, because it's unused.
         var adapterIndex = candidates.FindIndex(service => FindImplementationType(service) == library.Adapter);
         if (candidates.Take(adapterIndex).Any(service => FindImplementationType(service) is null))
             return true;
 
-        // A factory that replaces the adapter might only decorate it.
+        // A factory that was registered last might only decorate the adapter, so resolve the service to see what the factory creates.
         if (candidates is not [.., var effective] || FindImplementationType(effective) is not null)
             return false;
 

@@ -5,6 +5,7 @@ namespace RedisLocking.Core.Optimistic;
 /// <summary>Creates the pages of an <see cref="IRangeHistory"/>, so that their positions follow the same rules in all stores.</summary>
 internal static class ChangePages
 {
+    // A watch that finds no changes reports a new position at most this often. A revision is a time in microseconds.
     private const long MicrosecondsBetweenPositions = 1_000_000;
 
     // A caller that resumes from the position of a change can detect that a failover lost the change, no matter how late it resumes. With a
@@ -16,8 +17,15 @@ internal static class ChangePages
     /// <param name="changes">The changes of the range.</param>
     /// <param name="reached">The position up to which the read examined the changes of all entries.</param>
     /// <param name="hasMore">Whether there are changes after that.</param>
-    public static ChangePage CreateForRead(IReadOnlyList<StoredChange> changes, ChangePosition reached, bool hasMore) =>
-        new(changes, hasMore) { Position = changes is [.., var last] && last.Position.Revision == reached.Revision ? last.Position : reached };
+    public static ChangePage CreateForRead(IReadOnlyList<StoredChange> changes, ChangePosition reached, bool hasMore)
+    {
+        // Prefer the position of the last change if it's in the revision that was reached, so that the caller can detect a failover.
+        var position = reached;
+        if (changes is [.., var last] && last.Position.Revision == reached.Revision)
+            position = last.Position;
+
+        return new ChangePage(changes, hasMore) { Position = position };
+    }
 
     /// <summary>Creates the next page of a watch, or returns null if there are no changes and it's too early to report a new position.</summary>
     /// <param name="changes">The changes of the range.</param>

@@ -32,6 +32,8 @@ internal static class ChangePositions
     {
         if (position.IsChange())
             return position;
+
+        // A position after a transaction implies the transaction's first change.
         return position.Number == AfterLastChange ? position with { Number = 1 } : null;
     }
 

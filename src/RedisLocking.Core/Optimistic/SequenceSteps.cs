@@ -24,12 +24,15 @@ internal static class SequenceSteps
             throw new ArgumentOutOfRangeException(nameof(number), number, $"The sequence '{name}' has the range {options}.");
     }
 
-    public static ArgumentOutOfRangeException CreateOutOfRangeException(SequenceOptions options, string name, long next, long amount) => new(
-        nameof(amount), amount,
-        string.Create(
+    public static ArgumentOutOfRangeException CreateOutOfRangeException(SequenceOptions options, string name, long next, long amount)
+    {
+        var exceededLimit = amount < 0 ? "below its minimum" : "above its maximum";
+        var message = string.Create(
             CultureInfo.InvariantCulture,
             $"The next number of the sequence '{name}' is {next}, "
-            + $"and adding {amount} would move it {(amount < 0 ? "below its minimum" : "above its maximum")} ({options}). Nothing was changed."));
+            + $"and adding {amount} would move it {exceededLimit} ({options}). Nothing was changed.");
+        return new ArgumentOutOfRangeException(nameof(amount), amount, message);
+    }
 
     /// <exception cref="ArgumentException">The range is empty, so it wasn't returned by a sequence.</exception>
     public static void ThrowIfEmpty(SequenceRange numbers)
@@ -54,6 +57,7 @@ internal static class SequenceSteps
         !range.Cycle && numbers.First >= range.Minimum && numbers.First + numbers.Count == next;
 
     /// <summary>Creates the exception for a sequence that doesn't have enough numbers left.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The count is less than 1, or exceeds the size of a cycling range.</exception>
     public static Exception CreateExhaustedException(SequenceOptions range, string name, long next, int count)
     {
         ThrowIfMoreThanRange(range, name, count);

@@ -33,6 +33,7 @@ internal static class Spelling
     }
 
     // Computes the Levenshtein distance row by row.
+    // Before cell j is updated, it contains the distance from the previous row, and "diagonal" contains that row's cell j - 1.
     private static int GetEditDistance(string source, string target)
     {
         var row = Enumerable.Range(0, target.Length + 1).ToArray();
@@ -42,8 +43,8 @@ internal static class Spelling
             row[0] = i;
             for (var j = 1; j <= target.Length; j++)
             {
-                var same = char.ToUpperInvariant(source[i - 1]) == char.ToUpperInvariant(target[j - 1]);
-                var substitution = diagonal + (same ? 0 : 1);
+                var isSameLetter = char.ToUpperInvariant(source[i - 1]) == char.ToUpperInvariant(target[j - 1]);
+                var substitution = diagonal + (isSameLetter ? 0 : 1);
                 var insertionOrDeletion = Math.Min(row[j], row[j - 1]) + 1;
                 diagonal = row[j];
                 row[j] = Math.Min(insertionOrDeletion, substitution);

@@ -9,7 +9,7 @@ internal static class TypedDuration
     /// <summary>A description of the allowed format, for use in error messages.</summary>
     public const string FormatDescription = "a number and a unit, such as \"250ms\", \"30s\", \"5m\" or \"24h\"";
 
-    private static readonly SearchValues<char> Digits = SearchValues.Create("0123456789.");
+    private static readonly SearchValues<char> NumberCharacters = SearchValues.Create("0123456789.");
     private static readonly SearchValues<char> UnitTerminators = SearchValues.Create(" 0123456789.");
 
     // This limit is longer than any wait or TTL, but small enough that adding a few durations can't overflow.
@@ -39,7 +39,7 @@ internal static class TypedDuration
         var sum = TimeSpan.Zero;
         do
         {
-            var end = rest.IndexOfAnyExcept(Digits);
+            var end = rest.IndexOfAnyExcept(NumberCharacters);
             if (end <= 0 || !decimal.TryParse(rest[..end], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
                 return false;
             rest = rest[end..].TrimStart();
@@ -49,7 +49,7 @@ internal static class TypedDuration
             var hasMisplacedFraction = !rest.IsEmpty && !decimal.IsInteger(number);
             if (unit >= previousUnit || hasMisplacedFraction)
                 return false;
-            sum += number < MaxValue.Ticks / unit.Ticks ? TimeSpan.FromTicks((long)(number * unit.Ticks)) : MaxValue;
+            sum += MultiplyUpToMaxValue(unit, number);
             previousUnit = unit;
         }
         while (!rest.IsEmpty);
@@ -58,6 +58,16 @@ internal static class TypedDuration
         return true;
     }
 
+    private static TimeSpan MultiplyUpToMaxValue(TimeSpan unit, decimal number)
+    {
+        var maxNumber = MaxValue.Ticks / unit.Ticks;
+        return number < maxNumber ? TimeSpan.FromTicks((long)(number * unit.Ticks)) : MaxValue;
+    }
+
+    /// <summary>
+    /// Removes the unit from the start of <paramref name="text"/>, and returns its length, or null if it's unknown. For example,
+    /// <c>h30m</c> returns one hour and leaves <c>30m</c>.
+    /// </summary>
     private static TimeSpan? ReadUnit(ref ReadOnlySpan<char> text)
     {
         var end = text.IndexOfAny(UnitTerminators);

@@ -9,7 +9,13 @@ namespace RedisLocking.Core.Threads;
 internal sealed partial class BlockedThread
 {
     /// <summary>Returns a task with the same result, whose continuations don't require a thread pool thread.</summary>
-    public static Task<T> Relay<T>(Task<T> task) => Current is { } thread && !task.IsCompleted ? thread.RelayCore(task) : task;
+    public static Task<T> Relay<T>(Task<T> task)
+    {
+        if (Current is not { } thread || task.IsCompleted)
+            return task;
+
+        return thread.RelayCore(task);
+    }
 
     /// <summary>Yields, so that the continuation runs outside any locks that the caller holds.</summary>
     public static ConfiguredTaskAwaitable Yield()
@@ -42,7 +48,7 @@ internal sealed partial class BlockedThread
         if (!needsStandIn)
             return new StandIn(thread: null);
 
-        _current = new BlockedThread(threadId: 0);
+        _current = new BlockedThread(NoThreadId);
         return new StandIn(_current);
     }
 

@@ -21,11 +21,14 @@ namespace RedisLocking.Core.Threads;
 /// </remarks>
 internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoolWorkItem
 {
+    // The thread ID of the shared queue and of stand-ins (see StandInIf). No managed thread has it, so MayBlock is false for them.
+    private const int NoThreadId = 0;
+
     private static readonly Lock Gate = new();
-    private static readonly HashSet<BlockedThread> Sleeping = [];
+    private static readonly HashSet<BlockedThread> SleepingThreads = [];
 
     /// <summary>The shared queue for work that any blocked thread can run.</summary>
-    private static readonly BlockedThread Shared = new(threadId: 0);
+    private static readonly BlockedThread Shared = new(NoThreadId);
 
     [ThreadStatic]
     private static BlockedThread? _current;
@@ -34,7 +37,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
     private readonly Queue<(SendOrPostCallback Callback, object? State)> _work = new();
     private readonly int _threadId;
     private TaskCompletionSource? _wakeSignal;
-    private bool _isCompleted;
+    private bool _isCallCompleted;
     private bool _hasLeft;
 
     private BlockedThread(int threadId) => _threadId = threadId;
@@ -82,6 +85,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
         }
     }
 
+    /// <summary>Starts an asynchronous call that has no result, and runs its continuations on the current thread until it completes.</summary>
     public static void Wait(Func<ValueTask> call) => Wait(async () =>
     {
         await call().ConfigureAwait(false);
@@ -91,16 +95,19 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
     public override void Post(SendOrPostCallback d, object? state)
     {
         BlockedThread owner;
-        TaskCompletionSource? wake;
+        TaskCompletionSource? wakeSignal;
         lock (Gate)
         {
             owner = _hasLeft ? Shared : this;
             owner._work.Enqueue((d, state));
-            wake = owner.TakeWakeSignal_NeedsGate();
+            wakeSignal = owner.TakeWakeSignal_NeedsGate();
         }
 
-        wake?.SetResult();
-        if (wake is null || owner == Shared)
+        wakeSignal?.SetResult();
+
+        // A sleeping thread runs its own work as soon as it wakes up. A thread that is woken for shared work might leave before it runs it.
+        var hasWokenOwner = wakeSignal is not null && owner != Shared;
+        if (!hasWokenOwner)
             ThreadPool.UnsafeQueueUserWorkItem(owner, preferLocal: false);
     }
 
@@ -114,8 +121,9 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
         }
 
         // This might have been the last available thread pool thread, so post further work to the blocked thread again.
-        _current = this == Shared ? null : this;
-        using (StandInIf(this == Shared))
+        var isSharedWork = this == Shared;
+        _current = isSharedWork ? null : this;
+        using (StandInIf(isSharedWork))
             work.Callback(work.State);
         _current = null;
     }
@@ -140,10 +148,10 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
     private bool TryRunNextWorkItem()
     {
         (SendOrPostCallback Callback, object? State) work;
-        Task? woken = null;
+        Task? wakeTask = null;
         lock (Gate)
         {
-            if (_isCompleted)
+            if (_isCallCompleted)
                 return false;
 
             var hasWork = _work.TryDequeue(out work);
@@ -152,14 +160,14 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
             if (!hasWork)
             {
                 _wakeSignal = new TaskCompletionSource();
-                woken = _wakeSignal.Task;
-                Sleeping.Add(this);
+                wakeTask = _wakeSignal.Task;
+                SleepingThreads.Add(this);
             }
         }
 
         // Wait on a task, because the thread pool then adds threads sooner. A Redis client without dedicated threads needs them.
-        if (woken is not null)
-            woken.Wait();
+        if (wakeTask is not null)
+            wakeTask.Wait();
         else
             work.Callback(work.State);
         return true;
@@ -167,45 +175,49 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
 
     private void OnCompleted()
     {
-        TaskCompletionSource? wake;
+        TaskCompletionSource? wakeSignal;
         lock (Gate)
         {
-            _isCompleted = true;
-            wake = TakeWakeSignal_NeedsGate();
+            _isCallCompleted = true;
+            wakeSignal = TakeWakeSignal_NeedsGate();
         }
 
-        wake?.SetResult();
+        wakeSignal?.SetResult();
     }
 
+    /// <summary>Stops accepting work, and moves the remaining work to the shared queue.</summary>
     private void Leave()
     {
-        TaskCompletionSource? next = null;
+        TaskCompletionSource? nextWakeSignal = null;
         (SendOrPostCallback Callback, object? State)[] remainingWork;
         lock (Gate)
         {
             _hasLeft = true;
-            Sleeping.Remove(this);
+            SleepingThreads.Remove(this);
             remainingWork = _work.ToArray();
             _work.Clear();
 
             // This thread might have been woken for shared work, so wake another thread instead.
             if (Shared._work.Count > 0)
-                next = Shared.TakeWakeSignal_NeedsGate();
+                nextWakeSignal = Shared.TakeWakeSignal_NeedsGate();
         }
 
-        next?.SetResult();
+        nextWakeSignal?.SetResult();
         foreach (var (callback, state) in remainingWork)
             Post(callback, state);
     }
 
-    /// <summary>Returns the signal that wakes a thread for this object's work, or null if no suitable thread is sleeping.</summary>
+    /// <summary>
+    /// Marks a thread that can run this object's work as awake, and returns its signal, which the caller must set outside the gate. Returns
+    /// null if no such thread is sleeping.
+    /// </summary>
     private TaskCompletionSource? TakeWakeSignal_NeedsGate()
     {
-        var thread = this == Shared ? Sleeping.FirstOrDefault() : this;
+        var thread = this == Shared ? SleepingThreads.FirstOrDefault() : this;
         if (thread is null)
             return null;
 
-        var wasSleeping = Sleeping.Remove(thread);
+        var wasSleeping = SleepingThreads.Remove(thread);
         return wasSleeping ? thread._wakeSignal : null;
     }
 }

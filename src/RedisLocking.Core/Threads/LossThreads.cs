@@ -13,7 +13,7 @@ internal static class LossThreads
     // Each blocked callback occupies a thread. Above this number, callbacks run on the thread pool.
     private const int MaxThreads = 64;
 
-    private const int IdleMilliseconds = 10_000;
+    private const int MaxIdleMilliseconds = 10_000;
 
     private static readonly object Gate = new();
     private static readonly Queue<CancellationTokenSource> PendingSources = new();
@@ -33,6 +33,7 @@ internal static class LossThreads
             EnsureThread_NeedsGate();
         }
 
+        // A source reports its cancellation before it runs any callback, so the wait is short. Sleep(1) is disabled to keep it that way.
         foreach (var source in sources)
         {
             var spin = default(SpinWait);
@@ -47,27 +48,31 @@ internal static class LossThreads
     /// </summary>
     private static void EnsureThread_NeedsGate()
     {
-        if (PendingSources.Count == 0 || Volatile.Read(ref _availableCount) > _sleepingCount)
+        if (PendingSources.Count == 0)
+            return;
+
+        var hasAwakeAvailableThread = Volatile.Read(ref _availableCount) > _sleepingCount;
+        if (hasAwakeAvailableThread)
             return;
 
         if (_sleepingCount > 0)
         {
             Monitor.Pulse(Gate);
         }
-        else if (!TryStart_NeedsGate())
+        else if (!TryStartThread_NeedsGate())
         {
             while (PendingSources.TryDequeue(out var source))
                 _ = source.CancelAsync();
         }
     }
 
-    private static bool TryStart_NeedsGate()
+    private static bool TryStartThread_NeedsGate()
     {
         if (_threadCount == MaxThreads)
             return false;
         try
         {
-            new Thread(CancelAll) { IsBackground = true, Name = "RedisLocking losses" }.UnsafeStart();
+            new Thread(CancelPendingUntilIdle) { IsBackground = true, Name = "RedisLocking losses" }.UnsafeStart();
         }
         catch (OutOfMemoryException)
         {
@@ -80,9 +85,9 @@ internal static class LossThreads
         return true;
     }
 
-    private static void CancelAll()
+    private static void CancelPendingUntilIdle()
     {
-        while (TakeNext() is { } source)
+        while (WaitForNextSource() is { } source)
         {
             try
             {
@@ -98,14 +103,14 @@ internal static class LossThreads
     }
 
     /// <summary>Dequeues the next token, or returns null if the thread was idle for too long and must exit.</summary>
-    private static CancellationTokenSource? TakeNext()
+    private static CancellationTokenSource? WaitForNextSource()
     {
         lock (Gate)
         {
             _sleepingCount++;
             var isSignaled = true;
             while (isSignaled && PendingSources.Count == 0)
-                isSignaled = Monitor.Wait(Gate, IdleMilliseconds);
+                isSignaled = Monitor.Wait(Gate, MaxIdleMilliseconds);
             _sleepingCount--;
 
             Interlocked.Decrement(ref _availableCount);

@@ -11,24 +11,26 @@ internal sealed class TelemetryQueue(Action<long>? onDropped = null) : IThreadPo
     public const int Capacity = 10_000;
 
     private readonly Lock _gate = new();
-    private readonly Queue<Action> _waiting = new();
+    private readonly Queue<Action> _pendingItems = new();
+
+    // Not null while the delivery is queued or running on the thread pool. It completes when the queue is empty again.
     private TaskCompletionSource? _emptied;
-    private long _dropped;
+    private long _droppedCount;
 
     /// <summary>Adds an item, which must not throw.</summary>
-    /// <param name="write">The item.</param>
-    /// <param name="mayDrop">False if the caller itself limits the number of such items.</param>
+    /// <param name="write">The delegate that writes the log entry or records the measurement.</param>
+    /// <param name="mayDrop">True to drop the item if the queue is full. Pass false only if the caller itself limits the number of such items.</param>
     public void Add(Action write, bool mayDrop = true)
     {
         lock (_gate)
         {
-            if (mayDrop && _waiting.Count >= Capacity)
+            if (mayDrop && _pendingItems.Count >= Capacity)
             {
-                _dropped++;
+                _droppedCount++;
                 return;
             }
 
-            _waiting.Enqueue(write);
+            _pendingItems.Enqueue(write);
             if (_emptied is not null)
                 return;
             _emptied = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -46,16 +48,17 @@ internal sealed class TelemetryQueue(Action<long>? onDropped = null) : IThreadPo
             write();
     }
 
+    /// <summary>Returns the next item, or else a delegate that reports the dropped items. If neither exists, completes the delivery and returns null.</summary>
     private Action? TakeNext()
     {
         lock (_gate)
         {
-            if (_waiting.TryDequeue(out var next))
+            if (_pendingItems.TryDequeue(out var next))
                 return next;
-            if (_dropped > 0)
+            if (_droppedCount > 0)
             {
-                var dropped = _dropped;
-                _dropped = 0;
+                var dropped = _droppedCount;
+                _droppedCount = 0;
                 return () => onDropped?.Invoke(dropped);
             }
 

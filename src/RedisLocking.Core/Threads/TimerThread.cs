@@ -5,7 +5,7 @@ internal static class TimerThread
 {
     private static readonly object Gate = new();
     private static readonly long StartTimestamp = TimeProvider.System.GetTimestamp();
-    private static readonly SortedSet<ThreadTimer> Armed = new(Comparer<ThreadTimer>.Create(CompareByDueTime));
+    private static readonly SortedSet<ThreadTimer> ArmedTimers = new(Comparer<ThreadTimer>.Create(CompareByDueTime));
 
     private static long _lastNumber;
     private static bool _isStarted;
@@ -21,12 +21,12 @@ internal static class TimerThread
         lock (Gate)
         {
             if (timer.Due is not null)
-                Armed.Remove(timer);
+                ArmedTimers.Remove(timer);
             timer.Due = dueTime == Timeout.InfiniteTimeSpan ? null : Now + dueTime;
             if (timer.Due is not { } due)
                 return;
 
-            Armed.Add(timer);
+            ArmedTimers.Add(timer);
             if (!_isStarted)
                 StartThread_NeedsGate();
             else if (due < _sleepsUntil)
@@ -47,20 +47,20 @@ internal static class TimerThread
     {
         using var critical = TimeCritical.Enter();
         while (true)
-            WaitForNext().Fire();
+            WaitForNextDueTimer().Fire();
     }
 
-    private static ThreadTimer WaitForNext()
+    private static ThreadTimer WaitForNextDueTimer()
     {
         lock (Gate)
         {
             while (true)
             {
                 var now = Now;
-                var next = Armed.Min;
+                var next = ArmedTimers.Min;
                 if (next?.Due <= now)
                 {
-                    Armed.Remove(next);
+                    ArmedTimers.Remove(next);
                     next.Due = null;
                     return next;
                 }

@@ -4,7 +4,7 @@ namespace RedisLocking.Core.Locks.Deadlocks;
 
 /// <summary>
 /// Stores the deadlocks that a provider's searches found in the last few seconds. A cycle also blocks the waits that are queued behind it,
-/// and those waits can time out after its victim was aborted.
+/// and those waits can time out after its victim (the wait that is chosen to break the cycle) was aborted.
 /// </summary>
 /// <remarks>
 /// Times are measured by the provider's clock, except for the times in a <see cref="WaitRecord"/>. Each search replaces the dictionaries,
@@ -15,7 +15,8 @@ internal sealed class RecentDeadlocks
     // A victim is aborted up to a second before the other waits time out, and the last search can be older than that.
     private static readonly TimeSpan RetentionPeriod = TimeSpan.FromSeconds(3);
 
-    // The maximum time between aborting a victim and the timeout of the wait that made its cycle due.
+    // A victim is aborted shortly before the first wait in its cycle times out, so that it can hand off its lock. This is the maximum time
+    // between the two events.
     private static readonly TimeSpan HandoffPeriod = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -37,12 +38,18 @@ internal sealed class RecentDeadlocks
         lock (_gate)
         {
             var blocked = _blocked.Where(pair => now - pair.Value.DetectedAt <= RetentionPeriod).ToDictionary();
-            foreach (var (name, (cycle, holders)) in WaitGraph.FindBlockedLocks(waits, cycles))
-                blocked[name] = new BlockedLock(cycle, holders, recordTime, now);
+            foreach (var (name, (cycle, holderCount)) in WaitGraph.FindBlockedLocks(waits, cycles))
+                blocked[name] = new BlockedLock(cycle, holderCount, recordTime, now);
 
-            var releasedByVictims = _releasedByVictims.Where(pair => now - pair.Value <= HandoffPeriod && blocked.ContainsKey(pair.Key)).ToDictionary();
+            var releasedByVictims = _releasedByVictims
+                .Where(pair => now - pair.Value <= HandoffPeriod && blocked.ContainsKey(pair.Key))
+                .ToDictionary();
             foreach (var cycle in cycles.Where(cycle => cycle.IsLate))
-                releasedByVictims[cycle.LockReleasedByVictim] = cycle.Due > recordTime ? now + (cycle.Due - recordTime) : now;
+            {
+                var timeUntilAbort = cycle.Due > recordTime ? cycle.Due - recordTime : TimeSpan.Zero;
+                releasedByVictims[cycle.LockReleasedByVictim] = now + timeUntilAbort;
+            }
+
             _blocked = blocked;
             _releasedByVictims = releasedByVictims;
         }
@@ -59,14 +66,20 @@ internal sealed class RecentDeadlocks
         if (!_blocked.TryGetValue(name, out var blocked))
             return null;
 
-        var blocksAllPermits = blocked.Holders >= permits;
+        var blocksAllPermits = blocked.BlockedHolderCount >= permits;
         var isRecent = now - blocked.DetectedAt <= RetentionPeriod;
-        return blocksAllPermits && isRecent ? new LockDeadlockException(name, waited, blocked.Cycle.ToWaits(blocked.RecordTime), retryAfter) : null;
+        if (!blocksAllPermits || !isRecent)
+            return null;
+
+        return new LockDeadlockException(name, waited, blocked.Cycle.ToWaits(blocked.RecordTime), retryAfter);
     }
 
     /// <summary>Determines whether a victim was just aborted, so that the other waits in its cycle might be about to time out.</summary>
-    public bool IsInHandoff(TimeSpan now) =>
-        _releasedByVictims is { Count: > 0 } releasedByVictims && releasedByVictims.Values.Any(abortedAt => IsInHandoff(abortedAt, now));
+    public bool IsInHandoff(TimeSpan now)
+    {
+        var releasedByVictims = _releasedByVictims;
+        return releasedByVictims.Count > 0 && releasedByVictims.Values.Any(abortedAt => IsWithinHandoffPeriod(abortedAt, now));
+    }
 
     /// <summary>
     /// Determines whether the current async flow holds a lock that a victim just released for the other callers in its cycle. Such a flow
@@ -79,10 +92,10 @@ internal sealed class RecentDeadlocks
             return false;
 
         var held = FlowLeases.GetHeld(rules);
-        return Array.Exists(held, lease => _releasedByVictims.TryGetValue(lease.Name, out var abortedAt) && IsInHandoff(abortedAt, now));
+        return Array.Exists(held, lease => _releasedByVictims.TryGetValue(lease.Name, out var abortedAt) && IsWithinHandoffPeriod(abortedAt, now));
     }
 
-    private static bool IsInHandoff(TimeSpan abortedAt, TimeSpan now) => abortedAt <= now && now - abortedAt <= HandoffPeriod;
+    private static bool IsWithinHandoffPeriod(TimeSpan abortedAt, TimeSpan now) => abortedAt <= now && now - abortedAt <= HandoffPeriod;
 
-    private sealed record BlockedLock(WaitCycle Cycle, int Holders, TimeSpan RecordTime, TimeSpan DetectedAt);
+    private sealed record BlockedLock(WaitCycle Cycle, int BlockedHolderCount, TimeSpan RecordTime, TimeSpan DetectedAt);
 }

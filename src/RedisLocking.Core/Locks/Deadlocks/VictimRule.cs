@@ -1,8 +1,8 @@
 namespace RedisLocking.Core.Locks.Deadlocks;
 
 /// <summary>
-/// Specifies how the provider of a wait chooses victims. If the waits in a cycle have different rules, the victim is a wait with the
-/// highest value.
+/// Specifies how the provider of a wait chooses the victim, which is the wait that is aborted to break a deadlock. If the waits in a cycle
+/// have different rules, the victim is a wait whose rule is declared last here.
 /// </summary>
 internal enum VictimRule
 {

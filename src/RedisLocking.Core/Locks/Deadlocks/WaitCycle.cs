@@ -14,7 +14,8 @@ internal sealed class WaitCycle(WaitRecord[] waits)
     // How long a cycle can persist if none of its waits has a timeout.
     private static readonly TimeSpan DelayWithoutTimeout = TimeSpan.FromSeconds(30);
 
-    // Reports are refreshed four times within this period. An older report might be a delayed duplicate, or its process might have crashed.
+    // A process reports each of its waits four times within this period. An older report might be a delayed duplicate, or its process might
+    // have crashed, so it doesn't justify aborting a victim.
     private static readonly TimeSpan MaxReportAge = TimeSpan.FromSeconds(1);
 
     public WaitRecord Victim => waits[0];
@@ -47,10 +48,12 @@ internal sealed class WaitCycle(WaitRecord[] waits)
     {
         // Each caller holds the lock that the previous caller waits for.
         var previousWaits = waits.Prepend(waits[^1]);
-        var steps = previousWaits.Zip(waits, (previous, wait) => string.Create(
-            CultureInfo.InvariantCulture, $"a caller in process {wait.ProcessId} on {wait.Machine} holds '{previous.Name}' and waits for '{wait.Name}'"));
+        var steps = previousWaits.Zip(waits, (previous, wait) => DescribeWait(wait, heldLock: previous.Name));
         logger.CycleFound(string.Join("; ", steps), Victim.Name, Math.Max(0, (Due - now).TotalSeconds));
     }
+
+    private static string DescribeWait(WaitRecord wait, LockName heldLock) => string.Create(
+        CultureInfo.InvariantCulture, $"a caller in process {wait.ProcessId} on {wait.Machine} holds '{heldLock}' and waits for '{wait.Name}'");
 
     private static TimeSpan GetDueTime(WaitRecord[] waits)
     {

@@ -32,21 +32,15 @@ internal sealed class WaitGraph
 
         // A process that uses VictimRule.Youngest aborts its victims regardless of what this process decides, so their cycles need no other
         // victim.
-        IEnumerable<WaitRecord> aborted = [];
-        if (byAge.Exists(wait => wait.Rule == VictimRule.Youngest))
-        {
-            aborted = graph.AddInOrder(byAge, isAborted: _ => true)
-                .Select(cycle => cycle.Victim)
-                .Where(wait => wait.Rule == VictimRule.Youngest);
-        }
+        var abortedElsewhere = graph.FindVictimsOfYoungestRule(byAge);
 
         // Prefer the wait that is about to time out, because it loses the least and its caller might expect to fail. The sort is stable.
-        var inOrder = byAge
-            .Except(aborted)
+        var preferredVictimsLast = byAge
+            .Except(abortedElsewhere)
             .OrderBy(wait => wait.Rule)
             .ThenBy(wait => wait.IsPreferredVictim)
-            .ThenByDescending(wait => wait is { Rule: VictimRule.Late, Due: { } due } ? due : TimeSpan.MaxValue);
-        return graph.AddInOrder(inOrder, isAborted: cycle => cycle.IsDue(now));
+            .ThenByDescending(GetDueTimeForSorting);
+        return graph.FindCyclesInOrder(preferredVictimsLast, isAborted: cycle => cycle.IsDue(now));
     }
 
     /// <summary>
@@ -55,24 +49,28 @@ internal sealed class WaitGraph
     /// </summary>
     public static Dictionary<LockName, (WaitCycle Cycle, int Holders)> FindBlockedLocks(IEnumerable<WaitRecord> waits, List<WaitCycle> cycles)
     {
-        var waitsFor = waits.ToLookup(wait => wait.Name);
-        var blocked = new Queue<(WaitRecord Wait, WaitCycle Cycle)>(cycles.SelectMany(cycle => cycle.Waits, (cycle, wait) => (wait, cycle)));
-        Dictionary<LockName, (WaitCycle Cycle, int Holders)> locks = [];
-        HashSet<(LockName Name, long Token)> counted = [];
-        while (blocked.TryDequeue(out var next))
+        var waitsByLock = waits.ToLookup(wait => wait.Name);
+        var waitsInCycles = cycles.SelectMany(cycle => cycle.Waits, (cycle, wait) => (wait, cycle));
+        var blockedWaits = new Queue<(WaitRecord Wait, WaitCycle Cycle)>(waitsInCycles);
+        Dictionary<LockName, (WaitCycle Cycle, int Holders)> blockedLocks = [];
+        HashSet<(LockName Name, long Token)> countedLeases = [];
+        while (blockedWaits.TryDequeue(out var blocked))
         {
-            foreach (var hold in next.Wait.Holds)
+            foreach (var lease in blocked.Wait.Holds)
             {
-                if (!counted.Add(hold))
+                if (!countedLeases.Add(lease))
                     continue;
-                var holders = locks.GetValueOrDefault(hold.Name).Holders + 1;
-                locks[hold.Name] = (next.Cycle, holders);
-                foreach (var behind in waitsFor[hold.Name].Where(wait => wait.Permits == holders))
-                    blocked.Enqueue((behind, next.Cycle));
+
+                var holderCount = blockedLocks.GetValueOrDefault(lease.Name).Holders + 1;
+                blockedLocks[lease.Name] = (blocked.Cycle, holderCount);
+
+                // A wait becomes blocked when the holder of its lock's last permit does.
+                foreach (var newlyBlocked in waitsByLock[lease.Name].Where(wait => wait.Permits == holderCount))
+                    blockedWaits.Enqueue((newlyBlocked, blocked.Cycle));
             }
         }
 
-        return locks;
+        return blockedLocks;
     }
 
     /// <summary>Removes the waits that aren't blocked and the waits that block no other wait, until only deadlocks remain.</summary>
@@ -81,16 +79,34 @@ internal sealed class WaitGraph
         var graph = new WaitGraph([.. waits]);
         while (true)
         {
-            var wanted = graph._waits.Select(wait => wait.Name).ToHashSet();
-            var remaining = graph._waits.FindAll(wait => wait.Holds.Any(hold => wanted.Contains(hold.Name)) && graph.IsBlocked(wait));
+            var requestedLocks = graph._waits.Select(wait => wait.Name).ToHashSet();
+            var remaining = graph._waits.FindAll(wait => HoldsAny(wait, requestedLocks) && graph.IsBlocked(wait));
             if (remaining.Count == graph._waits.Count)
                 return graph;
             graph = new WaitGraph(remaining);
         }
     }
 
-    /// <summary>Adds the waits in order, and returns the cycle that each one completes. A victim that is aborted doesn't block later waits.</summary>
-    private List<WaitCycle> AddInOrder(IEnumerable<WaitRecord> waits, Func<WaitCycle, bool> isAborted)
+    private static bool HoldsAny(WaitRecord wait, HashSet<LockName> locks) => wait.Holds.Any(lease => locks.Contains(lease.Name));
+
+    private static TimeSpan GetDueTimeForSorting(WaitRecord wait) => wait is { Rule: VictimRule.Late, Due: { } due } ? due : TimeSpan.MaxValue;
+
+    private List<WaitRecord> FindVictimsOfYoungestRule(List<WaitRecord> byAge)
+    {
+        if (!byAge.Exists(wait => wait.Rule == VictimRule.Youngest))
+            return [];
+
+        return FindCyclesInOrder(byAge, isAborted: _ => true)
+            .Select(cycle => cycle.Victim)
+            .Where(wait => wait.Rule == VictimRule.Youngest)
+            .ToList();
+    }
+
+    /// <summary>
+    /// Considers the waits one at a time, and returns each cycle that a wait forms with the waits before it. That wait is the cycle's victim.
+    /// If <paramref name="isAborted"/> returns true for the cycle, the victim doesn't block later waits.
+    /// </summary>
+    private List<WaitCycle> FindCyclesInOrder(IEnumerable<WaitRecord> waits, Func<WaitCycle, bool> isAborted)
     {
         HashSet<WaitRecord> survivors = [];
         List<WaitCycle> cycles = [];
@@ -114,6 +130,8 @@ internal sealed class WaitGraph
         if (!reached.Contains(victim))
             return null;
 
+        // The waits were reported at different times, so one might have completed before another started. If they did overlap, they all
+        // existed at the earliest of their confirmation times, so only those times need to be checked.
         var moments = reached
             .Select(wait => wait.Confirmed)
             .Where(moment => Existed(victim, moment))
@@ -136,8 +154,8 @@ internal sealed class WaitGraph
     {
         HashSet<WaitRecord> reached = [];
         HashSet<LockName> seen = [start.Name];
-        var wanted = new Queue<LockName>(seen);
-        while (wanted.TryDequeue(out var name))
+        var locksToVisit = new Queue<LockName>(seen);
+        while (locksToVisit.TryDequeue(out var name))
         {
             foreach (var (holder, _) in _holders[name])
             {
@@ -146,7 +164,7 @@ internal sealed class WaitGraph
                 if (!reached.Add(holder))
                     continue;
                 if (seen.Add(holder.Name))
-                    wanted.Enqueue(holder.Name);
+                    locksToVisit.Enqueue(holder.Name);
             }
         }
 
@@ -161,8 +179,15 @@ internal sealed class WaitGraph
     }
 
     // A reader is also blocked by other readers, because it's queued only if a writer ahead of it waits for them.
-    private IEnumerable<(WaitRecord Wait, long Token)> GetBlockers(WaitRecord wait) =>
-        wait.IsUpgrade ? _holders[wait.Name].Where(holder => !wait.Holds.Contains((wait.Name, holder.Token))) : _holders[wait.Name];
+    private IEnumerable<(WaitRecord Wait, long Token)> GetBlockers(WaitRecord wait)
+    {
+        var holders = _holders[wait.Name];
+        if (!wait.IsUpgrade)
+            return holders;
+
+        // A reader that waits to upgrade isn't blocked by its own read lease.
+        return holders.Where(holder => !wait.Holds.Contains((wait.Name, holder.Token)));
+    }
 
     /// <summary>Returns a shortest cycle that starts with the specified wait, or null if there is none.</summary>
     private WaitRecord[]? FindCycle(WaitRecord start)

@@ -73,14 +73,21 @@ internal sealed class WaitRecord
     /// The ID of the lease that the waiter upgrades, or null. During an upgrade, other leases on the same lock are assumed to belong to
     /// other tasks.
     /// </param>
-    public static (LockName Name, long Token)[] GetHeldLocks(IEnumerable<LockLease> leases, LockName wanted, string? readerId) =>
-    [
-        .. leases
-            .Where(lease => lease.IsHeld && (readerId is null || lease.Name != wanted || lease.LeaseId == readerId))
-            .Select(lease => (lease.Name, lease.FencingToken.Value)),
-    ];
+    public static (LockName Name, long Token)[] GetHeldLocks(IEnumerable<LockLease> leases, LockName wanted, string? readerId)
+    {
+        var heldLocks = leases
+            .Where(lease => lease.IsHeld && !BelongsToOtherTask(lease))
+            .Select(lease => (lease.Name, lease.FencingToken.Value));
+        return [.. heldLocks];
+
+        bool BelongsToOtherTask(LockLease lease) => readerId is not null && lease.Name == wanted && lease.LeaseId != readerId;
+    }
 
     /// <summary>Converts the record to its public representation.</summary>
-    public LockWait ToWait(TimeSpan now) =>
-        new(Name, [.. Holds.Select(hold => hold.Name).Distinct()], Owner, Machine, ProcessId, now > Since ? now - Since : TimeSpan.Zero);
+    public LockWait ToWait(TimeSpan now)
+    {
+        var heldNames = Holds.Select(lease => lease.Name).Distinct();
+        var waited = now > Since ? now - Since : TimeSpan.Zero;
+        return new LockWait(Name, [.. heldNames], Owner, Machine, ProcessId, waited);
+    }
 }

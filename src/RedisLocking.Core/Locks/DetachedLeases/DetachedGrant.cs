@@ -42,14 +42,14 @@ internal sealed record DetachedGrant(
 
     public static byte[] CreateSecret() => RandomNumberGenerator.GetBytes(SecretBytes);
 
-    /// <summary>Returns the part of the ID before the token. The store appends the token.</summary>
+    /// <summary>Returns the part of the lease ID before the fencing token, which the store appends: <c>v1/~detached/0/[owner/]verifier/</c>.</summary>
     public static string CreateIdPrefix(LockName name, string? owner, TimeSpan ttl, TimeSpan? minHold, ReadOnlySpan<byte> secret)
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
-        byte[] version = minHold is { } minHoldTime
+        byte[] header = minHold is { } minHoldTime
             ? [.. "RedisLocking lease handle 2"u8, .. BitConverter.GetBytes(minHoldTime.Ticks)]
             : [.. "RedisLocking lease handle 1"u8];
-        SHA256.HashData([.. version, .. secret, .. BitConverter.GetBytes(ttl.Ticks), .. Encoding.UTF8.GetBytes(name.Value)], hash);
+        SHA256.HashData([.. header, .. secret, .. BitConverter.GetBytes(ttl.Ticks), .. Encoding.UTF8.GetBytes(name.Value)], hash);
         var verifier = Convert.ToHexStringLower(hash[..VerifierBytes]);
         var ownerSegment = owner is null ? "" : LeaseIdText.Escape(owner) + "/";
         return $"{LeaseIdText.DetachedPrefix}{ownerSegment}{verifier}/";

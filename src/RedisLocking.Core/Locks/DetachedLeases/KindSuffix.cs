@@ -21,10 +21,12 @@ internal static class KindSuffix
 
     public static string ForSemaphore(int permits) => string.Create(CultureInfo.InvariantCulture, $"{SemaphoreLetter}{permits}");
 
-    /// <summary>Returns the number of permits of a semaphore, or null for other kinds.</summary>
+    /// <summary>Returns the number of permits in a semaphore's suffix, such as 5 for <c>s5</c>, or null for any other suffix.</summary>
     public static int? ParsePermits(string suffix)
     {
-        if (!suffix.StartsWith(SemaphoreLetter) || !int.TryParse(suffix.AsSpan(1), NumberStyles.None, CultureInfo.InvariantCulture, out var permits))
+        if (!suffix.StartsWith(SemaphoreLetter))
+            return null;
+        if (!int.TryParse(suffix.AsSpan(1), NumberStyles.None, CultureInfo.InvariantCulture, out var permits))
             return null;
         return permits is >= 1 and <= ILockProvider.MaxPermits ? permits : null;
     }
@@ -52,13 +54,17 @@ internal static class KindSuffix
     /// <summary>Returns the number of permits that the holder of a lease ID requested, or 1 if the lock isn't a semaphore.</summary>
     public static int GetPermits(string leaseId) => ParsePermits(GetSuffix(leaseId).ToString()) ?? 1;
 
-    private static ReadOnlySpan<char> GetLetter(string leaseId) => GetSuffix(leaseId) is { IsEmpty: false } suffix ? suffix[..1] : "";
+    private static ReadOnlySpan<char> GetLetter(string leaseId)
+    {
+        var suffix = GetSuffix(leaseId);
+        return suffix.IsEmpty ? suffix : suffix[..1];
+    }
 
-    // Returns the text after the digits of the sequence number.
+    // Returns the text after the digits of the sequence number, such as "s5" for "v1/host/42/random/1700000000000000s5".
     private static ReadOnlySpan<char> GetSuffix(string leaseId)
     {
         var sequence = leaseId.AsSpan(leaseId.LastIndexOf('/') + 1);
-        var letter = sequence.IndexOfAnyExceptInRange('0', '9');
-        return letter < 0 ? "" : sequence[letter..];
+        var suffixStart = sequence.IndexOfAnyExceptInRange('0', '9');
+        return suffixStart < 0 ? "" : sequence[suffixStart..];
     }
 }

@@ -27,20 +27,12 @@ internal static class LeaseHandleFormat
         {
             writer.Write(hasMinHold ? VersionWithMinHold : Version);
             foreach (var grant in grants)
-            {
-                writer.Write(grant.Kind);
-                writer.Write(grant.Secret.Span);
-                writer.Write7BitEncodedInt64(grant.Ttl.Ticks);
-                writer.Write7BitEncodedInt64(grant.Token.Value);
-                writer.Write(grant.Name.Value);
-                writer.Write(grant.Owner ?? "");
-                if (hasMinHold)
-                    writer.Write7BitEncodedInt64(grant.MinHold?.Ticks ?? 0);
-            }
+                WriteGrant(writer, grant, includeMinHold: hasMinHold);
         }
 
-        bytes.Write(ComputeChecksum(bytes.GetBuffer().AsSpan(0, (int)bytes.Length)));
-        return new LeaseHandle(Base64Url.EncodeToString(bytes.GetBuffer().AsSpan(0, (int)bytes.Length)));
+        var checksum = ComputeChecksum(GetWrittenBytes(bytes));
+        bytes.Write(checksum);
+        return new LeaseHandle(Base64Url.EncodeToString(GetWrittenBytes(bytes)));
     }
 
     /// <exception cref="ArgumentException">
@@ -52,10 +44,8 @@ internal static class LeaseHandleFormat
         try
         {
             var bytes = Base64Url.DecodeFromChars(handle.Value);
-            var hasValidChecksum = bytes.Length > ChecksumBytes
-                && ComputeChecksum(bytes.AsSpan(0, bytes.Length - ChecksumBytes)).SequenceEqual(bytes.AsSpan(bytes.Length - ChecksumBytes));
-            if (hasValidChecksum)
-                return Read(bytes.AsMemory(0, bytes.Length - ChecksumBytes));
+            if (HasValidChecksum(bytes))
+                return ReadGrants(bytes.AsMemory(0, bytes.Length - ChecksumBytes));
         }
         catch (Exception exception) when (exception is FormatException or IOException or ArgumentException or OverflowException)
         {
@@ -78,7 +68,30 @@ internal static class LeaseHandleFormat
         }
     }
 
-    private static List<DetachedGrant> Read(ReadOnlyMemory<byte> bytes)
+    private static void WriteGrant(BinaryWriter writer, DetachedGrant grant, bool includeMinHold)
+    {
+        writer.Write(grant.Kind);
+        writer.Write(grant.Secret.Span);
+        writer.Write7BitEncodedInt64(grant.Ttl.Ticks);
+        writer.Write7BitEncodedInt64(grant.Token.Value);
+        writer.Write(grant.Name.Value);
+        writer.Write(grant.Owner ?? "");
+        if (includeMinHold)
+            writer.Write7BitEncodedInt64(grant.MinHold?.Ticks ?? 0);
+    }
+
+    private static ReadOnlySpan<byte> GetWrittenBytes(MemoryStream stream) => stream.GetBuffer().AsSpan(0, (int)stream.Length);
+
+    private static bool HasValidChecksum(ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.Length <= ChecksumBytes)
+            return false;
+
+        var expected = ComputeChecksum(bytes[..^ChecksumBytes]);
+        return expected.SequenceEqual(bytes[^ChecksumBytes..]);
+    }
+
+    private static List<DetachedGrant> ReadGrants(ReadOnlyMemory<byte> bytes)
     {
         using var reader = new BinaryReader(new MemoryStream(bytes.ToArray(), writable: false), Encoding.UTF8);
         var version = reader.ReadByte();
@@ -103,7 +116,7 @@ internal static class LeaseHandleFormat
         var owner = reader.ReadString();
         var minHoldTicks = version == VersionWithMinHold ? reader.Read7BitEncodedInt64() : 0;
 
-        // The options validate the values.
+        // LeaseOptions throws if a value is invalid, so a handle is subject to the same limits as a lock's options.
         var options = new LeaseOptions
         {
             Ttl = ttl,

@@ -44,12 +44,13 @@ internal static class CallSite
     private static string GetDisplayName(DiagnosticMethodInfo method)
     {
         var type = method.DeclaringTypeName ?? "";
-        var generated = type.IndexOf("+<", StringComparison.Ordinal);
-        var sourceType = generated < 0 ? type : type[..generated];
-        var generatedName = (generated < 0 ? "" : type[generated..]) + method.Name;
+        var generatedTypeStart = type.IndexOf("+<", StringComparison.Ordinal);
+        var sourceType = generatedTypeStart < 0 ? type : type[..generatedTypeStart];
+        var generatedName = type[sourceType.Length..] + method.Name;
         return $"{sourceType}.{FindSourceMethodName(generatedName) ?? method.Name}";
     }
 
+    // Returns the first identifier in angle brackets, such as "Method" in "+<>c<Method>b__0", or null if there is none.
     private static string? FindSourceMethodName(string generated)
     {
         for (var open = generated.IndexOf('<'); open >= 0; open = generated.IndexOf('<', open + 1))

@@ -14,22 +14,25 @@ internal sealed class LockOrderMonitor(Action<LockName, LockName, string, string
 {
     private const int MaxOrders = 1024;
 
-    // A field in each lease would also use memory outside of development.
-    private readonly ConditionalWeakTable<ILockLease, string> _sites = [];
+    // The call site of each lease is stored here, because a field in the lease would also use memory outside of development.
+    private readonly ConditionalWeakTable<ILockLease, string> _callSitesByLease = [];
     private readonly Lock _gate = new();
-    private readonly Dictionary<(LockName Held, LockName Requested), string> _orders = [];
+    private readonly Dictionary<(LockName Held, LockName Requested), string> _callSitesByOrder = [];
 
     /// <summary>Records that a caller with these leases will wait for these locks.</summary>
     public void RecordRequest(IEnumerable<ILockLease> leases, IEnumerable<LockName> names, string site)
     {
-        foreach (var (held, name) in leases.SelectMany(_ => names, (lease, name) => (lease.Name, name)))
+        foreach (var lease in leases)
         {
-            if (held == name)
-                continue;
+            foreach (var requested in names)
+            {
+                if (lease.Name == requested)
+                    continue;
 
-            var oppositeSite = RecordOrder(held, name, site);
-            if (oppositeSite is not null)
-                report(held, name, site, oppositeSite);
+                var oppositeSite = RecordOrder(lease.Name, requested, site);
+                if (oppositeSite is not null)
+                    report(lease.Name, requested, site, oppositeSite);
+            }
         }
     }
 
@@ -42,26 +45,26 @@ internal sealed class LockOrderMonitor(Action<LockName, LockName, string, string
 
         var individualLeases = lease.Parts is { Count: > 0 } parts ? parts : [lease];
         foreach (var part in individualLeases)
-            _sites.AddOrUpdate(part, site);
+            _callSitesByLease.AddOrUpdate(part, site);
         return lease;
     }
 
     /// <summary>Returns the call site at which the application acquired the lease.</summary>
-    public string GetCallSite(ILockLease lease) => _sites.TryGetValue(lease, out var site) ? site : "framework code";
+    public string GetCallSite(ILockLease lease) => _callSitesByLease.TryGetValue(lease, out var site) ? site : "framework code";
 
     // Returns the call site of the opposite order the first time that both orders have been seen; otherwise, null.
     private string? RecordOrder(LockName held, LockName requested, string site)
     {
         lock (_gate)
         {
-            if (_orders.ContainsKey((held, requested)))
+            if (_callSitesByOrder.ContainsKey((held, requested)))
                 return null;
             // The limit keeps many different names from filling the memory. After the list is cleared, a pair may be
             // reported again.
-            if (_orders.Count >= MaxOrders)
-                _orders.Clear();
-            _orders.Add((held, requested), site);
-            return _orders.GetValueOrDefault((requested, held));
+            if (_callSitesByOrder.Count >= MaxOrders)
+                _callSitesByOrder.Clear();
+            _callSitesByOrder.Add((held, requested), site);
+            return _callSitesByOrder.GetValueOrDefault((requested, held));
         }
     }
 }

@@ -15,8 +15,8 @@ internal abstract class Election(LockName name) : IElection
     public ValueTask<ILeadership> CampaignAsync(string value, CancellationToken cancellationToken = default)
     {
         LeaderValue.Validate(value);
-        StartCampaign();
-        return RunCampaignAsync(value, Timeout.InfiniteTimeSpan, cancellationToken)!;
+        MarkCampaigningOrThrow();
+        return RunCampaignAsync(value, Timeout.InfiniteTimeSpan, cancellationToken)!; // Only a wait that times out returns null.
     }
 
     public ValueTask<ILeadership?> TryCampaignAsync(string value, TimeSpan wait, CancellationToken cancellationToken = default)
@@ -28,7 +28,7 @@ internal abstract class Election(LockName name) : IElection
                 nameof(wait), wait, $"The wait for the leadership of election '{name}' must be 0 or more, or Timeout.InfiniteTimeSpan.");
         }
 
-        StartCampaign();
+        MarkCampaigningOrThrow();
         return RunCampaignAsync(value, wait, cancellationToken);
     }
 
@@ -63,7 +63,7 @@ internal abstract class Election(LockName name) : IElection
         }
     }
 
-    private void StartCampaign()
+    private void MarkCampaigningOrThrow()
     {
         lock (_gate)
         {

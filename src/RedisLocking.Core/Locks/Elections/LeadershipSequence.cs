@@ -37,14 +37,7 @@ internal sealed class LeadershipSequence
     /// <param name="current">The current leader, or null if there is none.</param>
     public LeadershipChange? Update(Proclamation? current)
     {
-        if (current is not null && _newest is { } newest)
-        {
-            if (current.Leader.FencingToken < newest.Leader.FencingToken)
-                current = null;
-            else if (current.Leader.FencingToken == newest.Leader.FencingToken && current.Revision < newest.Revision)
-                current = newest;
-        }
-
+        current = CorrectOutdatedState(current);
         _newest = current ?? _newest;
         if (_hasReported && Equals(current?.Leader, _reported?.Leader))
             return null;
@@ -53,5 +46,18 @@ internal sealed class LeadershipSequence
         _hasReported = true;
         _reported = current;
         return change;
+    }
+
+    /// <summary>Returns null in place of a previous leader, and the newest known value in place of a previous value of the same leader.</summary>
+    private Proclamation? CorrectOutdatedState(Proclamation? current)
+    {
+        if (current is null || _newest is not { } newest)
+            return current;
+
+        if (current.Leader.FencingToken < newest.Leader.FencingToken)
+            return null;
+
+        var isPreviousValue = current.Leader.FencingToken == newest.Leader.FencingToken && current.Revision < newest.Revision;
+        return isPreviousValue ? newest : current;
     }
 }

@@ -15,12 +15,22 @@ internal static class DeadlockOptionsRules
             return $"Deadlocks.SearchAfter is {options.SearchAfter}; it must be between 10 ms and 1 h.";
         if (!IsValidOrder(options))
             return "Deadlocks.Order must contain distinct, non-empty lock name prefixes.";
-        return Validate(options.Recursion, nameof(options.Recursion)) ?? Validate(options.OutOfOrder, nameof(options.OutOfOrder));
+        return ValidateAction(options.Recursion, nameof(options.Recursion)) ?? ValidateAction(options.OutOfOrder, nameof(options.OutOfOrder));
     }
 
-    private static bool IsValidOrder(DeadlockOptions options) =>
-        options.Order is { } order && !order.Any(string.IsNullOrEmpty) && order.Distinct(StringComparer.Ordinal).Count() == order.Count;
+    private static bool IsValidOrder(DeadlockOptions options)
+    {
+        if (options.Order is not { } prefixes || prefixes.Any(string.IsNullOrEmpty))
+            return false;
 
-    private static string? Validate(LockRuleAction? action, string option) =>
-        action is { } set && !Enum.IsDefined(set) ? $"Deadlocks.{option} is {set}; it must be Allow, Log or Refuse." : null;
+        return prefixes.Distinct(StringComparer.Ordinal).Count() == prefixes.Count;
+    }
+
+    private static string? ValidateAction(LockRuleAction? action, string optionName)
+    {
+        if (action is not { } value || Enum.IsDefined(value))
+            return null;
+
+        return $"Deadlocks.{optionName} is {value}; it must be Allow, Log or Refuse.";
+    }
 }

@@ -60,7 +60,10 @@ internal sealed class FlowEntry
         }
 
         // If the list is full, drop its latest entry. Removing an older entry would also remove it from the flows that share it.
-        var added = new FlowEntry(count < MaxEntries ? previous : previous!._previous);
+        if (count >= MaxEntries)
+            previous = previous!._previous;
+
+        var added = new FlowEntry(previous);
         Latest.Value = added;
         return added;
     }

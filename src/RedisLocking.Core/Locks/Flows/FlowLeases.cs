@@ -1,7 +1,8 @@
 namespace RedisLocking.Core.Locks.Flows;
 
 /// <summary>
-/// Provides access to the leases that an async flow holds, which are the leases that it acquired and the leases that it runs under.
+/// Provides access to the leases that an async flow holds. These are the leases that it acquired (see <see cref="FlowEntry"/>) and the
+/// scoped leases that it runs under, such as the lease of <c>RunAsync</c> or <c>[Locked]</c> (see <see cref="LockLeaseAccessor"/>).
 /// </summary>
 internal static class FlowLeases
 {
@@ -33,7 +34,11 @@ internal static class FlowLeases
     }
 
     /// <summary>Returns the lease of an individual lock that the current flow runs under, or null if there is none.</summary>
-    public static LockLease? FindScoped(DistributedLock wanted) => Scopes.Find(wanted.Name) is null ? null : FindAmongScopes(wanted);
+    public static LockLease? FindScoped(DistributedLock wanted)
+    {
+        var hasScopeWithName = Scopes.Find(wanted.Name) is not null;
+        return hasScopeWithName ? FindAmongScopes(wanted) : null;
+    }
 
     /// <summary>Adds the lease to the current async flow until the calling <c>async</c> method returns.</summary>
     public static void AddToFlow(ILockLease lease) => Scopes.Enter(lease);
@@ -49,7 +54,7 @@ internal static class FlowLeases
             AddToFlow(inner((TLease)lease));
     }
 
-    // The innermost lease of that name may be a shared one, or belong to another provider.
+    // All scopes are searched, because the innermost lease with the lock's name might be a shared lease or belong to another provider.
     private static LockLease? FindAmongScopes(DistributedLock wanted) =>
         Scopes.Leases
             .SelectMany(HeldLeaseExtensions.Flatten)

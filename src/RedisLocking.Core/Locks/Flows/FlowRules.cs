@@ -66,7 +66,8 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, LockOrd
         var checksAcquiredLeases = _recursion != LockRuleAction.Allow || requested.SharesHeld;
         if (!checksAcquiredLeases || !FlowEntry.HasLeases)
             return;
-        if (Array.Find(FlowLeases.GetHeld(this), requested.IsLockOf) is not { IsLive: true } held)
+        var held = Array.Find(FlowLeases.GetHeld(this), requested.IsLockOf);
+        if (held is not { IsLive: true })
             return;
 
         if (_recursion == LockRuleAction.Refuse)
@@ -74,8 +75,7 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, LockOrd
         if (requested.SharesHeld)
             logger.CannotShare(held.Name);
         else if (wait != TimeSpan.Zero)
-            logger.RequestedAgain(
-                held.Name, CallSite.Capture(), orderMonitor?.GetCallSite(held) ?? "an unknown location (enable DevelopmentHelp to record it)");
+            LogRepeatedRequest(held);
     }
 
     /// <summary>Checks the order of the locks. A request that does not wait cannot deadlock, so it may have any order.</summary>
@@ -86,12 +86,12 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, LockOrd
             return;
 
         var heldNames = FlowLeases.GetHeld(this).Select(lease => lease.Name);
-        if (_order.FindViolation(heldNames, requested.Names) is not var (name, held))
+        if (_order.FindViolation(heldNames, requested.Names) is not { } violation)
             return;
 
         if (_outOfOrder == LockRuleAction.Refuse)
-            throw new LockOrderException(name, held);
-        logger.OutOfOrder(name, held, CallSite.Capture());
+            throw new LockOrderException(violation.Requested, violation.Held);
+        logger.OutOfOrder(violation.Requested, violation.Held, CallSite.Capture());
     }
 
     private static LockRuleAction GetDefaultRecursionAction(LockOrderMonitor? orderMonitor) => orderMonitor is null ? LockRuleAction.Allow : LockRuleAction.Log;
@@ -99,6 +99,16 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, LockOrd
     private static LockRuleAction GetDefaultOutOfOrderAction(DeadlockOptions options) =>
         options.Order.Count == 0 ? LockRuleAction.Allow : LockRuleAction.Refuse;
 
-    private LockHeldByFlowException CreateHeldByFlowException(LockLease held) =>
-        new(held.Name, orderMonitor is null ? null : $"It was acquired at {orderMonitor.GetCallSite(held)} and requested again at {CallSite.Capture()}.");
+    private void LogRepeatedRequest(LockLease held)
+    {
+        var site = CallSite.Capture();
+        var firstSite = orderMonitor?.GetCallSite(held) ?? "an unknown location (enable DevelopmentHelp to record it)";
+        logger.RequestedAgain(held.Name, site, firstSite);
+    }
+
+    private LockHeldByFlowException CreateHeldByFlowException(LockLease held)
+    {
+        var callSites = orderMonitor is null ? null : $"It was acquired at {orderMonitor.GetCallSite(held)} and requested again at {CallSite.Capture()}.";
+        return new LockHeldByFlowException(held.Name, callSites);
+    }
 }

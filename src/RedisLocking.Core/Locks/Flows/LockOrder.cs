@@ -31,13 +31,13 @@ internal sealed class LockOrder(string[] prefixes) : IComparer<LockName>
     private int GetPosition(LockName name)
     {
         var position = prefixes.Length;
-        var length = 0;
+        var longestMatchLength = 0;
         for (var index = 0; index < prefixes.Length; index++)
         {
-            if (prefixes[index].Length > length && name.Value.StartsWith(prefixes[index], StringComparison.Ordinal))
+            if (prefixes[index].Length > longestMatchLength && name.Value.StartsWith(prefixes[index], StringComparison.Ordinal))
             {
                 position = index;
-                length = prefixes[index].Length;
+                longestMatchLength = prefixes[index].Length;
             }
         }
 

@@ -13,7 +13,7 @@ internal interface ILockingResponseStore
     ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, RecordToBegin[] records, TimeSpan wait, CancellationToken cancellationToken);
 }
 
-/// <summary>Represents the arguments of <see cref="IAnswerStore.BeginAsync"/>, without the token.</summary>
+/// <summary>Represents the arguments of <see cref="IAnswerStore.BeginAsync"/>, without the fencing token and the cancellation token.</summary>
 internal readonly record struct RecordToBegin(LockName Name, ReadOnlyMemory<byte> Request, TimeSpan KeepFor);
 
 /// <summary>Represents the result of an attempt to acquire the lock for an idempotency key.</summary>

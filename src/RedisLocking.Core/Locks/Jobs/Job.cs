@@ -38,22 +38,47 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
 
     private async Task<JobOutcome> RunOnceCoreAsync(DateTimeOffset occurrence, Func<JobRun, CancellationToken, Task> work, CancellationToken cancellationToken)
     {
+        // Check the record first, because an instance that is late must not wait for the run of a later occurrence.
+        var finalOutcome = await ReadFinalOutcomeAsync(occurrence, cancellationToken).ConfigureAwait(false);
+        if (finalOutcome is not null)
+            return finalOutcome.Value;
+
+        var outcome = await RunUnderMutexAsync(occurrence, work, cancellationToken).ConfigureAwait(false);
+        if (outcome != JobOutcome.Completed && WarnsAboutOtherApplications)
+        {
+            var latestStatus = await TryReadStatusAsync(cancellationToken).ConfigureAwait(false);
+            if (latestStatus is not null)
+                WarnIfStartedByOtherApplication(occurrence, latestStatus);
+        }
+
+        return outcome;
+    }
+
+    /// <summary>Returns the outcome of an occurrence that will never run again, or null if it might still run.</summary>
+    private async Task<JobOutcome?> ReadFinalOutcomeAsync(DateTimeOffset occurrence, CancellationToken cancellationToken)
+    {
         try
         {
-            // An instance that is late must not wait for the run of a later occurrence.
             var status = await GetStatusAsync(cancellationToken).ConfigureAwait(false);
             Occurrences.ThrowIfUnset(occurrence, Name, status);
-            if (status.GetFinalOutcome(occurrence) is { } settled)
-            {
+
+            var finalOutcome = status.GetFinalOutcome(occurrence);
+            if (finalOutcome is not null)
                 WarnIfStartedByOtherApplication(occurrence, status);
-                return settled;
-            }
+
+            return finalOutcome;
         }
         catch (LockUnavailableException) when (_options.Wait != TimeSpan.Zero)
         {
-            // The wait for the mutex can outlast a failover, and the record is checked again when the attempt starts.
+            // Continue, because the wait for the mutex can outlast a failover, and the record is checked again when the attempt starts.
+            return null;
         }
+    }
 
+    /// <summary>Makes an attempt while holding the mutex. Returns <see cref="JobOutcome.Busy"/> if the mutex can't be acquired.</summary>
+    private async Task<JobOutcome> RunUnderMutexAsync(
+        DateTimeOffset occurrence, Func<JobRun, CancellationToken, Task> work, CancellationToken cancellationToken)
+    {
         var outcome = JobOutcome.Busy;
         try
         {
@@ -65,14 +90,7 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
         }
         catch (LockLostException) when (outcome != JobOutcome.Busy)
         {
-            // The store determined the outcome while the lease was still held.
-        }
-
-        if (outcome != JobOutcome.Completed && WarnsAboutOtherApplications)
-        {
-            var latestStatus = await TryReadAsync(cancellationToken).ConfigureAwait(false);
-            if (latestStatus is not null)
-                WarnIfStartedByOtherApplication(occurrence, latestStatus);
+            // The store determined the outcome while the lease was still held, so the later loss doesn't change it.
         }
 
         return outcome;
@@ -88,7 +106,7 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
             logger?.JobIsTaken(Name, JobSchedulers.GetDisplayName(Scheduler), occurrence, JobSchedulers.GetDisplayName(other));
     }
 
-    private async Task<JobStatus?> TryReadAsync(CancellationToken cancellationToken)
+    private async Task<JobStatus?> TryReadStatusAsync(CancellationToken cancellationToken)
     {
         try
         {
@@ -102,15 +120,16 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
 
     private async Task<JobOutcome> AttemptAsync(ILockLease lease, DateTimeOffset occurrence, Func<JobRun, Task> work, CancellationToken cancellationToken)
     {
-        // The start isn't cancelable, because the store could count the attempt without this method being able to revert it.
         var jobLease = JobLease.From(lease);
-        var ttl = lease.Ttl ?? LeaseOptions.DefaultTtl;
+        var retryTimeout = lease.Ttl ?? LeaseOptions.DefaultTtl;
+
+        // The start isn't cancelable, because the store could count the attempt without this method being able to revert it.
         var start = await JobStoreRetry.RetryAsync(
-            () => records.BeginAsync(jobLease, occurrence, _options.MaxAttempts, Scheduler, CancellationToken.None).AsTask(), ttl, time, lease.Lost)
+            () => records.BeginAsync(jobLease, occurrence, _options.MaxAttempts, Scheduler, CancellationToken.None).AsTask(), retryTimeout, time, lease.Lost)
             .ConfigureAwait(false);
         if (start.Rejection is { } rejection)
         {
-            // Otherwise, each waiting instance in turn would hold the mutex for its MinHold and delay the next occurrence.
+            // Skip the MinHold. Otherwise, each waiting instance in turn would hold the mutex for that time and delay the next occurrence.
             LockLease.MarkUnused(lease);
             return rejection;
         }
@@ -128,13 +147,13 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
             // Don't count the attempt, or a rolling deployment could use up the attempts of a long job. Any exception is caught, because
             // database drivers report cancellation with their own exception types.
             LockLease.MarkUnused(lease);
-            await CancelAsync(jobLease, start.Attempt).ConfigureAwait(false);
+            await RevertAttemptAsync(jobLease, start.Attempt).ConfigureAwait(false);
             throw;
         }
 
         lease.ThrowIfLost();
         var completed = await JobStoreRetry.RetryAsync(
-            () => records.CompleteAsync(jobLease, occurrence, CancellationToken.None).AsTask(), ttl, time, lease.Lost)
+            () => records.CompleteAsync(jobLease, occurrence, CancellationToken.None).AsTask(), retryTimeout, time, lease.Lost)
             .ConfigureAwait(false);
         if (completed)
             return JobOutcome.Completed;
@@ -144,7 +163,7 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
             string.Create(CultureInfo.InvariantCulture, $"The lease of job '{Name}' was lost before its run for {occurrence:u} was recorded as complete."));
     }
 
-    private async Task CancelAsync(JobLease lease, int attempt)
+    private async Task RevertAttemptAsync(JobLease lease, int attempt)
     {
         try
         {

@@ -18,7 +18,7 @@ internal static class JobSchedulers
     /// </summary>
     public static string? Sanitize(string? text)
     {
-        // A rune can take two UTF-16 code units.
+        // A rune can take two UTF-16 code units, so only half as many runes are certain to fit.
         var runes = (text ?? "").EnumerateRunes().Take(JobScheduler.MaxLength / 2);
         var printable = string.Concat(runes.Where(static rune => !System.Text.Rune.IsControl(rune)));
         return string.IsNullOrWhiteSpace(printable) ? null : printable.Trim();
@@ -41,7 +41,10 @@ internal static class JobSchedulers
     /// <summary>Formats a scheduler for the job record, with one line for each property.</summary>
     public static string Format(JobScheduler? scheduler) => scheduler is null ? "" : $"{scheduler.Application}\n{scheduler.Environment}\n{scheduler.Schedule}";
 
-    /// <summary>Parses a stored scheduler, or returns null if there is none. Additional lines are ignored, so a later version can add some.</summary>
+    /// <summary>
+    /// Parses a stored scheduler (<c>application\nenvironment\nschedule</c>), or returns null if there is none. Additional lines are ignored,
+    /// so a later version can add some.
+    /// </summary>
     public static JobScheduler? Parse(string? text)
     {
         if (text?.Split('\n') is not [{ Length: > 0 } application, var environment, var schedule, ..])

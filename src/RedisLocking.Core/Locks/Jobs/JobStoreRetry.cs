@@ -23,11 +23,14 @@ internal static class JobStoreRetry
             {
                 return await step().ConfigureAwait(false);
             }
-            catch (LockUnavailableException failure)
-                when (!failure.IsOtherKind && !cancellationToken.IsCancellationRequested && time.GetElapsedTime(startedAt) < timeout)
+            catch (LockUnavailableException failure) when (CanRetry(failure))
             {
+                // A cancellation only shortens the delay, so that the caller gets the result or the failure of one last call.
                 await Task.Delay(RetryDelay, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
+
+        bool CanRetry(LockUnavailableException failure) =>
+            !failure.IsOtherKind && !cancellationToken.IsCancellationRequested && time.GetElapsedTime(startedAt) < timeout;
     }
 }

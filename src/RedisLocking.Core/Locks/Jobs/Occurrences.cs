@@ -35,7 +35,8 @@ internal static class Occurrences
     /// <exception cref="ArgumentOutOfRangeException">The time is 0, and the job has had an occurrence of this century.</exception>
     public static void ThrowIfUnset(DateTimeOffset occurrence, LockName job, JobStatus status)
     {
-        if (occurrence == DateTimeOffset.UnixEpoch && status.LastStarted?.Year >= 2000)
+        var usesRealDates = status.LastStarted?.Year >= 2000;
+        if (occurrence == DateTimeOffset.UnixEpoch && usesRealDates)
         {
             throw new ArgumentOutOfRangeException(
                 nameof(occurrence),

@@ -74,7 +74,7 @@ internal abstract class MultiLock : DistributedLock
             part.EnforceFlowRules(wait);
 
         var entry = FlowEntry.Add();
-        return entry.CompleteAsync(AcquireOthersAsync(shared, wait, onConflict, cancellationToken));
+        return entry.CompleteAsync(AcquireUnsharedPartsAsync(shared, wait, onConflict, cancellationToken));
     }
 
     protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
@@ -121,12 +121,18 @@ internal abstract class MultiLock : DistributedLock
     protected ValueTask<MultiLockAttempt> AcquireInOrderAsync(CancellationToken cancellationToken) =>
         AcquireInOrderAsync(new WaitBudget(_time, TimeSpan.Zero), OnConflict.Throw, cancellationToken);
 
-    private async ValueTask<ILockLease?> AcquireOthersAsync(ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    private async ValueTask<ILockLease?> AcquireUnsharedPartsAsync(
+        ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         var attempt = await AcquireInOrderAsync(new WaitBudget(_time, wait), onConflict, cancellationToken, shared).ConfigureAwait(false);
         return attempt.ToLease(Order, wait, onConflict);
     }
 
+    /// <summary>
+    /// Acquires the locks one at a time, and releases them again unless all are acquired. A lock that has a lease at its index in
+    /// <paramref name="shared"/> uses that lease. A conflict is always returned as the result, but it includes the retry delay and any
+    /// deadlock only if <paramref name="onConflict"/> is <see cref="OnConflict.Throw"/>.
+    /// </summary>
     private async ValueTask<MultiLockAttempt> AcquireInOrderAsync(
         WaitBudget wait, OnConflict onConflict, CancellationToken cancellationToken, ILockLease?[]? shared = null)
     {
@@ -144,6 +150,8 @@ internal abstract class MultiLock : DistributedLock
                     return MultiLockAttempt.Conflict(Locks[index].Name, retryAfter: null);
 
                 leases[index] = lease;
+
+                // Deadlock detection must know that this caller holds the lease while it waits for the next lock.
                 FlowLeases.AddToFlow(lease);
             }
 
@@ -167,7 +175,8 @@ internal abstract class MultiLock : DistributedLock
         for (var index = 0; index < order.Length; index++)
         {
             order[index] = index;
-            isSorted &= index == 0 || NameOrder.Compare(locks[index - 1].Name.Value, locks[index].Name.Value) <= 0;
+            if (index > 0 && NameOrder.Compare(locks[index - 1].Name.Value, locks[index].Name.Value) > 0)
+                isSorted = false;
         }
 
         if (isSorted)

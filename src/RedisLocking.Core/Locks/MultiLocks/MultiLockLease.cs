@@ -45,9 +45,17 @@ internal sealed class MultiLockLease : ILockLease, IBackgroundReleasable, IRepla
 
     public ILockLease Latest => IsReplaced ? new MultiLockLease(Array.ConvertAll(_parts, HeldLeaseExtensions.GetLatest), _order) : this;
 
-    public CancellationToken LostWithReplacements => Array.Exists(_parts, static part => part is IReadWriteLease)
-        ? GetOrCreateLink(ref _lostWithReplacements, HeldLeaseExtensions.GetLostWithReplacements).Token
-        : Lost;
+    public CancellationToken LostWithReplacements
+    {
+        get
+        {
+            var hasReplaceablePart = Array.Exists(_parts, static part => part is IReadWriteLease);
+            if (!hasReplaceablePart)
+                return Lost;
+
+            return GetOrCreateLink(ref _lostWithReplacements, HeldLeaseExtensions.GetLostWithReplacements).Token;
+        }
+    }
 
     public void ThrowIfLost()
     {
@@ -58,7 +66,7 @@ internal sealed class MultiLockLease : ILockLease, IBackgroundReleasable, IRepla
     // A part that is released again returns the result of its first release, so this class does not need to remember it.
     public ValueTask<bool> ReleaseAsync()
     {
-        UnlinkShared();
+        MarkReleasedAndUnlinkShared();
 
         // Send all releases before awaiting any reply, so that they share a round trip and one failure doesn't prevent the others.
         var allWereHeld = true;
@@ -82,7 +90,7 @@ internal sealed class MultiLockLease : ILockLease, IBackgroundReleasable, IRepla
 
     public ValueTask DisposeAsync()
     {
-        UnlinkShared();
+        MarkReleasedAndUnlinkShared();
         List<Task>? pending = null;
         for (var index = 0; index < _parts.Length; index++)
         {
@@ -91,7 +99,7 @@ internal sealed class MultiLockLease : ILockLease, IBackgroundReleasable, IRepla
             if (part is IBackgroundReleasable { ReleasesInBackground: true })
                 disposal = part.DisposeAsync().AsTask();
             else
-                disposal = ReleaseQuietlyAsync(part);
+                disposal = ReleaseIgnoringOutageAsync(part);
 
             if (!disposal.IsCompletedSuccessfully)
             {
@@ -118,23 +126,25 @@ internal sealed class MultiLockLease : ILockLease, IBackgroundReleasable, IRepla
     private async ValueTask<LeaseHandle> DetachAllAsync(TimeSpan? ttl, bool isUnused)
     {
         ThrowIfLost();
-        var parts = _parts.Select(part => ((IDetachable)part).DetachPartAsync(ttl).AsTask()).ToArray();
+        var detachTasks = _parts
+            .Select(part => ((IDetachable)part).DetachPartAsync(ttl).AsTask())
+            .ToArray();
         try
         {
-            var detachments = await Task.WhenAll(parts).ConfigureAwait(false);
-            return LeaseHandleFormat.Write(Array.ConvertAll(detachments, part => part.Grant));
+            var detachments = await Task.WhenAll(detachTasks).ConfigureAwait(false);
+            return LeaseHandleFormat.Write(Array.ConvertAll(detachments, detachment => detachment.Grant));
         }
         catch (LockException)
         {
-            var releases = parts
-                .Where(part => part.IsCompletedSuccessfully)
-                .Select(part => ReleaseDetachedAsync(part.Result, isUnused));
+            var releases = detachTasks
+                .Where(task => task.IsCompletedSuccessfully)
+                .Select(task => ReleaseDetachedAsync(task.Result, isUnused));
             await Task.WhenAll(releases).ConfigureAwait(false);
             throw;
         }
     }
 
-    private static async Task ReleaseQuietlyAsync(ILockLease part)
+    private static async Task ReleaseIgnoringOutageAsync(ILockLease part)
     {
         try
         {
@@ -160,6 +170,7 @@ internal sealed class MultiLockLease : ILockLease, IBackgroundReleasable, IRepla
         {
             if (isUnused && detached.Grant.MinHold is not null)
             {
+                // Releasing through the handle would honor the minimum hold time. Only an attached lease can be released as unused.
                 var attached = await detached.Lease.HoldAsync().ConfigureAwait(false);
                 await LockLease.ReleaseUnusedAsync(attached).ConfigureAwait(false);
             }
@@ -188,7 +199,7 @@ internal sealed class MultiLockLease : ILockLease, IBackgroundReleasable, IRepla
         return existing ?? created;
     }
 
-    private void UnlinkShared()
+    private void MarkReleasedAndUnlinkShared()
     {
         Interlocked.Exchange(ref _isReleased, true);
         Volatile.Read(ref _lost)?.UnlinkShared();

@@ -9,10 +9,13 @@ internal static class NameOrder
     public static int Compare(string left, string right)
     {
         var commonLength = left.AsSpan().CommonPrefixLength(right);
-        return commonLength == left.Length || commonLength == right.Length
-            ? left.Length.CompareTo(right.Length)
-            : GetSortKey(left[commonLength]).CompareTo(GetSortKey(right[commonLength]));
+        var isPrefixOfOther = commonLength == left.Length || commonLength == right.Length;
+        if (isPrefixOfOther)
+            return left.Length.CompareTo(right.Length);
+
+        return GetSortKey(left[commonLength]).CompareTo(GetSortKey(right[commonLength]));
     }
 
+    // Moves surrogates above all other code units, to match the UTF-8 order.
     private static int GetSortKey(char unit) => char.IsSurrogate(unit) ? unit + char.MaxValue : unit;
 }

@@ -17,9 +17,9 @@ internal abstract class PolledLease : IOldLease
     private readonly TimeSpan _interval;
     private readonly ITimer _pollTimer;
     private readonly ITimer _deadlineTimer;
-    private TimeSpan _lastPoll;
+    private TimeSpan _lastPollTime;
     private TimeSpan _deadline;
-    private bool _hasEnded;
+    private bool _isStopped;
 
     /// <summary>Initializes the lease. Polling doesn't start until <see cref="Start"/> is called.</summary>
     /// <param name="time">The clock.</param>
@@ -44,7 +44,7 @@ internal abstract class PolledLease : IOldLease
         get
         {
             lock (_gate)
-                return !_hasEnded && Now < _deadline;
+                return !_isStopped && Now < _deadline;
         }
     }
 
@@ -55,11 +55,12 @@ internal abstract class PolledLease : IOldLease
     public IOldLease Start(long requested)
     {
         // The libraries don't report when they sent the successful attempt of a wait. Assume that it was at most one interval ago.
-        var age = _time.GetElapsedTime(requested);
+        var timeSinceRequest = _time.GetElapsedTime(requested);
+        var assumedAge = timeSinceRequest < _interval ? timeSinceRequest : _interval;
         lock (_gate)
         {
-            _lastPoll = Now - (age < _interval ? age : _interval);
-            _deadline = _lastPoll + _validity;
+            _lastPollTime = Now - assumedAge;
+            _deadline = _lastPollTime + _validity;
             Arm_NeedsGate(_pollTimer, _interval);
             Arm_NeedsGate(_deadlineTimer, _deadline - Now);
         }
@@ -69,7 +70,7 @@ internal abstract class PolledLease : IOldLease
 
     public ValueTask ReleaseAsync()
     {
-        TryEnd();
+        _ = TryStopPolling(); // The old lock is released even if a loss has already stopped the polling.
         return ReleaseCoreAsync();
     }
 
@@ -81,18 +82,19 @@ internal abstract class PolledLease : IOldLease
 
     protected void SignalLoss()
     {
-        if (TryEnd())
+        if (TryStopPolling())
             LossThreads.Cancel(_lost);
     }
 
     private void OnPoll()
     {
         var now = Now;
-        var extended = Poll(_lastPoll);
+        var extendedAt = Poll(_lastPollTime);
         lock (_gate)
         {
-            _lastPoll = now;
-            if (extended + _validity is { } deadline && deadline > _deadline)
+            _lastPollTime = now;
+            var extendedDeadline = extendedAt + _validity;
+            if (extendedDeadline is { } deadline && deadline > _deadline)
                 _deadline = deadline;
             Arm_NeedsGate(_pollTimer, _interval);
         }
@@ -115,17 +117,20 @@ internal abstract class PolledLease : IOldLease
 
     private void Arm_NeedsGate(ITimer timer, TimeSpan after)
     {
-        if (!_hasEnded)
-            timer.Change(TimeSpan.FromTicks(Math.Max(after.Ticks, TimeSpan.TicksPerMillisecond)), Timeout.InfiniteTimeSpan);
+        if (_isStopped)
+            return;
+
+        var dueTime = TimeSpan.FromTicks(Math.Max(after.Ticks, TimeSpan.TicksPerMillisecond));
+        timer.Change(dueTime, Timeout.InfiniteTimeSpan);
     }
 
-    private bool TryEnd()
+    private bool TryStopPolling()
     {
         lock (_gate)
         {
-            if (_hasEnded)
+            if (_isStopped)
                 return false;
-            _hasEnded = true;
+            _isStopped = true;
         }
 
         _pollTimer.Dispose();

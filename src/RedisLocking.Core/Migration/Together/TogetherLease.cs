@@ -11,6 +11,8 @@ internal sealed class TogetherLease : LockLease
     private readonly ILockLease _inner;
     private readonly IOldLease _old;
     private readonly TogetherProvider _provider;
+
+    // Reading the value releases the old lock, at most once. The task's result is the old library's exception, or null on success.
     private readonly Lazy<Task<Exception?>> _oldRelease;
 
     private TogetherLease(ILockLease inner, IOldLease old, TogetherProvider provider)
@@ -37,6 +39,7 @@ internal sealed class TogetherLease : LockLease
 
     protected override string LossReason => _inner.Lost.IsCancellationRequested ? "RedisLocking lost it" : "the old library lost it";
 
+    /// <summary>Creates a lease, and subscribes it to the loss of both locks.</summary>
     public static TogetherLease Start(ILockLease inner, IOldLease old, TogetherProvider provider)
     {
         var lease = new TogetherLease(inner, old, provider);

@@ -17,6 +17,7 @@ internal sealed class TogetherLock(IDistributedLock inner, IOldLock old, bool is
 
     protected override async ValueTask<ILockLease?> AcquireCoreAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
+        // The inner provider detects deadlocks, so it must know which of its leases a waiting caller holds.
         if (wait != TimeSpan.Zero)
             FlowLeases.AddInnerToFlow<TogetherLease>(Rules, static lease => lease.Inner);
         var budget = new WaitBudget(provider.Time, wait);
@@ -48,7 +49,10 @@ internal sealed class TogetherLock(IDistributedLock inner, IOldLock old, bool is
             if (lease.Lost.IsCancellationRequested && budget.Remaining != TimeSpan.Zero)
                 continue;
 
-            return onConflict == OnConflict.ReturnNull ? null : throw new LockConflictException(Name, wait);
+            if (onConflict == OnConflict.ReturnNull)
+                return null;
+
+            throw new LockConflictException(Name, wait);
         }
     }
 
@@ -69,6 +73,7 @@ internal sealed class TogetherLock(IDistributedLock inner, IOldLock old, bool is
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
+            // Report the caller's cancellation token instead of the linked one.
             throw new OperationCanceledException(cancellationToken);
         }
         catch (Exception failure) when (failure is not LockException)

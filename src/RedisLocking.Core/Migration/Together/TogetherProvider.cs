@@ -20,7 +20,7 @@ namespace RedisLocking.Core.Migration.Together;
 /// </remarks>
 internal sealed class TogetherProvider(ILockProvider inner, IOldLibrary old, TimeProvider time, ILoggerFactory? loggerFactory) : ILockProvider, IServiceProvider
 {
-    private readonly ILockProvider _inner = Prepare(inner);
+    private readonly ILockProvider _inner = PrepareForMigration(inner);
 
     public FlowRules Rules { get; } = new();
 
@@ -43,12 +43,18 @@ internal sealed class TogetherProvider(ILockProvider inner, IOldLibrary old, Tim
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
         var parts = MultiLockParts.Flatten<TogetherLock, TogetherProvider>(locks, this, static (part, provider) => part.BelongsTo(provider));
-        return parts is [var only] ? only : new TogetherMultiLock(parts, time);
+        return parts is [var singleLock] ? singleLock : new TogetherMultiLock(parts, time);
     }
 
-    public object? GetService(Type serviceType) => serviceType == typeof(TogetherProvider) ? this : (_inner as IServiceProvider)?.GetService(serviceType);
+    public object? GetService(Type serviceType)
+    {
+        if (serviceType == typeof(TogetherProvider))
+            return this;
 
-    private static ILockProvider Prepare(ILockProvider locks)
+        return (_inner as IServiceProvider)?.GetService(serviceType);
+    }
+
+    private static ILockProvider PrepareForMigration(ILockProvider locks)
     {
         AdapterProviders.PrepareForMigration(locks);
         return locks;

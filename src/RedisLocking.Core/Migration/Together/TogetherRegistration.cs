@@ -78,7 +78,10 @@ internal static class TogetherRegistration
     {
         if (!descriptor.IsKeyedService)
             return descriptor.ImplementationFactory;
-        return descriptor.KeyedImplementationFactory is { } keyed ? provider => keyed(provider, descriptor.ServiceKey) : null;
+        if (descriptor.KeyedImplementationFactory is not { } keyedFactory)
+            return null;
+
+        return provider => keyedFactory(provider, descriptor.ServiceKey);
     }
 
     private sealed class InnerServiceKey;
@@ -86,8 +89,11 @@ internal static class TogetherRegistration
     /// <summary>Resolves <see cref="ILockProvider"/> to the replaced provider, and all other services as usual.</summary>
     private sealed class InnerServiceProvider(IServiceProvider services, object? key, object innerKey) : IKeyedServiceProvider
     {
-        public object? GetService(Type serviceType) =>
-            key is null && serviceType == typeof(ILockProvider) ? GetRequiredKeyedService(serviceType, serviceKey: null) : services.GetService(serviceType);
+        public object? GetService(Type serviceType)
+        {
+            var isReplacedProvider = key is null && serviceType == typeof(ILockProvider);
+            return isReplacedProvider ? GetRequiredKeyedService(serviceType, serviceKey: null) : services.GetService(serviceType);
+        }
 
         public object? GetKeyedService(Type serviceType, object? serviceKey) => services.GetKeyedService(serviceType, MapKey(serviceType, serviceKey));
 
