@@ -10,7 +10,9 @@ namespace RedisLocking.Contention;
 internal readonly record struct AcquireReply(AcquireStatus Status, long Number, int WaitersAhead, bool HasOtherPermitCount)
 {
     private const int MillisecondBits = 28;
+    private const long MillisecondMask = (1L << MillisecondBits) - 1;
     private const int StatusBits = 2;
+    private const long StatusMask = (1L << StatusBits) - 1;
     private const int QueuedNotSubscribedCode = 1;
     private const int QueuedCode = 2;
 
@@ -20,28 +22,40 @@ internal readonly record struct AcquireReply(AcquireStatus Status, long Number, 
     /// <summary>Gets the number of fencing tokens that <c>ask.lua</c> reserved when it granted the lock.</summary>
     public int TokenCount { get; init; } = 1;
 
+    /// <summary>Gets the first reserved fencing token. Valid only if the lock was granted.</summary>
+    public long FirstToken => Number;
+
+    /// <summary>Gets the remaining TTL of the holder's lease, or zero if it's unknown. Valid only if the lock wasn't granted.</summary>
+    public TimeSpan HolderTtl => Status == AcquireStatus.Granted ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Number);
+
     /// <summary>Parses the reply of <c>acquire.lua</c>, which is a single number.</summary>
     /// <remarks>
     /// A positive reply is a fencing token. Any other reply is the negation of three packed fields. Starting at the lowest bit, they're the holder's
-    /// TTL in milliseconds, a status code, and the number of waiters ahead.
+    /// TTL in milliseconds, a status code, and the number of waiters ahead. For example, <c>-(500 + 2^28 * (2 + 4 * 3))</c> means that the
+    /// holder has 500 ms left, and that the ID is queued behind three waiters.
     /// </remarks>
     public static AcquireReply From(long reply)
     {
-        var hasOtherPermitCount = (reply < 0) != ((reply & OtherPermitCountBit) != 0);
+        // The bit is far above the value's own bits, so it equals the sign bit unless the script has inverted it.
+        var isNegative = reply < 0;
+        var isBitSet = (reply & OtherPermitCountBit) != 0;
+        var hasOtherPermitCount = isNegative != isBitSet;
         if (hasOtherPermitCount)
             reply ^= OtherPermitCountBit;
         if (reply > 0)
             return new AcquireReply(AcquireStatus.Granted, reply, WaitersAhead: 0, hasOtherPermitCount);
 
-        var milliseconds = -reply & ((1L << MillisecondBits) - 1);
-        var statusAndPosition = -reply >> MillisecondBits;
-        var status = (statusAndPosition & ((1 << StatusBits) - 1)) switch
+        var packedFields = -reply;
+        var milliseconds = packedFields & MillisecondMask;
+        var statusCode = (packedFields >> MillisecondBits) & StatusMask;
+        var waitersAhead = (int)(packedFields >> (MillisecondBits + StatusBits));
+        var status = statusCode switch
         {
             QueuedNotSubscribedCode => AcquireStatus.QueuedNotSubscribed,
             QueuedCode => AcquireStatus.Queued,
             _ => AcquireStatus.Rejected,
         };
-        return new AcquireReply(status, milliseconds, (int)(statusAndPosition >> StatusBits), hasOtherPermitCount);
+        return new AcquireReply(status, milliseconds, waitersAhead, hasOtherPermitCount);
     }
 
     /// <summary>
@@ -52,8 +66,11 @@ internal readonly record struct AcquireReply(AcquireStatus Status, long Number, 
     {
         var parts = (RedisResult[])reply!;
         var hasOtherPermitCount = parts.Length > 3 && (int)parts[3] != 0;
-        var parsed = new AcquireReply((AcquireStatus)(int)parts[0], (long)parts[1], WaitersAhead: 0, hasOtherPermitCount);
-        return parsed.Status == AcquireStatus.Granted ? parsed with { TokenCount = (int)parts[2] } : parsed with { WaitersAhead = (int)parts[2] };
+        var status = (AcquireStatus)(int)parts[0];
+        var number = (long)parts[1];
+        if (status == AcquireStatus.Granted)
+            return new AcquireReply(status, number, WaitersAhead: 0, hasOtherPermitCount) { TokenCount = (int)parts[2] };
+        return new AcquireReply(status, number, WaitersAhead: (int)parts[2], hasOtherPermitCount);
     }
 }
 

@@ -12,7 +12,7 @@ internal sealed class ContentionServices
 {
     private readonly Sweeper _sweeper;
     private readonly TaskCompletionSource _leavesCompleted = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _pendingLeaves = 1; // The pending leave calls, plus one until the provider is disposed.
+    private int _pendingLeaveCount = 1; // The pending leave calls, plus one until the provider is disposed.
 
     /// <param name="host">The host of the leases.</param>
     /// <param name="ids">Creates the provider's lease IDs.</param>
@@ -57,9 +57,19 @@ internal sealed class ContentionServices
     /// <summary>Gets the component that waits for replicas to acknowledge an acquisition, or null if acknowledgments aren't required.</summary>
     public ReplicaAcks? Acks { get; init; }
 
-    // The call that joined the queue can time out after its ID acquired and released the lock. Removing the ID would then cut a MinHold short.
-    public void Sweep(ILockStore store, LockKeys keys, string leaseId) =>
-        _sweeper.Sweep(leaseId, () => MinHolds.IsUnconfirmed(leaseId) ? Task.FromResult(false) : store.LeaveAsync(keys, leaseId));
+    /// <summary>Repeatedly removes a lease ID from a lock and its queue in the background, because a delayed call might still add it.</summary>
+    public void Sweep(ILockStore store, LockKeys keys, string leaseId)
+    {
+        _sweeper.Sweep(leaseId, RemoveAsync);
+
+        Task<bool> RemoveAsync()
+        {
+            // The call that joined the queue can time out after its ID acquired and released the lock. Removing the ID would then cut a MinHold short.
+            if (MinHolds.IsUnconfirmed(leaseId))
+                return Task.FromResult(false);
+            return store.LeaveAsync(keys, leaseId);
+        }
+    }
 
     /// <summary>Removes an ID from a lock and its queue. If the call fails, the sweeper retries it in the background.</summary>
     public async Task LeaveAsync(ILockStore store, LockKeys keys, string leaseId)
@@ -68,7 +78,7 @@ internal sealed class ContentionServices
         if (MinHolds.IsUnconfirmed(leaseId))
             return;
 
-        Interlocked.Increment(ref _pendingLeaves);
+        Interlocked.Increment(ref _pendingLeaveCount);
         Wake.Remove(leaseId);
         try
         {
@@ -90,13 +100,13 @@ internal sealed class ContentionServices
     /// </summary>
     public Task WaitForLeavesAsync()
     {
-        OnLeaveCompleted();
+        OnLeaveCompleted(); // Removes the initial count, so that the last pending call completes the task.
         return _leavesCompleted.Task;
     }
 
     private void OnLeaveCompleted()
     {
-        var remaining = Interlocked.Decrement(ref _pendingLeaves);
+        var remaining = Interlocked.Decrement(ref _pendingLeaveCount);
         if (remaining == 0)
             _leavesCompleted.TrySetResult();
     }

@@ -15,14 +15,17 @@ internal readonly record struct ExtendReply(long Token, int Count, bool OthersWa
 
     /// <summary>
     /// Parses the reply, which is an array of the first token (negated if another process is waiting), the number of tokens, and one flag for each
-    /// additional ID.
+    /// additional ID. For example, <c>[-700, 5, 1]</c> reserves the tokens 700 to 704, while another process waits and the additional ID is held.
     /// </summary>
     public static ExtendReply From(RedisResult reply)
     {
         var parts = (long[])reply!;
-        return new ExtendReply(Math.Abs(parts[0]), (int)parts[1], OthersWait: parts[0] < 0)
-        {
-            AreOtherIdsHeld = parts.Length > 2 ? Array.ConvertAll(parts[2..], static flag => flag == 1) : null,
-        };
+        var signedToken = parts[0];
+        var parsed = new ExtendReply(Math.Abs(signedToken), Count: (int)parts[1], OthersWait: signedToken < 0);
+        if (parts.Length == 2)
+            return parsed;
+
+        var areOtherIdsHeld = Array.ConvertAll(parts[2..], static flag => flag == 1);
+        return parsed with { AreOtherIdsHeld = areOtherIdsHeld };
     }
 }

@@ -3,7 +3,7 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Contention;
 
 /// <summary>Represents a batched call to <c>stay.lua</c>, which keeps a queue entry alive and reports whether its coordinator must poll.</summary>
-internal sealed class KeepAliveCall(LockCoordinator coordinator, string id, TimeSpan sent, bool withProbe) : BatchedCall
+internal sealed class KeepAliveCall(LockCoordinator coordinator, string id, TimeSpan sentAt, bool withProbe) : BatchedCall
 {
     public override LockKeys Keys => coordinator.Keys;
 
@@ -12,14 +12,14 @@ internal sealed class KeepAliveCall(LockCoordinator coordinator, string id, Time
     /// <summary>Gets the lease ID, followed by an exclamation mark if the script should also publish a probe message.</summary>
     public override string Argument => withProbe ? id + "!" : id;
 
-    public override void OnReply(long reply) => coordinator.HandleKeepAliveReply(id, sent, KeepAliveReply.From(reply));
+    public override void OnReply(long reply) => coordinator.HandleKeepAliveReply(id, sentAt, KeepAliveReply.From(reply));
 
     public override void OnFailure(StoreFailure failure)
     {
         // The error might concern another lock in the batch. A poll gets the result for this lock.
         if (failure.IsPermanent)
-            coordinator.HandleKeepAliveReply(id, sent, reply: null);
+            coordinator.HandleKeepAliveReply(id, sentAt, reply: null);
         else
-            coordinator.HandlePollFailure(id, joins: false, failure, Deadline);
+            coordinator.HandlePollFailure(id, joinsQueue: false, failure, Deadline);
     }
 }

@@ -27,14 +27,15 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
     {
         TtlLimit.ThrowIfExceeded(maxTtl, ttl, "a handle of lock", entry.Keys.Name, nameof(ttl));
         var secret = DetachedGrant.CreateSecret();
-        var minHold = entry.LeaseTerms.GetRemainingMinHold(host.Clock.Now - entry.Lease!.MinHoldStartedAt);
+        var heldFor = host.Clock.Now - entry.Lease!.MinHoldStartedAt;
+        var minHold = entry.LeaseTerms.GetRemainingMinHold(heldFor);
         var idBeforeToken = DetachedGrant.CreateIdPrefix(entry.Keys.Name, entry.LeaseTerms.Owner, ttl, minHold, secret);
         var token = await LeaseReplacement.RunAsync(
             entry,
-            deadline => DetachAsync(kind, entry, idBeforeToken, ttl, deadline),
-            kind.Store.OperationDeadline,
-            "detached",
-            () => sweeper.Sweep(entry.Id, () => DeleteAsync(kind, entry.Keys, entry.Id, idBeforeToken, ttl))).ConfigureAwait(false);
+            run: deadline => DetachAndAcknowledgeAsync(kind, entry, idBeforeToken, ttl, deadline),
+            timeout: kind.Store.OperationDeadline,
+            operation: "detached",
+            sweep: () => sweeper.Sweep(entry.Id, () => DeleteAsync(kind, entry.Keys, entry.Id, idBeforeToken, ttl))).ConfigureAwait(false);
         if (token is not { } granted)
             throw LossCause.Rejected.ToException(entry.Keys.Name);
 
@@ -51,7 +52,8 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
     public async Task<Detachment?> AcquireAsync(ScriptedKind kind, LockKeys keys, LeaseTerms terms)
     {
         var secret = DetachedGrant.CreateSecret();
-        var call = new DetachedAcquireCall(keys, DetachedGrant.CreateIdPrefix(keys.Name, terms.Owner, terms.Ttl, terms.MinHold, secret), terms.Ttl);
+        var idBeforeToken = DetachedGrant.CreateIdPrefix(keys.Name, terms.Owner, terms.Ttl, terms.MinHold, secret);
+        var call = new DetachedAcquireCall(keys, idBeforeToken, terms.Ttl);
         kind.Store.Acquires.Send(call);
         long token;
         try
@@ -65,18 +67,20 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
                 token = await RecoverLostReplyAsync(kind, call, terms.Ttl).ConfigureAwait(false);
             if (token == 0)
             {
-                sweeper.Sweep(call.Id, () => DeleteAsync(kind, keys, call.Id, call.Id, terms.Ttl));
+                sweeper.Sweep(call.Id, () => DeleteAsync(kind, keys, leaseId: idBeforeToken, idBeforeToken, terms.Ttl));
                 throw;
             }
         }
 
-        if (token <= 0)
+        var isConflict = token <= 0;
+        if (isConflict)
             return null;
         var grant = new DetachedGrant(keys.Name, kind.DetachedSuffix, terms.Owner, terms.Ttl, new FencingToken(token), secret, terms.MinHold);
         return new Detachment(grant, attach(grant));
     }
 
-    private async Task<long> DetachAsync(ScriptedKind kind, LockEntry entry, string idBeforeToken, TimeSpan ttl, TimeSpan deadline)
+    /// <summary>Detaches the entry and waits for any required replicas. Returns the fencing token, or 0 if Redis no longer has the entry.</summary>
+    private async Task<long> DetachAndAcknowledgeAsync(ScriptedKind kind, LockEntry entry, string idBeforeToken, TimeSpan ttl, TimeSpan deadline)
     {
         var token = await kind.Scripts.DetachAsync(entry.Keys, entry.Id, idBeforeToken, kind.DetachedSuffix, ttl, deadline).ConfigureAwait(false);
         if (token != 0 && acks is not null)
@@ -84,15 +88,23 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
         return token;
     }
 
-    // No lease has the incomplete ID, so this call detaches nothing. It only reports the outcome of the first call.
-    private Task<long> RecoverLostReplyAsync(ScriptedKind kind, DetachedAcquireCall call, TimeSpan ttl) => LostReplyRecovery.FindTokenAsync(
-        () => kind.Scripts.DetachAsync(call.Keys, call.Id, call.Id, kind.DetachedSuffix, ttl, call.Deadline), host.Clock, call.Deadline);
+    /// <summary>Returns the fencing token of an acquire call whose reply was lost, or 0 if no acquisition can be confirmed.</summary>
+    private Task<long> RecoverLostReplyAsync(ScriptedKind kind, DetachedAcquireCall call, TimeSpan ttl)
+    {
+        return LostReplyRecovery.FindTokenAsync(QueryAsync, host.Clock, call.Deadline);
 
-    // Redis might have the lease under its detached ID or still under its previous ID. Neither has a holder.
+        // No lease has the incomplete ID, so this call detaches nothing. It only reports the outcome of the first call.
+        Task<long> QueryAsync() => kind.Scripts.DetachAsync(call.Keys, leaseId: call.Id, idBeforeToken: call.Id, kind.DetachedSuffix, ttl, call.Deadline);
+    }
+
+    /// <summary>
+    /// Removes a lease that no caller has received. Redis might have it under its detached ID or still under its previous ID, so this method first
+    /// detaches it again, which reveals the fencing token in the detached ID.
+    /// </summary>
     private async Task<bool> DeleteAsync(ScriptedKind kind, LockKeys keys, string leaseId, string idBeforeToken, TimeSpan ttl)
     {
-        var token = await kind.Scripts.DetachAsync(
-            keys, leaseId, idBeforeToken, kind.DetachedSuffix, ttl, host.Clock.Now + kind.Store.OperationDeadline).ConfigureAwait(false);
+        var deadline = host.Clock.Now + kind.Store.OperationDeadline;
+        var token = await kind.Scripts.DetachAsync(keys, leaseId, idBeforeToken, kind.DetachedSuffix, ttl, deadline).ConfigureAwait(false);
         if (token == 0)
             return false;
         return await kind.Store.LeaveAsync(keys, GetDetachedId(kind, idBeforeToken, token)).ConfigureAwait(false);

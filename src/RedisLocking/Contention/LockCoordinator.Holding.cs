@@ -51,6 +51,9 @@ internal partial class LockCoordinator : ILockEntryOwner
 
     public Task<Detachment> DetachAsync(LockEntry entry, TimeSpan ttl) => _kind.DetachAsync(entry, ttl);
 
+    /// <summary>Passes an entry whose lease was released to the next local waiter if possible, and otherwise releases it in Redis.</summary>
+    /// <param name="entry">The entry of the released lease.</param>
+    /// <param name="result">Receives whether the lease still held the lock.</param>
     public void Release(LockEntry entry, TaskCompletionSource<bool> result)
     {
         Step step;
@@ -70,9 +73,8 @@ internal partial class LockCoordinator : ILockEntryOwner
                 // No local waiter can have the entry next, so release it in Redis.
                 step = BeginRelease_NeedsGate(entry, result);
             }
-            else if (_stage == Stage.FetchingTokens && (IsShared || !_turn.IsReleaseConfirmed))
+            else if (MustDeferReleaseResult_NeedsGate())
             {
-                // After the budget has expired, only Redis can confirm that the lease still held the lock.
                 _pendingRelease = result;
             }
             else
@@ -85,6 +87,12 @@ internal partial class LockCoordinator : ILockEntryOwner
             ConfirmPass(entry, result);
         Execute(step);
     }
+
+    /// <summary>
+    /// Returns whether the result of a release must wait for the token request of the pass. For a mutex, it waits whenever the pass does. For other
+    /// lock types, it waits only if the <see cref="Turn"/>'s budget has expired, because then only Redis can confirm that the lease held the lock.
+    /// </summary>
+    private bool MustDeferReleaseResult_NeedsGate() => _stage == Stage.FetchingTokens && (IsShared || !_turn.IsReleaseConfirmed);
 
     /// <summary>Reports a successful release to the previous holder of an entry that has passed to a local waiter.</summary>
     private void ConfirmPass(LockEntry entry, TaskCompletionSource<bool> releaseResult)
@@ -119,6 +127,7 @@ internal partial class LockCoordinator : ILockEntryOwner
         EndTurn(entry);
     }
 
+    /// <summary>Removes an entry that was released or lost, and requests the lock again if local callers are still waiting.</summary>
     private void EndTurn(LockEntry entry)
     {
         Step step;
@@ -146,19 +155,25 @@ internal partial class LockCoordinator : ILockEntryOwner
     {
     }
 
-    /// <summary>Creates the lock entry after Redis has granted the lock to a call that was sent at <paramref name="sent"/>.</summary>
-    private Step CreateEntry_NeedsGate(string id, TimeSpan sent, long token, int tokens, string? handoffKind)
+    /// <summary>Creates the lock entry after Redis has granted the lock to a call that was sent at <paramref name="sentAt"/>.</summary>
+    /// <param name="id">The lease ID that holds the lock.</param>
+    /// <param name="sentAt">The time from which the lease's TTL is measured.</param>
+    /// <param name="firstToken">The first of the consecutive fencing tokens that the call reserved.</param>
+    /// <param name="tokenCount">The number of reserved tokens.</param>
+    /// <param name="handoffKind">The kind of handoff, for metrics, or null if the lock was free.</param>
+    private Step CreateEntry_NeedsGate(string id, TimeSpan sentAt, long firstToken, int tokenCount, string? handoffKind)
     {
-        var entry = new LockEntry(this, id, _terms, LeaseClock.GetDeadline(sent, InitialTtl)) { IsContended = handoffKind is not null };
+        var deadline = LeaseClock.GetDeadline(sentAt, InitialTtl);
+        var entry = new LockEntry(this, id, _terms, deadline) { IsContended = handoffKind is not null };
         if (entry.IsOver)
             return FailLateGrant_NeedsGate();
 
         DropQueueEntry_NeedsGate();
         _entry = entry;
-        _entry.Tokens = new ReservedTokens(token, tokens);
+        _entry.Tokens = new ReservedTokens(firstToken, tokenCount);
         _tokenEstimator.StartTurn();
-        _turn.OnGranted(_kind, sent, Now);
-        _othersWait = false;
+        _turn.OnGranted(_kind, sentAt, Now);
+        _isOtherProcessWaiting = false;
         _holderExpiresAt = TimeSpan.Zero;
         if (_kind.Acks is null)
             return AcceptGrant_NeedsGate(entry, handoffKind);
@@ -173,6 +188,7 @@ internal partial class LockCoordinator : ILockEntryOwner
         return StartTurn_NeedsGate(entry, handoffKind);
     }
 
+    /// <summary>Gives a newly acquired entry to the first waiter. The overdue waiters behind it receive a conflict.</summary>
     protected virtual Step StartTurn_NeedsGate(LockEntry entry, string? handoffKind)
     {
         var now = Now;
@@ -180,20 +196,21 @@ internal partial class LockCoordinator : ILockEntryOwner
         var step = GiveToNext_NeedsGate(entry, handoffKind, now);
 
         // If no caller received the lock, don't report a conflict to the overdue waiters. They try again after the entry is released.
-        if (step.Action != Step.StepAction.Give)
+        if (step.Action != Step.StepAction.DeliverLease)
             return step;
 
         var overdue = TakeOverdue_NeedsGate(failure: null);
-        return Reject_NeedsGate(step, overdue, failure: null);
+        return AddRejections_NeedsGate(step, overdue, failure: null);
     }
 
+    /// <summary>Creates a lease for a waiter that was removed from its queue, and returns the step that delivers it.</summary>
     protected Step Give_NeedsGate(LockEntry entry, Waiter waiter, FencingToken token, string? handoffKind, TimeSpan now)
     {
         MoveTo_NeedsGate(Stage.Held);
         _turn.OnCallerServed();
         var lease = CreateLease_NeedsGate(entry, token, now);
         var releaseResult = TakePendingRelease_NeedsGate();
-        return Step.Give(entry, lease, waiter, handoffKind, releaseResult);
+        return Step.DeliverLease(entry, lease, waiter, handoffKind, releaseResult);
     }
 
     private RedisLease CreateLease_NeedsGate(LockEntry entry, FencingToken token, TimeSpan now)
@@ -205,6 +222,7 @@ internal partial class LockCoordinator : ILockEntryOwner
         return lease;
     }
 
+    /// <summary>Starts releasing the entry in Redis. If <paramref name="releaseResult"/> is null, any pending release receives the result.</summary>
     protected Step BeginRelease_NeedsGate(LockEntry entry, TaskCompletionSource<bool>? releaseResult)
     {
         MoveTo_NeedsGate(Stage.Releasing);

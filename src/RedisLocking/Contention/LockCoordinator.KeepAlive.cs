@@ -25,26 +25,27 @@ internal partial class LockCoordinator
     }
 
     /// <summary>Handles the reply to a keep-alive.</summary>
-    /// <param name="id">The ID of the queue entry.</param>
-    /// <param name="sent">The time at which the keep-alive was sent.</param>
+    /// <param name="id">The lease ID of the queue entry.</param>
+    /// <param name="sentAt">The time at which the keep-alive was sent.</param>
     /// <param name="reply">The reply, or null if the coordinator must poll.</param>
-    public void HandleKeepAliveReply(string id, TimeSpan sent, KeepAliveReply? reply)
+    public void HandleKeepAliveReply(string id, TimeSpan sentAt, KeepAliveReply? reply)
     {
         Step step;
         lock (_stripe.Gate)
         {
             // A keep-alive doesn't acquire the lock or join the queue, so a late reply needs no cleanup. If a later call was sent,
             // its reply is newer.
-            if (!IsWaitingWithId_NeedsGate(id) || !_queueEntry!.IsLatestCall(sent))
+            if (!IsWaitingWithId_NeedsGate(id) || !_queueEntry!.IsLatestCall(sentAt))
                 return;
             if (reply is { } keepAlive)
             {
-                _queueEntry.OnKeptAlive(sent, Now, keepAlive, _kind.Wake.MaxPollInterval);
-                step = ContinueWaiting_NeedsGate(keepAlive.HasExpiration ? keepAlive.HolderTtl : TimeSpan.Zero);
+                _queueEntry.OnKeptAlive(sentAt, Now, keepAlive, _kind.Wake.MaxPollInterval);
+                var holderTtl = keepAlive.HasExpiration ? keepAlive.HolderTtl : TimeSpan.Zero;
+                step = ContinueWaiting_NeedsGate(holderTtl);
             }
             else
             {
-                step = Step.Poll(id, joins: false);
+                step = Step.Poll(id, joinsQueue: false);
             }
         }
 
@@ -61,7 +62,7 @@ internal partial class LockCoordinator
     private Step KeepAliveOrPoll_NeedsGate()
     {
         var canUseKeepAlive = _kind.Store.KeepAlives is not null && _queueEntry!.CanUseKeepAlive(_kind.Wake.MaxPollInterval);
-        return canUseKeepAlive ? Step.KeepAlive(_id) : Step.Poll(_id, joins: false);
+        return canUseKeepAlive ? Step.KeepAlive(_id) : Step.Poll(_id, joinsQueue: false);
     }
 
     private void SendKeepAlive(string id)

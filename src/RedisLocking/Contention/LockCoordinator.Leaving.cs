@@ -8,7 +8,7 @@ namespace RedisLocking.Contention;
 internal partial class LockCoordinator
 {
     /// <summary>The number of pending calls that join the queue. A leave call can overtake them.</summary>
-    private byte _pendingJoins;
+    private byte _pendingJoinCount;
 
     private AbandonedRequest? _abandonedRequest;
 
@@ -25,7 +25,7 @@ internal partial class LockCoordinator
         // An upgrade is rejected while a previous upgrade is still in the queue, so later callers must wait for its removal too.
         var needsCleanup = _stage switch
         {
-            Stage.Waiting => _pendingJoins > 0 || _kind.LeavesIfUnused,
+            Stage.Waiting => _pendingJoinCount > 0 || _kind.LeavesIfUnused,
             Stage.Attempting or Stage.Acknowledging => true,
             _ => false,
         };
@@ -35,9 +35,10 @@ internal partial class LockCoordinator
             return Step.None;
         var joinMayBeLate = _queueEntry!.JoinMayBeLate;
         Retire_NeedsGate();
-        return joinMayBeLate ? Step.Sweep(_id) : Step.Leave(_id);
+        return joinMayBeLate ? Step.LeaveWithRetries(_id) : Step.Leave(_id);
     }
 
+    /// <summary>Registers the request as abandoned, so that later callers and the provider's disposal can wait for its cleanup.</summary>
     private void Abandon_NeedsGate()
     {
         if (_abandonedRequest is null)
@@ -58,7 +59,7 @@ internal partial class LockCoordinator
         {
             leave ??= abandonedRequest.LastLeave;
             abandonedRequest.LastLeave = leave;
-            var isCleanedUp = _stage == Stage.Removed && _pendingJoins == 0;
+            var isCleanedUp = _stage == Stage.Removed && _pendingJoinCount == 0;
             if (!abandonedRequest.HasNewCaller && !isCleanedUp)
                 return;
             if (_abandonedRequest == abandonedRequest)
@@ -72,6 +73,7 @@ internal partial class LockCoordinator
     /// <summary>Represents a request whose callers have stopped waiting. Its task completes when the request is cleaned up or has a new caller.</summary>
     private sealed class AbandonedRequest : TaskCompletionSource
     {
+        /// <summary>Gets or sets the latest leave call that was sent for the request. The cleanup waits for that call.</summary>
         public Task LastLeave { get; set; } = Task.CompletedTask;
 
         /// <summary>

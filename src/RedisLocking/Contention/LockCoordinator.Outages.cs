@@ -12,25 +12,34 @@ internal partial class LockCoordinator
     private Outage? _outage;
 
     /// <summary>Gets the failure to report to a caller that times out during the current Redis outage, or null if there's none.</summary>
-    public StoreFailure? Failure => _outage?.Failure;
+    public StoreFailure? OutageFailure => _outage?.Failure;
 
-    public void HandlePollFailure(string id, bool joins, StoreFailure failure, TimeSpan deadline)
+    /// <summary>Handles a failed poll, join or keep-alive. If the ID no longer waits, removes any queue entry that the call might have added.</summary>
+    /// <param name="id">The lease ID that the call sent.</param>
+    /// <param name="joinsQueue">Whether the call was to add the ID to the queue.</param>
+    /// <param name="failure">The failure.</param>
+    /// <param name="deadline">The deadline of the call, which also applies to an immediate retry.</param>
+    public void HandlePollFailure(string id, bool joinsQueue, StoreFailure failure, TimeSpan deadline)
     {
         Step step;
         lock (_stripe.Gate)
         {
-            if (joins)
-                _pendingJoins--;
+            if (joinsQueue)
+                _pendingJoinCount--;
+
+            // Another call has already acquired the lock with this ID, so the failure doesn't matter.
             if (_entry?.Id == id)
                 return;
 
+            var joinMayBeLate = joinsQueue && failure.MayHaveRun;
+
             // A join that Redis rejected during a restart hold-off has still added its queue entry, and the leave call might have overtaken it.
-            var mayBeLate = joins && failure.MayHaveRun;
+            var wasJoinRejected = joinsQueue && failure.IsPermanent;
             if (IsWaitingWithId_NeedsGate(id))
-                step = RetryPoll_NeedsGate(failure, mayBeLate, deadline);
-            else if (mayBeLate)
-                step = Step.Sweep(id);
-            else if (joins && failure.IsPermanent)
+                step = RetryPoll_NeedsGate(failure, joinMayBeLate, deadline);
+            else if (joinMayBeLate)
+                step = Step.LeaveWithRetries(id);
+            else if (wasJoinRejected)
                 step = Step.Leave(id);
             else
                 step = Step.None;
@@ -39,16 +48,18 @@ internal partial class LockCoordinator
         Execute(step);
     }
 
-    private Step RetryPoll_NeedsGate(StoreFailure failure, bool mayBeLate, TimeSpan deadline)
+    /// <summary>Retries immediately after the first lost reply if there's enough time, and otherwise handles the failure as an outage.</summary>
+    private Step RetryPoll_NeedsGate(StoreFailure failure, bool joinMayBeLate, TimeSpan deadline)
     {
-        _queueEntry!.JoinMayBeLate |= mayBeLate;
+        _queueEntry!.JoinMayBeLate |= joinMayBeLate;
         var isFirstLostReply = _outage is null && failure is { MayHaveRun: true, IsPermanent: false };
-        if (!isFirstLostReply || Now >= deadline - ScriptRunner.MinAttemptTime)
+        var canRetryImmediately = isFirstLostReply && Now < deadline - ScriptRunner.MinAttemptTime;
+        if (!canRetryImmediately)
             return HandleOutage_NeedsGate(failure);
 
         // Retry immediately, so that a single dropped connection doesn't fail any caller.
         _outage = new Outage(Now, Failure: null);
-        return Step.Poll(_id, joins: false, deadline);
+        return Step.Poll(_id, joinsQueue: false, deadline);
     }
 
     /// <summary>Handles an attempt that failed or whose result can't be used. If the call might have run, the ID might hold the lock.</summary>
@@ -64,12 +75,18 @@ internal partial class LockCoordinator
         }
 
         Retire_NeedsGate();
-        return FailWaiters_NeedsGate(failure, failure.MayHaveRun ? Step.Sweep(_id) : Step.None);
+        var cleanup = failure.MayHaveRun ? Step.LeaveWithRetries(_id) : Step.None;
+        return FailWaiters_NeedsGate(failure, cleanup);
     }
 
-    private Step FailLateGrant_NeedsGate() => FailAttempt_NeedsGate(
-        new StoreFailure($"the reply took longer than the TTL of {InitialTtl.TotalMilliseconds:0} ms", mayHaveRun: true, innerException: null));
+    /// <summary>Fails an attempt whose lease has expired before it could be given to a caller.</summary>
+    private Step FailLateGrant_NeedsGate()
+    {
+        var reason = $"the reply took longer than the TTL of {InitialTtl.TotalMilliseconds:0} ms";
+        return FailAttempt_NeedsGate(new StoreFailure(reason, mayHaveRun: true, innerException: null));
+    }
 
+    /// <summary>Fails the overdue waiters and schedules another poll, or leaves the queue if callers can't wait for Redis to recover.</summary>
     private Step HandleOutage_NeedsGate(StoreFailure failure)
     {
         if (!CanWaitOut_NeedsGate(failure))

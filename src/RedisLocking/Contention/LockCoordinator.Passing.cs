@@ -5,11 +5,14 @@ namespace RedisLocking.Contention;
 
 /// <summary>
 /// Contains the transitions that pass a lock entry to the next local waiter without releasing it in Redis. <see cref="Turn"/> limits how long
-/// this continues while other processes are waiting.
+/// this continues while other processes are waiting. Its <em>budget</em> is the time for which the entry can pass without another reply from Redis.
 /// </summary>
 internal partial class LockCoordinator
 {
     /// <summary>Passes a released entry to the next local waiter. Returns false if it must be released in Redis instead.</summary>
+    /// <param name="entry">The entry of the released lease.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="step">Receives the step that delivers the next lease, or that first fetches the fencing tokens for it.</param>
     protected virtual bool TryPass_NeedsGate(LockEntry entry, TimeSpan now, out Step step)
     {
         step = Step.None;
@@ -52,8 +55,12 @@ internal partial class LockCoordinator
             return false;
 
         var isUsable = entry.HasTerms(next.Terms) && !entry.IsOverAt(now) && !entry.IsPinned;
-        return isUsable && _kind.LocalPassBudget > TimeSpan.Zero && (!_othersWait || _turn.MayPassAt(now));
+        var isPassingEnabled = _kind.LocalPassBudget > TimeSpan.Zero;
+        return isUsable && isPassingEnabled && MayKeepLock_NeedsGate(now);
     }
+
+    /// <summary>Returns whether this process can keep the lock for another local waiter without being unfair to other processes.</summary>
+    private bool MayKeepLock_NeedsGate(TimeSpan now) => !_isOtherProcessWaiting || _turn.MayPassAt(now);
 
     /// <summary>Gives an entry that has a fencing token left to the first waiter, or releases it in Redis if that waiter can't use it.</summary>
     private Step GiveToNext_NeedsGate(LockEntry entry, string? handoffKind, TimeSpan now)
@@ -66,9 +73,11 @@ internal partial class LockCoordinator
         var step = Give_NeedsGate(entry, next, token, handoffKind, now);
 
         // If hold times are short, fetch the tokens for the next callers while the first one holds the lock.
-        var expectsToNeedTokens = handoffKind != LockResults.Local && _tokenEstimator.PassedOnInLastTurn && entry.Tokens.Remaining == 0;
+        var isFirstLease = handoffKind != LockResults.Local;
+        var expectsToNeedTokens = isFirstLease && _tokenEstimator.PassedOnInLastTurn && entry.Tokens.Remaining == 0;
         var needsReply = _turn.NeedsReplyAt(now) || expectsToNeedTokens;
-        var shouldFetch = needsReply && Waiters.Count > 0 && !entry.Tokens.HasPendingRequest && !entry.IsPinned;
+        var canSendRequest = !entry.Tokens.HasPendingRequest && !entry.IsPinned;
+        var shouldFetch = needsReply && Waiters.Count > 0 && canSendRequest;
         if (!shouldFetch)
             return step;
 

@@ -21,10 +21,11 @@ internal partial class LockCoordinator
     /// <summary>Queries the outcome of an acquire call whose reply was lost, by using its ID. The acquire call itself is never retried.</summary>
     private async Task RecoverLostReplyAsync(string id, StoreFailure failure)
     {
-        var sent = Now;
+        var sentAt = Now;
         var deadline = Deadline;
-        var reply = await LostReplyRecovery.FindTokenAsync(
-            () => _kind.Store.ExtendAsync(Keys, id, _terms.Ttl, tokens: 1, deadline), Host.Clock, deadline).ConfigureAwait(false);
+        Task<ExtendReply> QueryAsync() => _kind.Store.ExtendAsync(Keys, id, _terms.Ttl, tokens: 1, deadline);
+
+        var reply = await LostReplyRecovery.FindTokenAsync(QueryAsync, Host.Clock, deadline).ConfigureAwait(false);
         if (!reply.IsHeld)
         {
             FailAttempt(failure);
@@ -33,19 +34,19 @@ internal partial class LockCoordinator
 
         Step step;
         lock (_stripe.Gate)
-            step = CreateEntry_NeedsGate(id, sent, reply.Token, tokens: 1, handoffKind: null);
+            step = CreateEntry_NeedsGate(id, sentAt, reply.Token, tokenCount: 1, handoffKind: null);
         Execute(step);
     }
 
-    private async Task FetchTokensAsync(LockEntry entry, int tokens, string[]? otherIds)
+    private async Task FetchTokensAsync(LockEntry entry, int tokenCount, string[]? otherIds)
     {
-        var sent = Now;
+        var sentAt = Now;
         ExtendReply reply = default;
         StoreFailure? failure = null;
         try
         {
-            var deadline = sent + _kind.Store.OperationDeadline;
-            reply = await _kind.Store.ExtendAsync(Keys, entry.Id, entry.Ttl, tokens, deadline, otherIds).ConfigureAwait(false);
+            var deadline = sentAt + _kind.Store.OperationDeadline;
+            reply = await _kind.Store.ExtendAsync(Keys, entry.Id, entry.Ttl, tokenCount, deadline, otherIds).ConfigureAwait(false);
         }
         catch (Exception error)
         {
@@ -55,7 +56,7 @@ internal partial class LockCoordinator
 
         Step step;
         lock (_stripe.Gate)
-            step = ApplyFetchedTokens_NeedsGate(entry, reply, sent, failure);
+            step = ApplyFetchedTokens_NeedsGate(entry, reply, sentAt, failure);
         Execute(step);
     }
 
@@ -86,6 +87,7 @@ internal partial class LockCoordinator
         if (!failure.IsPermanent)
             return FailAttempt_NeedsGate(failure);
 
+        // Too few replicas have the lock, so no caller can use it.
         var release = ReleaseUnused_NeedsGate(entry);
         return FailWaiters_NeedsGate(failure, release);
     }
@@ -94,6 +96,8 @@ internal partial class LockCoordinator
     public virtual void Execute(Step step)
     {
         AssertGate(isHeld: false);
+
+        // A caller that blocks its thread must make progress even if the thread pool has no thread available to continue these calls.
         using var standIn = BlockedThread.StandInIf(HadBlockedCaller);
         if (step.TokenCount > 0)
             _ = FetchTokensAsync(step.Entry!, step.TokenCount, step.OtherIds);
@@ -101,38 +105,34 @@ internal partial class LockCoordinator
         Task? leave = null;
         switch (step.Action)
         {
-            case Step.StepAction.CountWaiter:
+            case Step.StepAction.RecordWaiterMetric:
                 Host.Metrics.RecordQueueLength(Kind, LockResults.Local, step.WaitersAhead);
                 break;
             case Step.StepAction.Attempt:
-                Attempt();
+                SendAttempt();
                 break;
             case Step.StepAction.Poll:
-                _ = PollAsync(step.Id!, step.Joins, step.Deadline ?? Now + _kind.Store.OperationDeadline);
+                var deadline = step.Deadline ?? Now + _kind.Store.OperationDeadline;
+                _ = PollAsync(step.LeaseId!, step.JoinsQueue, deadline);
                 break;
             case Step.StepAction.KeepAlive:
-                SendKeepAlive(step.Id!);
+                SendKeepAlive(step.LeaseId!);
                 break;
             case Step.StepAction.JoinInBatch:
-                SendJoin(step.Id!);
+                SendJoin(step.LeaseId!);
                 break;
             case Step.StepAction.Leave:
-                leave = _kind.LeaveAsync(Keys, step.Id!);
+                leave = _kind.LeaveAsync(Keys, step.LeaseId!);
                 break;
-            case Step.StepAction.Sweep:
-                _kind.Wake.Remove(step.Id!);
-                _kind.Sweep(Keys, step.Id!);
+            case Step.StepAction.LeaveWithRetries:
+                _kind.Wake.Remove(step.LeaseId!);
+                _kind.Sweep(Keys, step.LeaseId!);
                 break;
             case Step.StepAction.Acknowledge:
                 _ = AcknowledgeAsync(step.Entry!, step.HandoffKind);
                 break;
-            case Step.StepAction.Give:
-                if (step.ReleaseResult is { } releaseResult)
-                    ConfirmPass(step.Entry!, releaseResult);
-                step.Entry!.AssignTo(step.Lease!);
-                if (step.HandoffKind is { } handoffKind)
-                    Host.Metrics.RecordHandoff(Kind, handoffKind);
-                step.Waiter!.Complete(LockAttempt.Acquired(step.Lease!));
+            case Step.StepAction.DeliverLease:
+                DeliverLease(step);
                 break;
             case Step.StepAction.Release:
                 step.Entry!.End();
@@ -146,10 +146,20 @@ internal partial class LockCoordinator
         // Complete the waits last. If a caller disposes the provider as soon as its wait completes, the provider then waits for the
         // calls that were sent above.
         if (step.RejectedWaiters is { } rejected)
-            CompleteWaiters(rejected, step);
+            RejectWaiters(rejected, step);
     }
 
-    private void CompleteWaiters(List<Waiter> rejected, Step step)
+    private void DeliverLease(in Step step)
+    {
+        if (step.ReleaseResult is { } releaseResult)
+            ConfirmPass(step.Entry!, releaseResult);
+        step.Entry!.AssignTo(step.Lease!);
+        if (step.HandoffKind is { } handoffKind)
+            Host.Metrics.RecordHandoff(Kind, handoffKind);
+        step.Waiter!.Complete(LockAttempt.Acquired(step.Lease!));
+    }
+
+    private void RejectWaiters(List<Waiter> rejected, Step step)
     {
         if (step.Failure is { } failure)
             Host.Logger.AcquireUnavailable(Keys.Name, failure.Message);

@@ -4,7 +4,10 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>Contains the transitions that reserve fencing tokens for local waiters. The same call confirms that Redis still has the lock entry.</summary>
+/// <summary>
+/// Contains the transitions that reserve a block of consecutive fencing tokens for local waiters. The same call confirms that Redis still has the lock
+/// entry, which renews the budget for passing it (see <see cref="Turn"/>).
+/// </summary>
 internal partial class LockCoordinator
 {
     // This is only an estimate, so an attempt can read it without the gate. A PermitQueue fetches its own tokens.
@@ -13,15 +16,20 @@ internal partial class LockCoordinator
         if (!IsShared)
             return 1;
 
-        var expectedWaiters = Math.Max(_waiters.Count, 1 + (_waiters.First?.ExpectedFollowers ?? 0));
+        var waiterCount = _waiters.Count;
+        var expectedFollowers = _waiters.First?.ExpectedFollowers ?? 0;
+        var expectedWaiters = Math.Max(waiterCount, 1 + expectedFollowers);
         return _tokenEstimator.Estimate(expectedWaiters);
     }
 
     /// <summary>Records that a token request is about to be sent, and returns the number of tokens to request.</summary>
     private int BeginTokenRequest_NeedsGate(LockEntry entry)
     {
+        int wanted = EstimateTokenCount();
+
         // If the budget expired before the block was used up, hold times are long, and a larger block would be wasted too.
-        var wanted = entry.Tokens.Remaining > 0 ? Math.Min(EstimateTokenCount(), (2 * entry.Tokens.Used) + 1) : EstimateTokenCount();
+        if (entry.Tokens.Remaining > 0)
+            wanted = Math.Min(wanted, (2 * entry.Tokens.Used) + 1);
 
         // While a holder is working, it isn't known yet whether the current block is too large, and the reply replaces that block.
         if (_stage == Stage.Held)
@@ -30,7 +38,8 @@ internal partial class LockCoordinator
         return wanted;
     }
 
-    protected virtual Step ApplyFetchedTokens_NeedsGate(LockEntry entry, ExtendReply reply, TimeSpan sent, StoreFailure? failure)
+    /// <summary>Applies the result of a token request. If the entry was waiting for it, passes the entry on or releases it in Redis.</summary>
+    protected virtual Step ApplyFetchedTokens_NeedsGate(LockEntry entry, ExtendReply reply, TimeSpan sentAt, StoreFailure? failure)
     {
         entry.Tokens.OnRequestCompleted();
 
@@ -40,13 +49,13 @@ internal partial class LockCoordinator
             return Step.None;
 
         var now = Now;
-        RecordExtension_NeedsGate(entry, reply, sent, now);
+        RecordExtension_NeedsGate(entry, reply, sentAt, now);
         if (_stage != Stage.FetchingTokens)
             return Step.None;
 
         // The reply might be older than the TTL, for example if this process was paused.
         var isHeld = reply.IsHeld && !entry.IsOverAt(now);
-        var mayPass = isHeld && (!_othersWait || _turn.MayPassAt(now));
+        var mayPass = isHeld && MayKeepLock_NeedsGate(now);
         var isReady = IsReadyToPass_NeedsGate(entry);
         if (mayPass && !isReady && entry.Tokens.HasPendingRequest)
             return Step.None; // Wait for the reply to the other pending request.
@@ -62,12 +71,12 @@ internal partial class LockCoordinator
             return step;
 
         var overdue = TakeOverdue_NeedsGate(failure);
-        return Reject_NeedsGate(step, overdue, failure);
+        return AddRejections_NeedsGate(step, overdue, failure);
     }
 
-    private void RecordExtension_NeedsGate(LockEntry entry, ExtendReply reply, TimeSpan sent, TimeSpan now)
+    private void RecordExtension_NeedsGate(LockEntry entry, ExtendReply reply, TimeSpan sentAt, TimeSpan now)
     {
-        _othersWait = reply.OthersWait;
+        _isOtherProcessWaiting = reply.OthersWait;
         entry.IsContended |= reply.OthersWait;
         if (!reply.IsHeld)
         {
@@ -75,8 +84,8 @@ internal partial class LockCoordinator
             return;
         }
 
-        entry.OnExtended(sent);
-        _turn.Confirm(_kind, reply.OthersWait, Waiters.Count, sent, now);
+        entry.OnExtended(sentAt);
+        _turn.Confirm(_kind, reply.OthersWait, Waiters.Count, sentAt, now);
 
         // Redis can run overlapping requests in any order. Using only the last reply of such a group keeps the tokens increasing.
         if (!entry.Tokens.HasPendingRequest)

@@ -33,8 +33,8 @@ internal partial class LockCoordinator : IWakeable
             _queueEntry?.HandoffToken = handoff.Token.Value;
         }
 
-        // A promoted replica still had the holder in its queue. Other processes might have held the lock in the meantime, which a
-        // renewal wouldn't detect.
+        // A newer handoff to an ID that already holds the lock means that a promoted replica still had that ID in its queue. Other processes might
+        // have held the lock in the meantime, which a renewal wouldn't detect, so treat the entry as lost.
         if (heldEntry is not null)
         {
             heldEntry.OnMissingInRedis();
@@ -42,16 +42,18 @@ internal partial class LockCoordinator : IWakeable
         }
 
         // The poll sets the full TTL. A holder that started with only the handoff window would lose the lock if it paused for a second.
-        Execute(Step.Poll(handoff.LeaseId, joins: false));
+        Execute(Step.Poll(handoff.LeaseId, joinsQueue: false));
         return true;
     }
 
+    /// <summary>Joins the queue in Redis with a new lease ID and the first waiter's lease settings.</summary>
+    /// <param name="inFront">Whether to join at the front of the queue (see <see cref="QueueEntry.IsInFront"/>).</param>
     protected Step JoinQueue_NeedsGate(bool inFront = false)
     {
         _terms = Waiters.First!.Terms;
         _id = _kind.NextId(_terms.Owner);
         CreateQueueEntry_NeedsGate(inFront);
-        return IsShared || inFront ? Step.Poll(_id, joins: true) : Step.JoinInBatch(_id);
+        return IsShared || inFront ? Step.Poll(_id, joinsQueue: true) : Step.JoinInBatch(_id);
     }
 
     private QueueEntry CreateQueueEntry_NeedsGate(bool inFront)
@@ -72,59 +74,61 @@ internal partial class LockCoordinator : IWakeable
         {
             if (!IsWaitingWithId_NeedsGate(id))
                 return;
-            _reservedTokens = 1;
-            _pendingJoins++;
+            _reservedTokenCount = 1;
+            _pendingJoinCount++;
         }
 
         _kind.Store.Acquires.Send(this);
     }
 
-    private async Task PollAsync(string id, bool joins, TimeSpan deadline)
+    private async Task PollAsync(string id, bool joinsQueue, TimeSpan deadline)
     {
-        int tokens;
+        int tokenCount;
         bool inFront;
-        var sent = Now;
+        var sentAt = Now;
         lock (_stripe.Gate)
         {
             if (!IsWaitingWithId_NeedsGate(id))
                 return;
-            tokens = EstimateTokenCount();
+            tokenCount = EstimateTokenCount();
             inFront = _queueEntry!.IsInFront;
-            _queueEntry.OnSent(sent);
-            if (joins)
-                _pendingJoins++;
+            _queueEntry.OnSent(sentAt);
+            if (joinsQueue)
+                _pendingJoinCount++;
         }
 
         AcquireReply reply;
         try
         {
-            reply = await _kind.Store.PollAsync(Keys, id, _terms.Ttl, tokens, joins, deadline, inFront).ConfigureAwait(false);
+            reply = await _kind.Store.PollAsync(Keys, id, _terms.Ttl, tokenCount, joinsQueue, deadline, inFront).ConfigureAwait(false);
         }
         catch (Exception error)
         {
-            HandlePollFailure(id, joins, ServerErrors.ToFailure(error), deadline);
+            HandlePollFailure(id, joinsQueue, ServerErrors.ToFailure(error), deadline);
             return;
         }
 
-        HandlePollReply(id, joins, sent, reply);
+        HandlePollReply(id, joinsQueue, sentAt, reply);
     }
 
-    private void HandlePollReply(string id, bool joins, TimeSpan sent, AcquireReply reply)
+    private void HandlePollReply(string id, bool joinsQueue, TimeSpan sentAt, AcquireReply reply)
     {
         Step step;
-        QueueEntry? removed = null;
+        QueueEntry? lostQueueEntry = null;
         lock (_stripe.Gate)
         {
-            if (joins)
-                _pendingJoins--;
+            if (joinsQueue)
+                _pendingJoinCount--;
+
+            // Another call has already acquired the lock with this ID, so this reply is outdated.
             if (_entry?.Id == id)
                 return;
 
             var isAbsentFromRedis = reply.Status is AcquireStatus.NotInQueue or AcquireStatus.Rejected;
             if (IsWaitingWithId_NeedsGate(id))
             {
-                removed = isAbsentFromRedis ? _queueEntry : null;
-                step = ApplyPollReply_NeedsGate(id, joins, sent, reply);
+                lostQueueEntry = isAbsentFromRedis ? _queueEntry : null;
+                step = ApplyPollReply_NeedsGate(id, joinsQueue, sentAt, reply);
             }
             else
             {
@@ -133,38 +137,47 @@ internal partial class LockCoordinator : IWakeable
             }
         }
 
-        if (removed is { JoinMayBeLate: true })
+        // A delayed join can still add the ID, which the coordinator no longer uses.
+        if (lostQueueEntry is { JoinMayBeLate: true })
             _kind.Sweep(Keys, id);
-        if (removed is { HasHandoff: true })
+        if (lostQueueEntry is { HasHandoff: true })
             Host.Metrics.RecordExpiredHandoff(Kind);
+        ReportPollReply(reply, joinsQueue);
+        Execute(step);
+    }
+
+    /// <summary>Reports what a reply reveals about the subscription, the number of permits and the length of the queue.</summary>
+    private void ReportPollReply(AcquireReply reply, bool joinsQueue)
+    {
         if (reply.Status == AcquireStatus.QueuedNotSubscribed)
             _kind.Wake.OnNotSubscribed();
         else if (reply.Status == AcquireStatus.Queued)
             _kind.Wake.OnSubscribed();
         if (reply.HasOtherPermitCount)
             _kind.OnPermitCountMismatch(Name);
-        var hasJoinedQueue = joins && reply.Status is AcquireStatus.Queued or AcquireStatus.QueuedNotSubscribed;
+        var hasJoinedQueue = joinsQueue && reply.Status is AcquireStatus.Queued or AcquireStatus.QueuedNotSubscribed;
         if (hasJoinedQueue)
             Host.Metrics.RecordQueueLength(Kind, LockResults.Remote, reply.WaitersAhead);
-        Execute(step);
     }
 
-    private Step ApplyPollReply_NeedsGate(string id, bool joins, TimeSpan sent, AcquireReply reply)
+    private Step ApplyPollReply_NeedsGate(string id, bool joinsQueue, TimeSpan sentAt, AcquireReply reply)
     {
-        _queueEntry!.OnReplied(sent);
+        _queueEntry!.OnReplied(sentAt);
         switch (reply.Status)
         {
             case AcquireStatus.Granted:
-                var token = _kind.AllowsMultipleHolders ? _queueEntry.GetTokenInQueueOrder(reply.Number) : reply.Number;
+                var token = _kind.AllowsMultipleHolders ? _queueEntry.GetTokenInQueueOrder(reply.FirstToken) : reply.FirstToken;
+
+                // If the call that joins the queue acquires the lock, the lock was free, so there was no handoff.
                 string? handoffKind = null;
-                if (!joins)
+                if (!joinsQueue)
                     handoffKind = _queueEntry.HasHandoff ? LockResults.Remote : LockResults.Promoted;
-                return CreateEntry_NeedsGate(id, sent, token, reply.TokenCount, handoffKind);
+                return CreateEntry_NeedsGate(id, sentAt, token, reply.TokenCount, handoffKind);
             case AcquireStatus.Queued or AcquireStatus.QueuedNotSubscribed:
-                _queueEntry.OnQueued(sent, Now, TimeSpan.FromMilliseconds(reply.Number));
-                return ContinueWaiting_NeedsGate(TimeSpan.FromMilliseconds(reply.Number));
+                _queueEntry.OnQueued(sentAt, Now, reply.HolderTtl);
+                return ContinueWaiting_NeedsGate(reply.HolderTtl);
             case AcquireStatus.Rejected:
-                _holderExpiresAt = Now + TimeSpan.FromMilliseconds(reply.Number);
+                _holderExpiresAt = Now + reply.HolderTtl;
                 _kind.Wake.Remove(id);
                 Retire_NeedsGate();
                 var rejected = Waiters.RemoveAll(static _ => true);
@@ -176,13 +189,14 @@ internal partial class LockCoordinator : IWakeable
         }
     }
 
+    /// <summary>Rejects the overdue waiters after a reply found the ID still in the queue, and leaves the queue if no waiter remains.</summary>
     private Step ContinueWaiting_NeedsGate(TimeSpan holderTtl)
     {
         _holderExpiresAt = Now + holderTtl;
         _outage = null;
         var rejected = TakeOverdue_NeedsGate(failure: null);
         var step = LeaveIfUnused_NeedsGate();
-        return Reject_NeedsGate(step, rejected, failure: null);
+        return AddRejections_NeedsGate(step, rejected, failure: null);
     }
 
     private bool IsWaitingWithId_NeedsGate(string id) => _stage == Stage.Waiting && _id == id;

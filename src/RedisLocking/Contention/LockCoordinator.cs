@@ -38,8 +38,13 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     private readonly LockTable.Stripe _stripe;
     private LeaseTerms _terms;
     private string _id;
+
+    /// <summary>The time at which the latest call to <c>acquire.lua</c> was sent.</summary>
     private TimeSpan _sentAt;
-    private ushort _reservedTokens;
+
+    /// <summary>The number of fencing tokens that the latest call to <c>acquire.lua</c> reserves if it acquires the lock.</summary>
+    private ushort _reservedTokenCount;
+
     private LockEntry? _entry;
     private TokenEstimator _tokenEstimator;
 
@@ -49,7 +54,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     private Turn _turn;
 
     /// <summary>Indicates whether another process is waiting for the lock, according to the last token request.</summary>
-    private bool _othersWait;
+    private bool _isOtherProcessWaiting;
 
     private bool _hadBlockedCaller;
 
@@ -69,7 +74,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     /// <summary>Gets the lease ID, followed by a question mark if <c>acquire.lua</c> should add it to the queue when the lock is held.</summary>
     public override string Argument => _queueEntry is null ? _id : _id + "?";
 
-    public override BatchedTerms Terms => new(LeaseClock.ToMilliseconds(_terms.Ttl), _reservedTokens);
+    public override BatchedTerms Terms => new(LeaseClock.ToMilliseconds(_terms.Ttl), _reservedTokenCount);
 
     public LockName Name => Keys.Name;
 
@@ -104,7 +109,11 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     private bool HasPendingCall =>
         _stage is Stage.Attempting or Stage.Acknowledging or Stage.FetchingTokens or Stage.Releasing || _queueEntry is { HasPendingCall: true };
 
+    private bool IsLastReplyOutdated => _queueEntry is { } queueEntry && queueEntry.IsOutdatedAt(Now);
+
     /// <summary>Returns whether the lock is known to be held, so that a caller that doesn't wait can fail without a call to Redis.</summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="expiresIn">Receives the remaining TTL of the holder's lease, or null if it's unknown.</param>
     public bool IsKnownToBeHeld_NeedsGate(TimeSpan now, out TimeSpan? expiresIn)
     {
         AssertGate();
@@ -128,14 +137,14 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
             throw LockTypeMismatch.CreateException(Name, _kind.Description, kind.Description);
     }
 
-    /// <summary>Adds a waiter.</summary>
+    /// <summary>Adds a waiter. The returned step only records the queue length, so a new coordinator also needs <see cref="Start_NeedsGate"/>.</summary>
     public Step Join_NeedsGate(Waiter waiter, LeaseTerms terms, bool isLastAttempt)
     {
         waiter.Enter_NeedsGate(this, terms, isLastAttempt);
         _hadBlockedCaller |= BlockedThread.Current is not null;
         _abandonedRequest?.HasNewCaller = true;
         var hasToQueue = _stage != Stage.Attempting || Waiters.Count > 0;
-        var step = hasToQueue ? Step.CountWaiter(Waiters.Count) : Step.None;
+        var step = hasToQueue ? Step.RecordWaiterMetric(Waiters.Count) : Step.None;
         Waiters.Add(waiter);
         return step;
     }
@@ -143,15 +152,16 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     /// <summary>Returns the first step of a new coordinator, after its first waiter has joined.</summary>
     public Step Start_NeedsGate()
     {
+        // A waiter for a lock with multiple holders skips the attempt, because its call to join the queue also acquires an available lock.
         if (IsShared || Waiters.First!.IsLastAttempt)
             return Step.Attempt();
         return JoinQueue_NeedsGate();
     }
 
-    private void Attempt()
+    private void SendAttempt()
     {
         _sentAt = Now;
-        _reservedTokens = EstimateTokenCount();
+        _reservedTokenCount = EstimateTokenCount();
         var firstAttempt = FirstAttempt;
         FirstAttempt = null;
         if (firstAttempt is null)
@@ -176,13 +186,14 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
             _id = _kind.NextId(_terms.Owner);
     }
 
-    public override void OnFewerTokens(int tokens) => _reservedTokens = (ushort)tokens;
+    public override void OnFewerTokens(int tokens) => _reservedTokenCount = (ushort)tokens;
 
     protected override void OnReply(AcquireReply reply)
     {
+        // In any other stage, the reply is for the batched call that SendJoin sent.
         if (_stage != Stage.Attempting)
         {
-            HandlePollReply(_id, joins: true, _sentAt, reply);
+            HandlePollReply(_id, joinsQueue: true, _sentAt, reply);
             return;
         }
 
@@ -192,9 +203,9 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         lock (_stripe.Gate)
         {
             if (reply.Status == AcquireStatus.Granted)
-                step = CreateEntry_NeedsGate(_id, _sentAt, reply.Number, _reservedTokens, handoffKind: null);
+                step = CreateEntry_NeedsGate(_id, _sentAt, reply.FirstToken, _reservedTokenCount, handoffKind: null);
             else
-                step = HandleConflict_NeedsGate(Now + TimeSpan.FromMilliseconds(reply.Number));
+                step = HandleConflict_NeedsGate(Now + reply.HolderTtl);
         }
 
         Execute(step);
@@ -203,7 +214,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     public override void OnFailure(StoreFailure failure)
     {
         if (_stage != Stage.Attempting)
-            HandlePollFailure(_id, joins: true, failure, Deadline);
+            HandlePollFailure(_id, joinsQueue: true, failure, Deadline);
         else if (failure.MayHaveRun && _kind.Store.CanRecoverLostReplies)
             _ = RecoverLostReplyAsync(_id, failure);
         else
@@ -218,7 +229,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
             if (!waiter.IsIn_NeedsGate(this))
                 return;
 
-            if (Failure is null && NeedsReply_NeedsGate(out step))
+            if (MustAwaitReply_NeedsGate(out step))
             {
                 waiter.IsLastAttempt = true;
             }
@@ -226,26 +237,36 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
             {
                 Waiters.Remove(waiter);
                 var leave = LeaveIfUnused_NeedsGate();
-                step = Reject_NeedsGate(leave, [waiter], Failure);
+                step = AddRejections_NeedsGate(leave, [waiter], OutageFailure);
             }
         }
 
         Execute(step);
     }
 
-    /// <summary>Returns whether a waiter that times out now must wait for the next reply to determine its outcome.</summary>
+    /// <summary>
+    /// Returns whether a waiter that times out now becomes overdue. During an outage it doesn't, because it receives the outage's failure instead.
+    /// </summary>
+    /// <param name="poll">The step that requests the reply for the overdue waiter. It does nothing if a call is already in progress.</param>
+    public bool MustAwaitReply_NeedsGate(out Step poll)
+    {
+        poll = Step.None;
+        return OutageFailure is null && NeedsReply_NeedsGate(out poll);
+    }
+
+    /// <summary>Returns whether the state of the lock is unknown until the next reply.</summary>
     /// <param name="poll">The step that requests that reply. It does nothing if a call is already in progress.</param>
     public bool NeedsReply_NeedsGate(out Step poll)
     {
         // While a call is in progress, it's unknown whether the lock is held. A conflict must not be based on an old reply either, because Redis
         // might have become unavailable or lost the lock since then.
-        var needsReply = HasPendingCall || (_queueEntry is { } queueEntry && queueEntry.IsOutdatedAt(Now));
+        var needsReply = HasPendingCall || IsLastReplyOutdated;
         poll = needsReply ? EnsurePendingCall_NeedsGate() : Step.None;
         return needsReply;
     }
 
     /// <summary>Adds waiters to a step, which completes them with <paramref name="failure"/>, or with a conflict if it's null.</summary>
-    public Step Reject_NeedsGate(Step step, List<Waiter>? rejected, StoreFailure? failure) =>
+    public Step AddRejections_NeedsGate(Step step, List<Waiter>? rejected, StoreFailure? failure) =>
         step with { RejectedWaiters = rejected, Failure = failure, ExpiresIn = GetHolderTtl_NeedsGate(Now) };
 
     public void Cancel(Waiter waiter, CancellationToken cancellation)
@@ -289,6 +310,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         return expiresAt > now ? expiresAt - now : null;
     }
 
+    /// <summary>Rejects the overdue waiters after an attempt found the lock held, and joins the queue in Redis for the others.</summary>
     private Step HandleConflict_NeedsGate(TimeSpan holderExpiresAt)
     {
         _outage = null;
@@ -299,7 +321,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
             next = JoinQueue_NeedsGate();
         else
             next = Retire_NeedsGate();
-        return Reject_NeedsGate(next, rejected, failure: null);
+        return AddRejections_NeedsGate(next, rejected, failure: null);
     }
 
     /// <summary>Requests the lock for the next waiter, or retires the coordinator if there's none.</summary>
@@ -325,6 +347,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         return Step.None;
     }
 
+    /// <summary>Removes the waiters that receive <paramref name="failure"/>, and adds them to <paramref name="step"/>, which fails them.</summary>
     private Step FailWaiters_NeedsGate(StoreFailure failure, Step step)
     {
         var failed = TakeFailed_NeedsGate(failure);

@@ -98,6 +98,7 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
 
     public string NextId(string? owner) => services.Ids.Next(idSuffix, owner);
 
+    /// <summary>Creates a lease. <paramref name="pass"/> is its zero-based index among the consecutive leases that share the lock entry.</summary>
     public virtual RedisLease CreateLease(LockEntry entry, FencingToken token, int pass) => new(entry, token, pass);
 
     /// <inheritdoc cref="ILocalQueue.OnLongWait"/>

@@ -21,9 +21,11 @@ internal sealed class LockStore : ILockStore
     private readonly LockScripts _scripts;
     private readonly RedisValue _handoffWindow = LeaseClock.ToMilliseconds(WaitTimes.HandoffWindow);
     private readonly RedisValue _queueTtl = LeaseClock.ToMilliseconds(WaitTimes.QueueTtl);
-    private readonly RedisValue _channels;
+    private readonly RedisValue _wakeChannelPrefix;
     private readonly RedisValue _providerStartedAt;
-    private readonly RedisKey[] _session;
+
+    // The session's key, or an empty array if the store isn't for a session's leases.
+    private readonly RedisKey[] _sessionKeys;
 
     /// <param name="scripts">The scripts of the family.</param>
     /// <param name="runner">Sends the scripts.</param>
@@ -36,9 +38,9 @@ internal sealed class LockStore : ILockStore
     {
         _runner = runner;
         _scripts = scripts;
-        _channels = runner.Keys.WakeChannels;
+        _wakeChannelPrefix = runner.Keys.WakeChannels;
         _providerStartedAt = host.StartedAt.ToUnixTimeMilliseconds();
-        _session = session is { } key ? [key] : [];
+        _sessionKeys = session is { } key ? [key] : [];
         OperationDeadline = operationDeadline;
 
         var takesQueue = scripts.AcquireArgumentCount > ArgumentCountWithoutQueue;
@@ -66,7 +68,7 @@ internal sealed class LockStore : ILockStore
     public bool CanRecoverLostReplies => !_runner.Identity.IsReadByClient;
 
     /// <summary>Gets the prefix of all wake channel names.</summary>
-    public RedisValue Channels => _channels;
+    public RedisValue Channels => _wakeChannelPrefix;
 
     public ICallQueue Acquires { get; }
 
@@ -87,8 +89,8 @@ internal sealed class LockStore : ILockStore
 
         var reply = await _runner.RunAsync(
             _scripts.Poll,
-            cluster => [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, cluster), .. _session],
-            [leaseId, LeaseClock.ToMilliseconds(ttl), tokens, joinMode, _handoffWindow, _channels, _queueTtl, _providerStartedAt],
+            isCluster => [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, isCluster), .. _sessionKeys],
+            [leaseId, LeaseClock.ToMilliseconds(ttl), tokens, joinMode, _handoffWindow, _wakeChannelPrefix, _queueTtl, _providerStartedAt],
             deadline).ConfigureAwait(false);
         return AcquireReply.From(reply);
     }
@@ -97,7 +99,7 @@ internal sealed class LockStore : ILockStore
     {
         var reply = await _runner.RunAsync(
             _scripts.Extend,
-            cluster => [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, cluster)],
+            isCluster => [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, isCluster)],
             [leaseId, LeaseClock.ToMilliseconds(ttl), tokens, .. otherIds ?? []],
             deadline).ConfigureAwait(false);
         return ExtendReply.From(reply);
@@ -105,14 +107,14 @@ internal sealed class LockStore : ILockStore
 
     public async Task<bool> LeaveAsync(LockKeys keys, string leaseId)
     {
-        var reply = await RunOnLockAsync(_scripts.Leave, keys, [leaseId, _handoffWindow, _channels]).ConfigureAwait(false);
+        var reply = await RunOnLockAsync(_scripts.Leave, keys, [leaseId, _handoffWindow, _wakeChannelPrefix]).ConfigureAwait(false);
         return (long)reply == 1;
     }
 
     public async Task<bool> ReleaseWithMinHoldAsync(LockKeys keys, string leaseId, MinHoldEnd end)
     {
         var remaining = end.GetMaxRemainingMilliseconds(_runner.Clock.Now);
-        RedisValue[] arguments = [leaseId, _handoffWindow, _channels, LeaseIdText.ToReleasedId(leaseId), remaining, end.Token];
+        RedisValue[] arguments = [leaseId, _handoffWindow, _wakeChannelPrefix, LeaseIdText.ToReleasedId(leaseId), remaining, end.Token];
         var reply = await RunOnLockAsync(_scripts.ReleaseWithMinHold, keys, arguments).ConfigureAwait(false);
         return (long)reply == 1;
     }
@@ -123,14 +125,16 @@ internal sealed class LockStore : ILockStore
     /// </summary>
     public async Task<long> DetachAsync(LockKeys keys, string leaseId, string idBeforeToken, string kind, TimeSpan ttl, TimeSpan deadline)
     {
-        var reply = await RunAsync(
-            _scripts.Detach,
-            cluster => _scripts.TakesLeader
-                ? [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, cluster), keys.Leader]
-                : [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, cluster)],
-            [leaseId, idBeforeToken, kind, LeaseClock.ToMilliseconds(ttl), _channels],
-            deadline).ConfigureAwait(false);
+        RedisValue[] arguments = [leaseId, idBeforeToken, kind, LeaseClock.ToMilliseconds(ttl), _wakeChannelPrefix];
+        var reply = await RunAsync(_scripts.Detach, GetScriptKeys, arguments, deadline).ConfigureAwait(false);
         return (long)reply;
+
+        RedisKey[] GetScriptKeys(bool isCluster)
+        {
+            if (_scripts.TakesLeader)
+                return [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, isCluster), keys.Leader];
+            return [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, isCluster)];
+        }
     }
 
     /// <summary>Returns the remaining TTL of a lease in milliseconds, or a negative value if Redis no longer has the lease.</summary>
@@ -143,21 +147,27 @@ internal sealed class LockStore : ILockStore
     /// <summary>Force-releases the lock. The header of <c>force.lua</c> describes the reply.</summary>
     public async Task<RedisResult[]> ForceAsync(LockKeys keys, int maxHolders, string leaseId, long serverDeadline, TimeSpan deadline)
     {
-        RedisValue[] arguments = [_handoffWindow, _channels, _runner.Keys.ForcedChannel, maxHolders, _runner.Connection.Database, leaseId, serverDeadline];
+        RedisValue[] arguments =
+            [_handoffWindow, _wakeChannelPrefix, _runner.Keys.ForcedChannel, maxHolders, _runner.Connection.Database, leaseId, serverDeadline];
         var reply = await RunOnLockAsync(_scripts.Force, keys, arguments, deadline).ConfigureAwait(false);
         return (RedisResult[])reply!;
     }
 
-    /// <summary>Runs a script that is specific to a lock type. The deadline defaults to <see cref="OperationDeadline"/> from now.</summary>
+    /// <summary>Runs a script that is specific to a lock type.</summary>
+    /// <param name="script">The script.</param>
+    /// <param name="keys">Returns the script's keys, given whether the server is a Cluster.</param>
+    /// <param name="arguments">The script's arguments.</param>
+    /// <param name="deadline">The time at which the call times out. The default is <see cref="OperationDeadline"/> from now.</param>
     public Task<RedisResult> RunAsync(RedisScript script, Func<bool, RedisKey[]> keys, RedisValue[] arguments, TimeSpan? deadline = null) =>
         _runner.RunAsync(script, keys, arguments, deadline ?? _runner.Clock.Now + OperationDeadline);
 
     /// <summary>Runs a script whose keys are the lock, its queue and the fencing token counter.</summary>
     public Task<RedisResult> RunOnLockAsync(RedisScript script, LockKeys keys, RedisValue[] arguments, TimeSpan? deadline = null) =>
-        RunAsync(script, cluster => [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, cluster)], arguments, deadline);
+        RunAsync(script, isCluster => [keys.LockBytes, keys.QueueBytes, GetCounterKey(keys, isCluster)], arguments, deadline);
 
-    private RedisKey GetCounterKey(LockKeys keys, bool cluster) => _runner.GetCounterKey(keys.Name, cluster);
+    private RedisKey GetCounterKey(LockKeys keys, bool isCluster) => _runner.GetCounterKey(keys.Name, isCluster);
 
+    // The Fill methods write the arguments that all calls in a batch share, in the order that the header of the script specifies.
     private void FillAcquire(BatchedTerms terms, RedisValue[] arguments)
     {
         arguments[0] = terms.TtlMilliseconds;
@@ -166,7 +176,7 @@ internal sealed class LockStore : ILockStore
             return;
 
         arguments[2] = _handoffWindow;
-        arguments[3] = _channels;
+        arguments[3] = _wakeChannelPrefix;
         arguments[4] = _providerStartedAt;
         arguments[5] = _queueTtl;
     }
@@ -174,12 +184,12 @@ internal sealed class LockStore : ILockStore
     private void FillRelease(BatchedTerms terms, RedisValue[] arguments)
     {
         arguments[0] = _handoffWindow;
-        arguments[1] = _channels;
+        arguments[1] = _wakeChannelPrefix;
     }
 
     private void FillKeepAlive(BatchedTerms terms, RedisValue[] arguments)
     {
-        arguments[0] = _channels;
+        arguments[0] = _wakeChannelPrefix;
         arguments[1] = _queueTtl;
     }
 }

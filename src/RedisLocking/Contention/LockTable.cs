@@ -15,7 +15,7 @@ internal sealed partial class LockTable
 {
     private readonly ContentionServices _services;
     private readonly Stripe[] _stripes;
-    private volatile bool _closed;
+    private volatile bool _isClosed;
 
     public LockTable(ContentionServices services)
     {
@@ -35,11 +35,12 @@ internal sealed partial class LockTable
         var stripe = GetStripe(keys.Name);
         lock (stripe.Gate)
         {
-            coordinator = Find_NeedsGate(stripe, kind, keys.Name);
-            if (wait == TimeSpan.Zero && coordinator is not null && coordinator.IsKnownToBeHeld_NeedsGate(now, out var expiresIn))
+            coordinator = FindOrThrowIfOtherKind_NeedsGate(stripe, kind, keys.Name);
+            var isLastAttempt = wait == TimeSpan.Zero;
+            if (isLastAttempt && coordinator is not null && coordinator.IsKnownToBeHeld_NeedsGate(now, out var expiresIn))
                 return LockAttempt.Conflict(expiresIn).ToResult(keys.Name, wait, onConflict);
             caller = new Caller(wait, onConflict, cancellationToken);
-            step = Join_NeedsGate(stripe, kind, keys, terms, caller, isLastAttempt: wait == TimeSpan.Zero, ref coordinator);
+            step = Join_NeedsGate(stripe, kind, keys, terms, caller, isLastAttempt, ref coordinator);
             if (step.Action == Step.StepAction.Attempt)
                 coordinator.FirstAttempt = firstAttempt;
         }
@@ -61,7 +62,7 @@ internal sealed partial class LockTable
         var stripe = GetStripe(redisLock.Name);
         lock (stripe.Gate)
         {
-            coordinator = Find_NeedsGate(stripe, redisLock.Kind, redisLock.Name);
+            coordinator = FindOrThrowIfOtherKind_NeedsGate(stripe, redisLock.Kind, redisLock.Name);
             if (isLastAttempt && coordinator is not null && coordinator.IsKnownToBeHeld_NeedsGate(_services.Host.Clock.Now, out var expiresIn))
                 return LockAttempt.Conflict(expiresIn);
             step = Join_NeedsGate(stripe, redisLock.Kind, redisLock.Keys, redisLock.Terms, waiter, isLastAttempt, ref coordinator);
@@ -71,10 +72,11 @@ internal sealed partial class LockTable
         return null;
     }
 
-    /// <summary>
-    /// Adds a coordinator for a lock that is requested together with others in a single call. Returns null if this process already has a coordinator
-    /// for the lock. In that case, <paramref name="conflict"/> is a conflict if the lock is known to be held.
-    /// </summary>
+    /// <summary>Adds a coordinator for a lock that is requested together with others in a single call.</summary>
+    /// <param name="redisLock">The lock.</param>
+    /// <param name="caller">Receives the waiter that the new coordinator completes, or null if no coordinator was added.</param>
+    /// <param name="conflict">Receives a conflict if an existing coordinator knows that the lock is held, and otherwise null.</param>
+    /// <returns>The new coordinator, or null if this process already has one for the lock.</returns>
     public LockCoordinator? TryAddCoordinator(RedisLock redisLock, out Caller? caller, out LockAttempt? conflict)
     {
         caller = null;
@@ -91,7 +93,7 @@ internal sealed partial class LockTable
 
             var created = stripe.Add_NeedsGate(new LockCoordinator(redisLock.Kind, stripe, redisLock.Keys, redisLock.Terms));
             caller = new Caller(TimeSpan.Zero, OnConflict.ReturnNull, CancellationToken.None);
-            created.Join_NeedsGate(caller, redisLock.Terms, isLastAttempt: true);
+            _ = created.Join_NeedsGate(caller, redisLock.Terms, isLastAttempt: true); // The first waiter's step is empty.
             return created;
         }
     }
@@ -126,7 +128,7 @@ internal sealed partial class LockTable
         var stripe = GetStripe(name);
         lock (stripe.Gate)
         {
-            ObjectDisposedException.ThrowIf(_closed, typeof(ILockProvider));
+            ObjectDisposedException.ThrowIf(_isClosed, typeof(ILockProvider));
             return stripe.Shared.ContainsKey(name);
         }
     }
@@ -164,7 +166,7 @@ internal sealed partial class LockTable
     /// <param name="reason">The reason, as a clause that completes an exception message.</param>
     public void Close(string reason = "the provider was closed")
     {
-        _closed = true;
+        _isClosed = true;
         var failure = new StoreFailure(reason, mayHaveRun: false, innerException: null) { IsPermanent = true };
         foreach (var stripe in _stripes)
         {
@@ -210,7 +212,7 @@ internal sealed partial class LockTable
 
     /// <summary>Returns the coordinator that represents all callers in the process, or null if there's none.</summary>
     /// <exception cref="LockUnavailableException">The name is in use for a different lock type.</exception>
-    private LockCoordinator? Find_NeedsGate(Stripe stripe, LockKind kind, LockName name)
+    private LockCoordinator? FindOrThrowIfOtherKind_NeedsGate(Stripe stripe, LockKind kind, LockName name)
     {
         var coordinator = FindAnyKind_NeedsGate(stripe, kind, name);
         coordinator?.ThrowIfNotFor(kind);
@@ -222,11 +224,15 @@ internal sealed partial class LockTable
     /// </summary>
     private LockCoordinator? FindAnyKind_NeedsGate(Stripe stripe, LockKind kind, LockName name)
     {
-        ObjectDisposedException.ThrowIf(_closed, typeof(ILockProvider));
+        ObjectDisposedException.ThrowIf(_isClosed, typeof(ILockProvider));
         return kind.IsSharedInProcess ? stripe.Shared.GetValueOrDefault(name) : null;
     }
 
     /// <summary>Adds a waiter, and creates the coordinator if needed. Run the returned step after releasing the gate.</summary>
+    /// <remarks>
+    /// On entry, <paramref name="coordinator"/> is the lock's shared coordinator, or null if there's none. On return, it's the coordinator that must
+    /// run the step.
+    /// </remarks>
     private static Step Join_NeedsGate(
         Stripe stripe, LockKind kind, LockKeys keys, LeaseTerms terms, Waiter waiter, bool isLastAttempt, [NotNull] ref LockCoordinator? coordinator)
     {
@@ -241,9 +247,10 @@ internal sealed partial class LockTable
             return coordinator.Join_NeedsGate(waiter, terms, isLastAttempt);
 
         coordinator = stripe.Add_NeedsGate(new LockCoordinator(kind, stripe, keys, terms));
-        coordinator.Join_NeedsGate(waiter, terms, isLastAttempt);
+        _ = coordinator.Join_NeedsGate(waiter, terms, isLastAttempt); // The first waiter's step is empty.
         return coordinator.Start_NeedsGate();
     }
 
+    // The number of stripes is a power of two, so the mask computes the remainder.
     private Stripe GetStripe(LockName name) => _stripes[name.GetHashCode() & (_stripes.Length - 1)];
 }

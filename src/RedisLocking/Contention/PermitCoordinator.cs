@@ -26,7 +26,10 @@ namespace RedisLocking.Contention;
 internal sealed class PermitCoordinator : LockCoordinator
 {
     private PermitQueue _queue;
+
+    /// <summary>How the entry reached its current or next lease, as a <see cref="LockResults"/> value, or null if the lock was free.</summary>
     private string? _handoffKind;
+
     private TimeSpan _leaseStartedAt;
 
     public PermitCoordinator(PermitQueue queue, WaiterGroup group, LockTable.Stripe stripe, LockKeys keys)
@@ -70,7 +73,10 @@ internal sealed class PermitCoordinator : LockCoordinator
     protected override ref WaiterList Waiters => ref Group is { } group ? ref group.Waiters : ref base.Waiters;
 
     /// <summary>Gets whether the lock entry can be given to a waiter without another reply from Redis.</summary>
-    public bool IsConfirmed => _handoffKind != LockResults.Local || Turn.IsReleaseConfirmed;
+    public bool IsConfirmed => IsNewlyGranted || Turn.IsReleaseConfirmed;
+
+    /// <summary>Gets whether the entry's current or next lease is its first one, instead of one that follows a local holder's lease.</summary>
+    private bool IsNewlyGranted => _handoffKind != LockResults.Local;
 
     /// <summary>Returns whether a new lease on the lock entry would start with at least half of the TTL.</summary>
     public bool HasTimeLeftAt(TimeSpan now) => GetEntry_NeedsGate() is { } entry && !entry.IsOverAt(now) && !entry.NeedsExtensionAt(now);
@@ -103,14 +109,14 @@ internal sealed class PermitCoordinator : LockCoordinator
         MoveTo_NeedsGate(Stage.FetchingTokens);
     }
 
-    public void Confirm_NeedsGate(bool othersWait, int waiters, TimeSpan sent, TimeSpan now) => Turn.Confirm(LockKind, othersWait, waiters, sent, now);
+    public void Confirm_NeedsGate(bool othersWait, int waiters, TimeSpan sentAt, TimeSpan now) => Turn.Confirm(LockKind, othersWait, waiters, sentAt, now);
 
     /// <summary>Prevents the lock entry from passing to another waiter.</summary>
     public void StopPassing_NeedsGate() => Turn.End();
 
     public Step Give_NeedsGate(Waiter waiter, FencingToken token, int waiters, TimeSpan now)
     {
-        if (_handoffKind != LockResults.Local)
+        if (IsNewlyGranted)
             Turn.Begin(LockKind, waiters, now);
         _leaseStartedAt = now;
         return Give_NeedsGate(GetEntry_NeedsGate()!, waiter, token, _handoffKind, now);
@@ -137,6 +143,7 @@ internal sealed class PermitCoordinator : LockCoordinator
 
     protected override Step StartTurn_NeedsGate(LockEntry entry, string? handoffKind)
     {
+        // A coordinator that was withdrawn has no waiter, so the base method releases the entry.
         if (Group is null)
             return base.StartTurn_NeedsGate(entry, handoffKind);
 
@@ -144,7 +151,11 @@ internal sealed class PermitCoordinator : LockCoordinator
         _handoffKind = handoffKind;
         MoveTo_NeedsGate(Stage.Held);
         var step = _queue.OnGranted_NeedsGate(this, hasWaited: handoffKind is not null, Now);
-        return step.RejectedWaiters is null ? step : Reject_NeedsGate(step, step.RejectedWaiters, failure: null);
+        if (step.RejectedWaiters is null)
+            return step;
+
+        // The queue has chosen the waiters to reject, and this call adds the holder's TTL for their conflicts.
+        return AddRejections_NeedsGate(step, step.RejectedWaiters, failure: null);
     }
 
     protected override bool TryPass_NeedsGate(LockEntry entry, TimeSpan now, out Step step)
@@ -161,12 +172,12 @@ internal sealed class PermitCoordinator : LockCoordinator
         return queue.TryPass_NeedsGate(this, LockKind, entry.LeaseTerms, now, out step);
     }
 
-    protected override Step ApplyFetchedTokens_NeedsGate(LockEntry entry, ExtendReply reply, TimeSpan sent, StoreFailure? failure)
+    protected override Step ApplyFetchedTokens_NeedsGate(LockEntry entry, ExtendReply reply, TimeSpan sentAt, StoreFailure? failure)
     {
         if (reply.IsHeld)
-            entry.OnExtended(sent);
-        var rejected = _queue.OnFetched_NeedsGate(this, reply, failure, sent, Now);
-        return Reject_NeedsGate(Step.None, rejected, failure);
+            entry.OnExtended(sentAt);
+        var rejected = _queue.OnFetched_NeedsGate(this, reply, failure, sentAt, Now);
+        return AddRejections_NeedsGate(Step.None, rejected, failure);
     }
 
     protected override void OnTurnEnding_NeedsGate()
@@ -189,5 +200,10 @@ internal sealed class PermitCoordinator : LockCoordinator
         return _queue.OnFailed_NeedsGate(this, failure, CanWaitOut_NeedsGate(failure));
     }
 
-    private bool MayPassAt(TimeSpan now) => Turn.MayPassAt(now) && CurrentStage == Stage.Held && HasTimeLeftAt(now) && !GetEntry_NeedsGate()!.IsPinned;
+    private bool MayPassAt(TimeSpan now)
+    {
+        if (!Turn.MayPassAt(now) || CurrentStage != Stage.Held)
+            return false;
+        return HasTimeLeftAt(now) && !GetEntry_NeedsGate()!.IsPinned;
+    }
 }

@@ -9,7 +9,7 @@ namespace RedisLocking.Contention;
 /// </summary>
 internal sealed partial class PermitQueue
 {
-    private bool _hasOverdue;
+    private bool _hasOverdueWaiters;
 
     /// <summary>Indicates whether a coordinator was withdrawn while an overdue waiter might have been waiting for its reply.</summary>
     private bool _needsReplacementCall;
@@ -23,14 +23,14 @@ internal sealed partial class PermitQueue
             if (!waiter.IsIn_NeedsGate(group))
                 return;
             coordinator = GetCoordinator(group);
-            if (coordinator.Failure is null && coordinator.NeedsReply_NeedsGate(out step))
+            if (coordinator.MustAwaitReply_NeedsGate(out step))
             {
-                _hasOverdue = true;
+                _hasOverdueWaiters = true;
                 waiter.IsLastAttempt = true;
             }
             else
             {
-                step = coordinator.Reject_NeedsGate(Step.None, [waiter], coordinator.Failure);
+                step = coordinator.AddRejections_NeedsGate(Step.None, [waiter], coordinator.OutageFailure);
                 Remove_NeedsGate(group, waiter);
                 Reconcile_NeedsGate();
             }
@@ -75,7 +75,7 @@ internal sealed partial class PermitQueue
                 return;
             coordinator = GetCoordinator(first);
             var rejected = TakeAll_NeedsGate();
-            step = coordinator.Reject_NeedsGate(Step.None, rejected, failure);
+            step = coordinator.AddRejections_NeedsGate(Step.None, rejected, failure);
         }
 
         coordinator.Execute(step);
@@ -87,7 +87,7 @@ internal sealed partial class PermitQueue
     /// <param name="canWaitOut">Whether waiters that have time left keep waiting.</param>
     public List<Waiter>? OnFailed_NeedsGate(PermitCoordinator coordinator, StoreFailure failure, bool canWaitOut)
     {
-        Drop_NeedsGate(coordinator);
+        WithdrawForReplacement_NeedsGate(coordinator);
         if (canWaitOut)
             return TakeOverdue_NeedsGate(replied: null, failure);
         return TakeAll_NeedsGate();
@@ -97,19 +97,24 @@ internal sealed partial class PermitQueue
     /// Removes and returns the overdue waiters after a call has completed. If the call succeeded, waiters that another pending call
     /// might still serve remain in the queue.
     /// </summary>
+    /// <param name="replied">The coordinator whose call found its queue entry still waiting or failed, or null if the call had another outcome.</param>
+    /// <param name="failure">The failure of the call, or null if it succeeded.</param>
     public List<Waiter>? TakeOverdue_NeedsGate(PermitCoordinator? replied, StoreFailure? failure)
     {
         List<Waiter>? rejected = null;
-        if (_hasOverdue)
+        if (_hasOverdueWaiters)
         {
             if (failure is null)
                 AddQueueEntries_NeedsGate();
-            _hasOverdue = false;
+            _hasOverdueWaiters = false;
             for (var node = _groups.First; node is not null;)
             {
                 var group = node.Value;
                 node = node.Next;
-                TakeOverdue_NeedsGate(group, candidate: failure is null ? group.Coordinators.First : null, replied, ref rejected);
+                var firstUnserved = group.Waiters.First;
+                if (failure is null)
+                    firstUnserved = SkipWaitersAwaitingReply_NeedsGate(group, replied);
+                RemoveOverdue_NeedsGate(group, firstUnserved, ref rejected);
             }
         }
 
@@ -117,22 +122,32 @@ internal sealed partial class PermitQueue
         return rejected;
     }
 
-    private void TakeOverdue_NeedsGate(
-        WaiterGroup group, LinkedListNode<PermitCoordinator>? candidate, PermitCoordinator? replied, ref List<Waiter>? rejected)
+    /// <summary>
+    /// Skips the waiters that an upcoming reply might still serve, and requests those replies. Returns the next waiter, or null if there's none.
+    /// </summary>
+    private Waiter? SkipWaitersAwaitingReply_NeedsGate(WaiterGroup group, PermitCoordinator? replied)
     {
         // Redis serves queue entries in order, so the nth waiter can still be served only if none of the first n entries is known to be waiting.
         var waiter = group.Waiters.First;
+        var candidate = group.Coordinators.First;
         while (candidate is not null && candidate.Value != replied)
         {
             if (!candidate.Value.NeedsReply_NeedsGate(out var poll))
                 break;
 
             AddStep_NeedsGate(candidate.Value, poll);
-            _hasOverdue |= waiter!.IsLastAttempt;
+            _hasOverdueWaiters |= waiter!.IsLastAttempt;
             waiter = waiter.Next;
             candidate = candidate.Next;
         }
 
+        return waiter;
+    }
+
+    /// <summary>Moves the group's overdue waiters, starting at <paramref name="first"/>, to <paramref name="rejected"/>, which is created on demand.</summary>
+    private void RemoveOverdue_NeedsGate(WaiterGroup group, Waiter? first, ref List<Waiter>? rejected)
+    {
+        var waiter = first;
         while (waiter is not null)
         {
             var next = waiter.Next;

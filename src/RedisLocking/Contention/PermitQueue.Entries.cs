@@ -10,27 +10,32 @@ internal sealed partial class PermitQueue
     /// <summary>The first group that has fewer coordinators than waiters.</summary>
     private LinkedListNode<WaiterGroup>? _firstUncovered;
 
-    private int _writerQueueEntries;
-    private int _otherQueueEntries;
+    private int _writerQueueEntryCount;
+    private int _nonWriterQueueEntryCount;
 
-    private ref int GetEntryCount(WaiterGroup group) => ref group.Kind.AllowsMultipleHolders ? ref _otherQueueEntries : ref _writerQueueEntries;
+    /// <summary>Returns the counter for the group's queue entries in Redis. Writers have a separate counter, because they have a separate limit.</summary>
+    private ref int GetQueueEntryCount(WaiterGroup group) => ref group.Kind.AllowsMultipleHolders ? ref _nonWriterQueueEntryCount : ref _writerQueueEntryCount;
 
-    private bool HasRoomFor(WaiterGroup group) => GetEntryCount(group) < group.Kind.MaxQueueEntries;
+    private bool HasRoomFor(WaiterGroup group) => GetQueueEntryCount(group) < group.Kind.MaxQueueEntries;
 
     /// <summary>Returns the coordinator that will be the first to find out whether the group's waiters can acquire the lock.</summary>
     private PermitCoordinator GetCoordinator(WaiterGroup group)
     {
+        if (group.Coordinators.First is { } firstCoordinator)
+            return firstCoordinator.Value;
+
         // A group without a coordinator waits behind the first group that has one.
-        for (var other = _groups.First; group.Coordinators.Count == 0; other = other.Next)
-            group = other!.Value;
-        return group.Coordinators.First!.Value;
+        var node = _groups.First!;
+        while (node.Value.Coordinators.Count == 0)
+            node = node.Next!;
+        return node.Value.Coordinators.First!.Value;
     }
 
     private void AddQueueEntries_NeedsGate()
     {
         while (true)
         {
-            var group = SkipCovered_NeedsGate();
+            var group = AdvanceToUncoveredGroup_NeedsGate();
             if (group is null || !HasRoomFor(group))
                 return;
 
@@ -48,9 +53,9 @@ internal sealed partial class PermitQueue
     /// </param>
     private void AddFollowers_NeedsGate(bool inFront)
     {
-        while (_writerQueueEntries == 0)
+        while (_writerQueueEntryCount == 0)
         {
-            var group = SkipCovered_NeedsGate();
+            var group = AdvanceToUncoveredGroup_NeedsGate();
             if (group is null || !group.Kind.IsReader)
                 return;
 
@@ -60,19 +65,23 @@ internal sealed partial class PermitQueue
     }
 
     /// <summary>Advances to the first group that has fewer coordinators than waiters, and returns it, or null if there's none.</summary>
-    private WaiterGroup? SkipCovered_NeedsGate()
+    private WaiterGroup? AdvanceToUncoveredGroup_NeedsGate()
     {
         while (_firstUncovered is { Value.IsCovered: true })
             _firstUncovered = _firstUncovered.Next;
         return _firstUncovered?.Value;
     }
 
+    /// <summary>Adds a coordinator to a group.</summary>
+    /// <param name="group">The group that needs a queue entry in Redis.</param>
+    /// <param name="inFront">Whether the entry joins at the front of the queue in Redis.</param>
+    /// <param name="join">Receives the step with which the new coordinator joins that queue.</param>
     private PermitCoordinator AddQueueEntry_NeedsGate(WaiterGroup group, bool inFront, out Step join)
     {
-        var coordinator = new PermitCoordinator(this, group, stripe, keys) { LatestArrival = _arrivals, IsFollower = inFront };
+        var coordinator = new PermitCoordinator(this, group, stripe, keys) { LatestArrival = _latestArrival, IsFollower = inFront };
         stripe.Add_NeedsGate(coordinator);
         group.Coordinators.AddLast(coordinator.Node);
-        GetEntryCount(group)++;
+        GetQueueEntryCount(group)++;
         join = coordinator.Start_NeedsGate(inFront);
         return coordinator;
     }
@@ -80,16 +89,16 @@ internal sealed partial class PermitQueue
     /// <summary>
     /// Withdraws the newest coordinator if the group has more coordinators than waiters. The older queue entries continue for the remaining waiters.
     /// </summary>
-    private void Trim_NeedsGate(WaiterGroup group)
+    private void WithdrawSurplus_NeedsGate(WaiterGroup group)
     {
         if (group.Coordinators.Count <= group.Waiters.Count)
             return;
         Withdraw_NeedsGate(group.Coordinators.Last!.Value);
-        _needsReplacementCall = _hasOverdue;
+        _needsReplacementCall = _hasOverdueWaiters;
     }
 
     /// <summary>Withdraws a coordinator whose waiter still needs one, so that a replacement is created.</summary>
-    private void Drop_NeedsGate(PermitCoordinator coordinator)
+    private void WithdrawForReplacement_NeedsGate(PermitCoordinator coordinator)
     {
         Withdraw_NeedsGate(coordinator);
         _firstUncovered = _groups.First;
@@ -97,12 +106,12 @@ internal sealed partial class PermitQueue
 
     private void Withdraw_NeedsGate(PermitCoordinator coordinator)
     {
-        Detach_NeedsGate(coordinator);
+        RemoveFromGroup_NeedsGate(coordinator);
         var step = coordinator.Withdraw_NeedsGate();
         AddStep_NeedsGate(coordinator, step);
     }
 
-    private void Detach_NeedsGate(PermitCoordinator coordinator)
+    private void RemoveFromGroup_NeedsGate(PermitCoordinator coordinator)
     {
         var group = coordinator.Group!;
         group.Coordinators.Remove(coordinator.Node);
@@ -110,6 +119,6 @@ internal sealed partial class PermitQueue
         if (coordinator.IsIdle)
             _idleCount--;
         else
-            GetEntryCount(group)--;
+            GetQueueEntryCount(group)--;
     }
 }

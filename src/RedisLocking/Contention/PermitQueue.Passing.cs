@@ -14,9 +14,9 @@ internal sealed partial class PermitQueue
     /// <summary>
     /// The coordinators that needed a reply during their turn. The oldest one fetches the tokens, so that all of them can use those tokens.
     /// </summary>
-    private HashSet<PermitCoordinator>? _passing;
+    private HashSet<PermitCoordinator>? _passingCoordinators;
 
-    /// <summary>The coordinators whose IDs the pending token request includes, in addition to the ID of its source.</summary>
+    /// <summary>The coordinators whose IDs the pending token request includes, in addition to the coordinator that sent it.</summary>
     private PermitCoordinator[] _othersInRequest = [];
 
     private PermitTokens _tokens;
@@ -32,7 +32,7 @@ internal sealed partial class PermitQueue
     public Step OnGranted_NeedsGate(PermitCoordinator coordinator, bool hasWaited, TimeSpan now)
     {
         var group = coordinator.Group!;
-        Detach_NeedsGate(coordinator);
+        RemoveFromGroup_NeedsGate(coordinator);
         var step = GiveWithFirstToken_NeedsGate(coordinator, group, now);
 
         // A follower doesn't admit more followers, because a continuous stream of readers would starve a writer in another process.
@@ -58,20 +58,32 @@ internal sealed partial class PermitQueue
     /// <summary>Called when an idle entry is lost.</summary>
     public void OnLost_NeedsGate(PermitCoordinator coordinator)
     {
-        Drop_NeedsGate(coordinator);
+        WithdrawForReplacement_NeedsGate(coordinator);
         Reconcile_NeedsGate();
     }
 
     /// <summary>Applies the result of a token request, and returns the waiters that complete without a lease.</summary>
-    public List<Waiter>? OnFetched_NeedsGate(PermitCoordinator source, ExtendReply reply, StoreFailure? failure, TimeSpan sent, TimeSpan now)
+    /// <param name="source">The coordinator that sent the request.</param>
+    /// <param name="reply">The reply, or the default value if the request failed.</param>
+    /// <param name="failure">The failure, or null if the request succeeded.</param>
+    /// <param name="sentAt">The time at which the request was sent.</param>
+    /// <param name="now">The current time.</param>
+    public List<Waiter>? OnFetched_NeedsGate(PermitCoordinator source, ExtendReply reply, StoreFailure? failure, TimeSpan sentAt, TimeSpan now)
     {
         _tokens.OnFetched(reply.Token, reply.Count);
-        ApplyConfirmation_NeedsGate(source, reply.IsHeld, reply.OthersWait, sent, now);
+        ApplyConfirmation_NeedsGate(source, reply.IsHeld, reply.OthersWait, sentAt, now);
         foreach (var (other, isHeld) in _othersInRequest.Zip(reply.AreOtherIdsHeld ?? []))
-            ApplyConfirmation_NeedsGate(other, isHeld, reply.OthersWait, sent, now);
+            ApplyConfirmation_NeedsGate(other, isHeld, reply.OthersWait, sentAt, now);
         _othersInRequest = [];
 
-        foreach (var coordinator in _passing!)
+        GiveOrWithdrawIdleEntries_NeedsGate(failure, now);
+        return TakeOverdue_NeedsGate(replied: null, failure);
+    }
+
+    /// <summary>Gives each idle entry to a waiter after a token request, withdraws it, or leaves it idle until the next request.</summary>
+    private void GiveOrWithdrawIdleEntries_NeedsGate(StoreFailure? failure, TimeSpan now)
+    {
+        foreach (var coordinator in _passingCoordinators!)
         {
             if (coordinator is not { IsIdle: true, Group: { } group })
                 continue;
@@ -79,35 +91,33 @@ internal sealed partial class PermitQueue
             // The reply might be stale, for example if this process was paused.
             if (failure is not null || !coordinator.HasTimeLeftAt(now))
             {
-                Drop_NeedsGate(coordinator);
+                WithdrawForReplacement_NeedsGate(coordinator);
             }
             else if (TryTakeToken_NeedsGate(coordinator, group, out var token))
             {
-                Detach_NeedsGate(coordinator);
+                RemoveFromGroup_NeedsGate(coordinator);
                 var step = Give_NeedsGate(coordinator, group, token, now);
                 AddStep_NeedsGate(coordinator, step);
             }
             else if (coordinator.HasPendingRelease)
             {
                 // A release waits for at most one token request, so that it completes within two calls.
-                Drop_NeedsGate(coordinator);
+                WithdrawForReplacement_NeedsGate(coordinator);
             }
         }
-
-        return TakeOverdue_NeedsGate(replied: null, failure);
     }
 
-    private void ApplyConfirmation_NeedsGate(PermitCoordinator coordinator, bool isHeld, bool othersWait, TimeSpan sent, TimeSpan now)
+    private void ApplyConfirmation_NeedsGate(PermitCoordinator coordinator, bool isHeld, bool othersWait, TimeSpan sentAt, TimeSpan now)
     {
         if (isHeld)
         {
-            coordinator.Confirm_NeedsGate(othersWait, _waiterCount, sent, now);
+            coordinator.Confirm_NeedsGate(othersWait, _waiterCount, sentAt, now);
             return;
         }
 
         coordinator.StopPassing_NeedsGate();
         if (coordinator is { IsIdle: true, Group: not null })
-            Drop_NeedsGate(coordinator);
+            WithdrawForReplacement_NeedsGate(coordinator);
     }
 
     /// <summary>Takes a reserved fencing token for the group's first waiter, if the entry is confirmed and a valid token is available.</summary>
@@ -122,6 +132,7 @@ internal sealed partial class PermitQueue
     /// <summary>Gives a new entry to the group's first waiter with the fencing token of its acquisition, or with a reserved one if that's invalid.</summary>
     private Step GiveWithFirstToken_NeedsGate(PermitCoordinator coordinator, WaiterGroup group, TimeSpan now)
     {
+        // The token is valid only for a waiter that arrived before the entry was requested (see PermitTokens).
         var canUseFirstToken = false;
         if (group.NextArrival <= coordinator.LatestArrival)
             canUseFirstToken = _tokens.TryUse(coordinator.FirstToken);
@@ -138,44 +149,50 @@ internal sealed partial class PermitQueue
 
         coordinator.BecomeIdle_NeedsGate(group);
         group.Coordinators.AddFirst(coordinator.Node);
-        _passing ??= [];
-        _passing.Add(coordinator);
+        _passingCoordinators ??= [];
+        _passingCoordinators.Add(coordinator);
         _idleCount++;
-        Trim_NeedsGate(group);
+        WithdrawSurplus_NeedsGate(group);
         return Step.None;
     }
 
     private Step Give_NeedsGate(PermitCoordinator coordinator, WaiterGroup group, long token, TimeSpan now)
     {
         var waiter = group.Waiters.First!;
-        var waiters = group.Waiters.Count;
+        var waiterCount = group.Waiters.Count;
         Remove_NeedsGate(group, waiter);
-        var step = coordinator.Give_NeedsGate(waiter, new FencingToken(token), waiters, now);
-        if (waiters > 1 && coordinator.NeedsReplyAt(now))
+        var step = coordinator.Give_NeedsGate(waiter, new FencingToken(token), waiterCount, now);
+
+        // If another waiter follows, request the reply that the next pass needs while this lease is held.
+        if (waiterCount > 1 && coordinator.NeedsReplyAt(now))
         {
             _entryNeedsReply = true;
-            _passing ??= [];
-            _passing.Add(coordinator);
+            _passingCoordinators ??= [];
+            _passingCoordinators.Add(coordinator);
         }
 
         return step;
     }
 
-    private void FetchIfNeeded_NeedsGate()
+    private void FetchTokensIfNeeded_NeedsGate()
     {
         var isNeeded = _idleCount > 0 || (_entryNeedsReply && _waiterCount > 0);
         _entryNeedsReply = false;
         if (!isNeeded || _tokens.HasPendingRequest)
             return;
 
-        _passing!.RemoveWhere(static coordinator => !coordinator.CanRequestTokens);
-        if (_passing.MinBy(static coordinator => coordinator.FirstToken) is not { } source)
+        _passingCoordinators!.RemoveWhere(static coordinator => !coordinator.CanRequestTokens);
+
+        // The oldest entry, which has the smallest token, sends the request, so that all others can use the reserved tokens.
+        var source = _passingCoordinators.MinBy(static coordinator => coordinator.FirstToken);
+        if (source is null)
             return;
 
-        var wanted = _tokens.BeginRequest(source.FirstToken, _arrivals, _waiterCount, source.IsExclusive);
+        var tokenCount = _tokens.BeginRequest(source.FirstToken, _latestArrival, _waiterCount, forLaterWaiters: source.IsExclusive);
         var now = source.Host.Clock.Now;
-        _othersInRequest = [.. _passing.Where(other => other != source && other.NeedsConfirmationAt(now))];
+        _othersInRequest = [.. _passingCoordinators.Where(other => other != source && other.NeedsConfirmationAt(now))];
         var otherIds = Array.ConvertAll(_othersInRequest, static other => other.Id);
-        AddStep_NeedsGate(source, Step.FetchTokens(source.GetEntry_NeedsGate()!, wanted) with { OtherIds = otherIds });
+        var fetch = Step.FetchTokens(source.GetEntry_NeedsGate()!, tokenCount) with { OtherIds = otherIds };
+        AddStep_NeedsGate(source, fetch);
     }
 }

@@ -22,6 +22,7 @@ internal sealed partial class PermitQueue : IThreadPoolWorkItem
 
     private bool HasSteps => _runningThreadId != NoThread || _steps is { Count: > 0 };
 
+    /// <summary>Runs the collected steps, unless a thread is already running them. The gate must not be held.</summary>
     public void RunSteps()
     {
         // A thread that has added a step can see that step without taking the gate.
@@ -35,13 +36,14 @@ internal sealed partial class PermitQueue : IThreadPoolWorkItem
             _remainingSteps = _steps.Count;
         }
 
-        while (TryTakeStep(out var next))
+        while (TryTakeStepOrYield(out var next))
             next.Coordinator.ExecuteCollected(next.Step);
     }
 
     void IThreadPoolWorkItem.Execute() => RunSteps();
 
-    private bool TryTakeStep(out (PermitCoordinator Coordinator, Step Step) next)
+    /// <summary>Takes the next step for the running thread. If that thread has run its share, schedules any other steps and returns false.</summary>
+    private bool TryTakeStepOrYield(out (PermitCoordinator Coordinator, Step Step) next)
     {
         next = default;
         lock (stripe.Gate)
@@ -58,6 +60,7 @@ internal sealed partial class PermitQueue : IThreadPoolWorkItem
             }
         }
 
+        // Other threads have added steps. Schedule them so that they run even if a blocked caller is waiting and the thread pool is exhausted.
         using (BlockedThread.StandInIf(HadBlockedCaller))
             BlockedThread.Enqueue(this);
         return false;
@@ -65,7 +68,8 @@ internal sealed partial class PermitQueue : IThreadPoolWorkItem
 
     private void AddStep_NeedsGate(PermitCoordinator coordinator, Step step)
     {
-        if (step is { Action: Step.StepAction.None, TokenCount: 0 })
+        var hasNoWork = step is { Action: Step.StepAction.None, TokenCount: 0 };
+        if (hasNoWork)
             return;
 
         _steps ??= [];

@@ -21,7 +21,9 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
     private readonly LinkedList<WaiterGroup> _groups = [];
     private bool _isRemoved;
     private int _waiterCount;
-    private long _arrivals;
+
+    /// <summary>The arrival number of the latest waiter. Waiters are numbered consecutively, starting at 1.</summary>
+    private long _latestArrival;
 
     public LockName Name => keys.Name;
 
@@ -31,15 +33,10 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
     /// <summary>Adds a waiter. Run the returned step with <paramref name="coordinator"/> after releasing the gate.</summary>
     public Step Join_NeedsGate(Waiter waiter, LockKind kind, LeaseTerms terms, out LockCoordinator coordinator)
     {
-        if (_groups.Last?.Value is not { } group || !group.IsFor(kind, terms))
-        {
-            group = new WaiterGroup(this, kind, terms);
-            _groups.AddLast(group.Node);
-        }
-
+        var group = GetOrAddLastGroup_NeedsGate(kind, terms);
         waiter.Enter_NeedsGate(group, terms, isLastAttempt: false);
-        _arrivals++;
-        waiter.Arrival = _arrivals;
+        _latestArrival++;
+        waiter.Arrival = _latestArrival;
         HadBlockedCaller |= BlockedThread.Current is not null;
         group.Waiters.Add(waiter);
         _waiterCount++;
@@ -49,16 +46,28 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
         if (!canAddQueueEntry)
         {
             coordinator = GetCoordinator(group);
-            return Step.CountWaiter(waitersAhead: _waiterCount - 1);
+            return Step.RecordWaiterMetric(waitersAhead: _waiterCount - 1);
         }
 
         var added = AddQueueEntry_NeedsGate(group, inFront: false, out var join);
-        SkipCovered_NeedsGate();
+        _ = AdvanceToUncoveredGroup_NeedsGate(); // The group might now have a coordinator for each waiter.
         coordinator = added;
         if (!HasSteps)
             return join;
+
+        // Entries must join the queue in Redis in order, so this step runs after the pending ones.
         AddStep_NeedsGate(added, join);
         return Step.None;
+    }
+
+    private WaiterGroup GetOrAddLastGroup_NeedsGate(LockKind kind, LeaseTerms terms)
+    {
+        if (_groups.Last?.Value is { } lastGroup && lastGroup.IsFor(kind, terms))
+            return lastGroup;
+
+        var group = new WaiterGroup(this, kind, terms);
+        _groups.AddLast(group.Node);
+        return group;
     }
 
     /// <summary>Removes a waiter, and any coordinator that its group no longer needs. Call <see cref="Reconcile_NeedsGate"/> afterward.</summary>
@@ -66,7 +75,7 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
     {
         group.Waiters.Remove(waiter);
         _waiterCount--;
-        Trim_NeedsGate(group);
+        WithdrawSurplus_NeedsGate(group);
         if (group.Waiters.Count > 0)
             return;
         if (_firstUncovered == group.Node)
@@ -78,7 +87,7 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
     private void Reconcile_NeedsGate()
     {
         AddQueueEntries_NeedsGate();
-        FetchIfNeeded_NeedsGate();
+        FetchTokensIfNeeded_NeedsGate();
         EnsureReplyForOverdue_NeedsGate();
         RemoveIfUnused_NeedsGate();
     }

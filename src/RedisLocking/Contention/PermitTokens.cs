@@ -14,20 +14,20 @@ internal struct PermitTokens
     private const int MaxTokens = 2048;
 
     private Block _block;
-    private Block _requested;
-    private int _used;
-    private long _last;
+    private Block _requestedBlock;
+    private int _usedCount;
+    private long _lastUsedToken;
 
-    public readonly bool HasPendingRequest => _requested.Count > 0;
+    public readonly bool HasPendingRequest => _requestedBlock.Count > 0;
 
     /// <summary>
     /// Marks the fencing token of an acquisition as used if it's greater than every token that a waiter has received. Otherwise, returns false.
     /// </summary>
     public bool TryUse(long token)
     {
-        if (token <= _last)
+        if (token <= _lastUsedToken)
             return false;
-        _last = token;
+        _lastUsedToken = token;
         return true;
     }
 
@@ -37,16 +37,18 @@ internal struct PermitTokens
     /// <param name="token">The token for the waiter.</param>
     public bool TryTake(long entryToken, long arrival, out long token)
     {
-        token = _block.First + _used;
-        var isExhausted = _used == _block.Count;
+        token = _block.First + _usedCount;
+        var isExhausted = _usedCount == _block.Count;
         var isValidForWaiter = arrival <= _block.LatestArrival;
-        var isValidForEntry = entryToken == _block.Source || (_block.Source < entryToken && entryToken < token);
+        var isReservedByEntry = entryToken == _block.Source;
+        var isReservedByOlderEntry = _block.Source < entryToken;
+        var isValidForEntry = isReservedByEntry || (isReservedByOlderEntry && entryToken < token);
         if (isExhausted || !isValidForWaiter || !isValidForEntry)
             return false;
         if (!TryUse(token))
             return false;
 
-        _used++;
+        _usedCount++;
         return true;
     }
 
@@ -59,8 +61,8 @@ internal struct PermitTokens
     {
         var minCount = Math.Min(waiters, InitialTokens);
         var maxCount = forLaterWaiters ? MaxTokens : Math.Min(waiters, MaxTokens);
-        var count = Math.Clamp(2 * _used, minCount, maxCount);
-        _requested = new Block(First: _last, count, source, latestArrival);
+        var count = Math.Clamp(2 * _usedCount, minCount, maxCount);
+        _requestedBlock = new Block(First: _lastUsedToken, count, source, latestArrival);
         return count;
     }
 
@@ -69,12 +71,19 @@ internal struct PermitTokens
     /// <param name="count">The number of reserved tokens.</param>
     public void OnFetched(long first, int count)
     {
-        // Redis has lost its counter and its clock is behind, so no new token would be greater than the last one. Start over.
-        if (first != 0 && first <= _requested.First)
-            _last = 0;
-        _block = first == 0 ? default : _requested with { First = first, Count = count };
-        _used = 0;
-        _requested = default;
+        var hasReservedTokens = first != 0;
+
+        // If Redis has lost its counter and its clock is behind, no new token would be greater than the last one, so start over.
+        var hasCounterRegressed = hasReservedTokens && first <= _requestedBlock.First;
+        if (hasCounterRegressed)
+            _lastUsedToken = 0;
+
+        if (hasReservedTokens)
+            _block = _requestedBlock with { First = first, Count = count };
+        else
+            _block = default;
+        _usedCount = 0;
+        _requestedBlock = default;
     }
 
     /// <summary>Represents a range of consecutive fencing tokens that one request reserves.</summary>

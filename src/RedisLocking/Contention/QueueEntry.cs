@@ -10,10 +10,13 @@ internal sealed class QueueEntry(LockCoordinator coordinator, TimeSpan joinSent)
 {
     private TimeSpan? _pendingCallSentAt = joinSent;
     private TimeSpan _repliedAt;
+
+    // The latest time for the next call, as requested by PollWithin.
     private TimeSpan _pollBy;
+
     private TimeSpan _dueAt;
     private TimeSpan _interval;
-    private bool _isSlow;
+    private bool _wasLastReplySlow;
     private WheelLinks _links;
 
     /// <summary>Gets whether the latest poll or keep-alive is still waiting for its reply.</summary>
@@ -67,53 +70,61 @@ internal sealed class QueueEntry(LockCoordinator coordinator, TimeSpan joinSent)
     /// Returns whether a keep-alive is sufficient. If messages don't arrive and the network is slow, a poll that follows a
     /// keep-alive would miss the handoff window.
     /// </summary>
-    public bool CanUseKeepAlive(TimeSpan maxInterval) => IsQueued && !HasHandoff && (maxInterval > WaitTimes.PollInterval || !_isSlow);
+    /// <param name="maxInterval">The <see cref="IWakeChannel.MaxPollInterval"/>, which exceeds the base interval only if messages arrive.</param>
+    public bool CanUseKeepAlive(TimeSpan maxInterval)
+    {
+        var messagesArrive = maxInterval > WaitTimes.PollInterval;
+        return IsQueued && !HasHandoff && (messagesArrive || !_wasLastReplySlow);
+    }
 
-    /// <summary>Returns whether the call that was sent at <paramref name="sent"/> is the latest one and is still pending.</summary>
-    public bool IsLatestCall(TimeSpan sent) => _pendingCallSentAt == sent;
+    /// <summary>Returns whether the call that was sent at <paramref name="sentAt"/> is the latest one and is still pending.</summary>
+    public bool IsLatestCall(TimeSpan sentAt) => _pendingCallSentAt == sentAt;
 
     public void OnSent(TimeSpan now) => _pendingCallSentAt = now;
 
-    public void OnReplied(TimeSpan sent)
+    public void OnReplied(TimeSpan sentAt)
     {
-        if (IsLatestCall(sent))
+        if (IsLatestCall(sentAt))
             _pendingCallSentAt = null;
     }
 
-    /// <summary>Records that a poll found the entry in the queue. A poll doesn't request alerts, so the first keep-alive follows soon.</summary>
-    /// <param name="sent">The time at which the poll was sent.</param>
+    /// <summary>
+    /// Records that a poll found the entry in the queue. Only a keep-alive requests messages about handoffs to other waiters, so one follows soon.
+    /// </summary>
+    /// <param name="sentAt">The time at which the poll was sent.</param>
     /// <param name="now">The current time.</param>
     /// <param name="holderTtl">The remaining TTL of the first lease that blocks this entry, or zero if it's unknown.</param>
-    public void OnQueued(TimeSpan sent, TimeSpan now, TimeSpan holderTtl)
+    public void OnQueued(TimeSpan sentAt, TimeSpan now, TimeSpan holderTtl)
     {
         IsQueued = true;
         _interval = WaitTimes.PollInterval;
         var delay = holderTtl > TimeSpan.Zero ? Min(_interval, holderTtl) : _interval;
-        ScheduleAfterReply(sent, now, now + delay);
+        ScheduleAfterReply(sentAt, now, now + delay);
     }
 
     /// <summary>
     /// Records that a keep-alive found the entry still waiting. The interval doubles each time, so a lost message adds little to a short wait.
     /// </summary>
-    public void OnKeptAlive(TimeSpan sent, TimeSpan now, KeepAliveReply reply, TimeSpan maxInterval)
+    public void OnKeptAlive(TimeSpan sentAt, TimeSpan now, KeepAliveReply reply, TimeSpan maxInterval)
     {
-        OnReplied(sent);
+        OnReplied(sentAt);
 
-        // Without an alert, the entry must check at least once per handoff window.
-        _interval = Min(2 * _interval, reply.WillBeNotified ? maxInterval : Min(maxInterval, WaitTimes.HandoffWindow));
+        // If the next handoff won't send a message to this process, the entry must check at least once per handoff window.
+        var intervalLimit = reply.WillBeNotified ? maxInterval : Min(maxInterval, WaitTimes.HandoffWindow);
+        _interval = Min(2 * _interval, intervalLimit);
 
         // The reply might be stale, for example if this process was paused.
-        var seen = Min(now, sent + WaitTimes.PollInterval);
+        var observedAt = Min(now, sentAt + WaitTimes.PollInterval);
 
         // Round down, so that many entries are due together and can be batched.
-        var next = seen + _interval;
+        var next = observedAt + _interval;
         if (_interval > WaitTimes.HandoffWindow)
             next -= TimeSpan.FromTicks(next.Ticks % WaitTimes.PollInterval.Ticks);
 
         // Wait for at least the base interval, unless the holder's lease expires sooner.
         next = Max(next, now + WaitTimes.PollInterval);
-        var holderExpiresAt = seen + reply.HolderTtl;
-        ScheduleAfterReply(sent, now, Min(next, holderExpiresAt));
+        var holderExpiresAt = observedAt + reply.HolderTtl;
+        ScheduleAfterReply(sentAt, now, Min(next, holderExpiresAt));
     }
 
     /// <summary>Ensures that the next call is sent within <paramref name="delay"/>, because the lock might be free by then.</summary>
@@ -136,13 +147,13 @@ internal sealed class QueueEntry(LockCoordinator coordinator, TimeSpan joinSent)
 
     private static TimeSpan Max(TimeSpan left, TimeSpan right) => left > right ? left : right;
 
-    private void ScheduleAfterReply(TimeSpan sent, TimeSpan now, TimeSpan next)
+    private void ScheduleAfterReply(TimeSpan sentAt, TimeSpan now, TimeSpan next)
     {
         _repliedAt = now;
-        _isSlow = now - sent > WaitTimes.PollInterval;
+        _wasLastReplySlow = now - sentAt > WaitTimes.PollInterval;
 
-        // A message that arrived after the call was sent might be newer than the reply.
-        Schedule(_pollBy > sent ? Min(_pollBy, next) : next);
+        // A message that arrived after the call was sent might be newer than the reply, so the earlier call that it requested still applies.
+        Schedule(_pollBy > sentAt ? Min(_pollBy, next) : next);
     }
 
     private void Schedule(TimeSpan due)

@@ -43,6 +43,8 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
 
     private LockTable Table => table;
 
+    private bool HasBackgroundRelease => !Host.Background.WaitAsync(Name, CancellationToken.None).IsCompleted;
+
     /// <summary>Returns whether the lock belongs to the specified table.</summary>
     public bool BelongsTo(LockTable locks) => locks == table;
 
@@ -72,7 +74,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
         {
             var detachment = await TryAcquireFreeDetachedAsync(scripted, budget).ConfigureAwait(false);
             if (detachment is { } acquired)
-                return await CreateHandleAsync(acquired, cancellationToken).ConfigureAwait(false);
+                return await CreateHandleOrThrowIfCanceledAsync(acquired, cancellationToken).ConfigureAwait(false);
             if (wait == TimeSpan.Zero)
                 return null;
         }
@@ -98,7 +100,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
     private async ValueTask<ILockLease?> AcquireDuringCleanupAsync(Task releases, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         // A caller that overtook its own release would briefly have two permits, which could cause a conflict for a concurrent caller.
-        var isReleasingPermit = kind.Permits > 1 && !Host.Background.WaitAsync(Name, CancellationToken.None).IsCompleted;
+        var isReleasingPermit = kind.Permits > 1 && HasBackgroundRelease;
         if (isReleasingPermit)
             return await AcquireAfterCleanupAsync(wait, onConflict).ConfigureAwait(false);
 
@@ -110,6 +112,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
         }
         catch (LockUnavailableException failure) when (failure.IsOtherKind)
         {
+            // The name might be in use for the other lock type only until a pending release completes.
             return await AcquireAfterCleanupAsync(wait, onConflict).ConfigureAwait(false);
         }
         catch (LockConflictException conflict) when (conflict is not LockDeadlockException)
@@ -154,6 +157,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
         }
         catch (StoreFailure failure) when (wait.Remaining != TimeSpan.Zero && kind.CanWaitOut(failure, outage: TimeSpan.Zero))
         {
+            // The caller has time left, so it continues with a normal acquisition, which waits for Redis to recover.
             return null;
         }
         catch (StoreFailure failure)
@@ -165,7 +169,8 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
         }
     }
 
-    private async Task<LeaseHandle> CreateHandleAsync(Detachment detachment, CancellationToken cancellationToken)
+    /// <summary>Returns the handle of a detached lease. If the caller has canceled in the meantime, removes the lease and throws instead.</summary>
+    private async Task<LeaseHandle> CreateHandleOrThrowIfCanceledAsync(Detachment detachment, CancellationToken cancellationToken)
     {
         if (!cancellationToken.IsCancellationRequested)
             return LeaseHandleFormat.Write([detachment.Grant]);
@@ -180,7 +185,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
         using var span = LockActivities.StartAcquire(Name, kind.Name);
         var activity = span.Activity;
         var startedAt = Host.Clock.Now;
-        var holder = Host.Traces?.FindAsync(keys, activity);
+        var holderTrace = Host.Traces?.FindAsync(keys, activity);
         try
         {
             var lease = await AcquireFromTableAsync(wait, onConflict, cancellationToken).ConfigureAwait(false);
@@ -188,13 +193,13 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
                 RecordNotAcquired(LockResults.Conflict, startedAt, activity);
             else
                 RecordGranted(lease.LeaseId, lease.FencingToken, startedAt, activity);
-            await LinkAsync(activity, holder).ConfigureAwait(false);
+            await LinkToHolderAsync(activity, holderTrace).ConfigureAwait(false);
             return lease;
         }
         catch (LockConflictException)
         {
             RecordNotAcquired(LockResults.Conflict, startedAt, activity);
-            await LinkAsync(activity, holder).ConfigureAwait(false);
+            await LinkToHolderAsync(activity, holderTrace).ConfigureAwait(false);
             throw;
         }
         catch (LockUnavailableException failure)
@@ -209,10 +214,11 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
         }
     }
 
-    private async ValueTask LinkAsync(Activity? activity, Task<RedisValue>? holder)
+    /// <summary>Links the acquire span to the trace of the lock's holder, if that trace was requested.</summary>
+    private async ValueTask LinkToHolderAsync(Activity? activity, Task<RedisValue>? holderTrace)
     {
-        if (holder is not null)
-            await Host.Traces!.LinkAsync(activity, holder).ConfigureAwait(false);
+        if (holderTrace is not null)
+            await Host.Traces!.LinkAsync(activity, holderTrace).ConfigureAwait(false);
     }
 
     private void RecordGranted(string leaseId, FencingToken token, TimeSpan startedAt, Activity? activity)

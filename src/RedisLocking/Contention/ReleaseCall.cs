@@ -9,19 +9,22 @@ namespace RedisLocking.Contention;
 /// </summary>
 internal sealed class ReleaseCall(LockCoordinator coordinator, LockEntry entry, TaskCompletionSource<bool>? result) : BatchedCall
 {
-    // The longer a lock is held, the more likely it has a waiter, and the less a few microseconds saved on its release matter.
+    // A lock that has no waiter and isn't pinned is unmarked, and can be released slightly faster. That's assumed only after a short hold: the
+    // longer a lock is held, the more likely it has a waiter, and the less a few microseconds matter.
     private static readonly TimeSpan ShortHoldTime = TimeSpan.FromMilliseconds(10);
 
     public override LockKeys Keys => entry.Keys;
 
     public override string Id => entry.Id;
 
-    public override bool IsProbablyUnmarked =>
-        !entry.IsPinned && !entry.IsContended && entry.Lease is { } lease && entry.Host.Clock.Now - lease.GrantedAt < ShortHoldTime;
+    public override bool IsProbablyUnmarked => !entry.IsPinned && !entry.IsContended && WasHeldBriefly;
+
+    private bool WasHeldBriefly => entry.Lease is { } lease && entry.Host.Clock.Now - lease.GrantedAt < ShortHoldTime;
 
     public void Send(LockKind kind)
     {
-        if (entry.Lease is { KeepsMinHold: true } lease && kind.FindMinHoldEnd(lease) is { } end)
+        var minHoldEnd = entry.Lease is { KeepsMinHold: true } lease ? kind.FindMinHoldEnd(lease) : null;
+        if (minHoldEnd is { } end)
             _ = ReleaseWithMinHoldAsync(kind, end);
         else
             kind.Store.Releases.Send(this);

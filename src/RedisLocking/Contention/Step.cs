@@ -5,6 +5,10 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Contention;
 
 /// <summary>Represents the action that a <see cref="LockCoordinator"/> transition has chosen. It runs after the gate is released.</summary>
+/// <remarks>
+/// Each factory method sets the properties that its action needs. Any step can also fetch fencing tokens (<see cref="TokenCount"/>) and reject
+/// waiters (<see cref="RejectedWaiters"/>), even if its action is <see cref="StepAction.None"/>.
+/// </remarks>
 internal readonly record struct Step
 {
     public static readonly Step None;
@@ -14,7 +18,7 @@ internal readonly record struct Step
         None,
 
         /// <summary>Records the metric for a caller that has joined the local queue.</summary>
-        CountWaiter,
+        RecordWaiterMetric,
 
         /// <summary>Tries to acquire the lock without joining the queue in Redis (<c>acquire.lua</c>).</summary>
         Attempt,
@@ -28,17 +32,17 @@ internal readonly record struct Step
         /// <summary>Acquires the lock or joins the queue in Redis, in a batched call (<c>acquire.lua</c>).</summary>
         JoinInBatch,
 
-        /// <summary>Removes the ID from the lock and its queue (<c>leave.lua</c>).</summary>
+        /// <summary>Removes the lease ID from the lock and its queue (<c>leave.lua</c>).</summary>
         Leave,
 
-        /// <summary>Removes the ID with retries, because a delayed call might still add it.</summary>
-        Sweep,
+        /// <summary>Removes the lease ID with retries, because a delayed call might still add it.</summary>
+        LeaveWithRetries,
 
         /// <summary>Waits for replicas to acknowledge the acquisition.</summary>
         Acknowledge,
 
         /// <summary>Completes the wait of a caller with a new lease.</summary>
-        Give,
+        DeliverLease,
 
         /// <summary>Releases the lock entry in Redis.</summary>
         Release,
@@ -55,13 +59,16 @@ internal readonly record struct Step
 
     public Waiter? Waiter { get; private init; }
 
-    public string? Id { get; private init; }
+    /// <summary>Gets the lease ID, which identifies the coordinator in Redis both as a waiter and as a holder.</summary>
+    public string? LeaseId { get; private init; }
 
-    public bool Joins { get; private init; }
+    /// <summary>Gets whether a poll adds the lease ID to the queue in Redis, instead of only reading its state.</summary>
+    public bool JoinsQueue { get; private init; }
 
     /// <summary>Gets the number of local waiters ahead of a new waiter.</summary>
     public int WaitersAhead { get; private init; }
 
+    /// <summary>Gets the deadline of a poll that retries a failed call, or null if the poll has the full timeout.</summary>
     public TimeSpan? Deadline { get; private init; }
 
     /// <summary>Gets the number of fencing tokens to fetch for the lock entry, in addition to the action.</summary>
@@ -82,27 +89,28 @@ internal readonly record struct Step
     /// <summary>Gets the holder's remaining TTL to report with a conflict, if it's known.</summary>
     public TimeSpan? ExpiresIn { get; init; }
 
-    public static Step CountWaiter(int waitersAhead) => new() { Action = StepAction.CountWaiter, WaitersAhead = waitersAhead };
+    public static Step RecordWaiterMetric(int waitersAhead) => new() { Action = StepAction.RecordWaiterMetric, WaitersAhead = waitersAhead };
 
     public static Step Attempt() => new() { Action = StepAction.Attempt };
 
-    public static Step Poll(string id, bool joins, TimeSpan? deadline = null) =>
-        new() { Action = StepAction.Poll, Id = id, Joins = joins, Deadline = deadline };
+    public static Step Poll(string leaseId, bool joinsQueue, TimeSpan? deadline = null) =>
+        new() { Action = StepAction.Poll, LeaseId = leaseId, JoinsQueue = joinsQueue, Deadline = deadline };
 
-    public static Step KeepAlive(string id) => new() { Action = StepAction.KeepAlive, Id = id };
+    public static Step KeepAlive(string leaseId) => new() { Action = StepAction.KeepAlive, LeaseId = leaseId };
 
-    public static Step JoinInBatch(string id) => new() { Action = StepAction.JoinInBatch, Id = id };
+    public static Step JoinInBatch(string leaseId) => new() { Action = StepAction.JoinInBatch, LeaseId = leaseId };
 
-    public static Step Leave(string id) => new() { Action = StepAction.Leave, Id = id };
+    public static Step Leave(string leaseId) => new() { Action = StepAction.Leave, LeaseId = leaseId };
 
-    public static Step Sweep(string id) => new() { Action = StepAction.Sweep, Id = id };
+    public static Step LeaveWithRetries(string leaseId) => new() { Action = StepAction.LeaveWithRetries, LeaseId = leaseId };
 
     public static Step Acknowledge(LockEntry entry, string? handoffKind) => new() { Action = StepAction.Acknowledge, Entry = entry, HandoffKind = handoffKind };
 
-    public static Step Give(LockEntry entry, RedisLease lease, Waiter waiter, string? handoffKind, TaskCompletionSource<bool>? releaseResult) =>
-        new() { Action = StepAction.Give, Entry = entry, Lease = lease, Waiter = waiter, HandoffKind = handoffKind, ReleaseResult = releaseResult };
+    public static Step DeliverLease(LockEntry entry, RedisLease lease, Waiter waiter, string? handoffKind, TaskCompletionSource<bool>? releaseResult) =>
+        new() { Action = StepAction.DeliverLease, Entry = entry, Lease = lease, Waiter = waiter, HandoffKind = handoffKind, ReleaseResult = releaseResult };
 
-    public static Step FetchTokens(LockEntry entry, int tokens) => new() { Entry = entry, TokenCount = tokens };
+    /// <summary>Creates a step that only fetches fencing tokens. Its action is <see cref="StepAction.None"/>, but it must still be run.</summary>
+    public static Step FetchTokens(LockEntry entry, int tokenCount) => new() { Entry = entry, TokenCount = tokenCount };
 
     public static Step Release(LockEntry entry, TaskCompletionSource<bool>? releaseResult) =>
         new() { Action = StepAction.Release, Entry = entry, ReleaseResult = releaseResult };

@@ -12,27 +12,28 @@ internal struct TokenEstimator
     private const int MaxTokens = 2048;
     private const int MaxExtraTokens = 256;
 
-    private int _currentTurnCount;
-    private int _previousTurnCount;
+    private int _currentTurnLeases;
+    private int _previousTurnLeases;
 
     /// <summary>Gets whether the lock passed to a second caller in the previous turn, which indicates short hold times.</summary>
-    public readonly bool PassedOnInLastTurn => _previousTurnCount > 1;
+    public readonly bool PassedOnInLastTurn => _previousTurnLeases > 1;
 
     /// <summary>Starts the next turn.</summary>
     public void StartTurn()
     {
-        _previousTurnCount = _currentTurnCount;
-        _currentTurnCount = 0;
+        _previousTurnLeases = _currentTurnLeases;
+        _currentTurnLeases = 0;
     }
 
     /// <summary>Counts a lease, and returns the number of previous leases in this turn.</summary>
-    public int CountLease() => _currentTurnCount++;
+    public int CountLease() => _currentTurnLeases++;
 
     /// <summary>Estimates how many tokens this turn still needs, based on the number of waiters and the previous turn.</summary>
     public readonly ushort Estimate(int waiters)
     {
-        var growth = Math.Min(_currentTurnCount, MaxExtraTokens);
-        var expected = Math.Max(growth, _previousTurnCount - _currentTurnCount);
+        var growth = Math.Min(_currentTurnLeases, MaxExtraTokens);
+        var remainingIfLikePreviousTurn = _previousTurnLeases - _currentTurnLeases;
+        var expected = Math.Max(growth, remainingIfLikePreviousTurn);
         return (ushort)Math.Clamp(Math.Max(waiters, expected), 1, MaxTokens);
     }
 }

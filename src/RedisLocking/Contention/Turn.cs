@@ -32,13 +32,18 @@ internal struct Turn
     /// <summary>
     /// Returns whether a request should be sent concurrently with the lease that starts now, because a later request would delay the next caller.
     /// </summary>
-    public readonly bool NeedsReplyAt(TimeSpan now) => IsActiveAt(now) && now + _roundTrip >= _budgetEndsAt && _budgetEndsAt < _endsAt;
-
-    /// <summary>Records that Redis granted the lock to a request that was sent at <paramref name="sent"/>.</summary>
-    public void OnGranted(LockKind kind, TimeSpan sent, TimeSpan now)
+    public readonly bool NeedsReplyAt(TimeSpan now)
     {
-        _roundTrip = now - sent;
-        _budgetEndsAt = sent + kind.LocalPassBudget;
+        var budgetEndsWithinRoundTrip = now + _roundTrip >= _budgetEndsAt;
+        var canExtendBudget = _budgetEndsAt < _endsAt;
+        return IsActiveAt(now) && budgetEndsWithinRoundTrip && canExtendBudget;
+    }
+
+    /// <summary>Records that Redis granted the lock to a request that was sent at <paramref name="sentAt"/>.</summary>
+    public void OnGranted(LockKind kind, TimeSpan sentAt, TimeSpan now)
+    {
+        _roundTrip = now - sentAt;
+        _budgetEndsAt = sentAt + kind.LocalPassBudget;
     }
 
     /// <summary>Starts a turn for the waiting callers. Called for the entry's first lease, and whenever no other process is waiting.</summary>
@@ -48,11 +53,11 @@ internal struct Turn
         _remainingCallers = callers;
     }
 
-    /// <summary>Records that Redis still had the entry when it ran a request that was sent at <paramref name="sent"/>.</summary>
-    public void Confirm(LockKind kind, bool othersWait, int callers, TimeSpan sent, TimeSpan now)
+    /// <summary>Records that Redis still had the entry when it ran a request that was sent at <paramref name="sentAt"/>.</summary>
+    public void Confirm(LockKind kind, bool othersWait, int callers, TimeSpan sentAt, TimeSpan now)
     {
-        _roundTrip = now - sent;
-        var confirmedUntil = sent + kind.LocalPassBudget;
+        _roundTrip = now - sentAt;
+        var confirmedUntil = sentAt + kind.LocalPassBudget;
         if (!othersWait)
         {
             Begin(kind, callers, now);

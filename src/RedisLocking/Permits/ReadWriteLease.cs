@@ -61,7 +61,8 @@ internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, LockEn
         if (reader is not null)
             return await TakeOverAsync(reader, LockMode.Read).ConfigureAwait(false);
 
-        await ReadWriteLocks.ConfirmAsync(Entry).ConfigureAwait(false);
+        // Redis no longer has the write lease. The check marks the entry as lost, and the lease is gone even if the check itself fails.
+        _ = await ReadWriteLocks.ConfirmAsync(Entry).ConfigureAwait(false);
         ThrowIfLost();
         throw Entry.Loss.ToException(Name);
     }

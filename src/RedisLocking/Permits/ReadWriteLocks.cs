@@ -47,24 +47,29 @@ internal sealed class ReadWriteLocks
     /// </exception>
     public async Task<ILockLease?> DowngradeAsync(LockEntry writer)
     {
-        var id = Reader.NextId(writer.LeaseTerms.Owner);
-        var sent = TimeSpan.Zero;
+        var readerId = Reader.NextId(writer.LeaseTerms.Owner);
+        var lastSentAt = TimeSpan.Zero;
         var token = await LeaseReplacement.RunAsync(
             writer,
-            deadline =>
-            {
-                sent = _services.Host.Clock.Now;
-                return DowngradeAsync(writer, id, deadline);
-            },
-            _store.OperationDeadline,
-            "downgraded",
-            () => _services.Sweep(_store, writer.Keys, id)).ConfigureAwait(false);
+            run: SendAsync,
+            timeout: _store.OperationDeadline,
+            operation: "downgraded",
+            sweep: () => _services.Sweep(_store, writer.Keys, readerId)).ConfigureAwait(false);
         if (token is not { } granted)
             return null;
-        return _table.Adopt(Reader, writer.Keys, writer.LeaseTerms, id, LeaseClock.GetDeadline(sent, writer.Ttl), granted);
+
+        var leaseDeadline = LeaseClock.GetDeadline(lastSentAt, writer.Ttl);
+        return _table.Adopt(Reader, writer.Keys, writer.LeaseTerms, readerId, leaseDeadline, granted);
+
+        Task<long> SendAsync(TimeSpan deadline)
+        {
+            lastSentAt = _services.Host.Clock.Now;
+            return RunDowngradeScriptAsync(writer, readerId, deadline);
+        }
     }
 
-    private async Task<long> DowngradeAsync(LockEntry writer, string readerId, TimeSpan deadline)
+    /// <summary>Returns the fencing token of the read lease, or 0 if Redis no longer has the write lease.</summary>
+    private async Task<long> RunDowngradeScriptAsync(LockEntry writer, string readerId, TimeSpan deadline)
     {
         var reply = await _store.RunOnLockAsync(
             _downgrade,
@@ -80,6 +85,7 @@ internal sealed class ReadWriteLocks
     {
         try
         {
+            // Pinning marks the entry as lost if Redis no longer has it, so no result is needed here.
             await entry.PinAsync().ConfigureAwait(false);
             return null;
         }

@@ -31,7 +31,7 @@ internal sealed class UpgradeKind(string readerId, ReadWriteLocks locks, LockSto
     private static string GetIdSuffix(string readerId)
     {
         var lastSegment = readerId.AsSpan(readerId.LastIndexOf('/') + 1);
-        var readerNumber = lastSegment[..^1];
+        var readerNumber = lastSegment[..^KindSuffix.Reader.Length];
         return string.Concat(KindSuffix.Upgrade, readerNumber);
     }
 }

@@ -18,7 +18,8 @@ internal sealed class Caller(TimeSpan wait, OnConflict onConflict, CancellationT
     public override void Complete(LockAttempt attempt)
     {
         Disarm();
-        if (attempt.Lease is null && FindDeadlock(name: null, attempt) is { } deadlock)
+        var deadlock = attempt.Lease is null ? FindDeadlock(name: null, attempt) : null;
+        if (deadlock is not null)
             _completion.SetException(deadlock);
         else
             _completion.SetResult(attempt);
@@ -48,6 +49,7 @@ internal sealed class Caller(TimeSpan wait, OnConflict onConflict, CancellationT
             return;
         }
 
+        // The caller is blocking its thread, so resume it on that thread instead of depending on the thread pool.
         using (thread.Capture())
             _completion.OnCompleted(continuation, state, token, flags | ValueTaskSourceOnCompletedFlags.UseSchedulingContext);
     }

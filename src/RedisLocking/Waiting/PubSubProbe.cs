@@ -29,7 +29,11 @@ internal sealed class PubSubProbe(TimingWheel wheel, Action onDeliveryLost) : IS
         {
             if (now < _nextProbeAt)
                 return false;
-            _nextProbeAt = now + (_isDeliveryConfirmed ? WaitTimes.HandoffWindow : WaitTimes.PollInterval);
+
+            var probeInterval = _isDeliveryConfirmed ? WaitTimes.HandoffWindow : WaitTimes.PollInterval;
+            _nextProbeAt = now + probeInterval;
+
+            // If no probe arrives before the next one is due, the timeout calls OnDue, and delivery becomes unconfirmed.
             if (_isDeliveryConfirmed && !_isTimeoutScheduled)
                 _isTimeoutScheduled = wheel.Schedule(this, _nextProbeAt);
             return true;

@@ -9,6 +9,7 @@ internal abstract partial class Waiter
     // If this wait started a cycle, the victim is aborted up to a second before the timeout, and the cycle must be observed before that.
     private static readonly TimeSpan WatchBeforeTimeout = TimeSpan.FromSeconds(2);
 
+    // The shortest delay that is scheduled. A delay of zero means that the waiter needs no timer.
     private static readonly TimeSpan Immediately = TimeSpan.FromTicks(1);
 
     // The caller's async flow. It's cleared by the first detection step, which reports the wait together with the leases of that flow.
@@ -38,11 +39,15 @@ internal abstract partial class Waiter
     {
         get
         {
-            if (_flow is not null)
+            var mustReportWait = _flow is not null;
+            if (mustReportWait)
                 return IsPreferredVictim ? Immediately : Queue.Rules.SearchAfter!.Value;
             if (!_mustWatch)
                 return Wait;
-            return TimeSpan.FromTicks(Math.Max((Wait - WatchBeforeTimeout).Ticks, Queue.Rules.SearchAfter!.Value.Ticks));
+
+            var watchAfter = Wait - WatchBeforeTimeout;
+            var searchAfter = Queue.Rules.SearchAfter!.Value;
+            return watchAfter > searchAfter ? watchAfter : searchAfter;
         }
     }
 
@@ -65,9 +70,12 @@ internal abstract partial class Waiter
             return null;
 
         var isCurrentQueue = name is null || name == queue.Name;
-        return isCurrentQueue ? search.Recent.FindDeadlockException(queue.Name, queue.Permits, Wait, conflict.RetryAfter, queue.Wheel.Now) : null;
+        if (!isCurrentQueue)
+            return null;
+        return search.Recent.FindDeadlockException(queue.Name, queue.Permits, Wait, conflict.RetryAfter, queue.Wheel.Now);
     }
 
+    /// <summary>Determines which of the two detection steps this wait needs. Must run in the caller's async flow, which it captures.</summary>
     private void PrepareDetection()
     {
         var queue = Queue;

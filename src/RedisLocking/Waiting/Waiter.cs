@@ -62,6 +62,7 @@ internal abstract partial class Waiter : IScheduled
     /// <summary>Gets or sets the next waiter in the queue. Guarded by the queue's gate.</summary>
     public Waiter? Next { get; set; }
 
+    /// <summary>Gets or sets whether the waiter is in the <see cref="WaiterList"/> of any queue.</summary>
     public bool IsQueued
     {
         get => _isQueued;
@@ -114,6 +115,8 @@ internal abstract partial class Waiter : IScheduled
         if (!_cancellation.CanBeCanceled)
             return;
         _registration = _cancellation.UnsafeRegister(static waiter => ((Waiter)waiter!).OnCanceled(), this);
+
+        // If the wait completed concurrently, its caller might have resumed before the registration was stored.
         if (_isCompleted)
             _registration.Unregister();
     }
@@ -136,6 +139,7 @@ internal abstract partial class Waiter : IScheduled
     /// <inheritdoc cref="Complete"/>
     public abstract void Fail(Exception failure);
 
+    /// <summary>Runs the next deadlock detection step, or times out the wait. Called by the timing wheel.</summary>
     public void OnDue()
     {
         var ranDetectionStep = TryRunDetectionStep();
@@ -173,9 +177,14 @@ internal abstract partial class Waiter : IScheduled
 
     private void Schedule(TimeSpan afterStart)
     {
+        // A wait that is zero or infinite (negative) needs no timer.
         if (afterStart <= TimeSpan.Zero || _hasTimedOut)
             return;
-        Queue.Wheel.Schedule(this, afterStart < MaxWait ? StartedAt + afterStart : MaxWait);
+
+        var dueAt = afterStart < MaxWait ? StartedAt + afterStart : MaxWait;
+        Queue.Wheel.Schedule(this, dueAt);
+
+        // If the wait completed concurrently, Disarm might have run before the timer was scheduled.
         if (_isCompleted)
             Queue.Wheel.Cancel(this);
     }

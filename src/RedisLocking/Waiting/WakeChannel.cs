@@ -12,7 +12,10 @@ namespace RedisLocking.Waiting;
 /// </summary>
 internal sealed class WakeChannel : WaiterRegistry
 {
-    // The messages of Waiting/places.lua, Waiting/alert.lua and Contention/minhold.lua.
+    // In addition to handoff messages, the scripts Waiting/places.lua and Waiting/alert.lua publish the following:
+    //   "echo"                             A probe, which confirms that messages arrive.
+    //   "alert <lease ID>"                 The lock that this ID waits for was handed to another waiter.
+    //   "ends <milliseconds> <lease ID>"   The lock that this ID waits for might be free after that time, without a handoff.
     private const string ProbeMessage = "echo";
     private const string AlertMessage = "alert ";
     private const string ExpirationMessage = "ends";
@@ -25,6 +28,8 @@ internal sealed class WakeChannel : WaiterRegistry
     private readonly MonotonicClock _clock;
     private int _subscribing;
     private TimeSpan _subscribeAgainAt;
+
+    // The current backoff between attempts to resubscribe, or zero if there has been no attempt since a reply last confirmed the subscription.
     private TimeSpan _retryDelay;
 
     /// <summary>Initializes the channel, which subscribes as soon as the connection is open.</summary>
@@ -49,7 +54,8 @@ internal sealed class WakeChannel : WaiterRegistry
     public override void OnNotSubscribed()
     {
         // A Cluster node counts only its own subscribers. If messages arrive through another node, one attempt to resubscribe is enough.
-        if (_retryDelay == TimeSpan.Zero || !Probe.IsDeliveryConfirmed)
+        var isFirstAttempt = _retryDelay == TimeSpan.Zero;
+        if (isFirstAttempt || !Probe.IsDeliveryConfirmed)
             _ = ResubscribeAsync();
     }
 
@@ -107,11 +113,14 @@ internal sealed class WakeChannel : WaiterRegistry
             _onUnexpectedHandoff(handoff);
     }
 
+    /// <summary>Parses a message of the form <c>ends 1500 leaseId</c>, in which the number is the remaining time in milliseconds.</summary>
     private static bool TryParseExpiration(string text, out string leaseId, out TimeSpan remaining)
     {
         leaseId = "";
         remaining = default;
-        if (!text.StartsWith(ExpirationMessage, StringComparison.Ordinal) || text.Split(' ') is not [_, var time, var id])
+        if (!text.StartsWith(ExpirationMessage, StringComparison.Ordinal))
+            return false;
+        if (text.Split(' ') is not [_, var time, var id])
             return false;
         if (!int.TryParse(time, CultureInfo.InvariantCulture, out var milliseconds))
             return false;

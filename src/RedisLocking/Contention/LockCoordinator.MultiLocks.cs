@@ -7,12 +7,12 @@ namespace RedisLocking.Contention;
 /// <summary>Contains the members that receive the result of a single call for multiple locks.</summary>
 internal partial class LockCoordinator
 {
-    /// <summary>Called when this lock was acquired together with others, by a call that was sent at <paramref name="sent"/>.</summary>
-    public void OnGrantedWithOthers(TimeSpan sent, long token)
+    /// <summary>Called when this lock was acquired together with others, by a call that was sent at <paramref name="sentAt"/>.</summary>
+    public void OnGrantedWithOthers(TimeSpan sentAt, long token)
     {
         Step step;
         lock (_stripe.Gate)
-            step = CreateEntry_NeedsGate(_id, sent, token, tokens: 1, handoffKind: null);
+            step = CreateEntry_NeedsGate(_id, sentAt, token, tokenCount: 1, handoffKind: null);
         Execute(step);
     }
 
