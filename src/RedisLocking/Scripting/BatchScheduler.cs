@@ -38,7 +38,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
     private const int MaxInFlightUntilProbed = 2;
 
     // Fewer calls than this keep neither side busy, so waiting for more would only add latency.
-    private const int MinInFlight = 4;
+    private const int MinCallsInFlight = 4;
 
     // The number of calls that is enough to amortize the cost of a dispatch.
     private const int FullBatchSize = BatchedScript.MaxForegroundLocks;
@@ -50,34 +50,39 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
     private static readonly TimeSpan MaxDelay = TimeSpan.FromMicroseconds(250);
 
     private readonly Lock _gate = new();
-    private readonly List<PendingCalls> _waiting = [];
+    private readonly List<PendingCalls> _scriptsWithQueuedCalls = [];
     private int _dispatchesInFlight;
     private int _callsInFlight;
-    private TimeSpan _lastDispatch;
+    private TimeSpan _lastDispatchAt;
     private bool _isFlushScheduled;
-    private int _slowReplies;
+    private int _consecutiveSlowReplies;
 
     /// <summary>Adds a call. Returns the batches to send now as a linked list, or null if there are none.</summary>
     /// <param name="pending">The pending calls to the same script.</param>
     /// <param name="call">The call.</param>
     /// <param name="timeout">The time until the call's deadline.</param>
-    /// <param name="alone">Whether the call must be sent in a separate batch.</param>
+    /// <param name="skipsBatching">Whether the call must be sent in a separate batch.</param>
     /// <param name="late">Receives the calls that are too close to their deadline to be sent.</param>
     /// <param name="needsFlush">Whether the caller must schedule a call to <see cref="Flush"/>.</param>
-    public ScriptBatch? Add(PendingCalls pending, BatchedCall call, TimeSpan timeout, bool alone, ref List<BatchedCall>? late, out bool needsFlush)
+    public ScriptBatch? Add(
+        PendingCalls pending, BatchedCall call, TimeSpan timeout, bool skipsBatching, ref List<BatchedCall>? late, out bool needsFlush)
     {
         lock (_gate)
         {
             var now = clock.Now;
             call.Deadline = now + timeout;
-            pending.Add(call, alone);
-            if (!_waiting.Contains(pending))
-                _waiting.Insert(pending.IsSentFirst ? 0 : _waiting.Count, pending);
-            var isCallerBlocked = !pending.InBackground && BlockedThread.Current is not null;
+            pending.Add(call, skipsBatching);
+            if (!_scriptsWithQueuedCalls.Contains(pending))
+            {
+                var position = pending.IsSentFirst ? 0 : _scriptsWithQueuedCalls.Count;
+                _scriptsWithQueuedCalls.Insert(position, pending);
+            }
+
+            var isCallerBlocked = !pending.RunsInBackground && BlockedThread.Current is not null;
             var next = TakeNext_NeedsGate(now, ref late, takesAll: isCallerBlocked);
             pending.StartTimer(now);
 
-            var hasNetworkLatency = _slowReplies == SlowReplyThreshold;
+            var hasNetworkLatency = _consecutiveSlowReplies == SlowReplyThreshold;
             needsFlush = next is null && !_isFlushScheduled && _dispatchesInFlight < maxInFlight && hasNetworkLatency;
             _isFlushScheduled |= needsFlush;
             return next;
@@ -85,13 +90,16 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
     }
 
     /// <summary>Returns the batches of all queued calls, unless too many dispatches are in flight.</summary>
+    /// <param name="late">Receives the calls that are too close to their deadline to be sent.</param>
     public ScriptBatch? Flush(ref List<BatchedCall>? late)
     {
         lock (_gate)
         {
             _isFlushScheduled = false;
             var now = clock.Now;
-            _lastDispatch = now - MaxDelay;
+
+            // Backdate the last dispatch, so that the queued calls don't wait for more calls.
+            _lastDispatchAt = now - MaxDelay;
             return TakeNext_NeedsGate(now, ref late);
         }
     }
@@ -109,7 +117,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
                 return false;
             var now = clock.Now;
             var isSlow = now - completed.Dispatch!.SentAt > 2 * MaxDelay;
-            _slowReplies = isSlow ? Math.Min(_slowReplies + 1, SlowReplyThreshold) : 0;
+            _consecutiveSlowReplies = isSlow ? Math.Min(_consecutiveSlowReplies + 1, SlowReplyThreshold) : 0;
             Remove_NeedsGate(completed);
             next = TakeNext_NeedsGate(now, ref late);
             return true;
@@ -145,21 +153,25 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
             batch.Pending.Recycle(batch);
     }
 
+    /// <summary>Creates the next dispatch if one is due. Returns its first batch, or null if there's nothing to send now.</summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="late">Receives the calls that are too close to their deadline to be sent.</param>
+    /// <param name="takesAll">Whether to dispatch all queued calls, regardless of the limits.</param>
     private ScriptBatch? TakeNext_NeedsGate(TimeSpan now, ref List<BatchedCall>? late, bool takesAll = false)
     {
-        if (_waiting.Count == 0)
+        if (_scriptsWithQueuedCalls.Count == 0)
             return null;
         if (!takesAll && !ShouldDispatch_NeedsGate(now))
             return null;
 
         var dispatch = new Dispatch { SentAt = now };
-        foreach (var pending in _waiting)
+        foreach (var pending in _scriptsWithQueuedCalls)
         {
             // The limit counts calls instead of batches, because calls with different terms need separate batches.
-            var limit = int.MaxValue;
+            var maxCallCount = int.MaxValue;
             if (!takesAll && !cluster.IsKnownToBeCluster)
-                limit = dispatch.Calls + (cluster.IsKnown ? pending.CallsInDispatch : 1);
-            while (dispatch.Calls < limit)
+                maxCallCount = dispatch.CallCount + (cluster.IsKnown ? pending.MaxCallsPerDispatch : 1);
+            while (dispatch.CallCount < maxCallCount)
             {
                 var batch = pending.TakeNext(now, ref late);
                 if (batch is null)
@@ -168,12 +180,12 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
             }
         }
 
-        _waiting.RemoveAll(static pending => pending.WaitingCount == 0);
+        _scriptsWithQueuedCalls.RemoveAll(static pending => pending.WaitingCount == 0);
         if (dispatch.First is not { } next)
             return null;
         _dispatchesInFlight++;
-        _callsInFlight += dispatch.Calls;
-        _lastDispatch = now;
+        _callsInFlight += dispatch.CallCount;
+        _lastDispatchAt = now;
         return next;
     }
 
@@ -185,7 +197,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
         if (!wasLastBatch)
             return;
         _dispatchesInFlight--;
-        _callsInFlight -= dispatch.Calls;
+        _callsInFlight -= dispatch.CallCount;
     }
 
     private bool ShouldDispatch_NeedsGate(TimeSpan now)
@@ -194,17 +206,17 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
             return cluster.IsKnownToBeCluster || _dispatchesInFlight < MaxInFlightUntilProbed;
         if (_dispatchesInFlight >= maxInFlight)
             return false;
-        if (_callsInFlight < MinInFlight)
+        if (_callsInFlight < MinCallsInFlight)
             return true;
 
         var hasEnoughQueuedCalls = CountWaitingCalls_NeedsGate() >= Math.Min(_callsInFlight, FullBatchSize);
-        return hasEnoughQueuedCalls || now - _lastDispatch >= MaxDelay;
+        return hasEnoughQueuedCalls || now - _lastDispatchAt >= MaxDelay;
     }
 
     private int CountWaitingCalls_NeedsGate()
     {
         var count = 0;
-        foreach (var pending in _waiting)
+        foreach (var pending in _scriptsWithQueuedCalls)
             count += pending.WaitingCount;
         return count;
     }
@@ -221,7 +233,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
         public TimeSpan SentAt { get; init; }
 
         /// <summary>Gets the total number of calls in all batches.</summary>
-        public int Calls { get; private set; }
+        public int CallCount { get; private set; }
 
         public void Add(ScriptBatch batch)
         {
@@ -230,7 +242,7 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
             _last?.Next = batch;
             _last = batch;
             _pendingBatches++;
-            Calls += batch.Count;
+            CallCount += batch.Count;
         }
 
         /// <summary>Removes a completed or abandoned batch. Returns true if it was the last one.</summary>

@@ -21,11 +21,10 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         if (!script.InBackground)
             multiplexer = runner.Connection.SelectClient(multiplexer);
 
-        // Use the native command only for a single lock. For multiple locks, one script call is cheaper than one command per lock.
-        if (script.Script.IsDeleteIfEqual && runner.Delete is { IsAvailable: true } delete && batch.OnlyCall is { IsProbablyUnmarked: true } only)
+        if (script.Script.IsDeleteIfEqual && runner.Delete is { IsAvailable: true } nativeDelete && FindCallForNativeDelete(batch) is { } call)
         {
             batch.IsSent = true;
-            var isDeleted = await delete.TryDeleteAsync(multiplexer, only.Keys.LockBytes, only.Id).ConfigureAwait(false);
+            var isDeleted = await nativeDelete.TryDeleteAsync(multiplexer, call.Keys.LockBytes, call.Id).ConfigureAwait(false);
             if (isDeleted)
             {
                 runner.OnReplyReceived();
@@ -36,15 +35,18 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
             runner.ThrowIfLate(now, batch.Deadline);
         }
 
-        var cluster = runner.IsCluster();
-        batch.Fill(runner, cluster, now);
+        var isCluster = runner.IsCluster();
+        batch.Fill(runner, isCluster, now);
 
         // If this thread was paused since the deadline check, the calls might have failed and now contain the IDs of their next attempts.
         if (batch.IsAbandoned)
             throw runner.CreateTimeoutFailure(mayHaveRun: false);
         batch.IsSent = true;
-        if (script.Script.ChecksMembership && (cluster || runner.Identity.IsReadByClient))
-            return await SendThroughRunnerAsync(batch, cluster).ConfigureAwait(false);
+
+        // Only the runner can pass the server's identity to a script, and report a Cluster slot that is in its restart hold-off.
+        var needsRunner = script.Script.ChecksMembership && (isCluster || runner.Identity.IsReadByClient);
+        if (needsRunner)
+            return await SendThroughRunnerAsync(batch, isCluster).ConfigureAwait(false);
 
         var database = multiplexer.GetDatabase();
         try
@@ -53,7 +55,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
             if (script.InBackground)
                 reply = await SendWithoutThreadPool(database, batch);
             else
-                reply = await BlockedThread.Relay(Evaluate(database, batch.Keys, batch.Arguments)).ConfigureAwait(false);
+                reply = await BlockedThread.Relay(EvaluateAsync(database, batch.Keys, batch.Arguments)).ConfigureAwait(false);
             runner.OnReplyReceived();
             return reply;
         }
@@ -61,20 +63,26 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         {
             // Send the script text directly, because the runner needs the thread pool. If this fails, the lease retries its renewal.
             runner.ThrowIfLate(runner.Clock.Now, batch.Deadline);
-            var eval = ScriptRunner.GetEvalArguments(script.Script, batch.Keys, batch.Arguments);
-            return await new ReaderAwaitable(database.ExecuteAsync("EVAL", eval, ScriptRunner.OnPrimary));
+            var evalArguments = ScriptRunner.GetEvalArguments(script.Script, batch.Keys, batch.Arguments);
+            return await new ReaderAwaitable(database.ExecuteAsync("EVAL", evalArguments, ScriptRunner.OnPrimary));
         }
         catch (Exception error) when (CanRetry(error))
         {
             // The runner loads the script, waits until the server is ready, reads INFO for the script, or adds the flag for undeclared keys.
-            return await SendThroughRunnerAsync(batch, cluster).ConfigureAwait(false);
+            return await SendThroughRunnerAsync(batch, isCluster).ConfigureAwait(false);
         }
-        catch (Exception error) when (!cluster && ServerErrors.IsCrossSlot(error))
+        catch (Exception error) when (!isCluster && ServerErrors.IsCrossSlot(error))
         {
             runner.Connection.Cluster.SetResult(isCluster: true);
             throw StoreFailure.SlotsChanged();
         }
     }
+
+    /// <summary>
+    /// Returns the call for which the native command is worth trying, or null. For multiple locks, one script call is cheaper than one command per
+    /// lock, and the command can't delete a lock whose value has a mark.
+    /// </summary>
+    private static BatchedCall? FindCallForNativeDelete(ScriptBatch batch) => batch.OnlyCall is { IsProbablyUnmarked: true } call ? call : null;
 
     /// <summary>Determines whether the error means that the script had no effect and that the runner can resolve the cause.</summary>
     private bool CanRetry(Exception error) =>
@@ -84,14 +92,16 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         || script.Script.NeedsFlag(error.Message);
 
     // Copy the keys and arguments. If the runner times out, the client might still send the call after the batch was reused for other calls.
-    private Task<RedisResult> SendThroughRunnerAsync(ScriptBatch batch, bool cluster)
+    private Task<RedisResult> SendThroughRunnerAsync(ScriptBatch batch, bool hasClusterKeys)
     {
         var keys = batch.Keys.ToArray();
         var arguments = batch.Arguments.ToArray();
-        return runner.RunAsync(script.Script, isCluster => isCluster == cluster ? keys : throw StoreFailure.SlotsChanged(), arguments, batch.Deadline);
+        return runner.RunAsync(script.Script, GetKeys, arguments, batch.Deadline);
+
+        RedisKey[] GetKeys(bool isCluster) => isCluster == hasClusterKeys ? keys : throw StoreFailure.SlotsChanged();
     }
 
-    private Task<RedisResult> Evaluate(IDatabase database, RedisKey[] keys, RedisValue[] arguments) =>
+    private Task<RedisResult> EvaluateAsync(IDatabase database, RedisKey[] keys, RedisValue[] arguments) =>
         database.ScriptEvaluateAsync(script.Script.Hash, keys, arguments, ScriptRunner.OnPrimary);
 
     /// <summary>
@@ -101,18 +111,19 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
     private ReaderAwaitable SendWithoutThreadPool(IDatabase database, ScriptBatch batch)
     {
         if (runner.Connection.Spare is not { } spare)
-            return new ReaderAwaitable(Evaluate(database, batch.Keys, batch.Arguments));
+            return new ReaderAwaitable(EvaluateAsync(database, batch.Keys, batch.Arguments));
 
         // Copy the keys and arguments, because the batch is reused after the first reply, and the other client might not have sent its call yet.
         var keys = batch.Keys.ToArray();
         var arguments = batch.Arguments.ToArray();
-        var call = Evaluate(database, keys, arguments);
-        var firstReply = HedgedCall.RunAsync(
-            call,
-            () => spare.ConnectedClient?.GetDatabase()
-                .ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(script.Script, keys, arguments), ScriptRunner.OnPrimary),
-            runner.Clock,
-            batch.Deadline);
+        var call = EvaluateAsync(database, keys, arguments);
+        var firstReply = HedgedCall.RunAsync(call, SendCopy, runner.Clock, batch.Deadline);
         return new ReaderAwaitable(firstReply);
+
+        Task<RedisResult>? SendCopy()
+        {
+            var spareDatabase = spare.ConnectedClient?.GetDatabase();
+            return spareDatabase?.ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(script.Script, keys, arguments), ScriptRunner.OnPrimary);
+        }
     }
 }

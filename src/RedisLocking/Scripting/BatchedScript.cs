@@ -12,8 +12,8 @@ namespace RedisLocking.Scripting;
 /// </param>
 /// <param name="TakesToken">Whether KEYS starts with the fencing token counter.</param>
 /// <param name="TakesQueue">Whether the queues follow the locks.</param>
+/// <param name="CommonCount">The number of common arguments, which apply to all locks in the batch.</param>
 /// <param name="FillCommon">Fills in the common arguments.</param>
-/// <param name="CommonCount">The number of common arguments.</param>
 /// <param name="InBackground">Whether the calls run in the background, with no caller waiting for the reply.</param>
 /// <param name="TakesLeader">Whether the keys of the leader values follow the locks and the queues.</param>
 internal sealed record BatchedScript(
@@ -34,7 +34,10 @@ internal sealed record BatchedScript(
     /// <summary>The maximum batch size for background calls, where only the total cost matters. Such a batch keeps Redis busy for about 0.2 ms.</summary>
     private const int MaxBackgroundLocks = 256;
 
-    /// <summary>The reply for a lock that failed. The script returns the actual error only if it's called for that lock alone.</summary>
+    /// <summary>
+    /// The reply for a lock that failed: -2^53, the lower limit of exact integers in Lua. The script returns the actual error only if it's called for
+    /// that lock alone.
+    /// </summary>
     public const long ErrorReply = -9007199254740992;
 
     /// <summary>Gets the maximum number of locks in one script call.</summary>

@@ -12,7 +12,7 @@ namespace RedisLocking.Scripting;
 /// <remarks>
 /// Each call fails at its deadline, whether or not it was sent. All calls have the same timeout, so their deadlines are in arrival order and one
 /// timer is enough. A batch that times out is abandoned, which makes room for the next one. If its reply still arrives, it's ignored, because the
-/// owner of each lease ID sweeps that ID.
+/// owner of each lease ID removes that ID from Redis.
 /// </remarks>
 internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkItem
 {
@@ -23,7 +23,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
     private readonly BatchSender _sender;
     private readonly LockMetrics _metrics;
     private readonly TimeSpan _timeout;
-    private readonly Action<BatchedCall> _sendAlone;
+    private readonly Action<BatchedCall> _sendSeparately;
     private WheelLinks _links;
 
     public BatchingQueue(BatchedScript script, ScriptRunner runner, TimingWheel wheel, LockMetrics metrics, TimeSpan timeout)
@@ -37,12 +37,12 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         _sender = new BatchSender(script, runner);
         _metrics = metrics;
         _timeout = timeout;
-        _sendAlone = call => Send(call, alone: true);
+        _sendSeparately = call => Send(call, skipsBatching: true);
     }
 
     ref WheelLinks IScheduled.Links => ref _links;
 
-    public void Send(BatchedCall call) => Send(call, alone: false);
+    public void Send(BatchedCall call) => Send(call, skipsBatching: false);
 
     public TimeSpan SentAt(BatchedCall call) => call.Deadline - _timeout;
 
@@ -59,8 +59,8 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
                 batch.Fail(_runner.CreateTimeoutFailure(mayHaveRun: true));
         }
 
-        FailLate(late);
-        Run(next);
+        FailLateCalls(late);
+        SendDispatch(next);
     }
 
     /// <summary>
@@ -74,28 +74,29 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         CompleteOrAwait(next);
     }
 
+    /// <summary>Sends the queued calls when a flush that the scheduler requested is run.</summary>
     void IThreadPoolWorkItem.Execute()
     {
         using var critical = TimeCritical.EnterIf(_script.InBackground);
         List<BatchedCall>? late = null;
         var next = _scheduler.Flush(ref late);
-        FailLate(late);
-        Run(next);
+        FailLateCalls(late);
+        SendDispatch(next);
     }
 
-    private void Send(BatchedCall call, bool alone)
+    private void Send(BatchedCall call, bool skipsBatching)
     {
-        // A caller that renews a detached lease might send the renewals of other leases too.
+        // Even on a caller's thread, this is time-critical: a caller that renews a detached lease might send the renewals of other leases too.
         using var critical = TimeCritical.EnterIf(_script.InBackground);
         List<BatchedCall>? late = null;
-        var next = _scheduler.Add(_pending, call, _timeout, alone, ref late, out var needsFlush);
+        var next = _scheduler.Add(_pending, call, _timeout, skipsBatching, ref late, out var needsFlush);
         if (needsFlush)
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
-        FailLate(late);
-        Run(next);
+        FailLateCalls(late);
+        SendDispatch(next);
     }
 
-    private static void Run(ScriptBatch? first)
+    private static void SendDispatch(ScriptBatch? first)
     {
         StartAll(first);
         CompleteOrAwait(first);
@@ -135,7 +136,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
     [SuppressMessage("Reliability", "CA2012", Justification = "The awaiter is stored, and its result is read once, in Complete.")]
     private void Start(ScriptBatch batch)
     {
-        var isMeasured = batch.OnlyCall is not { } only || only.Keys.IsMeasured;
+        var isMeasured = batch.OnlyCall is not { } onlyCall || onlyCall.Keys.IsMeasured;
         if (isMeasured)
             _metrics.RecordBatchSize(_script.Script.Operation, batch.Count);
         batch.ReplyAwaiter = _sender.SendAsync(batch).ConfigureAwait(false).GetAwaiter();
@@ -162,7 +163,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
             return null;
 
         // Send the next batches before delivering the replies, so that Redis can work in the meantime.
-        FailLate(late);
+        FailLateCalls(late);
         StartAll(next);
         DeliverReplies(batch, replies, failure);
         return next;
@@ -173,7 +174,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         if (failure is null && !batch.IsValidReply(replies))
             failure = new StoreFailure($"Redis returned an unexpected reply to {_script.Script.Name}", mayHaveRun: true, innerException: null);
         if (failure is null)
-            batch.DeliverReplies(replies, _sendAlone);
+            batch.DeliverReplies(replies, _sendSeparately);
         else
             batch.Fail(failure);
 
@@ -181,7 +182,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
         _scheduler.Recycle(batch);
     }
 
-    private void FailLate(List<BatchedCall>? late)
+    private void FailLateCalls(List<BatchedCall>? late)
     {
         if (late is null)
             return;

@@ -27,12 +27,13 @@ internal static class HashSlot
     /// <summary>Returns the slot of a key, based on its hash tag if it has one.</summary>
     public static int FromKey(string key) => FromTag(Encoding.UTF8.GetBytes(ExtractTag(key)));
 
-    /// <summary>Returns the part of a key that is hashed.</summary>
+    /// <summary>Returns the part of a key that is hashed: <c>b</c> for <c>a{b}c</c>, or the whole key if it has no hash tag or an empty one.</summary>
     public static string ExtractTag(string key)
     {
         var open = key.IndexOf('{', StringComparison.Ordinal);
         var close = open < 0 ? -1 : key.IndexOf('}', open);
-        return close > open + 1 ? key[(open + 1)..close] : key;
+        var hasTag = close > open + 1;
+        return hasTag ? key[(open + 1)..close] : key;
     }
 
     /// <summary>

@@ -76,7 +76,7 @@ internal sealed class KeySpace(string prefix)
     public LockKeys? TryParseQueueKey(string key) =>
         key.EndsWith(LockKeys.QueueSuffix, StringComparison.Ordinal) ? TryParseLockKey(key[..^LockKeys.QueueSuffix.Length]) : null;
 
-    /// <summary>Returns the keys of a lock, or null if <paramref name="key"/> isn't a lock key.</summary>
+    /// <summary>Returns the keys of a lock, or null if <paramref name="key"/> isn't a lock key such as <c>prefix:{order:42}</c>.</summary>
     public LockKeys? TryParseLockKey(string key)
     {
         var hasName = key.Length > NameOffset + "}".Length;
@@ -86,6 +86,7 @@ internal sealed class KeySpace(string prefix)
 
         try
         {
+            // Recreating the key verifies its prefix and its percent-encoding.
             var keys = ForLock(Unescape(key[NameOffset..^1]));
             return keys.Lock == key ? keys : null;
         }

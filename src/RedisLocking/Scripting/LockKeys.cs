@@ -20,6 +20,7 @@ internal sealed class LockKeys(KeySpace keySpace, LockName name)
     /// <summary>Gets a value indicating whether metrics and traces include this lock. They exclude the lock that the health check uses.</summary>
     public bool IsMeasured => name != HealthCheckLock.Name;
 
+    /// <summary>Gets the main key of the lock, such as <c>prefix:{name}</c>.</summary>
     public string Lock
     {
         get => Encoding.UTF8.GetString(LockBytes);

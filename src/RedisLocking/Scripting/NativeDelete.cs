@@ -26,8 +26,10 @@ internal sealed class NativeDelete(KeySpace keys)
 
     private volatile Command? _command;
     private volatile bool _needsProbe = true;
-    private bool _isProbing;
     private int _callsToSkip;
+
+    // True while a probe runs. It stays true after a probe that might have broken the connection, which prevents further probes.
+    private bool _isProbing;
 
     // The commands that are known to receive a reply, and the command that the probe sent last.
     private readonly HashSet<string> _commandsWithReply = ["EVAL"];
@@ -90,11 +92,12 @@ internal sealed class NativeDelete(KeySpace keys)
         try
         {
             _needsProbe = false;
-            _command = await FindAsync(client).ConfigureAwait(false);
+            _command = await FindUsableCommandAsync(client).ConfigureAwait(false);
         }
         catch (Exception error) when (!ServerErrors.IsTransient(error))
         {
-            // Some proxies close the connection when they receive an unknown command. Each reconnection would then trigger another probe.
+            // Some proxies close the connection when they receive an unknown command. Each reconnection would then trigger another probe, so stop
+            // probing if the outcome is unknown for a command that has never received a reply.
             canProbeAgain = !ServerErrors.ToFailure(error).MayHaveRun || _commandsWithReply.Contains(_lastCommand);
             _command = null;
         }
@@ -106,25 +109,28 @@ internal sealed class NativeDelete(KeySpace keys)
         Volatile.Write(ref _isProbing, !canProbeAgain);
     }
 
-    private async Task<Command?> FindAsync(IConnectionMultiplexer client)
+    /// <summary>Returns the compare-and-delete command that this client can use, or null if there's none.</summary>
+    private async Task<Command?> FindUsableCommandAsync(IConnectionMultiplexer client)
     {
-        // A server that doesn't have these commands responds without an error.
-        var described = await SendAsync(client, "COMMAND", (object[])["INFO", .. KnownCommands.Select(command => command.Name)]).ConfigureAwait(false);
-        var found = KnownCommands
-            .Where((_, index) => index < described.Length && !described[index].IsNull)
+        // COMMAND INFO returns one element per name, which is null if the server doesn't have that command.
+        object[] infoArguments = ["INFO", .. KnownCommands.Select(known => known.Name)];
+        var descriptions = await SendAsync(client, "COMMAND", infoArguments).ConfigureAwait(false);
+        var command = KnownCommands
+            .Where((_, index) => index < descriptions.Length && !descriptions[index].IsNull)
             .FirstOrDefault();
-        if (found is null)
+        if (command is null)
             return null;
 
-        RedisValue[] call = found.Condition is null ? [found.Name, ""] : [found.Name, found.Condition, ""];
-        var reply = await SendAsync(client, "EVAL", ScriptRunner.GetEvalArguments(DeniedScript, [keys.NonexistentKey], call)).ConfigureAwait(false);
+        RedisValue[] sampleCall = command.Condition is null ? [command.Name, ""] : [command.Name, command.Condition, ""];
+        var evalArguments = ScriptRunner.GetEvalArguments(DeniedScript, [keys.NonexistentKey], sampleCall);
+        var reply = await SendAsync(client, "EVAL", evalArguments).ConfigureAwait(false);
         var isDenied = (long)reply == 1;
         if (isDenied)
             return null;
 
-        // Only an actual call shows whether the client and any proxy allow the command.
-        await SendAsync(client, found.Name, found.GetArguments(keys.NonexistentKey, "")).ConfigureAwait(false);
-        return found;
+        // Only an actual call shows whether the client and any proxy allow the command. If they don't, this call throws.
+        await SendAsync(client, command.Name, command.GetArguments(keys.NonexistentKey, "")).ConfigureAwait(false);
+        return command;
     }
 
     private async Task<RedisResult> SendAsync(IConnectionMultiplexer client, string command, ICollection<object> arguments)

@@ -22,9 +22,9 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
     public int WaitingCount => _waiting.Count;
 
     /// <inheritdoc cref="BatchedScript.MaxCallsPerDispatch"/>
-    public int CallsInDispatch => script.MaxCallsPerDispatch;
+    public int MaxCallsPerDispatch => script.MaxCallsPerDispatch;
 
-    public bool InBackground => script.InBackground;
+    public bool RunsInBackground => script.InBackground;
 
     /// <summary>
     /// Gets a value indicating whether these calls are sent first in a dispatch. That's true for releases, because an acquire call for the same lock
@@ -32,24 +32,29 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
     /// </summary>
     public bool IsSentFirst { get; } = script.Script.IsRelease;
 
-    public void Add(BatchedCall call, bool alone) => _waiting.Add(call, alone);
+    public void Add(BatchedCall call, bool skipsBatching) => _waiting.Add(call, skipsBatching);
 
     /// <summary>Creates the next batch. Returns null if no queued call still needs to be sent.</summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="late">Receives the calls that are too close to their deadline to be sent.</param>
     public ScriptBatch? TakeNext(TimeSpan now, ref List<BatchedCall>? late)
     {
         _waiting.TakeLate(now, ref late);
-        if (!_waiting.TryTake(out var first, out var goesAlone))
+        if (!_waiting.TryTake(out var first, out var skipsBatching))
             return null;
 
         var batch = _pool.TryPop(out var pooled) ? pooled : new ScriptBatch(queue, this, script);
         batch.Add(first);
-        if (!goesAlone && cluster.IsKnownToBeStandalone)
+        if (!skipsBatching && cluster.IsKnownToBeStandalone)
             _waiting.FillBatch(batch);
         _inFlight.Add(batch);
         return batch;
     }
 
-    /// <summary>Removes the queued calls that have timed out, and marks the batches in flight that have timed out as abandoned.</summary>
+    /// <summary>Removes the queued calls that can no longer be sent, and marks the batches in flight that have timed out as abandoned.</summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="late">Receives the calls that are too close to their deadline to be sent.</param>
+    /// <param name="abandoned">Receives the batches that have timed out.</param>
     public void TakeOverdue(TimeSpan now, ref List<BatchedCall>? late, ref List<ScriptBatch>? abandoned)
     {
         foreach (var batch in _inFlight)
@@ -79,16 +84,17 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
     {
         if (_hasTimer)
             return;
-        var next = _waiting.OldestDeadline + GracePeriod;
+        var nextCheck = _waiting.OldestDeadline + GracePeriod;
         foreach (var batch in _inFlight)
         {
-            // A batch that hasn't been sent yet can still be sent until its deadline.
-            var end = batch.Deadline + GracePeriod > now ? batch.Deadline + GracePeriod : GetAbandonTime(batch);
-            if (next is null || end < next)
-                next = end;
+            // Check at the normal time first, because an unsent batch might still be sent. After that, wait for its abandon time.
+            var graceEnd = batch.Deadline + GracePeriod;
+            var batchCheck = graceEnd > now ? graceEnd : GetAbandonTime(batch);
+            if (nextCheck is null || batchCheck < nextCheck)
+                nextCheck = batchCheck;
         }
 
-        if (next is { } due)
+        if (nextCheck is { } due)
             _hasTimer = wheel.Schedule(queue, due);
     }
 

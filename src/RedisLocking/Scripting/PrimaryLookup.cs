@@ -12,8 +12,9 @@ internal static class PrimaryLookup
     /// </summary>
     public static async Task<IServer> FindAsync(IConnectionMultiplexer client, RedisKey key)
     {
-        if (ClientTopology.GetPrimaries(client).ToArray() is [{ ServerType: not ServerType.Cluster } only])
-            return only;
+        var primaries = ClientTopology.GetPrimaries(client).ToArray();
+        if (primaries is [{ ServerType: not ServerType.Cluster } onlyPrimary])
+            return onlyPrimary;
         var endPoint = await client.GetDatabase().IdentifyEndpointAsync(key, ScriptRunner.OnPrimary).ConfigureAwait(false);
         return client.GetServer(endPoint!);
     }

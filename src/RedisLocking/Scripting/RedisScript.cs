@@ -25,6 +25,9 @@ internal sealed class RedisScript
     private RedisScript? _unflagged;
     private RedisScript? _asDeleteIfEqual;
 
+    /// <summary>Initializes a new instance of the <see cref="RedisScript"/> class, and registers it for <see cref="Find"/>.</summary>
+    /// <param name="files">The files in the order in which they run. The last one is the main file.</param>
+    /// <param name="flagged">The value of <see cref="Flagged"/>. If it isn't null, this script omits the flag for undeclared keys.</param>
     private RedisScript(List<ScriptFile> files, RedisScript? flagged = null)
     {
         var needsFlag = flagged is null && files.Exists(file => file.TouchesUndeclaredKeys);
@@ -93,10 +96,10 @@ internal sealed class RedisScript
     /// Returns this script without the flag for undeclared keys, for frequent calls that rarely access one. If the server rejects such a key, the
     /// script must not leave partial changes, because it's sent again as <see cref="Flagged"/>.
     /// </summary>
-    public RedisScript Unflagged() => _unflagged ??= new([.. _files.Where(file => file != UndeclaredKeysFlag)], flagged: this);
+    public RedisScript Unflagged() => _unflagged ??= new(GetFilesWithoutFlag(), flagged: this);
 
     /// <summary>Returns a copy of this script for which <see cref="IsDeleteIfEqual"/> is true.</summary>
-    public RedisScript AsDeleteIfEqual() => _asDeleteIfEqual ??= new([.. _files.Where(file => file != UndeclaredKeysFlag)], Flagged) { IsDeleteIfEqual = true };
+    public RedisScript AsDeleteIfEqual() => _asDeleteIfEqual ??= new(GetFilesWithoutFlag(), Flagged) { IsDeleteIfEqual = true };
 
     /// <summary>Determines whether a call to this script failed only because it lacks the flag for undeclared keys.</summary>
     [MemberNotNullWhen(true, nameof(Flagged))]
@@ -127,6 +130,8 @@ internal sealed class RedisScript
     public static RedisScript LoadWithFastPath(TimeSpan? holdOff, string file, string fastPathFile) =>
         holdOff is null ? Load(file, fastPathFile).Unflagged() : LoadGranting(holdOff, file);
 
+    private List<ScriptFile> GetFilesWithoutFlag() => [.. _files.Where(file => file != UndeclaredKeysFlag)];
+
     private static RedisScript Assemble(TimeSpan? holdOff, string[] files)
     {
         var assembly = typeof(RedisScript).Assembly;
@@ -137,11 +142,18 @@ internal sealed class RedisScript
         return new([constant, .. Resolve(assembly, ["Scripting/heldoff.lua", .. files])]);
     }
 
-    private static List<ScriptFile> Resolve(Assembly assembly, ReadOnlySpan<string> files) => ScriptFile.Resolve(files, file =>
+    private static List<ScriptFile> Resolve(Assembly assembly, ReadOnlySpan<string> files) =>
+        ScriptFile.Resolve(files, file => ReadEmbeddedFile(assembly, file));
+
+    private static string? ReadEmbeddedFile(Assembly assembly, string file)
     {
-        using var reader = assembly.GetManifestResourceStream(file) is { } stream ? new StreamReader(stream, Encoding.UTF8) : null;
-        return reader?.ReadToEnd();
-    });
+        var stream = assembly.GetManifestResourceStream(file);
+        if (stream is null)
+            return null;
+
+        using var reader = new StreamReader(stream, Encoding.UTF8);
+        return reader.ReadToEnd();
+    }
 
     [SuppressMessage("Security", "CA5350", Justification = "Redis identifies cached scripts by their SHA-1 hash.")]
     private static byte[] ComputeHash(string text) => SHA1.HashData(Encoding.UTF8.GetBytes(text));

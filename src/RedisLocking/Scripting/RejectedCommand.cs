@@ -33,6 +33,7 @@ internal static partial class RejectedCommand
         return names.Length > 0 ? names : null;
     }
 
+    // Matches the command name in an error: "… to run the 'get' command".
     [GeneratedRegex("'(?<name>[A-Za-z|]+)' command", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex CommandNameRegex();
 
@@ -40,6 +41,7 @@ internal static partial class RejectedCommand
     [GeneratedRegex(@"(?<hash>[0-9a-f]{40})\b.*?@user_script: ?(?<line>[0-9]{1,6})\b", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex LocationRegex();
 
+    // Matches a command in Lua source code: "redis.call('GET', …)" or "redis.pcall('GET', …)".
     [GeneratedRegex("call\\('(?<name>[A-Za-z]+)'", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex CallRegex();
 }

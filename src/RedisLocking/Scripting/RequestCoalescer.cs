@@ -16,6 +16,7 @@ internal sealed class RequestCoalescer<TRequest, TReply>(int maxRequests, Func<I
     // A server has an entry while its rounds are running. A client that replaces a stuck client has separate rounds.
     private readonly Dictionary<(IConnectionMultiplexer, EndPoint), Queue<PendingRequest>> _queues = [];
 
+    /// <summary>Adds a request to the server's next round, and returns its reply. If no round is running, one starts immediately.</summary>
     public Task<TReply> JoinAsync(IServer server, TRequest request)
     {
         var pending = new PendingRequest(request);
@@ -30,11 +31,11 @@ internal sealed class RequestCoalescer<TRequest, TReply>(int maxRequests, Func<I
             _queues[GetKey(server)] = [];
         }
 
-        _ = RunAsync(server, [pending]);
+        _ = RunRoundsAsync(server, [pending]);
         return pending.Task;
     }
 
-    private async Task RunAsync(IServer server, List<PendingRequest> round)
+    private async Task RunRoundsAsync(IServer server, List<PendingRequest> round)
     {
         while (round.Count > 0)
         {
@@ -42,7 +43,7 @@ internal sealed class RequestCoalescer<TRequest, TReply>(int maxRequests, Func<I
             await ((Task)Task.WhenAll(replies)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             foreach (var (pending, reply) in round.Zip(replies))
                 pending.SetFromTask(reply);
-            round = TakeNext(server);
+            round = TakeNextRound(server);
         }
     }
 
@@ -59,7 +60,7 @@ internal sealed class RequestCoalescer<TRequest, TReply>(int maxRequests, Func<I
         }
     }
 
-    private List<PendingRequest> TakeNext(IServer server)
+    private List<PendingRequest> TakeNextRound(IServer server)
     {
         List<PendingRequest> round = [];
         lock (_gate)

@@ -19,8 +19,10 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
     private readonly List<Task<RedisResult>> _copies = [];
     private IConnectionMultiplexer? _client;
     private TimeSpan _nextCopyAt;
+    private ArgumentException? _invalidKeysError;
+
+    // Whether the current attempt obtained a client. If it didn't, it sent nothing and read no reply.
     private bool _hasReachedClient;
-    private ArgumentException? _invalidKeys;
 
     /// <summary>
     /// Gets a value indicating whether the call is so large that a client sends no further copy while one is in flight, because each copy would use a
@@ -79,22 +81,25 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         {
             return await _runner.RunAsync(
                 (Call: this, Arguments: arguments, Until: until),
-                static (client, attempt) => attempt.Call.SendAndWaitAsync(client, attempt.Arguments, attempt.Until),
+                static (client, state) => state.Call.SendAndWaitAsync(client, state.Arguments, state.Until),
                 until,
                 script).ConfigureAwait(false);
         }
         catch (StoreFailure failure)
         {
-            if (_invalidKeys is not null)
-                ExceptionDispatchInfo.Throw(_invalidKeys);
+            if (_invalidKeysError is not null)
+                ExceptionDispatchInfo.Throw(_invalidKeysError);
             var remaining = until - Now;
+            var hasTimeLeft = remaining > ScriptRunner.MinAttemptTime;
             var isReplyLost = failure.MayHaveRun && _hasReachedClient;
             var isReplyLostAgain = MayHaveRun && isReplyLost;
             MayHaveRun |= isReplyLost;
-            IsRejected = failure.IsPermanent || (!isReplyLost && remaining > ScriptRunner.MinAttemptTime);
+
+            // The runner retries transient errors until the time is up, so an earlier failure without a lost reply is a rejection.
+            IsRejected = failure.IsPermanent || (!isReplyLost && hasTimeLeft);
 
             // Pause, so that a client that fails every call immediately doesn't cause a busy loop.
-            if (isReplyLostAgain && remaining > ScriptRunner.MinAttemptTime)
+            if (isReplyLostAgain && hasTimeLeft)
                 await Task.Delay(Min(remaining, RetryPause), _runner.Clock.Provider).ConfigureAwait(false);
             throw;
         }
@@ -111,8 +116,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         _copies.RemoveAll(copy => client != _client || copy.IsFaulted || copy.IsCanceled);
         _client = client;
         _hasReachedClient = true;
-        var needsCopy = _copies.Count == 0 || (!IsLarge && Now >= _nextCopyAt && !_copies.Exists(copy => copy.IsCompleted));
-        if (needsCopy)
+        if (IsCopyDue())
             Send(client, arguments, until, isScriptUnknown: false);
         while (true)
         {
@@ -127,6 +131,17 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
                 Send(client, arguments, until, isScriptUnknown: true);
             }
         }
+    }
+
+    private bool IsCopyDue()
+    {
+        if (_copies.Count == 0)
+            return true;
+        if (IsLarge || Now < _nextCopyAt)
+            return false;
+
+        var hasUnreadReply = _copies.Exists(copy => copy.IsCompleted);
+        return !hasUnreadReply;
     }
 
     private void Send(IConnectionMultiplexer client, RedisValue[] arguments, TimeSpan until, bool isScriptUnknown)
@@ -158,7 +173,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         }
         catch (ArgumentException invalid)
         {
-            _invalidKeys = invalid;
+            _invalidKeysError = invalid;
             throw new StoreFailure(invalid.Message, mayHaveRun: false, invalid);
         }
     }

@@ -9,8 +9,10 @@ internal sealed class ScriptBatch
 {
     private readonly BatchedScript _script;
     private readonly BatchedCall[] _calls;
-    private readonly RedisKey[]?[] _keys;
-    private readonly RedisValue[]?[] _arguments;
+
+    // The client needs arrays of the exact length, so one array is cached for each batch size. The index is the number of calls.
+    private readonly RedisKey[]?[] _keysByCount;
+    private readonly RedisValue[]?[] _argumentsByCount;
     private bool _hasMixedTerms;
 
     public ScriptBatch(BatchingQueue queue, PendingCalls pending, BatchedScript script)
@@ -20,8 +22,8 @@ internal sealed class ScriptBatch
         OnCompleted = () => queue.OnCompleted(this);
         _script = script;
         _calls = new BatchedCall[script.MaxLocksPerCall];
-        _keys = new RedisKey[]?[script.MaxLocksPerCall + 1];
-        _arguments = new RedisValue[]?[script.MaxLocksPerCall + 1];
+        _keysByCount = new RedisKey[]?[script.MaxLocksPerCall + 1];
+        _argumentsByCount = new RedisValue[]?[script.MaxLocksPerCall + 1];
     }
 
     /// <summary>Gets the queue that sends the batch.</summary>
@@ -56,7 +58,7 @@ internal sealed class ScriptBatch
     /// <summary>Gets or sets a value indicating whether the batch was sent. A dispatched batch might still be waiting for a connection.</summary>
     public bool IsSent { get; set; }
 
-    public RedisKey[] Keys => _keys[Count] ??= new RedisKey[_script.GetKeyCount(Count)];
+    public RedisKey[] Keys => _keysByCount[Count] ??= new RedisKey[_script.GetKeyCount(Count)];
 
     /// <summary>Gets the arguments, which are valid after <see cref="Fill"/>.</summary>
     public RedisValue[] Arguments { get; private set; } = [];
@@ -94,64 +96,73 @@ internal sealed class ScriptBatch
     }
 
     /// <summary>Fills in <see cref="Keys"/> and <see cref="Arguments"/>, and notifies each call that it's about to be sent.</summary>
-    public void Fill(ScriptRunner runner, bool cluster, TimeSpan now)
+    public void Fill(ScriptRunner runner, bool isCluster, TimeSpan now)
     {
+        // See BatchedScript for the layout of KEYS and ARGV.
+        var firstLockIndex = _script.TakesToken ? 1 : 0;
+        var firstQueueIndex = firstLockIndex + Count;
+        var firstLeaderIndex = _script.TakesQueue ? firstQueueIndex + Count : firstQueueIndex;
+        var firstTtlIndex = _script.GetArgumentCount(Count);
+
         var keys = Keys;
-        var firstTtl = _script.GetArgumentCount(Count);
-        var arguments = _hasMixedTerms ? new RedisValue[firstTtl + Count] : GetPooledArguments(firstTtl);
+        var arguments = _hasMixedTerms ? new RedisValue[firstTtlIndex + Count] : GetPooledArguments(length: firstTtlIndex);
         Arguments = arguments;
-        var firstLock = _script.TakesToken ? 1 : 0;
         if (_script.TakesToken)
-            keys[0] = runner.GetCounterKey(_calls[0].Keys.Name, cluster);
-        var firstLeader = firstLock + (_script.TakesQueue ? 2 * Count : Count);
+            keys[0] = runner.GetCounterKey(_calls[0].Keys.Name, isCluster);
         if (_script.Session is { } session)
             keys[^1] = session;
         _script.FillCommon(_calls[0].Terms, arguments);
         for (var index = 0; index < Count; index++)
         {
             var call = _calls[index];
-            keys[firstLock + index] = call.Keys.LockBytes;
+            keys[firstLockIndex + index] = call.Keys.LockBytes;
             if (_script.TakesQueue)
-                keys[firstLock + Count + index] = call.Keys.QueueBytes;
+                keys[firstQueueIndex + index] = call.Keys.QueueBytes;
             if (_script.TakesLeader)
-                keys[firstLeader + index] = call.Keys.Leader;
+                keys[firstLeaderIndex + index] = call.Keys.Leader;
             arguments[_script.CommonCount + index] = call.Argument;
             if (_hasMixedTerms)
-                arguments[firstTtl + index] = call.Terms.TtlMilliseconds;
+                arguments[firstTtlIndex + index] = call.Terms.TtlMilliseconds;
             call.OnSending(now);
         }
     }
 
-    /// <summary>Determines whether the reply has a valid length for this batch.</summary>
+    /// <summary>
+    /// Determines whether the reply has a valid length for this batch: 8 bytes per call or 8 bytes for all calls, optionally followed by 2 bytes
+    /// with the number of fencing tokens per lock.
+    /// </summary>
     public bool IsValidReply(byte[]? replies)
     {
-        var (numbers, rest) = Math.DivRem(replies?.Length ?? 0, sizeof(long));
-        var hasValidCount = numbers == 1 || numbers == Count;
-        var hasValidSuffix = rest is 0 or sizeof(ushort);
+        var (replyCount, suffixLength) = Math.DivRem(replies?.Length ?? 0, sizeof(long));
+        var hasValidCount = replyCount == 1 || replyCount == Count;
+        var hasValidSuffix = suffixLength is 0 or sizeof(ushort);
         return hasValidCount && hasValidSuffix;
     }
 
     /// <summary>
-    /// Delivers the replies to the calls. The reply doesn't include the error of a failed call, so <paramref name="sendAlone"/>
+    /// Delivers the replies to the calls. The reply doesn't include the error of a failed call, so <paramref name="sendSeparately"/>
     /// resends that call separately.
     /// </summary>
-    public void DeliverReplies(ReadOnlySpan<byte> replies, Action<BatchedCall> sendAlone)
+    public void DeliverReplies(ReadOnlySpan<byte> replies, Action<BatchedCall> sendSeparately)
     {
         var isSharedReply = replies.Length < 2 * sizeof(long);
         var hasFewerTokens = replies.Length % sizeof(long) != 0;
-        var tokens = hasFewerTokens ? BinaryPrimitives.ReadUInt16BigEndian(replies[^sizeof(ushort)..]) : _calls[0].Terms.TokenCount;
+        var tokensPerLock = _calls[0].Terms.TokenCount;
+        if (hasFewerTokens)
+            tokensPerLock = BinaryPrimitives.ReadUInt16BigEndian(replies[^sizeof(ushort)..]);
+
         for (var index = 0; index < Count; index++)
         {
             if (hasFewerTokens)
-                _calls[index].OnFewerTokens(tokens);
+                _calls[index].OnFewerTokens(tokensPerLock);
 
             // A single number applies to all calls. If it's a fencing token, it belongs to the first call, and the tokens of the
             // other calls follow it.
             var reply = isSharedReply
-                ? BinaryPrimitives.ReadInt64BigEndian(replies) + (index * tokens)
+                ? BinaryPrimitives.ReadInt64BigEndian(replies) + (index * tokensPerLock)
                 : BinaryPrimitives.ReadInt64BigEndian(replies[(index * sizeof(long))..]);
             if (reply == BatchedScript.ErrorReply)
-                sendAlone(_calls[index]);
+                sendSeparately(_calls[index]);
             else
                 _calls[index].OnReply(reply);
         }
@@ -173,5 +184,5 @@ internal sealed class ScriptBatch
         Count = 0;
     }
 
-    private RedisValue[] GetPooledArguments(int length) => _arguments[Count] ??= new RedisValue[length];
+    private RedisValue[] GetPooledArguments(int length) => _argumentsByCount[Count] ??= new RedisValue[length];
 }

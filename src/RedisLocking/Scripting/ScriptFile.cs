@@ -12,9 +12,9 @@ internal sealed partial record ScriptFile(string Name, string Text)
 
     /// <summary>Returns the specified files and their dependencies. Each file is included once, after the files that it needs.</summary>
     /// <param name="names">The files, in the order in which they run.</param>
-    /// <param name="read">Returns the content of a file, or null if it doesn't exist.</param>
+    /// <param name="readFile">Returns the content of a file, or null if it doesn't exist.</param>
     /// <exception cref="InvalidOperationException">A file is missing, has a circular dependency, or overrides a function too late.</exception>
-    public static List<ScriptFile> Resolve(ReadOnlySpan<string> names, Func<string, string?> read)
+    public static List<ScriptFile> Resolve(ReadOnlySpan<string> names, Func<string, string?> readFile)
     {
         List<ScriptFile> files = [];
         foreach (var name in names)
@@ -29,7 +29,7 @@ internal sealed partial record ScriptFile(string Name, string Text)
             if (neededBy.Contains(name, StringComparer.Ordinal))
                 throw CreateException(path, "needs itself");
 
-            var text = read(name) ?? throw CreateException(path, "is not embedded");
+            var text = readFile(name) ?? throw CreateException(path, "is not embedded");
             var added = new ScriptFile(name, text);
             var overridden = added.GetListedFiles("Overrides");
             foreach (var needed in overridden.Concat(added.GetListedFiles("Needs")))
@@ -54,7 +54,8 @@ internal sealed partial record ScriptFile(string Name, string Text)
     private static InvalidOperationException CreateException(string[] path, string problem) =>
         new($"The Lua file {path[^1]} {problem} ({string.Join(" -> ", path)}).");
 
-    // After a comma, the list can continue on the next line. There's no timeout, because a paused process would then fail in a static constructor.
+    // Matches a header line such as "-- Needs  Scripting/layout.lua, Scripting/clock.lua". After a comma, the list can continue on the next line.
+    // There's no timeout, because a paused process would then fail in a static constructor.
     [GeneratedRegex(
         @"^-- (?<keyword>Needs|Overrides) +(?<file>[^\s,]+)(,\s+(-- +)?(?<file>[^\s,]+))*",
         RegexOptions.Multiline | RegexOptions.ExplicitCapture,

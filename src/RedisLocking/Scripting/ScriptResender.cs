@@ -17,8 +17,8 @@ internal sealed class ScriptResender(ScriptRunner runner, TimeSpan operationDead
     public TimeSpan AttemptTimeout => operationDeadline / 8;
 
     /// <summary>
-    /// Returns whether the next call must include the script's text. This is true once after each connection change, because the server might be a
-    /// new one. On a slow network, there's no time for NOSCRIPT and a second round trip.
+    /// Records that the script's text is about to be sent, unless it was already sent since the last connection change. Returns true if the call must
+    /// include the text, because the server might be a new one. On a slow network, there's no time for NOSCRIPT and a second round trip.
     /// </summary>
     public bool TryMarkFirstUse(RedisScript script)
     {

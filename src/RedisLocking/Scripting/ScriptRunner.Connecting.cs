@@ -24,12 +24,12 @@ internal sealed partial class ScriptRunner
             var change = connection.NextChangeAsync();
             try
             {
-                var probedClient = await RunAsync(
-                    deadline,
-                    (client, until) => WaitForReplyAsync(_slotProbe.ProbeAsync(client), until),
+                var probedClient = await RunCoreAsync(
+                    call: deadline,
+                    send: (client, probeDeadline) => WaitForReplyAsync(_slotProbe.ProbeAsync(client), probeDeadline),
                     deadline,
                     script: null,
-                    needsLayout: false).ConfigureAwait(false);
+                    needsClusterDetection: false).ConfigureAwait(false);
                 Delete?.Refresh(probedClient);
                 return probedClient;
             }
@@ -43,17 +43,18 @@ internal sealed partial class ScriptRunner
         }
     }
 
+    /// <summary>Waits until the connection is open. Unlike <see cref="OpenAsync"/>, this method doesn't wait for the Cluster detection.</summary>
     private ValueTask<IConnectionMultiplexer> ConnectAsync(TimeSpan deadline)
     {
         var opening = connection.OpenAsync();
         if (!opening.IsCompletedSuccessfully)
-            return new(ConnectAsync(opening, deadline));
+            return new(WaitForConnectionAsync(opening, deadline));
         _slotProbe.Refresh(opening.Result);
         Delete?.Refresh(opening.Result);
         return new(opening.Result);
     }
 
-    private async Task<IConnectionMultiplexer> ConnectAsync(Task<IConnectionMultiplexer> opening, TimeSpan deadline)
+    private async Task<IConnectionMultiplexer> WaitForConnectionAsync(Task<IConnectionMultiplexer> opening, TimeSpan deadline)
     {
         var startedAt = clock.Now;
         while (true)
@@ -81,7 +82,7 @@ internal sealed partial class ScriptRunner
                 };
             }
 
-            await PauseAsync(change, deadline, deadline - startedAt, reason).ConfigureAwait(false);
+            await PauseOrThrowIfOutOfTimeAsync(change, deadline, deadline - startedAt, reason).ConfigureAwait(false);
             opening = connection.OpenAsync();
         }
     }

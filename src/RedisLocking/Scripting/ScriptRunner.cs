@@ -52,12 +52,11 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     /// <param name="arguments">The script's arguments.</param>
     /// <param name="deadline">The deadline, on <see cref="Clock"/>.</param>
     /// <exception cref="StoreFailure">Redis didn't respond before the deadline, or it returned an error.</exception>
-    public Task<RedisResult> RunAsync(RedisScript script, Func<bool, RedisKey[]> getKeys, RedisValue[] arguments, TimeSpan deadline) => RunAsync(
-        (Runner: this, Script: script, GetKeys: getKeys, Arguments: arguments, Deadline: deadline),
-        static (multiplexer, call) =>
-            call.Runner.SendFromThisThreadAsync(multiplexer, call.Script, call.GetKeys(call.Runner.IsCluster()), call.Arguments, call.Deadline),
-        deadline,
-        script);
+    public Task<RedisResult> RunAsync(RedisScript script, Func<bool, RedisKey[]> getKeys, RedisValue[] arguments, TimeSpan deadline)
+    {
+        var scriptCall = new ScriptCall(this, script, getKeys, arguments, deadline);
+        return RunAsync(scriptCall, static (client, call) => call.SendAsync(client), deadline, script);
+    }
 
     /// <summary>
     /// Runs an arbitrary call with the same retry rules. <paramref name="send"/> sends <paramref name="call"/> once per attempt, and error messages
@@ -66,10 +65,18 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     /// <exception cref="StoreFailure">Redis didn't respond before the deadline, or it returned an error.</exception>
     public Task<TReply> RunAsync<TCall, TReply>(
         TCall call, Func<IConnectionMultiplexer, TCall, Task<TReply>> send, TimeSpan deadline, RedisScript? script = null) =>
-        RunAsync(call, send, deadline, script, needsLayout: true);
+        RunCoreAsync(call, send, deadline, script, needsClusterDetection: true);
 
-    private async Task<TReply> RunAsync<TCall, TReply>(
-        TCall call, Func<IConnectionMultiplexer, TCall, Task<TReply>> send, TimeSpan deadline, RedisScript? script, bool needsLayout)
+    /// <summary>Sends a call, and retries it for as long as it definitely didn't run and there's time left.</summary>
+    /// <param name="call">The state that is passed to <paramref name="send"/>.</param>
+    /// <param name="send">Sends the call once.</param>
+    /// <param name="deadline">The deadline, on <see cref="Clock"/>.</param>
+    /// <param name="script">The script whose files error messages refer to, or null.</param>
+    /// <param name="needsClusterDetection">
+    /// Whether to wait until it's known whether the server is a Cluster. This is false only for the probe that determines it.
+    /// </param>
+    private async Task<TReply> RunCoreAsync<TCall, TReply>(
+        TCall call, Func<IConnectionMultiplexer, TCall, Task<TReply>> send, TimeSpan deadline, RedisScript? script, bool needsClusterDetection)
     {
         var startedAt = clock.Now;
         string? transientError = null;
@@ -81,7 +88,7 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
             try
             {
                 IConnectionMultiplexer multiplexer;
-                if (needsLayout)
+                if (needsClusterDetection)
                     multiplexer = await OpenAsync(deadline).ConfigureAwait(false);
                 else
                     multiplexer = await ConnectAsync(deadline).ConfigureAwait(false);
@@ -98,6 +105,7 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
             }
             catch (Exception error) when (!wasCluster && ServerErrors.IsCrossSlot(error))
             {
+                // The error shows that the server has hash slots, so retry immediately with the keys for a Cluster.
                 connection.Cluster.SetResult(isCluster: true);
                 continue;
             }
@@ -108,33 +116,43 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
                     connection.OnNoReply();
 
                 // A broken client fails every call immediately, so callers that retry would spin without this pause.
-                if (failure.MayHaveRun && error is not (RedisException or TimeoutException))
+                var isClientBroken = failure.MayHaveRun && error is not (RedisException or TimeoutException);
+                if (isClientBroken)
                     await PauseAsync(change, deadline).ConfigureAwait(false);
 
-                // The last retry has very little time left, and its timeout must not hide the error that caused the retry.
-                var isTimeoutOfRetry = error is TimeoutException && transientError is not null;
-                var reason = isTimeoutOfRetry ? $"{failure.Message}; before that, {transientError}" : failure.Message;
-                throw new StoreFailure(reason, failure.MayHaveRun, error)
-                {
-                    LockProblem = failure.LockProblem,
-                    IsOtherKind = failure.IsOtherKind,
-                    IsSessionOver = failure.IsSessionOver,
-                    IsPermanent = failure.IsPermanent,
-                };
+                throw CreateFailure(error, failure, transientError);
             }
 
-            await PauseAsync(change, deadline, deadline - startedAt, transientError).ConfigureAwait(false);
+            await PauseOrThrowIfOutOfTimeAsync(change, deadline, deadline - startedAt, transientError).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Creates the failure that the caller receives for an error that isn't retried.</summary>
+    /// <param name="error">The exception of the last attempt.</param>
+    /// <param name="failure">The classification of <paramref name="error"/>.</param>
+    /// <param name="transientError">The transient error of a previous attempt, or null.</param>
+    private static StoreFailure CreateFailure(Exception error, StoreFailure failure, string? transientError)
+    {
+        // The last retry has very little time left, and its timeout must not hide the error that caused the retry.
+        var isTimeoutOfRetry = error is TimeoutException && transientError is not null;
+        var reason = isTimeoutOfRetry ? $"{failure.Message}; before that, {transientError}" : failure.Message;
+        return new StoreFailure(reason, failure.MayHaveRun, error)
+        {
+            LockProblem = failure.LockProblem,
+            IsOtherKind = failure.IsOtherKind,
+            IsSessionOver = failure.IsSessionOver,
+            IsPermanent = failure.IsPermanent,
+        };
     }
 
     /// <summary>Determines whether the server is a Cluster. The result is valid after <see cref="OpenAsync"/>.</summary>
     /// <exception cref="StoreFailure">The server is a Cluster, but this runner doesn't support one.</exception>
     public bool IsCluster()
     {
-        var cluster = connection.Cluster.IsKnownToBeCluster;
-        if (cluster && ClusterUnsupportedReason is { } reason)
+        var isCluster = connection.Cluster.IsKnownToBeCluster;
+        if (isCluster && ClusterUnsupportedReason is { } reason)
             throw new StoreFailure(reason, mayHaveRun: false, innerException: null) { IsPermanent = true };
-        return cluster;
+        return isCluster;
     }
 
     /// <summary>Returns the key of the fencing token counter that a script can use together with the specified lock.</summary>
@@ -162,14 +180,15 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     /// <summary>Called when a script has returned a reply.</summary>
     public void OnReplyReceived() => LastTransientError = null;
 
+    /// <summary>Sends a script through the client that suits the current thread, which is the spare client for a blocked thread.</summary>
     private Task<RedisResult> SendFromThisThreadAsync(
         IConnectionMultiplexer mainClient, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
     {
         var client = connection.SelectClient(mainClient);
         var reply = SendAsync(client, script, keys, arguments, deadline);
 
-        // Send a leave through both clients, so that the waiter's next call can't overtake it and find the old queue entry, regardless of which
-        // client sends that call. A leave is idempotent.
+        // A leave script removes a waiter from its queue. Send it through both clients, so that the waiter's next call can't overtake it and find
+        // the old queue entry, regardless of which client sends that call. The script is idempotent.
         if (connection.Spare is not { WasRequested: true } spare || !script.IsLeave)
             return reply;
 
@@ -194,10 +213,11 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
 
     private Task<RedisResult> SendAsync(IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline) =>
         script.ChecksMembership
-            ? SendAsMemberAsync(multiplexer, script, keys, arguments, deadline)
-            : SendWithFlagIfNeededAsync(multiplexer, script, keys, arguments, deadline);
+            ? SendWithMembershipCheckAsync(multiplexer, script, keys, arguments, deadline)
+            : SendWithUndeclaredKeysFallbackAsync(multiplexer, script, keys, arguments, deadline);
 
-    private async Task<RedisResult> SendWithFlagIfNeededAsync(
+    /// <summary>Sends a script. If the server rejects a key that isn't in KEYS, sends the variant of the script that allows such keys.</summary>
+    private async Task<RedisResult> SendWithUndeclaredKeysFallbackAsync(
         IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
     {
         try
@@ -211,10 +231,12 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         }
     }
 
-    private async Task<RedisResult> SendAsMemberAsync(
+    /// <summary>Sends a script that first checks whether its server was restarted or promoted (see <c>Scripting/member.lua</c>).</summary>
+    private async Task<RedisResult> SendWithMembershipCheckAsync(
         IConnectionMultiplexer multiplexer, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
     {
-        // The hold-off markers are stored with the counter. Such a server has one counter per lock, so every new lock name would start a hold-off.
+        // The hold-off markers are stored with the fencing token counter. A server that needs equal hash tags has one counter per lock, so every new
+        // lock name would start a hold-off.
         if (connection.Cluster.NeedsEqualTags)
         {
             const string reason =
@@ -225,7 +247,11 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         try
         {
             return await Identity.RunAsync(
-                multiplexer, keys[0], arguments, all => EvaluateAsync(multiplexer, script, keys, all, deadline), deadline).ConfigureAwait(false);
+                multiplexer,
+                keys[0],
+                arguments,
+                argumentsWithIdentity => EvaluateAsync(multiplexer, script, keys, argumentsWithIdentity, deadline),
+                deadline).ConfigureAwait(false);
         }
         catch (RedisServerException error) when (connection.Cluster.IsKnownToBeCluster && ServerErrors.FindRemainingHoldOff(error.Message) is { } remaining)
         {
@@ -269,6 +295,7 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         }
     }
 
+    /// <summary>Starts a search for the primary if the call reached the wrong server, and returns a description of the error.</summary>
     private string HandleTransientError(Exception error, RedisScript? script = null)
     {
         if (ServerErrors.IsWrongServer(error))
@@ -276,6 +303,7 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         return connection.Diagnosis ?? ServerErrors.Describe(error, script);
     }
 
+    /// <summary>Waits for the retry delay, the deadline or the next connection change, whichever comes first.</summary>
     private async Task PauseAsync(Task change, TimeSpan deadline)
     {
         var remaining = GetRemaining(deadline);
@@ -286,7 +314,9 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         await Task.WhenAny(Task.Delay(delay, clock.Provider), change).ConfigureAwait(false);
     }
 
-    private async Task PauseAsync(Task change, TimeSpan deadline, TimeSpan timeout, string reason)
+    /// <summary>Pauses before a retry. <paramref name="timeout"/> and <paramref name="reason"/> are used only for the error message.</summary>
+    /// <exception cref="StoreFailure">There's no time left for another attempt.</exception>
+    private async Task PauseOrThrowIfOutOfTimeAsync(Task change, TimeSpan deadline, TimeSpan timeout, string reason)
     {
         await PauseAsync(change, deadline).ConfigureAwait(false);
         if (GetRemaining(deadline) <= MinAttemptTime)
@@ -302,4 +332,15 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     /// <summary>Returns the arguments of an EVAL command.</summary>
     public static ICollection<object> GetEvalArguments(RedisScript script, RedisKey[] keys, RedisValue[] arguments) =>
         (object[])[script.Text, keys.Length, .. keys.Cast<object>(), .. arguments.Cast<object>()];
+
+    /// <summary>Contains the state of a script call, so that the delegate that sends it needs no closure.</summary>
+    private readonly record struct ScriptCall(
+        ScriptRunner Runner, RedisScript Script, Func<bool, RedisKey[]> GetKeys, RedisValue[] Arguments, TimeSpan Deadline)
+    {
+        public Task<RedisResult> SendAsync(IConnectionMultiplexer client)
+        {
+            var scriptKeys = GetKeys(Runner.IsCluster());
+            return Runner.SendFromThisThreadAsync(client, Script, scriptKeys, Arguments, Deadline);
+        }
+    }
 }

@@ -28,21 +28,21 @@ internal static partial class ServerErrors
     private static readonly string[] BusyCodes = ["TRYAGAIN ", "BUSY ", "LOADING "];
 
     // The client's own messages for a MOVED or an ASK that it could not follow.
-    private static readonly string[] UnfollowedRedirects = ["Endpoint ", "Key has MOVED ", "The server redirected "];
+    private static readonly string[] UnfollowedRedirectPrefixes = ["Endpoint ", "Key has MOVED ", "The server redirected "];
 
     // These phrases occur in the reply to a command, in a script error on Redis 6.0 to 7.0, and in a script error from Redis 7.2 on.
-    private static readonly string[] MissingPermission = ["NOPERM", "The user executing the script can't", "ACL failure in script"];
+    private static readonly string[] MissingPermissionPhrases = ["NOPERM", "The user executing the script can't", "ACL failure in script"];
 
     // The error for a command that scripts must not use. Redis itself allows all commands that the library's scripts use.
-    private const string NotInScripts = "not allowed from script";
+    private const string NotInScriptsPhrase = "not allowed from script";
 
-    private static readonly string[] NoSuchCommand = [NotInScripts, "unknown command", "unknown subcommand", "unknown Redis command"];
+    private static readonly string[] NoSuchCommandPhrases = [NotInScriptsPhrase, "unknown command", "unknown subcommand", "unknown Redis command"];
 
     // The client's message for a node that it still treats as a replica, although another node has just reported it as the owner of the slot.
-    private const string PrimaryOnlyCommand = "Command cannot be issued to a ";
+    private const string PrimaryOnlyCommandPrefix = "Command cannot be issued to a ";
 
     // A library-managed client is disposed only after it has been replaced, so the next call succeeds.
-    private const string DisposedClient =
+    private const string DisposedClientReason =
         "the Redis client has been disposed. If the application manages it, do not replace it, because RedisLocking continues to use the first one. "
         + "Alternatively, set ConnectionString so that RedisLocking creates a separate client";
 
@@ -61,7 +61,7 @@ internal static partial class ServerErrors
 
     /// <summary>Determines whether the server disallows a command for this user, in scripts, or entirely.</summary>
     public static bool IsRejectedCommand(string error) =>
-        IsMissingPermission(error) || NoSuchCommand.Any(phrase => error.Contains(phrase, StringComparison.OrdinalIgnoreCase));
+        IsMissingPermission(error) || NoSuchCommandPhrases.Any(phrase => error.Contains(phrase, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Determines whether the server rejected a key because it isn't in the script's KEYS.</summary>
     public static bool IsUndeclaredKey(string error) => error.Contains("accessing undeclared key", StringComparison.Ordinal);
@@ -92,8 +92,8 @@ internal static partial class ServerErrors
     {
         RedisServerException => WrongServerCodes.Any(code => HasErrorCode(error, code)) || IsUnfollowedRedirect(error),
         NoPrimaryException => true,
-        RedisCommandException => HasPrefix(error, PrimaryOnlyCommand),
-        RedisConnectionException { InnerException: RedisCommandException inner } => HasPrefix(inner, PrimaryOnlyCommand),
+        RedisCommandException => HasPrefix(error, PrimaryOnlyCommandPrefix),
+        RedisConnectionException { InnerException: RedisCommandException inner } => HasPrefix(inner, PrimaryOnlyCommandPrefix),
         RedisConnectionException { FailureType: ConnectionFailureType.UnableToResolvePhysicalConnection } => true,
         RedisConnectionException { FailureType: ConnectionFailureType.UnableToConnect } => IsUnfollowedRedirect(error),
         _ => false,
@@ -116,7 +116,7 @@ internal static partial class ServerErrors
         },
         RedisCommandException => new StoreFailure(Describe(error), mayHaveRun: false, error) { IsPermanent = !IsTransient(error) },
         TimeoutException => new StoreFailure(TimeoutReason, mayHaveRun: true, error),
-        ObjectDisposedException { Source: "StackExchange.Redis" } => new StoreFailure(DisposedClient, mayHaveRun: true, error),
+        ObjectDisposedException { Source: "StackExchange.Redis" } => new StoreFailure(DisposedClientReason, mayHaveRun: true, error),
         _ => new StoreFailure($"the connection to Redis broke before the reply ({error.Message})", mayHaveRun: true, error),
     };
 
@@ -176,8 +176,12 @@ internal static partial class ServerErrors
             return $"the Redis user lacks a permission{permission} (docs/redis.md lists the required permissions)";
         }
 
-        if (Mentions(NotInScripts))
-            return $"this server allows no {RejectedCommand.Find(error)?.ToUpperInvariant() ?? "such command"} in scripts";
+        if (Mentions(NotInScriptsPhrase))
+        {
+            var commandName = RejectedCommand.Find(error)?.ToUpperInvariant() ?? "such command";
+            return $"this server allows no {commandName} in scripts";
+        }
+
         if (Mentions("READONLY"))
             return "the server is a replica and rejects writes: connect to the primary, or to the Sentinels with serviceName=…";
         if (Mentions("NOREPLICAS"))
@@ -197,6 +201,7 @@ internal static partial class ServerErrors
         if (error.Contains("NOAUTH", StringComparison.Ordinal) || error.Contains("WRONGPASS", StringComparison.Ordinal))
             return Describe(ClientDetailsRegex().Replace(error, ""));
 
+        // The cause follows the first semicolon, as in "No connection is active/available to service this operation: EVAL; UnableToConnect …".
         var text = error[(error.IndexOf(';', StringComparison.Ordinal) + 1)..].Trim();
         if (IsMissingPermission(error))
             return LoginFailure.HandshakeRejected;
@@ -210,7 +215,7 @@ internal static partial class ServerErrors
         return $"{ClientDetailsRegex().Replace(text, "")}; {advice}";
     }
 
-    private static bool IsMissingPermission(string error) => MissingPermission.Any(phrase => error.Contains(phrase, StringComparison.Ordinal));
+    private static bool IsMissingPermission(string error) => MissingPermissionPhrases.Any(phrase => error.Contains(phrase, StringComparison.Ordinal));
 
     private static string? FindLockProblem(string error)
     {
@@ -219,7 +224,7 @@ internal static partial class ServerErrors
         return error.StartsWith(LockPrefix, StringComparison.Ordinal) ? error[LockPrefix.Length..] : null;
     }
 
-    private static bool IsUnfollowedRedirect(Exception error) => UnfollowedRedirects.Any(phrase => HasPrefix(error, phrase));
+    private static bool IsUnfollowedRedirect(Exception error) => UnfollowedRedirectPrefixes.Any(phrase => HasPrefix(error, phrase));
 
     private static bool HasPrefix(Exception error, string code) => error.Message.StartsWith(code, StringComparison.Ordinal);
 
@@ -240,6 +245,7 @@ internal static partial class ServerErrors
     [GeneratedRegex(@"\bOOM\b", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex OutOfMemoryRegex();
 
+    // Matches the diagnostic counters at the end of the client's message, which start with ", origin: " or ", mc: ".
     [GeneratedRegex(", (origin|mc): .*", RegexOptions.ExplicitCapture | RegexOptions.Singleline, Timeout.Infinite)]
     private static partial Regex ClientDetailsRegex();
 }

@@ -3,15 +3,20 @@ using StackExchange.Redis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Passes the server's identity to <c>Scripting/member.lua</c> if scripts aren't allowed to call <c>INFO</c>. The server can restart or be promoted
-/// between the <c>INFO</c> command and the script, and the script would then wrongly treat it as a member. <c>INFO</c> is therefore read again after
-/// the script, and the script's reply is accepted only if the identity is unchanged.
+/// Passes the server's identity to <c>Scripting/member.lua</c> if scripts aren't allowed to call <c>INFO</c>. That script checks whether the server
+/// is a member, which means that it hasn't been restarted or promoted since it was admitted. The server can restart or be promoted between the
+/// <c>INFO</c> command and the script, and the script would then wrongly treat it as a member. <c>INFO</c> is therefore read again after the script,
+/// and the script's reply is accepted only if the identity is unchanged.
 /// </summary>
 internal sealed class ServerIdentity
 {
-    private static readonly string[] Fields = ["run_id:", "master_replid:", "master_replid2:"];
+    private const string RunIdField = "run_id:";
+
+    private static readonly string[] IdentityFields = [RunIdField, "master_replid:", "master_replid2:"];
 
     private readonly ScriptRunner _runner;
+
+    // Each request is the deadline of its caller, and each reply is the server's identity.
     private readonly RequestCoalescer<TimeSpan, string> _reads;
     private volatile bool _isReadByClient;
 
@@ -20,7 +25,7 @@ internal sealed class ServerIdentity
         _runner = runner;
         _reads = new(maxRequests: int.MaxValue, (server, deadlines) =>
         {
-            var sharedRead = ReadAsync(server, deadlines.Max());
+            var sharedRead = QueryIdentityAsync(server, deadlines.Max());
             return Enumerable.Repeat(sharedRead, deadlines.Count);
         });
     }
@@ -53,14 +58,14 @@ internal sealed class ServerIdentity
         var identity = await ReadAsync(client, key, deadline).ConfigureAwait(false);
         _runner.ThrowIfLate(_runner.Clock.Now, deadline);
         var reply = await send([.. arguments, identity]).ConfigureAwait(false);
-        var identityAfter = await ReadAfterAsync(client, key, deadline).ConfigureAwait(false);
+        var identityAfter = await ReadAfterScriptAsync(client, key, deadline).ConfigureAwait(false);
         if (identityAfter != identity)
             throw new StoreFailure("the server was restarted or promoted during the call", mayHaveRun: true, innerException: null);
         return reply;
     }
 
     // The script has already run, so errors are wrapped. The runner would otherwise treat them as a rejection and retry the script.
-    private async Task<string> ReadAfterAsync(IConnectionMultiplexer client, RedisKey key, TimeSpan deadline)
+    private async Task<string> ReadAfterScriptAsync(IConnectionMultiplexer client, RedisKey key, TimeSpan deadline)
     {
         try
         {
@@ -78,16 +83,19 @@ internal sealed class ServerIdentity
         return await _runner.WaitForReplyAsync(_reads.JoinAsync(primary, deadline), deadline).ConfigureAwait(false);
     }
 
-    private async Task<string> ReadAsync(IServer server, TimeSpan deadline)
+    /// <summary>Returns the identity of a server, such as <c>run_id:1a2b… master_replid:3c4d… master_replid2:0000…</c>.</summary>
+    private async Task<string> QueryIdentityAsync(IServer server, TimeSpan deadline)
     {
         var reading = Task.WhenAll(server.ExecuteAsync("INFO", "server"), server.ExecuteAsync("INFO", "replication"));
         var sections = await _runner.WaitForReplyAsync(reading, deadline).ConfigureAwait(false);
         var lines = sections.SelectMany(section => section.ToString().Split('\n', StringSplitOptions.TrimEntries)).ToList();
-        var identity = string.Join(' ', Fields.Select(field => lines.Find(line => line.StartsWith(field, StringComparison.Ordinal))));
+        var identityLines = IdentityFields.Select(field => lines.Find(line => line.StartsWith(field, StringComparison.Ordinal)));
+        var identity = string.Join(' ', identityLines);
 
         // A proxy might return a run ID of all zeros, which would never change.
-        var runIdField = identity.Split(' ')[0];
-        if (runIdField.Length > 0 && runIdField.AsSpan(Fields[0].Length).ContainsAnyExcept('0'))
+        var runIdLine = identity.Split(' ')[0];
+        var hasRunId = runIdLine.Length > 0 && runIdLine.AsSpan(RunIdField.Length).ContainsAnyExcept('0');
+        if (hasRunId)
             return identity;
 
         const string reason = "INFO has no run_id on this server, so RestartHoldOff and a quorum cannot detect its restarts";

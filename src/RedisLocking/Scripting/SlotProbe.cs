@@ -34,8 +34,8 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
             return client;
         }
 
-        // A Redis user without permission for the probe keys might still be allowed to make the real calls. If the server has hash slots, it rejects
-        // the first of those calls.
+        // A Redis user without permission for the probe keys might still be allowed to make the real calls, so a denied probe keeps the previous
+        // result. If the server has hash slots, it rejects the first of those calls, which corrects the result.
         var twoSlotsResult = await SendProbeAsync(client, keys.CrossSlotProbeKeys).ConfigureAwait(false);
         var hasSlots = twoSlotsResult == ProbeResult.Denied ? cluster.IsKnownToBeCluster : twoSlotsResult == ProbeResult.CrossSlot;
         if (hasSlots)

@@ -9,25 +9,25 @@ namespace RedisLocking.Scripting;
 internal sealed class WaitingCalls
 {
     private readonly Queue<BatchedCall> _batched = new();
-    private readonly Queue<BatchedCall> _alone = new();
+    private readonly Queue<BatchedCall> _unbatched = new();
 
     /// <summary>Gets the earliest deadline of the calls at the front of the two queues, or null if both are empty.</summary>
     public TimeSpan? OldestDeadline
     {
         get
         {
-            TimeSpan? oldest = _batched.TryPeek(out var first) ? first.Deadline : null;
-            if (!_alone.TryPeek(out var alone))
+            TimeSpan? oldest = _batched.TryPeek(out var firstBatched) ? firstBatched.Deadline : null;
+            if (!_unbatched.TryPeek(out var firstUnbatched))
                 return oldest;
-            return oldest < alone.Deadline ? oldest : alone.Deadline;
+            return oldest < firstUnbatched.Deadline ? oldest : firstUnbatched.Deadline;
         }
     }
 
-    public int Count => _batched.Count + _alone.Count;
+    public int Count => _batched.Count + _unbatched.Count;
 
-    public void Add(BatchedCall call, bool alone)
+    public void Add(BatchedCall call, bool skipsBatching)
     {
-        var queue = alone ? _alone : _batched;
+        var queue = skipsBatching ? _unbatched : _batched;
         queue.Enqueue(call);
     }
 
@@ -35,15 +35,17 @@ internal sealed class WaitingCalls
     public void TakeLate(TimeSpan now, ref List<BatchedCall>? late)
     {
         TakeLate(_batched, now, ref late);
-        TakeLate(_alone, now, ref late);
+        TakeLate(_unbatched, now, ref late);
     }
 
-    /// <summary>Removes and returns the next call that still needs to be sent.</summary>
-    public bool TryTake([NotNullWhen(true)] out BatchedCall? next, out bool goesAlone)
+    /// <summary>Removes and returns the next call that still needs to be sent. Returns false if there's none.</summary>
+    /// <param name="next">The call.</param>
+    /// <param name="skipsBatching">Whether the call must be the only one in its batch.</param>
+    public bool TryTake([NotNullWhen(true)] out BatchedCall? next, out bool skipsBatching)
     {
-        goesAlone = SkipToNeededCall(_alone);
-        if (goesAlone)
-            next = _alone.Dequeue();
+        skipsBatching = SkipToNeededCall(_unbatched);
+        if (skipsBatching)
+            next = _unbatched.Dequeue();
         else if (SkipToNeededCall(_batched))
             next = _batched.Dequeue();
         else
