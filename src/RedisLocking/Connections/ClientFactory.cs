@@ -14,6 +14,8 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
     private Task<ConfigurationOptions>? _setup;
     private TimeSpan _setupCompletedAt;
     private volatile string? _failureReason;
+
+    // Set once a client has failed to recognize a Cluster with RESP2. See ClientTopology.HasMissedCluster.
     private volatile bool _needsResp3;
 
     /// <summary>Gets the options before the reloaded login, the password file and the callback are applied.</summary>
@@ -53,32 +55,33 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
             throw new ClientSetupException(_failureReason);
         }
 
-        var current = options;
+        var clientOptions = options;
         if (credentials.CanChange)
-            current = await SetUpAsync().ConfigureAwait(false);
+            clientOptions = await GetOptionsWithCredentialsAsync().ConfigureAwait(false);
 
-        var client = await ConnectAsync(current, attempts).ConfigureAwait(false);
+        var client = await CreateClientAsync(clientOptions, attempts).ConfigureAwait(false);
         if (ClientTopology.HasMissedCluster(client) && !_needsResp3)
         {
             _needsResp3 = true;
             await client.CloseAsync(allowCommandsToComplete: false).ConfigureAwait(false);
-            client = await ConnectAsync(current, attempts).ConfigureAwait(false);
+            client = await CreateClientAsync(clientOptions, attempts).ConfigureAwait(false);
         }
 
-        _failureReason = await LoginFailure.ExplainAsync(client, credentials, current.Password).ConfigureAwait(false);
+        _failureReason = await LoginFailure.ExplainAsync(client, credentials, clientOptions.Password).ConfigureAwait(false);
         return client;
     }
 
-    private Task<ConnectionMultiplexer> ConnectAsync(ConfigurationOptions current, int? attempts)
+    private Task<ConnectionMultiplexer> CreateClientAsync(ConfigurationOptions clientOptions, int? attempts)
     {
-        var copy = current.Clone();
+        var copy = clientOptions.Clone();
         copy.ConnectRetry = attempts ?? copy.ConnectRetry;
         if (_needsResp3)
             copy.Protocol = RedisProtocol.Resp3;
         return ConnectionMultiplexer.ConnectAsync(copy);
     }
 
-    private Task<ConfigurationOptions> SetUpAsync()
+    /// <summary>Returns the options with the current credentials. A pending or recent setup is reused.</summary>
+    private Task<ConfigurationOptions> GetOptionsWithCredentialsAsync()
     {
         lock (_gate)
         {

@@ -8,7 +8,7 @@ internal sealed class ClientHealth
 {
     private const string PubSubConnection = "messages";
 
-    private readonly HashSet<string> _responsive = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _responsiveConnections = new(StringComparer.Ordinal);
     private bool _allResponded;
 
     /// <summary>Gets the result for a client that couldn't be created.</summary>
@@ -18,7 +18,7 @@ internal sealed class ClientHealth
     public bool HasPrimary { get; private set; }
 
     /// <summary>Gets a value indicating whether at least one server responded, but none as a primary.</summary>
-    public bool HasOnlyReplicas => !HasPrimary && _responsive.Any(static name => name != PubSubConnection);
+    public bool HasOnlyReplicas => !HasPrimary && _responsiveConnections.Any(static name => name != PubSubConnection);
 
     /// <inheritdoc cref="ClientTopology.HasMissedCluster"/>
     public bool HasMissedCluster { get; private set; }
@@ -37,9 +37,9 @@ internal sealed class ClientHealth
     /// <summary>Determines whether this client should replace the other one.</summary>
     public bool IsBetterThan(ClientHealth other)
     {
-        var hasOtherConnections = !_responsive.IsSubsetOf(other._responsive);
-        var hasBetterView = other.HasStaleTopology && !HasStaleTopology;
-        return HasPrimary && (!other.HasPrimary || hasOtherConnections || hasBetterView);
+        var hasAdditionalConnections = !_responsiveConnections.IsSubsetOf(other._responsiveConnections);
+        var hasNewerTopology = other.HasStaleTopology && !HasStaleTopology;
+        return HasPrimary && (!other.HasPrimary || hasAdditionalConnections || hasNewerTopology);
     }
 
     /// <summary>Concurrently pings each connection and queries the role of each server.</summary>
@@ -56,29 +56,33 @@ internal sealed class ClientHealth
     private static async Task<ClientHealth> ProbeAsync(
         IConnectionMultiplexer client, Task<bool> pubSubPing, MonotonicClock clock, CancellationToken cancellationToken)
     {
-        var servers = client.GetServers().Select(server => (
-            Server: server,
-            Ping: IsResponsiveAsync(() => server.PingAsync(), clock, cancellationToken),
-            Role: ServerQuery.IsPrimaryAsync(server, clock, cancellationToken))).ToList();
+        var servers = client.GetServers().Select(server => StartServerProbe(server, clock, cancellationToken)).ToList();
         var health = new ClientHealth();
         var pubSubResponded = await pubSubPing.ConfigureAwait(false);
         if (pubSubResponded)
-            health._responsive.Add(PubSubConnection);
+            health._responsiveConnections.Add(PubSubConnection);
         foreach (var (server, ping, role) in servers)
         {
             var serverResponded = await ping.ConfigureAwait(false);
             if (!serverResponded)
                 continue;
-            health._responsive.Add(EndPointFormatter.Format(server.EndPoint));
+            health._responsiveConnections.Add(EndPointFormatter.Format(server.EndPoint));
             var isPrimary = await role.ConfigureAwait(false);
             health.HasPrimary |= isPrimary;
             health.HasMissedPromotion |= isPrimary && server.IsReplica;
         }
 
         // The set has one entry for each server that responded, and an additional one for the pub/sub connection.
-        health._allResponded = health._responsive.Count > servers.Count;
+        health._allResponded = health._responsiveConnections.Count > servers.Count;
         health.HasMissedCluster = ClientTopology.HasMissedCluster(client);
         return health;
+    }
+
+    private static ServerProbe StartServerProbe(IServer server, MonotonicClock clock, CancellationToken cancellationToken)
+    {
+        var ping = IsResponsiveAsync(() => server.PingAsync(), clock, cancellationToken);
+        var roleQuery = ServerQuery.IsPrimaryAsync(server, clock, cancellationToken);
+        return new ServerProbe(server, ping, roleQuery);
     }
 
     // An error reply also proves that the connection works. If the client itself rejects the command, a new client would reject it too.
@@ -87,4 +91,6 @@ internal sealed class ClientHealth
         var (_, failure) = await ServerQuery.SendAsync(ping, clock, cancellationToken).ConfigureAwait(false);
         return failure is null or RedisCommandException or (RedisException and not RedisConnectionException);
     }
+
+    private readonly record struct ServerProbe(IServer Server, Task<bool> IsResponsive, Task<bool> IsPrimary);
 }

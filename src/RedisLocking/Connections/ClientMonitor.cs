@@ -93,6 +93,7 @@ internal sealed class ClientMonitor : IAsyncDisposable
 
     private async Task WatchAsync(CancellationToken closing)
     {
+        // Give the client time to recover before it's probed.
         var deadline = _clock.Now + RoundDuration;
         do
             await PauseAsync(PollInterval, closing).ConfigureAwait(false);
@@ -103,7 +104,7 @@ internal sealed class ClientMonitor : IAsyncDisposable
             var isResolved = await RunRoundAsync(closing).ConfigureAwait(false);
             if (isResolved)
                 break;
-            LogFailure();
+            LogNewFailure();
         }
 
         _loggedFailure = null;
@@ -134,10 +135,10 @@ internal sealed class ClientMonitor : IAsyncDisposable
         var candidateLimit = health.HasPrimary ? 1 : MaxCandidates;
         if (_candidates.Count < candidateLimit)
             _candidates.Add(_factory.ConnectAsync(attempts: 1));
-        var round = PauseAsync(RoundDuration, closing);
+        var roundTimeout = PauseAsync(RoundDuration, closing);
         while (true)
         {
-            var completed = await Task.WhenAny([.. _candidates, round]).ConfigureAwait(false);
+            var completed = await Task.WhenAny([.. _candidates, roundTimeout]).ConfigureAwait(false);
             if (completed is not Task<IConnectionMultiplexer> candidate)
                 return false;
 
@@ -153,6 +154,8 @@ internal sealed class ClientMonitor : IAsyncDisposable
             }
 
             _ = ClientShutdown.AbortAsync(candidate);
+
+            // A candidate that reaches a primary but isn't better shows that the missing servers are down, so further rounds wouldn't help.
             if (candidateHealth.HasPrimary)
                 return true;
         }
@@ -161,14 +164,9 @@ internal sealed class ClientMonitor : IAsyncDisposable
     private bool TryReplace(IConnectionMultiplexer previous, IConnectionMultiplexer candidate, ClientHealth health, CancellationToken closing)
     {
         using var critical = TimeCritical.Enter();
-        var reason = health switch
-        {
-            { HasOnlyReplicas: true } => "it reached no primary",
-            { HasMissedCluster: true } => "it did not recognize the Cluster",
-            { HasMissedPromotion: true } => "it treated a promoted server as a replica",
-            _ when _factory.CanCredentialsChange => "it did not reconnect; the new one has the current credentials",
-            _ => null,
-        };
+
+        // An expected reason for a replacement is logged as information. Without one, the client was stuck, which is logged as a warning.
+        var reason = FindExpectedReason(health);
         if (!_trySwitchTo(candidate))
             return false;
         if (reason is null && _logger.IsEnabled(LogLevel.Warning))
@@ -183,7 +181,16 @@ internal sealed class ClientMonitor : IAsyncDisposable
         return true;
     }
 
-    private void LogFailure()
+    private string? FindExpectedReason(ClientHealth health) => health switch
+    {
+        { HasOnlyReplicas: true } => "it reached no primary",
+        { HasMissedCluster: true } => "it did not recognize the Cluster",
+        { HasMissedPromotion: true } => "it treated a promoted server as a replica",
+        _ when _factory.CanCredentialsChange => "it did not reconnect; the new one has the current credentials",
+        _ => null,
+    };
+
+    private void LogNewFailure()
     {
         using var critical = TimeCritical.Enter();
         if (_factory.FailureReason is not { } failure || failure == _loggedFailure)

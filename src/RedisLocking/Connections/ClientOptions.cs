@@ -79,6 +79,8 @@ internal static class ClientOptions
         copy.EndPoints.Clear();
         foreach (var endPoint in endPoints)
             copy.EndPoints.Add(endPoint);
+
+        // The copy connects directly to the specified servers, so it needs neither Sentinels nor a tiebreaker key to select a primary.
         copy.ServiceName = null;
         copy.TieBreaker = "";
         return copy;

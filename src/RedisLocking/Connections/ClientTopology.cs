@@ -29,16 +29,28 @@ internal static class ClientTopology
         string.Join(", ", client.GetEndPoints(configuredOnly: true).Select(EndPointFormatter.Format));
 
     /// <summary>Returns the reason why a connected client can't run scripts, with advice, or null if its cached state shows no problem.</summary>
-    public static string? Diagnose(IConnectionMultiplexer client, bool isLibraryManaged) => isLibraryManaged switch
+    public static string? Diagnose(IConnectionMultiplexer client, bool isLibraryManaged) =>
+        isLibraryManaged ? DiagnoseLibraryManaged(client) : DiagnoseApplicationManaged(client);
+
+    private static string? DiagnoseLibraryManaged(IConnectionMultiplexer client)
     {
-        true when HasOnlyReplicas(client) =>
-            $"only a replica responds at {FormatEndPoints(client)}, and it rejects writes: unless a failover is in progress, "
-            + "connect to the primary, or to the Sentinels with serviceName=…",
-        false when HasOnlyReplicas(client) =>
-            "the application's Redis client reaches only a replica, which rejects writes. After a failover behind one DNS name it stays there: "
-            + "set ConnectionString, so that RedisLocking has a client that it can replace",
-        false when HasMissedCluster(client) =>
-            "the application's Redis client treats the Cluster as a single server: set protocol=resp3 for it, or use StackExchange.Redis 2.12.27 or later",
-        _ => null,
-    };
+        if (!HasOnlyReplicas(client))
+            return null;
+
+        return $"only a replica responds at {FormatEndPoints(client)}, and it rejects writes: unless a failover is in progress, "
+            + "connect to the primary, or to the Sentinels with serviceName=…";
+    }
+
+    private static string? DiagnoseApplicationManaged(IConnectionMultiplexer client)
+    {
+        if (HasOnlyReplicas(client))
+        {
+            return "the application's Redis client reaches only a replica, which rejects writes. After a failover behind one DNS name it stays there: "
+                + "set ConnectionString, so that RedisLocking has a client that it can replace";
+        }
+
+        return HasMissedCluster(client)
+            ? "the application's Redis client treats the Cluster as a single server: set protocol=resp3 for it, or use StackExchange.Redis 2.12.27 or later"
+            : null;
+    }
 }

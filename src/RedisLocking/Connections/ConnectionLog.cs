@@ -8,6 +8,7 @@ namespace RedisLocking.Connections;
 /// <summary>Logs failed and restored connections. A connection is logged as restored only if it previously failed.</summary>
 internal sealed class ConnectionLog(ILogger logger)
 {
+    // Used as a set. The values have no meaning.
     private readonly ConcurrentDictionary<(string EndPoint, ConnectionType Type), bool> _lost = new();
 
     public void OnFailed(ConnectionFailedEventArgs failed)

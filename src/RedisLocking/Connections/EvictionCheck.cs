@@ -34,7 +34,7 @@ internal sealed class EvictionCheck : IAsyncDisposable
         _evictedData = evictedData;
         _clock = clock;
         _logger = logger;
-        _check = new BackgroundCheck(ReadAsync);
+        _check = new BackgroundCheck(CheckPrimariesAsync);
     }
 
     public void OnOpened(IConnectionMultiplexer client)
@@ -51,19 +51,21 @@ internal sealed class EvictionCheck : IAsyncDisposable
         if (_lastResult is { } last && _clock.Now - last.CheckedAt < CacheDuration)
             return last.Warning;
         _check.Request();
-        await _check.WaitUntilIdleAsync().WaitAsync(ServerQuery.ReplyTimeout, _clock.Provider, cancellationToken)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // If the check takes too long, return the previous result.
+        var checkCompleted = _check.WaitUntilIdleAsync().WaitAsync(ServerQuery.ReplyTimeout, _clock.Provider, cancellationToken);
+        await checkCompleted.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return _lastResult?.Warning;
     }
 
     public ValueTask DisposeAsync() => _check.DisposeAsync();
 
-    private async Task ReadAsync(CancellationToken closing)
+    private async Task CheckPrimariesAsync(CancellationToken closing)
     {
         if (_client is not { } client)
             return;
 
-        var queries = ClientTopology.GetPrimaries(client).Select(server => ReadAsync(server, closing));
+        var queries = ClientTopology.GetPrimaries(client).Select(server => QueryMemoryInfoAsync(server, closing));
         var replies = await Task.WhenAll(queries).ConfigureAwait(false);
         var evicting = replies
             .Where(entry => CanEvict(entry.Info))
@@ -71,8 +73,16 @@ internal sealed class EvictionCheck : IAsyncDisposable
             .Order()
             .ToList();
         if (replies.Length > 0)
-            _lastResult = new CachedResult(evicting.Count == 0 ? null : Describe(evicting), _clock.Now);
+        {
+            var warning = evicting.Count == 0 ? null : Describe(evicting);
+            _lastResult = new CachedResult(warning, _clock.Now);
+        }
 
+        LogNewWarnings(evicting);
+    }
+
+    private void LogNewWarnings(List<(string Server, string Policy)> evicting)
+    {
         using var critical = TimeCritical.Enter();
         List<(string Server, string Policy)> unlogged = [];
         foreach (var entry in evicting)
@@ -85,13 +95,13 @@ internal sealed class EvictionCheck : IAsyncDisposable
             _logger.MayEvict(Describe(unlogged));
     }
 
-    private async Task<(string Server, string? Info)> ReadAsync(IServer server, CancellationToken closing)
+    private async Task<(string Server, string? Info)> QueryMemoryInfoAsync(IServer server, CancellationToken closing)
     {
         // Use no timeout, because the warning would be lost if the process is busy during startup.
         var timeout = Timeout.InfiniteTimeSpan;
         var (info, failure) = await ServerQuery.SendAsync(() => server.InfoRawAsync("memory"), timeout, _clock, closing).ConfigureAwait(false);
 
-        // An application-managed client of version 3.x sends INFO only with AllowAdmin, which few applications set.
+        // An application-managed client of version 3.x sends INFO only with AllowAdmin, which few applications set, so call it from a script.
         if (failure is RedisCommandException)
         {
             var (reply, _) = await ServerQuery.SendAsync(() => server.ExecuteAsync("EVAL", InfoScript, 0), timeout, _clock, closing).ConfigureAwait(false);
@@ -101,8 +111,14 @@ internal sealed class EvictionCheck : IAsyncDisposable
         return (EndPointFormatter.Format(server.EndPoint), info);
     }
 
-    // Some hosted services have a memory limit but don't report it, so only an explicit 0 means that there is no limit.
-    private static bool CanEvict(string? info) => GetPolicy(info) is not (null or "" or "noeviction") && ServerQuery.GetField(info, "maxmemory") != "0";
+    private static bool CanEvict(string? info)
+    {
+        if (GetPolicy(info) is null or "" or "noeviction")
+            return false;
+
+        // Some hosted services have a memory limit but don't report it, so only an explicit 0 means that there is no limit.
+        return ServerQuery.GetField(info, "maxmemory") != "0";
+    }
 
     private static string? GetPolicy(string? info) => ServerQuery.GetField(info, "maxmemory_policy");
 

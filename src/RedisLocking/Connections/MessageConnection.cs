@@ -54,14 +54,15 @@ internal static class MessageConnection
         if ((string?)settings.ChannelPrefix is not { Length: > 0 } prefix)
             return null;
 
-        // If the password contains a comma, the client parses the rest of it as an address. Never connect to that address.
-        if (!settings.EndPoints.ToHashSet().SetEquals(client.GetEndPoints(configuredOnly: true)))
+        // If the password contains a comma, parsing the string turns the rest of the password into an address. Never connect to that address.
+        var hasSameEndPoints = settings.EndPoints.ToHashSet().SetEquals(client.GetEndPoints(configuredOnly: true));
+        if (!hasSameEndPoints)
         {
             logger.MessagesUnheard(prefix);
             return null;
         }
 
-        // These are the data servers, even if the client found them through Sentinels.
+        // The endpoints are the data servers, even if the client found them through Sentinels, so they must not be treated as Sentinels.
         settings.ServiceName = null;
         settings.ChannelPrefix = default;
         return settings.ToString();

@@ -36,7 +36,9 @@ internal sealed class PrimaryFollower : IAsyncDisposable
     private Task _following = Task.CompletedTask;
     private Task _closingPrevious = Task.CompletedTask;
     private PrimaryCandidate? _primary;
-    private PrimaryCandidate? _next;
+
+    // The server that the Sentinels have reported, but that hasn't yet confirmed that it's a primary.
+    private PrimaryCandidate? _candidate;
     private TimeSpan? _unresponsiveSince;
 
     public PrimaryFollower(ClientFactory factory, MonotonicClock clock, ILogger logger)
@@ -51,7 +53,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
     public Func<IConnectionMultiplexer, bool> OnMoved { get; set; } = static _ => false;
 
     /// <summary>Gets the reason why a new client for the primary or a Sentinel couldn't be configured or authenticated, or null.</summary>
-    public string? FailureReason => _next?.Factory.FailureReason ?? _sentinels.FailureReason;
+    public string? FailureReason => _candidate?.Factory.FailureReason ?? _sentinels.FailureReason;
 
     /// <summary>Connects to the primary, and tracks it from then on. Calls must not overlap, and must stop after the first success.</summary>
     /// <exception cref="NoPrimaryException">The Sentinels report no primary, or it's unreachable.</exception>
@@ -71,7 +73,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
         await _opening.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _following.ConfigureAwait(false);
         await _closingPrevious.ConfigureAwait(false);
-        if (_next is { } next)
+        if (_candidate is { } next)
             await next.DisposeAsync().ConfigureAwait(false);
         await _sentinels.DisposeAsync().ConfigureAwait(false);
         _closing.Dispose();
@@ -81,7 +83,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
     {
         ObjectDisposedException.ThrowIf(_closing.IsCancellationRequested, typeof(ILockProvider));
         var reply = await _sentinels.FindPrimaryAsync().ConfigureAwait(false);
-        var candidate = await GetCandidateAsync(reply.Primary).ConfigureAwait(false);
+        var candidate = await GetOrCreateCandidateAsync(reply.Primary).ConfigureAwait(false);
         var isPrimary = await ConfirmPrimaryAsync(candidate, FirstReplyTimeout).ConfigureAwait(false);
         if (!isPrimary)
         {
@@ -91,8 +93,8 @@ internal sealed class PrimaryFollower : IAsyncDisposable
                 $"{address}, which the Sentinels report as the primary of '{_sentinels.Service}', does not respond as a primary{detail}");
         }
 
-        _primary = _next;
-        _next = null;
+        _primary = _candidate;
+        _candidate = null;
         _following = FollowAsync();
         return _primary!.Multiplexer;
     }
@@ -121,7 +123,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
                 if (isStillPrimary)
                 {
                     _unresponsiveSince = null;
-                    await DropNextAsync().ConfigureAwait(false);
+                    await DropCandidateAsync().ConfigureAwait(false);
                     return !reply.IsChanging;
                 }
 
@@ -131,7 +133,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
                     return false;
             }
 
-            var next = await GetCandidateAsync(reply.Primary).ConfigureAwait(false);
+            var next = await GetOrCreateCandidateAsync(reply.Primary).ConfigureAwait(false);
             var isNextPrimary = await ConfirmPrimaryAsync(next, RetryInterval).ConfigureAwait(false);
             if (!isNextPrimary)
                 return false;
@@ -152,7 +154,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
         if (!OnMoved(next.Multiplexer))
             return;
         _primary = next;
-        _next = null;
+        _candidate = null;
         _unresponsiveSince = null;
         if (next.EndPoint.Equals(previous.EndPoint))
             _logger.ClientReplaced(EndPointFormatter.Format(next.EndPoint));
@@ -167,27 +169,30 @@ internal sealed class PrimaryFollower : IAsyncDisposable
         await previous.DisposeAsync().ConfigureAwait(false);
     }
 
-    // A disconnected client is replaced, because it would wait before it reconnects.
-    private async ValueTask<PrimaryCandidate> GetCandidateAsync(EndPoint endPoint)
+    /// <summary>
+    /// Returns the candidate for a server, and stores it in <c>_candidate</c>. A disconnected candidate is replaced, because its client would wait
+    /// before it reconnects.
+    /// </summary>
+    private async ValueTask<PrimaryCandidate> GetOrCreateCandidateAsync(EndPoint endPoint)
     {
-        var existing = endPoint.Equals(_next?.EndPoint) ? _next : null;
+        var existing = endPoint.Equals(_candidate?.EndPoint) ? _candidate : null;
         if (existing is { IsDisconnected: false })
             return existing;
 
-        var dropped = _next;
+        var dropped = _candidate;
         var factory = existing?.Factory ?? _factory.WithOptions(ClientOptions.ForPrimary(_factory.Options, endPoint));
         var next = new PrimaryCandidate(factory);
-        _next = next;
+        _candidate = next;
         if (dropped is not null)
             await dropped.DisposeAsync().ConfigureAwait(false);
         return next;
     }
 
-    private async ValueTask DropNextAsync()
+    private async ValueTask DropCandidateAsync()
     {
-        if (_next is not { } dropped)
+        if (_candidate is not { } dropped)
             return;
-        _next = null;
+        _candidate = null;
         await dropped.DisposeAsync().ConfigureAwait(false);
     }
 

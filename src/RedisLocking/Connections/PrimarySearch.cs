@@ -11,13 +11,13 @@ internal sealed class PrimarySearch(MonotonicClock clock)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
-    private int _searching;
+    private bool _isSearching;
     private TimeSpan _notBefore;
 
     /// <summary>Starts a search, unless one is running or started very recently. Called for every call that finds no primary.</summary>
     public void Start(IConnectionMultiplexer multiplexer)
     {
-        var wasSearching = Interlocked.Exchange(ref _searching, 1) != 0;
+        var wasSearching = Interlocked.Exchange(ref _isSearching, true);
         if (!wasSearching)
             _ = SearchAsync(multiplexer);
     }
@@ -39,7 +39,7 @@ internal sealed class PrimarySearch(MonotonicClock clock)
         }
         finally
         {
-            Volatile.Write(ref _searching, 0);
+            Volatile.Write(ref _isSearching, false);
         }
     }
 }

@@ -101,6 +101,7 @@ internal sealed partial class RedisConnection
 
     private static RedisConnection CreateMonitored(ClientFactory factory, MonotonicClock clock, ILogger logger)
     {
+        // The callbacks need the connection that is being created. They don't run before it's assigned.
         RedisConnection connection = null!;
         connection = new RedisConnection(() => factory.ConnectAsync(), () => factory.Options.DefaultDatabase ?? 0, ownsClient: true, clock, logger)
         {

@@ -152,12 +152,12 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
         Subscribe(multiplexer);
         SignalChange();
 
-        bool closed;
+        bool isDisposed;
         lock (_gate)
-            closed = _disposed;
-        if (closed && _ownsClient)
+            isDisposed = _disposed;
+        if (isDisposed && _ownsClient)
             await multiplexer.CloseAsync(allowCommandsToComplete: false).ConfigureAwait(false);
-        ObjectDisposedException.ThrowIf(closed, typeof(ILockProvider));
+        ObjectDisposedException.ThrowIf(isDisposed, typeof(ILockProvider));
         foreach (var callback in _openedCallbacks)
             callback(multiplexer);
         return multiplexer;
@@ -220,8 +220,9 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     {
         using var critical = TimeCritical.Enter();
 
-        // The client also raises this event for the first connection.
         WasConnected = true;
+
+        // The client also raises this event for the first connection, which isn't an interruption.
         if (_hasFailed && restored.ConnectionType == ConnectionType.Interactive)
             Spare?.OnMainInterrupted(isRestored: true);
         _log.OnRestored(restored);
@@ -252,8 +253,9 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
 
     private Task DisposeComponentsAsync()
     {
-        IAsyncDisposable?[] parts = [Follower, HealthMonitor, Spare, Eviction];
-        return Task.WhenAll(parts.OfType<IAsyncDisposable>().Select(static part => part.DisposeAsync().AsTask()));
+        IAsyncDisposable?[] components = [Follower, HealthMonitor, Spare, Eviction];
+        var disposals = components.OfType<IAsyncDisposable>().Select(static component => component.DisposeAsync().AsTask());
+        return Task.WhenAll(disposals);
     }
 
     /// <summary>Marks this object as disposed. Returns the client that the caller must close, or null if there is none.</summary>

@@ -51,6 +51,8 @@ internal sealed class Sentinel(ClientFactory factory, Action onEvent, MonotonicC
         var reply = await server.SentinelMasterAsync(service).ConfigureAwait(false);
         var fields = reply.ToDictionary(field => field.Key, field => field.Value, StringComparer.Ordinal);
         var flags = fields["flags"];
+
+        // The flag o_down ("objectively down") means that enough Sentinels consider the primary to be down, so a failover is imminent.
         var isChanging = flags.Contains("failover_in_progress", StringComparison.Ordinal) || flags.Contains("o_down", StringComparison.Ordinal);
         EndPoint? promoted = null;
         if (isChanging)
@@ -84,7 +86,7 @@ internal sealed class Sentinel(ClientFactory factory, Action onEvent, MonotonicC
 
     private Task<IConnectionMultiplexer> ConnectAsync()
     {
-        // A client reconnects automatically, but only with the credentials that it was created with.
+        // A client reconnects automatically, but only with the credentials that it was created with, so replace one that stays disconnected.
         var mightBeRejected = factory.CanCredentialsChange
             && _connecting is { IsCompleted: true }
             && !IsConnected
@@ -107,7 +109,8 @@ internal sealed class Sentinel(ClientFactory factory, Action onEvent, MonotonicC
         // Events that were published while the connection was down have been missed.
         multiplexer.ConnectionRestored += (_, _) => onEvent();
 
-        // Subscribe to all events, because they're rare and a failover consists of multiple events. The Sentinel is also polled.
+        // Subscribe to all events, because they're rare and a failover consists of multiple events. The result is ignored, because the Sentinel is
+        // also polled.
         _ = multiplexer.TrySubscribeAsync(new RedisChannel("*", RedisChannel.PatternMode.Pattern), (_, _) => onEvent());
         return multiplexer;
     }

@@ -1,3 +1,4 @@
+using System.Net;
 using RedisLocking.Timing;
 using StackExchange.Redis;
 
@@ -20,10 +21,16 @@ internal sealed class SentinelGroup : IAsyncDisposable
     {
         var options = factory.Options;
         var endPoints = ClientOptions.GetSentinels(options).ToList();
-        _sentinels = [.. endPoints.Select(endPoint => new Sentinel(factory.WithOptions(ClientOptions.ForSentinel(options, endPoint)), onEvent, clock))];
+        _sentinels = [.. endPoints.Select(CreateSentinel)];
         _addresses = string.Join(", ", endPoints.Select(EndPointFormatter.Format));
         _service = options.ServiceName!;
         _clock = clock;
+
+        Sentinel CreateSentinel(EndPoint endPoint)
+        {
+            var sentinelOptions = ClientOptions.ForSentinel(options, endPoint);
+            return new Sentinel(factory.WithOptions(sentinelOptions), onEvent, clock);
+        }
     }
 
     public string Service => _service;
@@ -48,7 +55,7 @@ internal sealed class SentinelGroup : IAsyncDisposable
     public async Task<SentinelReply> FindPrimaryAsync()
     {
         var queries = _sentinels.Select(sentinel => sentinel.QueryAsync(_service)).ToList();
-        SentinelReply? best = null;
+        SentinelReply? newest = null;
         var isChanging = false;
         string? rejection = null;
         using var timerCancellation = new CancellationTokenSource();
@@ -63,11 +70,11 @@ internal sealed class SentinelGroup : IAsyncDisposable
             try
             {
                 var reply = await completed.ConfigureAwait(false);
-                if (best is null)
+                if (newest is null)
                     timeout = Task.Delay(SettleTimeout, _clock.Provider, timerCancellation.Token);
                 isChanging |= reply.IsChanging;
-                if (best is not { } known || reply.IsNewerThan(known))
-                    best = reply;
+                if (newest is not { } known || reply.IsNewerThan(known))
+                    newest = reply;
             }
             catch (RedisServerException error)
             {
@@ -83,7 +90,7 @@ internal sealed class SentinelGroup : IAsyncDisposable
         foreach (var pending in queries)
             pending.IgnoreFailure();
 
-        if (best is not { } found)
+        if (newest is not { } found)
             throw new NoPrimaryException(Explain(rejection));
         return found with { IsChanging = isChanging };
     }

@@ -21,11 +21,11 @@ internal static class ServerQuery
         try
         {
             reply = query();
-            var inTime = reply.WaitAsync(timeout, clock.Provider, cancellationToken);
-            await ((Task)inTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var replyOrTimeout = reply.WaitAsync(timeout, clock.Provider, cancellationToken);
+            await ((Task)replyOrTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-            // A starved thread pool might process the timeout before it delivers a reply that arrived in time.
-            var completed = reply.IsCompleted ? reply : inTime;
+            // A starved thread pool might process the timeout before it delivers a reply that arrived in time, so prefer the reply.
+            var completed = reply.IsCompleted ? reply : replyOrTimeout;
             var result = await completed.ConfigureAwait(false);
             return (Reply: result, Failure: null);
         }
@@ -46,12 +46,16 @@ internal static class ServerQuery
         return role is "master" or "primary";
     }
 
-    /// <summary>Returns a field of an <c>INFO</c> reply, or null if it's missing.</summary>
+    /// <summary>Returns a field of an <c>INFO</c> reply, such as <c>master</c> from the line <c>role:master</c>, or null if it's missing.</summary>
     public static string? GetField(string? info, string name)
     {
         foreach (var line in info.AsSpan().EnumerateLines())
         {
-            if (line.StartsWith(name, StringComparison.Ordinal) && line[name.Length..] is [':', .. var value])
+            if (!line.StartsWith(name, StringComparison.Ordinal))
+                continue;
+
+            var afterName = line[name.Length..];
+            if (afterName is [':', .. var value])
                 return value.Trim().ToString();
         }
 

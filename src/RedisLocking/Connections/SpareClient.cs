@@ -37,7 +37,7 @@ internal sealed class SpareClient : IAsyncDisposable
 
     /// <summary>
     /// Returns the spare client for a call that the main client doesn't send. Returns null while it isn't connected, or might be connected to a
-    /// different server than <paramref name="main"/>.
+    /// different server than <paramref name="main"/>. In the latter case, the spare client is replaced once the main client is connected.
     /// </summary>
     public IConnectionMultiplexer? FindSubstitute(IConnectionMultiplexer main)
     {
@@ -52,7 +52,8 @@ internal sealed class SpareClient : IAsyncDisposable
 
     /// <summary>
     /// Called when the main client loses a connection, and when it restores one. The DNS name might now resolve to a different server, while the
-    /// spare client stays connected to one that still grants locks. That is harmless for renewals.
+    /// spare client stays connected to one that still grants locks. The spare client therefore isn't used as a substitute until it has been replaced.
+    /// It can still send renewals, for which that is harmless.
     /// </summary>
     public void OnMainInterrupted(bool isRestored)
     {
@@ -116,7 +117,7 @@ internal sealed class SpareClient : IAsyncDisposable
         }
         finally
         {
-            // The DNS record or the password might have changed since the main client connected.
+            // The DNS record or the password might have changed since the main client connected, so compare the clients if this one has no primary.
             if (client is null || !ClientTopology.GetPrimaries(client).Any())
                 RequestCheck();
         }
@@ -125,7 +126,11 @@ internal sealed class SpareClient : IAsyncDisposable
     private async Task CompareAsync(CancellationToken closing)
     {
         await Task.Delay(ServerQuery.ReplyTimeout, _clock.Provider, closing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (closing.IsCancellationRequested || Volatile.Read(ref _connecting) is not { IsCompleted: true } spare)
+        if (closing.IsCancellationRequested)
+            return;
+
+        var spare = Volatile.Read(ref _connecting);
+        if (spare is not { IsCompleted: true })
             return;
 
         var spareHealth = ClientHealth.None;

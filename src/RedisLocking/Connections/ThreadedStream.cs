@@ -15,16 +15,17 @@ internal sealed class ThreadedStream(Socket socket, Action? onUsed = null) : Net
 
     private readonly Lock _gate = new();
     private Action? _onUsed = onUsed;
-    private ManualResetValueTaskSourceCore<int> _read;
+    private ManualResetValueTaskSourceCore<int> _readResult;
     private Memory<byte> _buffer;
     private bool _isAwaited;
     private bool _hasThread;
 
+    // This method only stores the buffer. The read starts when the result is awaited, in OnCompleted.
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         _buffer = buffer;
-        _read.Reset();
-        return new ValueTask<int>(this, _read.Version);
+        _readResult.Reset();
+        return new ValueTask<int>(this, _readResult.Version);
     }
 
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
@@ -32,7 +33,7 @@ internal sealed class ThreadedStream(Socket socket, Action? onUsed = null) : Net
 
     public override int Read(Span<byte> buffer)
     {
-        // Poll waits in the kernel. A receive would allocate, and would depend on the thread that monitors all sockets.
+        // Wait with Poll, which blocks in the kernel. A blocking receive would allocate, and would depend on the thread that monitors all sockets.
         while (!Socket.Poll(PollTimeout, SelectMode.SelectRead))
         {
         }
@@ -43,18 +44,18 @@ internal sealed class ThreadedStream(Socket socket, Action? onUsed = null) : Net
     public override void Write(ReadOnlySpan<byte> buffer)
     {
         if (_onUsed is not null)
-            OnUsed();
+            InvokeOnUsedOnce();
         base.Write(buffer);
     }
 
-    int IValueTaskSource<int>.GetResult(short token) => _read.GetResult(token);
+    int IValueTaskSource<int>.GetResult(short token) => _readResult.GetResult(token);
 
-    ValueTaskSourceStatus IValueTaskSource<int>.GetStatus(short token) => _read.GetStatus(token);
+    ValueTaskSourceStatus IValueTaskSource<int>.GetStatus(short token) => _readResult.GetStatus(token);
 
     // The read starts here, because if it completed before the continuation was registered, the continuation would run on the thread pool.
     void IValueTaskSource<int>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags)
     {
-        _read.OnCompleted(continuation, state, token, flags);
+        _readResult.OnCompleted(continuation, state, token, flags);
         lock (_gate)
         {
             _isAwaited = true;
@@ -68,11 +69,11 @@ internal sealed class ThreadedStream(Socket socket, Action? onUsed = null) : Net
 
     protected override void Dispose(bool disposing)
     {
-        OnUsed();
+        InvokeOnUsedOnce();
         base.Dispose(disposing);
     }
 
-    private void OnUsed()
+    private void InvokeOnUsedOnce()
     {
         var callback = Interlocked.Exchange(ref _onUsed, null);
         callback?.Invoke();
@@ -89,11 +90,11 @@ internal sealed class ThreadedStream(Socket socket, Action? onUsed = null) : Net
             }
             catch (Exception error) when (error is IOException or SocketException or ObjectDisposedException)
             {
-                _read.SetException(error);
+                _readResult.SetException(error);
                 continue;
             }
 
-            _read.SetResult(count);
+            _readResult.SetResult(count);
         }
     }
 

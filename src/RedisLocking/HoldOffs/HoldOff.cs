@@ -9,8 +9,8 @@ namespace RedisLocking.HoldOffs;
 /// </summary>
 /// <remarks>
 /// The first rejection starts the hold-off in all slots that need it. This is only an optimization: a slot that is missed starts its hold-off on
-/// first use. To share the work between processes, each process calls the first and last slot of a block, and only a process that starts the hold-off
-/// in one of them processes the rest of that block.
+/// first use. To share the work between processes, the slots are divided into blocks. Each process tries the first and last slot of a block, and only
+/// a process that starts the hold-off in one of them processes the rest of that block.
 /// </remarks>
 internal sealed class HoldOff(TimeSpan duration, ScriptRunner runner, TimeSpan operationDeadline)
 {
@@ -26,19 +26,24 @@ internal sealed class HoldOff(TimeSpan duration, ScriptRunner runner, TimeSpan o
     private readonly RedisScript _startScript = RedisScript.LoadGranting(duration, "HoldOffs/begin.lua");
     private readonly Lock _gate = new();
 
-    /// <summary>The time at which this process last finished a pass over the slots, or <see cref="TimeSpan.MaxValue"/> during a pass.</summary>
+    /// <summary>
+    /// The time at which this process last finished a pass over the slots. It's null before the first pass, and <see cref="TimeSpan.MaxValue"/>
+    /// during a pass, which prevents another one from starting.
+    /// </summary>
     private TimeSpan? _lastPassEndedAt;
 
     /// <summary>Lets an unused server grant locks immediately.</summary>
     /// <exception cref="StoreFailure">The server didn't respond.</exception>
     public async Task InitializeAsync(CancellationToken cancellationToken)
     {
-        await runner.OpenAsync(runner.Clock.Now + operationDeadline).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
+        var opening = runner.OpenAsync(runner.Clock.Now + operationDeadline).AsTask();
+        await opening.WaitAsync(cancellationToken).ConfigureAwait(false);
         var options = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentBlocks * BlockSize, CancellationToken = cancellationToken };
         var slotCount = runner.IsCluster() ? HashSlot.Count : 1;
         await Parallel.ForAsync(0, slotCount, options, InitializeSlotAsync).ConfigureAwait(false);
 
-        async ValueTask InitializeSlotAsync(int slot, CancellationToken stopped) => await MarkAsync(slot).WaitAsync(stopped).ConfigureAwait(false);
+        async ValueTask InitializeSlotAsync(int slot, CancellationToken loopCancellationToken) =>
+            await MarkFirstUseAsync(slot).WaitAsync(loopCancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Called when a Cluster slot has rejected an acquisition because <paramref name="remaining"/> of its hold-off remains.</summary>
@@ -60,7 +65,7 @@ internal sealed class HoldOff(TimeSpan duration, ScriptRunner runner, TimeSpan o
 
     // Among thousands of calls, StackExchange.Redis 2.8 can fail to write one. Unlike a broken connection, that doesn't indicate a
     // server problem, so retry once.
-    private async Task MarkAsync(int slot)
+    private async Task MarkFirstUseAsync(int slot)
     {
         try
         {
@@ -102,6 +107,7 @@ internal sealed class HoldOff(TimeSpan duration, ScriptRunner runner, TimeSpan o
         }
         catch (StoreFailure)
         {
+            // A slot that is missed starts its hold-off on first use.
             return false;
         }
     }
@@ -109,6 +115,9 @@ internal sealed class HoldOff(TimeSpan duration, ScriptRunner runner, TimeSpan o
     private async Task<int> RunAsync(RedisScript script, int slot)
     {
         var deadline = runner.Clock.Now + operationDeadline;
-        return (int)await runner.RunAsync(script, cluster => [runner.Keys.GetSlotCounter(slot, cluster)], [], deadline).ConfigureAwait(false);
+        var reply = await runner.RunAsync(script, GetKeys, arguments: [], deadline).ConfigureAwait(false);
+        return (int)reply;
+
+        RedisKey[] GetKeys(bool isCluster) => [runner.Keys.GetSlotCounter(slot, isCluster)];
     }
 }

@@ -21,6 +21,8 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
     private readonly long _waitMilliseconds;
     private readonly TimeSpan _timeout;
     private readonly ScriptRunner _runner;
+
+    // A null reply means that the round was inconclusive, because the client reconnected or used another primary. The request is then retried.
     private readonly RequestCoalescer<PendingGrant, Acknowledgment?> _rounds;
 
     public ReplicaAcks(int replicas, TimeSpan replicaTimeout, ScriptRunner runner, TimeSpan operationDeadline)
@@ -28,7 +30,7 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         _requiredReplicas = replicas;
         _waitMilliseconds = LeaseClock.ToMilliseconds(replicaTimeout);
         _runner = runner;
-        _rounds = new(MaxGrantsPerRound, Send);
+        _rounds = new(MaxGrantsPerRound, SendRound);
 
         // An acquisition might have to wait for the WAIT command of the previous round.
         _timeout = replicaTimeout + operationDeadline;
@@ -61,7 +63,7 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         {
             try
             {
-                var acknowledgment = await _runner.RunAsync(grant, JoinAsync, grant.Deadline, ConfirmScript).ConfigureAwait(false);
+                var acknowledgment = await _runner.RunAsync(grant, JoinRoundAsync, grant.Deadline, ConfirmScript).ConfigureAwait(false);
                 if (acknowledgment is not null)
                     return acknowledgment;
             }
@@ -74,7 +76,7 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         }
     }
 
-    private async Task<Acknowledgment?> JoinAsync(IConnectionMultiplexer client, PendingGrant grant)
+    private async Task<Acknowledgment?> JoinRoundAsync(IConnectionMultiplexer client, PendingGrant grant)
     {
         var primary = await _runner.WaitForReplyAsync(PrimaryLookup.FindAsync(client, grant.LockKey), grant.Deadline).ConfigureAwait(false);
         try
@@ -83,27 +85,28 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
         }
         catch (RedisServerException error) when (ServerErrors.IsUnknownScript(error))
         {
-            return await _runner.WaitForReplyAsync(_rounds.JoinAsync(primary, grant with { SendsScript = true }), grant.Deadline).ConfigureAwait(false);
+            var grantWithScriptText = grant with { NeedsScriptText = true };
+            return await _runner.WaitForReplyAsync(_rounds.JoinAsync(primary, grantWithScriptText), grant.Deadline).ConfigureAwait(false);
         }
     }
 
     // All commands are pipelined: one script for each hash slot, followed by WAIT.
-    private IEnumerable<Task<Acknowledgment?>> Send(IServer primary, List<PendingGrant> round)
+    private IEnumerable<Task<Acknowledgment?>> SendRound(IServer primary, List<PendingGrant> round)
     {
-        var sockets = GetSocketCount(primary);
-        var confirmations = new Dictionary<PendingGrant, (Task<string?> Held, int Index)>(ReferenceEqualityComparer.Instance);
-        foreach (var slot in round.GroupBy(GetGroupTag, StringComparer.Ordinal))
+        var socketsBefore = GetSocketCount(primary);
+        var confirmations = new Dictionary<PendingGrant, (Task<string?> HeldFlags, int Index)>(ReferenceEqualityComparer.Instance);
+        foreach (var slotGrants in round.GroupBy(GetGroupTag, StringComparer.Ordinal))
         {
-            var held = ConfirmAsync(primary, _runner.Keys.GetAcksKey(slot.Key), [.. slot]);
-            foreach (var (index, grant) in slot.Index())
-                confirmations[grant] = (held, index);
+            var heldFlags = ConfirmAsync(primary, _runner.Keys.GetAcksKey(slotGrants.Key), [.. slotGrants]);
+            foreach (var (index, grant) in slotGrants.Index())
+                confirmations[grant] = (heldFlags, index);
         }
 
-        var replicas = CountReplicasAsync(primary, sockets);
+        var replicaCount = CountReplicasAsync(primary, socketsBefore);
         return round.Select(grant =>
         {
-            var (held, index) = confirmations[grant];
-            return _runner.WaitForReplyAsync(CombineAsync(held, index, replicas), grant.Deadline);
+            var (heldFlags, index) = confirmations[grant];
+            return _runner.WaitForReplyAsync(CombineAsync(heldFlags, index, replicaCount), grant.Deadline);
         });
     }
 
@@ -116,23 +119,25 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
     };
 
     /// <summary>
-    /// Returns one character per lease, which is '1' if the server has that lease. Returns null if the client might have sent the
-    /// script to another primary.
+    /// Writes <paramref name="acksKey"/>, and returns one character per lease, which is '1' if the server has that lease. Returns null if the client
+    /// might have sent the script to another primary.
     /// </summary>
-    private static async Task<string?> ConfirmAsync(IServer primary, RedisKey written, PendingGrant[] grants)
+    private static async Task<string?> ConfirmAsync(IServer primary, RedisKey acksKey, PendingGrant[] grants)
     {
-        RedisKey[] keys = [written, .. grants.Select(grant => (RedisKey)grant.LockKey)];
+        RedisKey[] keys = [acksKey, .. grants.Select(grant => (RedisKey)grant.LockKey)];
         RedisValue[] arguments = [KeyTtl, .. grants.Select(grant => (RedisValue)grant.LeaseId)];
         var database = primary.Multiplexer.GetDatabase();
-        var held = Array.Exists(grants, grant => grant.SendsScript)
+        var needsScriptText = Array.Exists(grants, grant => grant.NeedsScriptText);
+        var scriptCall = needsScriptText
             ? database.ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(ConfirmScript, keys, arguments), OnThisPrimary)
             : database.ScriptEvaluateAsync(ConfirmScript.Hash, keys, arguments, OnThisPrimary);
-        var reached = PrimaryLookup.FindAsync(primary.Multiplexer, keys[1]);
-        await Task.WhenAll(held, reached).ConfigureAwait(false);
-        var reachedServer = await reached.ConfigureAwait(false);
+        var firstLockKey = keys[1];
+        var primaryLookup = PrimaryLookup.FindAsync(primary.Multiplexer, firstLockKey);
+        await Task.WhenAll(scriptCall, primaryLookup).ConfigureAwait(false);
+        var reachedServer = await primaryLookup.ConfigureAwait(false);
         if (!reachedServer.EndPoint.Equals(primary.EndPoint))
             return null;
-        return (string?)await held.ConfigureAwait(false);
+        return (string?)await scriptCall.ConfigureAwait(false);
     }
 
     /// <summary>
@@ -146,17 +151,17 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
     }
 
     // The script's error takes precedence, because it indicates whether the call can be retried on another server.
-    private static async Task<Acknowledgment?> CombineAsync(Task<string?> confirmed, int index, Task<int?> counted)
+    private static async Task<Acknowledgment?> CombineAsync(Task<string?> heldFlagsTask, int index, Task<int?> replicaCountTask)
     {
-        await ((Task)counted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var held = await confirmed.ConfigureAwait(false);
-        if (held is null)
+        await ((Task)replicaCountTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var heldFlags = await heldFlagsTask.ConfigureAwait(false);
+        if (heldFlags is null)
             return null;
 
-        var replicas = await counted.ConfigureAwait(false);
-        if (replicas is null)
+        var replicaCount = await replicaCountTask.ConfigureAwait(false);
+        if (replicaCount is null)
             return null;
-        return new Acknowledgment(IsHeld: held[index] == '1', replicas.Value);
+        return new Acknowledgment(IsHeld: heldFlags[index] == '1', replicaCount.Value);
     }
 
     // Use the client's socket counter, because some managed services reject CLIENT ID.
@@ -169,7 +174,8 @@ internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
             IsPermanent = failure?.IsPermanent ?? true,
         };
 
-    private sealed record PendingGrant(string LockKey, string LeaseId, TimeSpan Deadline, bool SendsScript = false);
+    /// <summary>Represents a lock that the primary has granted, and that replicas must still acknowledge.</summary>
+    private sealed record PendingGrant(string LockKey, string LeaseId, TimeSpan Deadline, bool NeedsScriptText = false);
 
     /// <summary>Represents the replication state of a lease on one primary.</summary>
     /// <param name="IsHeld">Whether the server has the lease.</param>

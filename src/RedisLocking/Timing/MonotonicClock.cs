@@ -17,14 +17,16 @@ internal sealed class MonotonicClock
     // Timestamps advance by more than this while a machine suspends and resumes, so most reads can skip the wall clock.
     private const long ComparisonInterval = TimeSpan.TicksPerMillisecond;
 
-    // Larger than the resolution of wall clocks.
+    // The smallest difference that is treated as a jump. It's larger than the resolution of wall clocks.
     private const long MinJump = 50 * TimeSpan.TicksPerMillisecond;
 
     private readonly Lock _gate = new();
     private readonly TimeProvider _wallClock;
-    private readonly long _start;
-    private long _comparedAt;
-    private long _suspended;
+    private readonly long _startTimestamp;
+    private long _comparedAtTicks;
+
+    // The sum of all detected jumps, which is added to the elapsed time.
+    private long _suspendedTicks;
 
     // The wall clock minus the elapsed time at the last comparison. It can be overestimated, but never underestimated.
     private long _wallClockOffset;
@@ -43,9 +45,9 @@ internal sealed class MonotonicClock
 
         // If the provider's timestamp lies between two timestamps of the machine, both have the same source.
         var before = machine.GetTimestamp();
-        _start = time.GetTimestamp();
+        _startTimestamp = time.GetTimestamp();
         var after = machine.GetTimestamp();
-        var usesMachineTimestamps = time.TimestampFrequency == machine.TimestampFrequency && before <= _start && _start <= after;
+        var usesMachineTimestamps = time.TimestampFrequency == machine.TimestampFrequency && before <= _startTimestamp && _startTimestamp <= after;
         _wallClock = usesMachineTimestamps ? machine : time;
         _wallClockOffset = _wallClock.GetUtcNow().UtcTicks;
     }
@@ -56,28 +58,29 @@ internal sealed class MonotonicClock
     {
         get
         {
-            var elapsed = Elapsed;
-            if (elapsed - Volatile.Read(ref _comparedAt) >= ComparisonInterval)
+            var elapsed = ElapsedTicks;
+            if (elapsed - Volatile.Read(ref _comparedAtTicks) >= ComparisonInterval)
                 CompareWithWallClock();
-            return TimeSpan.FromTicks(elapsed + Volatile.Read(ref _suspended));
+            return TimeSpan.FromTicks(elapsed + Volatile.Read(ref _suspendedTicks));
         }
     }
 
-    private long Elapsed => Provider.GetElapsedTime(_start).Ticks;
+    private long ElapsedTicks => Provider.GetElapsedTime(_startTimestamp).Ticks;
 
     private void CompareWithWallClock()
     {
         lock (_gate)
         {
-            // The thread can be paused between two reads, which must not look like a jump.
-            var before = Elapsed;
+            // The thread can be paused between two reads, which must not look like a jump. The elapsed time is therefore read before and after the
+            // wall clock, and each calculation uses the value that makes a jump look smaller.
+            var before = ElapsedTicks;
             var wall = _wallClock.GetUtcNow().UtcTicks;
-            var after = Elapsed;
+            var after = ElapsedTicks;
             var jump = wall - after - _wallClockOffset;
             if (jump >= MinJump)
-                Volatile.Write(ref _suspended, _suspended + jump);
+                Volatile.Write(ref _suspendedTicks, _suspendedTicks + jump);
             _wallClockOffset = wall - before;
-            Volatile.Write(ref _comparedAt, before);
+            Volatile.Write(ref _comparedAtTicks, before);
         }
     }
 }

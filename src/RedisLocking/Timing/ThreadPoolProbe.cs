@@ -24,19 +24,27 @@ internal sealed class ThreadPoolProbe : IThreadPoolWorkItem
     /// <summary>
     /// Gets a clause for an exception message that reports thread pool starvation, or null if the pool isn't starved and wasn't recently.
     /// </summary>
-    public static string? StarvationMessage => StarvationDelay is { } delay
-        ? string.Create(
-            CultureInfo.InvariantCulture,
-            $"the thread pool of this process is starved, so no reply from Redis could be read in time "
-            + $"(work waited {delay.TotalSeconds:0.0} s for a thread; block fewer threads, or call ThreadPool.SetMinThreads)")
-        : null;
+    public static string? StarvationMessage
+    {
+        get
+        {
+            if (StarvationDelay is not { } delay)
+                return null;
+
+            return string.Create(
+                CultureInfo.InvariantCulture,
+                $"the thread pool of this process is starved, so no reply from Redis could be read in time "
+                + $"(work waited {delay.TotalSeconds:0.0} s for a thread; block fewer threads, or call ThreadPool.SetMinThreads)");
+        }
+    }
 
     private static TimeSpan? StarvationDelay
     {
         get
         {
-            if (Volatile.Read(ref _latest) is { _hasRun: false } waiting && waiting.Age >= StarvationThreshold)
-                return waiting.Age;
+            var latest = Volatile.Read(ref _latest);
+            if (latest is { _hasRun: false } && latest.Age >= StarvationThreshold)
+                return latest.Age;
             if (_lastStarved is not { } starved)
                 return null;
 

@@ -12,6 +12,8 @@ internal sealed class TimingWheel : IDisposable
 {
     private const int SlotCount = 512;
     private const int BitsPerWord = 64;
+
+    // The duration of one tick of the wheel, in TimeSpan ticks. Variables named "tick" count ticks of the wheel.
     private const long TicksPerSlot = 5 * TimeSpan.TicksPerMillisecond;
 
     // A timer doesn't advance while the machine is suspended. This is the longest that the wheel takes to detect the elapsed time after resuming.
@@ -20,11 +22,15 @@ internal sealed class TimingWheel : IDisposable
     private readonly Lock _gate = new();
     private readonly MonotonicClock _clock;
     private readonly ITimer _timer;
+    private readonly List<IScheduled> _due = [];
+
+    // For each slot, the first entry of its linked list, and a bit that is set while that list isn't empty.
     private readonly IScheduled?[] _heads = new IScheduled?[SlotCount];
     private readonly ulong[] _occupied = new ulong[SlotCount / BitsPerWord];
-    private readonly List<IScheduled> _due = [];
-    private long _lastTick;
+
+    // The tick that the timer is set for, or long.MaxValue if it isn't set.
     private long _armedTick = long.MaxValue;
+    private long _lastProcessedTick;
     private bool _disposed;
 
     public TimingWheel(MonotonicClock clock)
@@ -48,11 +54,14 @@ internal sealed class TimingWheel : IDisposable
             if (_disposed)
                 return false;
 
-            Unlink(entry);
-            var tick = Math.Max((due.Ticks + TicksPerSlot - 1) / TicksPerSlot, _lastTick + 1);
-            Link(entry, tick);
+            Unlink_NeedsGate(entry);
+
+            // Round up, so that the entry is never called early. An entry that is already due is called at the next tick.
+            var dueTick = (due.Ticks + TicksPerSlot - 1) / TicksPerSlot;
+            var tick = Math.Max(dueTick, _lastProcessedTick + 1);
+            Link_NeedsGate(entry, tick);
             if (tick < _armedTick)
-                Arm(tick);
+                Arm_NeedsGate(tick);
             return true;
         }
     }
@@ -63,7 +72,7 @@ internal sealed class TimingWheel : IDisposable
         if (Volatile.Read(ref entry.Links.DueTick) == 0)
             return;
         lock (_gate)
-            Unlink(entry);
+            Unlink_NeedsGate(entry);
     }
 
     /// <summary>Returns a snapshot of all scheduled entries.</summary>
@@ -95,7 +104,7 @@ internal sealed class TimingWheel : IDisposable
         // The timers of an injected clock fire on threads that this library doesn't own.
         using var critical = TimeCritical.Enter();
 
-        // Every pending call has an entry, so this method runs multiple times before the call's deadline.
+        // Probe the thread pool here. Every pending call has an entry, so this method runs multiple times before the call's deadline.
         ThreadPoolProbe.Start();
 
         // Process one tick at a time, because the timer can fire again while its callback is running.
@@ -105,7 +114,7 @@ internal sealed class TimingWheel : IDisposable
             {
                 if (_disposed)
                     return;
-                CollectDue(_clock.Now.Ticks / TicksPerSlot);
+                CollectDue_NeedsGate(_clock.Now.Ticks / TicksPerSlot);
             }
 
             BeforeCalls?.Invoke(_due, _clock.Now);
@@ -115,16 +124,19 @@ internal sealed class TimingWheel : IDisposable
         }
     }
 
-    private void CollectDue(long nowTick)
+    /// <summary>Moves the entries that are due to <c>_due</c>, and sets the timer for the next occupied slot.</summary>
+    private void CollectDue_NeedsGate(long nowTick)
     {
-        for (var tick = Math.Max(_lastTick + 1, nowTick - SlotCount + 1); tick <= nowTick; tick++)
+        // After a long pause, one rotation is enough to visit every slot.
+        var firstTick = Math.Max(_lastProcessedTick + 1, nowTick - SlotCount + 1);
+        for (var tick = firstTick; tick <= nowTick; tick++)
         {
             for (var entry = _heads[tick % SlotCount]; entry is not null;)
             {
                 var next = entry.Links.Next;
                 if (entry.Links.DueTick <= nowTick)
                 {
-                    Unlink(entry);
+                    Unlink_NeedsGate(entry);
                     _due.Add(entry);
                 }
 
@@ -132,13 +144,13 @@ internal sealed class TimingWheel : IDisposable
             }
         }
 
-        _lastTick = Math.Max(_lastTick, nowTick);
+        _lastProcessedTick = Math.Max(_lastProcessedTick, nowTick);
         _armedTick = long.MaxValue;
-        if (FindNextOccupiedTick(_lastTick + 1) is { } upcoming)
-            Arm(upcoming);
+        if (FindNextOccupiedTick_NeedsGate(_lastProcessedTick + 1) is { } upcoming)
+            Arm_NeedsGate(upcoming);
     }
 
-    private void Arm(long tick)
+    private void Arm_NeedsGate(long tick)
     {
         _armedTick = tick;
         var delay = TimeSpan.FromTicks(tick * TicksPerSlot) - _clock.Now;
@@ -149,9 +161,10 @@ internal sealed class TimingWheel : IDisposable
     }
 
     /// <summary>Returns the first tick, starting at <paramref name="from"/>, whose slot has an entry, or null if the wheel is empty.</summary>
-    private long? FindNextOccupiedTick(long from)
+    private long? FindNextOccupiedTick_NeedsGate(long from)
     {
         var start = (int)(from % SlotCount);
+        var bitsFromStart = ulong.MaxValue << (start % BitsPerWord);
 
         // The word that contains the start is read twice: first the slots from the start on, and after a full rotation, the slots before it.
         for (var word = 0; word <= _occupied.Length; word++)
@@ -159,9 +172,9 @@ internal sealed class TimingWheel : IDisposable
             var index = ((start / BitsPerWord) + word) % _occupied.Length;
             var bits = _occupied[index];
             if (word == 0)
-                bits &= ulong.MaxValue << (start % BitsPerWord);
+                bits &= bitsFromStart;
             else if (word == _occupied.Length)
-                bits &= ~(ulong.MaxValue << (start % BitsPerWord));
+                bits &= ~bitsFromStart;
             if (bits == 0)
                 continue;
 
@@ -172,7 +185,7 @@ internal sealed class TimingWheel : IDisposable
         return null;
     }
 
-    private void Link(IScheduled entry, long tick)
+    private void Link_NeedsGate(IScheduled entry, long tick)
     {
         var slot = (int)(tick % SlotCount);
         ref var links = ref entry.Links;
@@ -185,7 +198,7 @@ internal sealed class TimingWheel : IDisposable
         _occupied[slot / BitsPerWord] |= 1UL << (slot % BitsPerWord);
     }
 
-    private void Unlink(IScheduled entry)
+    private void Unlink_NeedsGate(IScheduled entry)
     {
         ref var links = ref entry.Links;
         if (links.DueTick == 0)
