@@ -53,7 +53,7 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
         Connection = connection,
         ReleasesInBackground = options.ReleaseInBackground,
         Traces = connection is null ? null : new HolderTraces(connection, Clock),
-        Rules = new FlowRules(options.Deadlocks, Logger, options.DevelopmentHelp == true ? CreateWatch() : null),
+        Rules = new FlowRules(options.Deadlocks, Logger, CreateLockOrderMonitorIfEnabled()),
     };
 
     /// <summary>Waits for queued log entries and measurements. The timeout is in real time, because an injected clock might be paused.</summary>
@@ -63,5 +63,11 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
         await flushed.WaitAsync(FlushTimeout, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private LockOrderMonitor CreateWatch() => new((held, requested, site, otherSite) => Logger.OppositeOrders(held, requested, site, otherSite));
+    private LockOrderMonitor? CreateLockOrderMonitorIfEnabled()
+    {
+        if (options.DevelopmentHelp != true)
+            return null;
+
+        return new LockOrderMonitor((held, requested, site, otherSite) => Logger.OppositeOrders(held, requested, site, otherSite));
+    }
 }

@@ -132,6 +132,8 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         _defaults = setup.Defaults;
         _setup = setup;
         _keys = setup.Keys;
+
+        // Connections and script execution.
         _connection = client is null
             ? RedisConnection.Create(options.ConnectionString!, clock, logger, options.Credentials)
             : RedisConnection.FromClient(client, clock, logger);
@@ -142,26 +144,17 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         _connection.WhenRestored(_sweeper.RetryNow);
         var runner = new ScriptRunner(_connection, _keys, clock) { Delete = new NativeDelete(_keys) };
         _connection.WhenRestored(runner.Delete.Invalidate);
-        if (options.RestartHoldOff is { } holdOff)
-        {
-            _holdOff = new HoldOff(holdOff, runner, options.OperationDeadline);
-            runner.OnSlotHeldOff = remaining =>
-            {
-                if (SpreadsHoldOff)
-                    _holdOff.OnRejected(remaining);
-            };
-        }
-
+        if (options.RestartHoldOff is { } holdOffDuration)
+            _holdOff = CreateHoldOff(holdOffDuration, runner);
         if (options.ReplicaAcks > 0)
-        {
-            var acksConnection = RedisConnection.Create(options.ConnectionString!, clock, logger, options.Credentials);
-            _acks = new ReplicaAcks(options.ReplicaAcks, options.ReplicaTimeout, new ScriptRunner(acksConnection, _keys, clock), options.OperationDeadline);
-        }
+            _acks = CreateReplicaAcks();
 
+        // The stores and services that the lock types share.
         var mutexes = new LockStore(MutexScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
         _permitStore = new LockStore(PermitScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
+        var wakeChannelName = _keys.WakeChannels + ids.Random;
         _wakeChannel = new WakeChannel(
-            _messageConnection, clock, _host.Wheel, _keys.WakeChannels + ids.Random, handoff => ReleaseUnexpectedHandoff(handoff, GetStore(handoff.LeaseId)));
+            _messageConnection, clock, _host.Wheel, wakeChannelName, handoff => ReleaseUnexpectedHandoff(handoff, GetStore(handoff.LeaseId)));
         if (_messageConnection != _connection)
             _connection.WhenChanged(_wakeChannel.Probe.Reset);
         _services = new ContentionServices(_host, ids, _wakeChannel, _sweeper, options)
@@ -172,6 +165,8 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
             Detacher = new LeaseDetacher(_host, _sweeper, _acks, options.RestartHoldOff, Attach),
         };
         _table = new LockTable(_services);
+
+        // The lock types, and the features that are built on them.
         _mutex = new MutexKind(mutexes, _services);
         _readWrite = new ReadWriteLocks(_permitStore, PermitScripts.DowngradeFor(options.RestartHoldOff), _services, _table);
         _permitMismatchLog = new PermitCountMismatchLog(logger);
@@ -257,8 +252,12 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     }
 
     /// <inheritdoc/>
-    public IElection Election(LockName name, LeaseOptions? options = null) =>
-        new RedisElection(CreateLock(_election, name, ElectionOptions.Validate(name, options)), _election, _messageConnection, _observers);
+    public IElection Election(LockName name, LeaseOptions? options = null)
+    {
+        var validatedOptions = ElectionOptions.Validate(name, options);
+        var candidate = CreateLock(_election, name, validatedOptions);
+        return new RedisElection(candidate, _election, _messageConnection, _observers);
+    }
 
     /// <inheritdoc/>
     public IDistributedJob Job(LockName name, JobOptions? options = null) =>
@@ -350,6 +349,25 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         return features.GetService(serviceType);
     }
 
+    private HoldOff CreateHoldOff(TimeSpan duration, ScriptRunner runner)
+    {
+        var holdOff = new HoldOff(duration, runner, _options.OperationDeadline);
+        runner.OnSlotHeldOff = remaining =>
+        {
+            if (SpreadsHoldOff)
+                holdOff.OnRejected(remaining);
+        };
+        return holdOff;
+    }
+
+    // Waiting for replicas blocks a connection, so it uses a dedicated one.
+    private ReplicaAcks CreateReplicaAcks()
+    {
+        var connection = RedisConnection.Create(_options.ConnectionString!, _setup.Clock, _setup.Logger, _options.Credentials);
+        var runner = new ScriptRunner(connection, _keys, _setup.Clock);
+        return new ReplicaAcks(_options.ReplicaAcks, _options.ReplicaTimeout, runner, _options.OperationDeadline);
+    }
+
     private RedisLock CreateLock(LockKind kind, LockName name, LeaseOptions? options)
     {
         ArgumentNullException.ThrowIfNull(name);
@@ -380,7 +398,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         _ => new SemaphoreKind(grant.Permits, _permitMismatchLog, _permitStore, _services),
     };
 
-    // The waiter left the queue while the handoff was in flight. Leaving again releases the lock.
+    // Handles a handoff to a waiter that left the queue while the handoff was in flight. Leaving again releases the lock.
     private void ReleaseUnexpectedHandoff(HandoffMessage handoff, LockStore store) =>
         _ = _services.LeaveAsync(store, store.GetKeys(handoff.LockKey), handoff.LeaseId);
 

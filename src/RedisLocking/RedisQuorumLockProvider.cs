@@ -70,10 +70,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         _host = setup.CreateHost(connection: null);
         _sweeper = new Sweeper(_host);
         _freedChannel = new FreedChannel(_keys.FreedChannel, clock, setup.Random);
-        _servers =
-        [
-            .. _options.Quorum.Select(server => new QuorumServer(GetServerName(server), connect(setup, server), _keys, _host, _options.OperationDeadline)),
-        ];
+        _servers = [.. _options.Quorum.Select(CreateServer)];
         foreach (var server in _servers)
         {
             _freedChannel.ListenOn(server.Connection);
@@ -83,16 +80,26 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
 
         _rejoin = new ServerRejoin(_servers, clock, _options.EffectiveHoldOff);
         _unusedServers = new UnusedServerAdmission(_servers, clock, _options.EffectiveHoldOff, logger);
-        var reports = _servers
+
+        // Every provider must use the same server for its deadlock reports, regardless of the order in its configuration.
+        var reportStores = _servers
             .OrderBy(server => server.Name, StringComparer.Ordinal)
             .Select(server => new ReportStore(server.Runner, _options.OperationDeadline));
         _services = new ContentionServices(_host, ids, _freedChannel, _sweeper, _options)
         {
             StripeCount = setup.StripeCount,
-            Deadlocks = new DeadlockDetector([.. reports], _host, ids.Random),
+            Deadlocks = new DeadlockDetector([.. reportStores], _host, ids.Random),
         };
         _table = new LockTable(_services);
-        _mutex = new QuorumKind(new QuorumStore(_servers, clock, _freedChannel, _rejoin, _unusedServers, _options.OperationDeadline), _services);
+        var store = new QuorumStore(_servers, clock, _freedChannel, _rejoin, _unusedServers, _options.OperationDeadline);
+        _mutex = new QuorumKind(store, _services);
+
+        QuorumServer CreateServer(string connectionString)
+        {
+            var name = GetServerName(connectionString);
+            var connection = connect(setup, connectionString);
+            return new QuorumServer(name, connection, _keys, _host, _options.OperationDeadline);
+        }
     }
 
     IEnumerable<ScriptRunner> IHasConnections.Runners => _servers.Select(server => server.Runner);

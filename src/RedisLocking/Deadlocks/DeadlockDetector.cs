@@ -18,7 +18,7 @@ namespace RedisLocking.Deadlocks;
 /// <param name="provider">The random part of the provider's lease IDs.</param>
 internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseHost host, string provider) : IDeadlockSearch
 {
-    /// <summary>Limits the size of a report. The oldest waits are included first.</summary>
+    /// <summary>Limits the size of a report, measured in the locks that its waiters hold. The oldest waits are included first.</summary>
     private const int MaxHoldsPerReport = 10_000;
 
     /// <summary>Limits the combined traffic of all providers, so that a buildup of waits slows down the detection instead of Redis.</summary>
@@ -48,7 +48,8 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
     private TimeSpan _refreshAt;
     private TimeSpan _watchAt;
     private TimeSpan _interval = MinInterval;
-    private (int Index, TimeSpan Until) _fallback;
+    private int _storeIndex;
+    private TimeSpan _fallbackUntil;
     private bool _hasReport;
     private bool _hasFailed;
 
@@ -82,6 +83,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         _ = Task.Run(RunAsync);
     }
 
+    /// <summary>Keeps reading the reports of other providers until the specified time, even if this provider has nothing to report.</summary>
     public void WatchUntil(TimeSpan time)
     {
         lock (_gate)
@@ -100,13 +102,17 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
     {
         _clock = null;
         _refreshAt = TimeSpan.Zero;
-        while (TryContinue(host.Clock.Now, out var waits))
+        while (true)
         {
-            if (waits is not null)
+            var (nextStep, waits) = GetNextStep(host.Clock.Now);
+            if (nextStep == NextStep.Stop)
+                return;
+
+            if (nextStep == NextStep.Search)
             {
                 _refreshAt = host.Clock.Now + RefreshInterval;
 
-                // A reply in an unexpected format must not stop all later searches.
+                // Suppress exceptions, because a reply in an unexpected format must not stop all later searches.
                 await SearchOrLogAsync(waits).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
@@ -114,35 +120,38 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         }
     }
 
-    /// <summary>Determines the work for the next iteration. Returns false if there's nothing left to do.</summary>
-    /// <param name="now">The current time.</param>
-    /// <param name="waits">The waits to report, or null if no report is due and nothing has changed.</param>
-    private bool TryContinue(TimeSpan now, out LongWait[]? waits)
+    /// <summary>Removes completed waits, and returns the next step of the loop. For a search, also returns the waits to report.</summary>
+    private (NextStep Step, LongWait[] Waits) GetNextStep(TimeSpan now)
     {
-        // While a victim's lock is being handed off, the other waits in its cycle don't have time for the regular interval.
+        // While a victim's lock is being handed off, the other waits in its cycle might time out before the next regular report, so report now.
         var isDue = now >= _refreshAt || (_hasReport && Recent.IsInHandoff(now));
         lock (_gate)
         {
             var removedCount = _waits.RemoveAll(static wait => wait.IsCompleted);
             var needsReport = isDue || _hasNewWaits || removedCount > 0;
-            waits = needsReport ? [.. _waits] : null;
             _hasNewWaits = false;
-            _isRunning = !host.IsClosing && (_waits.Count > 0 || _hasReport || now < _watchUntil);
-            return _isRunning;
+            var hasWork = _waits.Count > 0 || _hasReport || now < _watchUntil;
+            _isRunning = !host.IsClosing && hasWork;
+            if (!_isRunning)
+                return (NextStep.Stop, Array.Empty<LongWait>());
+            if (!needsReport)
+                return (NextStep.Idle, Array.Empty<LongWait>());
+            return (NextStep.Search, _waits.ToArray());
         }
     }
 
     private async Task SearchOrLogAsync(LongWait[] waits)
     {
-        if (_fallback.Index != 0 && host.Clock.Now >= _fallback.Until)
+        var isFallbackOver = _storeIndex != 0 && host.Clock.Now >= _fallbackUntil;
+        if (isFallbackOver)
         {
-            _fallback = default;
+            _storeIndex = 0;
             _clock = null;
         }
 
         try
         {
-            await SearchAsync(stores[_fallback.Index], waits).ConfigureAwait(false);
+            await SearchAsync(stores[_storeIndex], waits).ConfigureAwait(false);
             _hasFailed = false;
         }
         catch (StoreFailure failure)
@@ -151,7 +160,8 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
                 wait.ClearVictim();
             _hasReport = false; // The report expires by its TTL.
             _clock = null;
-            _fallback = ((_fallback.Index + 1) % stores.Count, host.Clock.Now + FallbackTime);
+            _storeIndex = (_storeIndex + 1) % stores.Count;
+            _fallbackUntil = host.Clock.Now + FallbackTime;
             if (_hasFailed || host.IsClosing || waits.Length == 0)
                 return;
             _hasFailed = true;
@@ -183,25 +193,34 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         _clock = reply.Clock;
         _interval = MinInterval + TimeSpan.FromSeconds(reply.Traffic / MaxBytesPerSecond);
 
-        var now = reply.Clock.ServerTime;
+        var serverNow = reply.Clock.ServerTime;
         WaitRecord[] records = [.. localWaits.Keys, .. reply.Waits];
-        var allCycles = WaitGraph.FindCycles(records, now);
-        Recent.Add(records, allCycles, now, reply.Clock.Sent);
+        var allCycles = WaitGraph.FindCycles(records, serverNow);
+        Recent.Add(records, allCycles, serverNow, reply.Clock.Sent);
+        UpdateVictims(waits, localWaits, allCycles, reply.Clock);
+    }
 
+    /// <summary>Marks the waits of this provider that are the victim of a cycle, and clears the mark of all others.</summary>
+    private void UpdateVictims(LongWait[] waits, Dictionary<WaitRecord, LongWait> localWaits, List<WaitCycle> allCycles, ClockReading clock)
+    {
         // Each provider aborts only its own waits.
         var cycles = allCycles.FindAll(cycle => localWaits.ContainsKey(cycle.Victim));
-        foreach (var wait in waits.Except(cycles.Select(cycle => localWaits[cycle.Victim])))
+        var victims = cycles.Select(cycle => localWaits[cycle.Victim]);
+        foreach (var wait in waits.Except(victims))
             wait.ClearVictim();
+
+        var serverNow = clock.ServerTime;
         foreach (var cycle in cycles)
         {
-            if (cycle.Due > now)
+            // If the victim must not be aborted yet, search again no later than when it's due.
+            if (cycle.Due > serverNow)
             {
-                var localDue = reply.Clock.Sent + (cycle.Due - now);
+                var localDue = clock.Sent + (cycle.Due - serverNow);
                 if (localDue < _refreshAt)
                     _refreshAt = localDue;
             }
 
-            localWaits[cycle.Victim].MarkAsVictim(cycle, now);
+            localWaits[cycle.Victim].MarkAsVictim(cycle, serverNow);
         }
     }
 
@@ -227,5 +246,17 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         }
 
         return localWaits;
+    }
+
+    private enum NextStep
+    {
+        /// <summary>There's nothing left to report or watch, or the provider is being disposed.</summary>
+        Stop,
+
+        /// <summary>No report is due, and nothing has changed.</summary>
+        Idle,
+
+        /// <summary>The waits must be reported and searched for cycles.</summary>
+        Search,
     }
 }

@@ -38,8 +38,10 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
         {
             _queue = queue;
             _isCounted = false;
-            _since = clock.ToLatestServerTime(blocked.Acquired is [.., var last] ? last.GrantedAt : waiter.StartedAt);
-            _due = WaitRecord.GetTimeUntilDue(waiter.Wait) is { } after ? clock.ToEarliestServerTime(waiter.StartedAt + after) : null;
+            var startedAt = blocked.Acquired is [.., var lastAcquired] ? lastAcquired.GrantedAt : waiter.StartedAt;
+            _since = clock.ToLatestServerTime(startedAt);
+            var timeUntilDue = WaitRecord.GetTimeUntilDue(waiter.Wait);
+            _due = timeUntilDue is null ? null : clock.ToEarliestServerTime(waiter.StartedAt + timeUntilDue.Value);
         }
 
         var heldLocks = WaitRecord.GetHeldLocks([.. held, .. blocked.Acquired], queue.Name, blocked.ReaderId);
@@ -62,7 +64,10 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
         };
     }
 
-    /// <summary>Makes the most recently described wait the victim of a cycle, and aborts it if the cycle is due.</summary>
+    /// <summary>
+    /// Makes the wait from the last call of <see cref="CreateRecord"/> the victim of a cycle. The wait is aborted now if the cycle is due, and
+    /// otherwise instead of timing out.
+    /// </summary>
     /// <param name="cycle">The cycle.</param>
     /// <param name="now">The current time on the Redis clock.</param>
     public void MarkAsVictim(WaitCycle cycle, TimeSpan now)

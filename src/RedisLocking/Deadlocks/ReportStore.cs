@@ -31,7 +31,8 @@ internal sealed class ReportStore(ScriptRunner runner, TimeSpan operationDeadlin
 
         var bytesPerCall = report.Length + otherReports.Sum(member => member.Length());
         var providerCount = otherReports.Length + 1;
-        return new Reply(clock, [.. otherReports.SelectMany(member => WaitReport.Read(member!))], bytesPerCall * providerCount);
+        WaitRecord[] otherWaits = [.. otherReports.SelectMany(member => WaitReport.Read(member!))];
+        return new Reply(clock, otherWaits, Traffic: bytesPerCall * providerCount);
     }
 
     /// <summary>Represents the reply of <c>report.lua</c>.</summary>

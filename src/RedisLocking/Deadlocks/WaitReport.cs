@@ -21,6 +21,7 @@ internal static class WaitReport
     }.ToJsonString();
 
     /// <summary>Parses a member of the sorted set of reports. Returns no waits if the report is malformed or has a different version.</summary>
+    /// <param name="member">The provider's ID, a space and the report, as in <c>a1b2c3 {"version":1,...}</c>.</param>
     public static WaitRecord[] Read(string member)
     {
         if (member.Split(' ', 2) is not [var provider, var json])
@@ -28,9 +29,11 @@ internal static class WaitReport
         try
         {
             var report = JsonElement.Parse(json);
-            return report.GetProperty("version").GetInt32() == Version
-                ? [.. report.GetProperty("waits").EnumerateArray().Select(wait => Read(provider, report, wait))]
-                : [];
+            if (report.GetProperty("version").GetInt32() != Version)
+                return [];
+
+            var waits = report.GetProperty("waits").EnumerateArray();
+            return [.. waits.Select(wait => Read(provider, report, wait))];
         }
         catch (Exception error) when (error is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or ArgumentException)
         {
@@ -49,8 +52,10 @@ internal static class WaitReport
         ["try"] = wait.IsPreferredVictim,
         ["due"] = wait.Due is { } due ? ToMicroseconds(due) : null,
         ["owner"] = wait.Owner,
-        ["holds"] = new JsonArray([.. wait.Holds.Select(entry => new JsonObject { ["lock"] = entry.Name.Value, ["token"] = entry.Token })]),
+        ["holds"] = new JsonArray([.. wait.Holds.Select(held => WriteHeldLock(held.Name, held.Token))]),
     };
+
+    private static JsonObject WriteHeldLock(LockName name, long token) => new() { ["lock"] = name.Value, ["token"] = token };
 
     private static WaitRecord Read(string provider, JsonElement report, JsonElement wait) => new()
     {
@@ -61,21 +66,31 @@ internal static class WaitReport
         Since = TimeSpan.FromMicroseconds(wait.GetProperty("since").GetInt64()),
         Rule = ReadRule(wait),
         IsPreferredVictim = wait.TryGetProperty("try", out var isTry) && isTry.GetBoolean(),
-        Due = wait.TryGetProperty("due", out var due) && due.ValueKind != JsonValueKind.Null ? TimeSpan.FromMicroseconds(due.GetInt64()) : null,
+        Due = ReadDue(wait),
         Owner = wait.GetProperty("owner").GetString(),
-        Holds = [.. wait.GetProperty("holds").EnumerateArray().Select(entry => (ReadLockName(entry), entry.GetProperty("token").GetInt64()))],
+        Holds = [.. wait.GetProperty("holds").EnumerateArray().Select(ReadHeldLock)],
         Confirmed = TimeSpan.FromMicroseconds(report.GetProperty("confirmed").GetInt64()),
         Machine = report.GetProperty("machine").GetString() ?? "",
         ProcessId = report.GetProperty("pid").GetInt32(),
     };
 
-    // Older library versions don't write or read "quick", "try" and "due".
+    // Older library versions don't write or read "quick", "try" and "due", so these properties are optional.
     private static VictimRule ReadRule(JsonElement wait)
     {
         if (!wait.TryGetProperty("quick", out var quick))
             return VictimRule.Youngest;
         return quick.GetBoolean() ? VictimRule.Quick : VictimRule.Late;
     }
+
+    private static TimeSpan? ReadDue(JsonElement wait)
+    {
+        if (!wait.TryGetProperty("due", out var due) || due.ValueKind == JsonValueKind.Null)
+            return null;
+
+        return TimeSpan.FromMicroseconds(due.GetInt64());
+    }
+
+    private static (LockName Name, long Token) ReadHeldLock(JsonElement held) => (ReadLockName(held), held.GetProperty("token").GetInt64());
 
     private static LockName ReadLockName(JsonElement parent) => new(parent.GetProperty("lock").GetString()!);
 

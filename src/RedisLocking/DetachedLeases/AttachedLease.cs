@@ -8,7 +8,7 @@ namespace RedisLocking.DetachedLeases;
 /// </summary>
 internal sealed class AttachedLease(RedisDetachedLease detached, LockEntry entry) : RedisLease(entry, detached.FencingToken, pass: 0)
 {
-    // Otherwise, the handle could renew or hold the lease again while its release is in flight.
+    // The release must be awaited, because the handle could otherwise renew or hold the lease again while the release is in flight.
     public override bool ReleasesInBackground => false;
 
     protected override async ValueTask<Detachment> DetachCoreAsync(TimeSpan? ttl)

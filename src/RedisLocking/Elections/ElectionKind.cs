@@ -17,7 +17,7 @@ namespace RedisLocking.Elections;
 /// </summary>
 internal class ElectionKind(LockStore store, ContentionServices services) : MutexKind(store, services, KindSuffix.Election, name: LockKinds.Election)
 {
-    /// <summary>Gets null, because a campaign can wait indefinitely and has no way to report a conflict.</summary>
+    /// <summary>Gets null, which disables deadlock detection, because a campaign can wait indefinitely and has no way to report a conflict.</summary>
     public override DeadlockDetector? Deadlocks => null;
 
     public override string Description => "an election";
@@ -69,14 +69,20 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
         if (reply is not [var token, var since, var revision, var value])
             return null;
 
-        var leader = new LeaderInfo((string)value!, new FencingToken(ParseInt64(token)), DateTimeOffset.FromUnixTimeMilliseconds(ParseInt64(since)));
+        var fencingToken = new FencingToken(ParseInt64(token));
+        var leaderSince = DateTimeOffset.FromUnixTimeMilliseconds(ParseInt64(since));
+        var leader = new LeaderInfo((string)value!, fencingToken, leaderSince);
         return new Proclamation(leader, ParseInt64(revision));
     }
 
     /// <summary>Creates the exception that a caller receives if <see cref="ReadLeaderAsync"/> fails.</summary>
-    public static LockUnavailableException CreateReadException(LockName name, StoreFailure failure) => failure.LockProblem is { } problem
-        ? new LockUnavailableException(name, $"Lock '{name}' {problem}.", failure) { IsOtherKind = failure.IsOtherKind }
-        : new LockUnavailableException(name, $"The leader of election '{name}' is unknown: {failure.Message}.", failure);
+    public static LockUnavailableException CreateReadException(LockName name, StoreFailure failure)
+    {
+        if (failure.LockProblem is { } problem)
+            return new LockUnavailableException(name, $"Lock '{name}' {problem}.", failure) { IsOtherKind = failure.IsOtherKind };
+
+        return new LockUnavailableException(name, $"The leader of election '{name}' is unknown: {failure.Message}.", failure);
+    }
 
     private static long ParseInt64(RedisResult field) => long.Parse((string)field!, CultureInfo.InvariantCulture);
 }

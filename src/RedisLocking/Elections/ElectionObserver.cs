@@ -49,6 +49,8 @@ internal sealed class ElectionObserver
     public void Fail(Exception failure)
     {
         _latest.Writer.TryComplete(failure);
+
+        // Discard the buffered state, because the channel reports the exception only when it's empty.
         _latest.Reader.TryRead(out _);
     }
 }

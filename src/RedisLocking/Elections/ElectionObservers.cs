@@ -23,18 +23,18 @@ internal sealed class ElectionObservers
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isClosed, typeof(ILockProvider));
-            var isFirst = !_readers.TryGetValue(lockKey, out var reader);
-            if (reader is null)
+            if (_readers.TryGetValue(lockKey, out var existingReader))
             {
-                reader = new LeaderReader(kind, keys, connection);
-                _readers[lockKey] = reader;
+                existingReader.Add(observer);
+                return existingReader;
             }
 
+            var reader = new LeaderReader(kind, keys, connection);
+            _readers[lockKey] = reader;
             reader.Add(observer);
 
             // The reader can outlive the first observer, so it must not capture that caller's span, log scope and leases.
-            if (isFirst)
-                ThreadPool.UnsafeQueueUserWorkItem(first => _ = RunAsync(lockKey, first), reader, preferLocal: false);
+            ThreadPool.UnsafeQueueUserWorkItem(newReader => _ = RunAsync(lockKey, newReader), reader, preferLocal: false);
             return reader;
         }
     }

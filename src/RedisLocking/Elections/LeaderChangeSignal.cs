@@ -5,7 +5,7 @@ using StackExchange.Redis;
 namespace RedisLocking.Elections;
 
 /// <summary>
-/// Signals a <see cref="LeaderReader"/> to read the leader again: after a message on the election's channel, after a connection
+/// Signals a reader, such as a <see cref="LeaderReader"/>, to read its data again: after a message on the channel, after a connection
 /// change, or after an interval. The messages are only an optimization. If the subscription is missing without the client detecting
 /// it, a change is reported at most one interval late.
 /// </summary>
@@ -63,7 +63,8 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
         await _disposalSource.CancelAsync().ConfigureAwait(false);
         _disposalSource.Dispose();
         Wake();
-        if ((_subscribedClient ?? _attemptedClient) is { } multiplexer)
+        var multiplexer = _subscribedClient ?? _attemptedClient;
+        if (multiplexer is not null)
             await multiplexer.UnsubscribeAsync(_channel, OnMessage, CommandFlags.FireAndForget).ConfigureAwait(false);
     }
 

@@ -39,6 +39,8 @@ internal sealed class LeaderReader(ElectionKind kind, LockKeys keys, RedisConnec
         lock (_gate)
         {
             var wasRemoved = _observers.Remove(observer);
+
+            // After the last observer has left, wake the loop so that it exits and unsubscribes.
             if (wasRemoved && _observers.Count == 0)
                 Wake();
         }
@@ -89,9 +91,13 @@ internal sealed class LeaderReader(ElectionKind kind, LockKeys keys, RedisConnec
                 kind.Host.Logger.ElectionUnseen(keys.Name, outage.Message);
             }
         }
+        catch (StoreFailure failure)
+        {
+            FailObservers(observers, () => ElectionKind.CreateReadException(keys.Name, failure));
+        }
         catch (Exception failure)
         {
-            FailObservers(observers, () => failure is StoreFailure storeFailure ? ElectionKind.CreateReadException(keys.Name, storeFailure) : failure);
+            FailObservers(observers, () => failure);
         }
     }
 

@@ -83,7 +83,7 @@ internal class RedisLeadership : RedisLease, ILeadership, IScheduled
             return;
         try
         {
-            // If the lease is missing, the renewal is rejected, which marks the lease as lost.
+            // If Redis no longer has the lease, request a renewal. Its rejection marks the lease as lost.
             var remainingMilliseconds = await _kind.Scripts.CheckAsync(Entry.Keys, Entry.Id).ConfigureAwait(false);
             if (remainingMilliseconds < 0)
                 Entry.RenewSoon();
@@ -116,6 +116,7 @@ internal class RedisLeadership : RedisLease, ILeadership, IScheduled
             Name, $"The leadership of election '{Name}' is lost: {LossCause.Rejected.Description}. Another candidate might be the leader.");
     }
 
+    /// <summary>Renews the lock entry and waits for the reply, which marks the lease as lost if Redis no longer has it.</summary>
     private async Task ConfirmAsync()
     {
         try

@@ -22,10 +22,12 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
 
     public async ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, RecordToBegin[] records, TimeSpan wait, CancellationToken cancellationToken)
     {
-        var requestLock = mutex is RedisLock redisMutex && CanUseCombinedScript(redisMutex)
-            ? new RequestLock(redisMutex, records, _acquireScript, runner)
-            : null;
-        var lease = await (requestLock ?? mutex).TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
+        RequestLock? requestLock = null;
+        if (mutex is RedisLock redisMutex && CanUseCombinedScript(redisMutex))
+            requestLock = new RequestLock(redisMutex, records, _acquireScript, runner);
+
+        var effectiveLock = requestLock ?? mutex;
+        var lease = await effectiveLock.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
         return new KeyAttempt(lease, requestLock?.FindRecords(lease, wait));
     }
 
@@ -54,7 +56,8 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
 
     private static RedisScript LoadAcquire(TimeSpan? holdOff) => RedisScript.LoadGranting(holdOff, "Idempotency/acquire.lua");
 
-    // The combined script can't be used in a Cluster, where the records are in different hash slots.
+    // The combined script acquires the mutex and starts the records in one call. It can't be used in a Cluster, where the records are in
+    // different hash slots.
     private bool CanUseCombinedScript(RedisLock mutex) => !mutex.SharesHeld && mutex.Kind == mutexes && runner.Connection.Cluster.IsKnownToBeStandalone;
 
     private RedisKey GetKey(LockName name) => runner.Keys.ForLock(name).Response;

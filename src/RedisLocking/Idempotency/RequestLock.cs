@@ -27,8 +27,14 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
     /// <summary>Returns the records as of the first attempt, or null if a later call determined the outcome of the acquisition.</summary>
     public AnswerRecord?[]? FindRecords(ILockLease? lease, TimeSpan wait)
     {
-        var isFirstAttemptFinal = lease is null ? _token <= 0 && wait == TimeSpan.Zero : _token == lease.FencingToken.Value;
-        return isFirstAttemptFinal ? _found : null;
+        if (lease is not null)
+        {
+            var wasAcquiredByFirstAttempt = _token == lease.FencingToken.Value;
+            return wasAcquiredByFirstAttempt ? _found : null;
+        }
+
+        var wasRejectedWithoutWaiting = _token <= 0 && wait == TimeSpan.Zero;
+        return wasRejectedWithoutWaiting ? _found : null;
     }
 
     private AnswerRecord?[] ReadRecords(RedisResult reply)
@@ -50,7 +56,8 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
         call.Deadline = runner.Clock.Now + Kind.Store.OperationDeadline;
         try
         {
-            var reply = await runner.RunAsync(acquire, cluster => OnSending(call, cluster), CreateArguments(call), call.Deadline).ConfigureAwait(false);
+            var arguments = CreateArguments(call);
+            var reply = await runner.RunAsync(acquire, isCluster => PrepareSend(call, isCluster), arguments, call.Deadline).ConfigureAwait(false);
             _token = (long)reply[0];
             _found = ReadRecords(reply);
         }
@@ -65,9 +72,10 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
         call.OnReply(_token);
     }
 
-    private RedisKey[] OnSending(BatchedCall call, bool cluster)
+    /// <summary>Records the send time of the call and returns its keys. Throws if the server has started using hash slots.</summary>
+    private RedisKey[] PrepareSend(BatchedCall call, bool isCluster)
     {
-        if (cluster)
+        if (isCluster)
             throw StoreFailure.SlotsChanged();
 
         var keys = new RedisKey[FixedKeyCount + records.Length];

@@ -21,11 +21,14 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
 
     public ValueTask<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken) => ReadAsync(name, [], cancellationToken);
 
+    // If it receives a lifetime, the script creates the record if it doesn't exist.
     public ValueTask<JobStatus> RegisterAsync(LockName name, CancellationToken cancellationToken) => ReadAsync(name, [Lifetime], cancellationToken);
 
-    public async ValueTask RecordSchedulerAsync(LockName name, JobScheduler scheduler, DateTimeOffset since, CancellationToken cancellationToken) =>
-        await RunAsync(ScheduleScript, name, [JobSchedulers.Format(scheduler), since.ToUnixTimeMilliseconds(), Lifetime], cancellationToken)
-            .ConfigureAwait(false);
+    public async ValueTask RecordSchedulerAsync(LockName name, JobScheduler scheduler, DateTimeOffset since, CancellationToken cancellationToken)
+    {
+        RedisValue[] arguments = [JobSchedulers.Format(scheduler), since.ToUnixTimeMilliseconds(), Lifetime];
+        await RunAsync(ScheduleScript, name, arguments, cancellationToken).ConfigureAwait(false);
+    }
 
     public async ValueTask<JobStart> BeginAsync(
         JobLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler? scheduler, CancellationToken cancellationToken)
@@ -54,7 +57,8 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
 
         try
         {
-            // Otherwise, a failover could keep the lease but lose the completion. If this fails, the caller retries on the new primary.
+            // Wait for the replicas, because a failover could otherwise keep the lease but lose the completion. If the wait fails, the caller
+            // retries on the new primary.
             await acks.WaitAsync(runner.Keys.ForLock(lease.Name).Lock, GetEntryId(lease)).ConfigureAwait(false);
             return true;
         }
@@ -68,11 +72,13 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
     public async ValueTask CancelAsync(JobLease lease, int attempt, CancellationToken cancellationToken) =>
         await RunAsync(CancelScript, lease.Name, [GetEntryId(lease), lease.FencingToken.Value, attempt], cancellationToken).ConfigureAwait(false);
 
-    // Redis stores the lease ID without the suffix that counts local passes.
+    // Returns the ID that Redis stores. After a local pass, a lease ID has the form "<entry ID>.<pass number>", so that suffix is removed. A dot
+    // before the last slash belongs to the entry ID.
     private static string GetEntryId(JobLease lease)
     {
-        var dot = lease.LeaseId.LastIndexOf('.');
-        return dot > lease.LeaseId.LastIndexOf('/') ? lease.LeaseId[..dot] : lease.LeaseId;
+        var dotIndex = lease.LeaseId.LastIndexOf('.');
+        var hasPassSuffix = dotIndex > lease.LeaseId.LastIndexOf('/');
+        return hasPassSuffix ? lease.LeaseId[..dotIndex] : lease.LeaseId;
     }
 
     private static DateTimeOffset? FromSeconds(RedisValue time) => time.IsNull ? null : DateTimeOffset.FromUnixTimeSeconds((long)time);
@@ -84,7 +90,7 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
         var result = await RunAsync(ReadScript, name, arguments, cancellationToken).ConfigureAwait(false);
         var fields = (RedisValue[])result!;
 
-        // The stored starter is valid only if it was written for the latest attempt.
+        // The starter is the scheduler that started an attempt. It's valid only if it was written with the fencing token of the latest attempt.
         var hasStarter = fields[StatusField.Token] == fields[StatusField.StarterToken];
         return new JobStatus(
             FromMilliseconds(fields[StatusField.Now])!.Value,

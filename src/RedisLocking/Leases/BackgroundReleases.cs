@@ -7,7 +7,8 @@ namespace RedisLocking.Leases;
 internal sealed class BackgroundReleases(ILogger logger) : PendingCleanups
 {
     /// <summary>
-    /// The maximum number of background releases. This many complete well within the operation deadline. Any further holder waits for its release.
+    /// The maximum number of background releases. Redis completes this many well within the operation deadline. Beyond the limit, a holder waits
+    /// for its release.
     /// </summary>
     public const int MaxPending = 1024;
 
@@ -22,7 +23,8 @@ internal sealed class BackgroundReleases(ILogger logger) : PendingCleanups
 
     protected override void OnCompleted(Task call, RedisLease lease)
     {
-        if (call is Task<bool> { IsCompletedSuccessfully: true, Result: false })
+        var wasLost = call is Task<bool> { IsCompletedSuccessfully: true, Result: false };
+        if (wasLost)
             logger.LostBeforeRelease(lease.Name, lease.LeaseId);
     }
 }

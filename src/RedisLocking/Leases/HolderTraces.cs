@@ -22,7 +22,7 @@ internal sealed class HolderTraces(RedisConnection connection, MonotonicClock cl
     public Task<RedisValue> FindAsync(LockKeys keys, Activity? activity) =>
         activity is { Recorded: true } ? SendAsync(database => database.StringGetAsync(keys.Trace)) : NoTrace;
 
-    /// <summary>Links the span to the holder's span.</summary>
+    /// <summary>Links the span to the holder's span, using the task that <see cref="FindAsync"/> returned.</summary>
     public async ValueTask LinkAsync(Activity? activity, Task<RedisValue> found)
     {
         if (activity is null)
@@ -47,8 +47,8 @@ internal sealed class HolderTraces(RedisConnection connection, MonotonicClock cl
     }
 
     /// <summary>
-    /// Removes the trace context. The command is sent before the release, so it can remove the next holder's trace context only if
-    /// the spare client sends the release.
+    /// Removes the trace context. The command is sent before the release, so it normally runs before the next holder stores its trace context. It
+    /// can remove that context only if the release overtakes it on the spare client's connection.
     /// </summary>
     public void Clear(LockKeys keys) => _ = SendAsync(database => database.KeyDeleteAsync(keys.Trace, CommandFlags.FireAndForget));
 

@@ -10,6 +10,7 @@ internal static class LeaseClock
 
     private static readonly TimeSpan MinMargin = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan MaxMargin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Returns the safety margin, which is 5% of the TTL, at least 10 ms and at most 1 s. For comparison, Redlock allows 1% for clock drift alone.
@@ -45,6 +46,6 @@ internal static class LeaseClock
     public static TimeSpan GetRetryDelay(TimeSpan ttl)
     {
         var delay = ttl / 30;
-        return delay > MaxMargin ? MaxMargin : delay;
+        return delay > MaxRetryDelay ? MaxRetryDelay : delay;
     }
 }

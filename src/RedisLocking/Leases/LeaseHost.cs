@@ -64,8 +64,8 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     }
 
     /// <summary>
-    /// Counts a new lease. Call this method under the stripe's gate, which the lock table also takes when it closes, so that the provider waits for a
-    /// lease that is passed on concurrently with the shutdown.
+    /// Counts a new lease. The caller must hold the gate of the lock's stripe in the lock table. The table takes the same gate when it closes, so
+    /// the provider also waits for a lease that is passed on concurrently with the shutdown.
     /// </summary>
     public void IncrementUnreleased() => Interlocked.Increment(ref _unreleased);
 
@@ -173,6 +173,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     /// <param name="deadline">The maximum time to wait, in real time.</param>
     public void Close(TimeSpan deadline)
     {
+        // The task is ignored, because synchronous disposal doesn't wait for the holders to release their leases.
         _ = CloseAsync();
         Background.WaitForAllAsync().Wait(deadline);
         LogUnreleased();
@@ -187,6 +188,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
 
     public void Dispose() => Wheel.Dispose();
 
+    /// <summary>Signals the loss of all expired entries together, before the timing wheel runs any of the callbacks that are due.</summary>
     private static void MarkExpiredEntriesLost(List<IScheduled> due, TimeSpan now)
     {
         List<LockEntry>? expired = null;

@@ -51,7 +51,10 @@ internal sealed class LockEntry : BatchedCall, IScheduled
 
     private readonly ILockEntryOwner _owner;
     private readonly LeaseTerms _terms;
+
+    // Until this time, a renewal extends the deadline only by the session's TTL (see the remarks). Zero if the entry isn't in a session.
     private readonly TimeSpan _usesSessionTtlUntil;
+
     private long _deadline;
     private TimeSpan _renewalTtl;
     private int _state;
@@ -67,7 +70,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
         _owner = owner;
         _terms = terms;
         _deadline = deadline.Ticks;
-        _usesSessionTtlUntil = Session is { } session ? Host.Clock.Now + session.Ttl + LeaseClock.GetMargin(session.Ttl) : TimeSpan.Zero;
+        _usesSessionTtlUntil = GetEndOfSessionTtlPhase();
         _state = terms.MinHold is null ? 0 : Pinned;
         Id = id;
     }
@@ -89,7 +92,16 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     /// <summary>
     /// Gets the time at which the entry expires unless it's renewed. In a session, this is the earlier of its deadline and the session's.
     /// </summary>
-    public TimeSpan ExpiresAt => Session is { } session && session.LocalDeadline < LocalDeadline ? session.LocalDeadline : LocalDeadline;
+    public TimeSpan ExpiresAt
+    {
+        get
+        {
+            if (Session is { } session && session.LocalDeadline < LocalDeadline)
+                return session.LocalDeadline;
+
+            return LocalDeadline;
+        }
+    }
 
     /// <summary>Gets whether the entry was released or lost, or its deadline has passed.</summary>
     public bool IsOver => HasEnded || IsOverAt(Host.Clock.Now);
@@ -111,7 +123,10 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     /// </summary>
     public bool IsPinned => (Volatile.Read(ref _state) & Pinned) != 0;
 
-    /// <summary>Gets or sets whether another process is probably waiting, in which case the release needs the script.</summary>
+    /// <summary>
+    /// Gets or sets whether another process is probably waiting. If so, the release must run the script that hands off the lock, instead of only
+    /// deleting its key.
+    /// </summary>
     public bool IsContended { get; set; }
 
     /// <summary>
@@ -174,6 +189,8 @@ internal sealed class LockEntry : BatchedCall, IScheduled
 
     /// <summary>Gets whether the deadline has reached the maximum hold time, so that renewals can't extend it any further.</summary>
     private bool HasReachedMaxHold => LocalDeadline >= MaxHoldEndsAt - LeaseClock.GetMargin(Ttl);
+
+    private bool WasEndedByShutdown => LossCause.FromNumber(_lossCauseNumber) == LossCause.Shutdown;
 
     /// <inheritdoc cref="IsOver"/>
     public bool IsOverAt(TimeSpan now) => HasEnded || Session is { HasEnded: true } || now >= ExpiresAt;
@@ -270,7 +287,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
 
         // If the session was lost because the provider was disposed, report the shutdown as the cause.
         if (cause is null && Session is { IsOver: true } session)
-            cause = LossCause.FromNumber(session._lossCauseNumber) == LossCause.Shutdown ? LossCause.Shutdown : LossCause.Session;
+            cause = session.WasEndedByShutdown ? LossCause.Shutdown : LossCause.Session;
         _lossCauseNumber = cause?.Number ?? 0;
         var previousState = Interlocked.Or(ref _state, Ended);
         if ((previousState & Ended) != 0)
@@ -293,7 +310,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
         Lose(LossCause.Rejected);
 
         // During a shutdown, the entry is already inactive but still awaits its release, which must report this loss.
-        if (LossCause.FromNumber(_lossCauseNumber) == LossCause.Shutdown)
+        if (WasEndedByShutdown)
             Interlocked.Or(ref _state, Lost);
     }
 
@@ -312,6 +329,8 @@ internal sealed class LockEntry : BatchedCall, IScheduled
         }
 
         LogHeldOverTtlOnce(now);
+
+        // Schedule the loss first, in case no renewal succeeds. The reply to a renewal replaces this schedule.
         ScheduleNext(LocalDeadline);
         if (HasReachedMaxHold)
             return;
@@ -356,8 +375,17 @@ internal sealed class LockEntry : BatchedCall, IScheduled
         // A session can have 100,000 leases, so only a failed renewal of the session itself is logged.
         if (Session is null && _lease is { } lease)
             Host.OnRenewalFailed(lease, ExpiresAt - now, failure);
-        ScheduleNext(now + LeaseClock.GetRetryDelay((Session ?? this).Ttl));
+        var ttl = Session is { } session ? session.Ttl : Ttl;
+        ScheduleNext(now + LeaseClock.GetRetryDelay(ttl));
         EndRenewal();
+    }
+
+    private TimeSpan GetEndOfSessionTtlPhase()
+    {
+        if (Session is not { } session)
+            return TimeSpan.Zero;
+
+        return Host.Clock.Now + session.Ttl + LeaseClock.GetMargin(session.Ttl);
     }
 
     private void OnRenewed(TimeSpan sent, TimeSpan ttl)
@@ -389,11 +417,11 @@ internal sealed class LockEntry : BatchedCall, IScheduled
         while (true)
         {
             var state = Volatile.Read(ref _state);
-            var isFirst = (state & Renewing) == 0;
-            var newState = state | (isFirst ? Renewing : RenewalRequested);
+            var isIdle = (state & Renewing) == 0;
+            var newState = state | (isIdle ? Renewing : RenewalRequested);
             var observedState = Interlocked.CompareExchange(ref _state, newState, state);
             if (observedState == state)
-                return isFirst;
+                return isIdle;
         }
     }
 
@@ -441,6 +469,10 @@ internal sealed class LockEntry : BatchedCall, IScheduled
         }
     }
 
+    /// <summary>
+    /// Schedules the next call of <see cref="OnDue"/>, no later than the time at which a loss must be signaled. Marks the entry as lost if the
+    /// provider is being disposed or the session is over.
+    /// </summary>
     private void ScheduleNext(TimeSpan due)
     {
         var latest = SignalLossAt;

@@ -15,7 +15,8 @@ internal readonly record struct MinHoldEnd(TimeSpan Time, long Token = 0)
     /// <summary>Returns an upper bound of the remaining time, in milliseconds. For a detached lease, only Redis knows how much time has passed.</summary>
     public long GetMaxRemainingMilliseconds(TimeSpan now)
     {
-        var remaining = Token == 0 ? Time - now : Time;
+        var isDetached = Token != 0;
+        var remaining = isDetached ? Time : Time - now;
         return Math.Max(LeaseClock.ToMilliseconds(remaining), 0);
     }
 }

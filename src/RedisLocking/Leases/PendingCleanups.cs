@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace RedisLocking.Leases;
 
 /// <summary>
-/// Tracks pending calls that release a lock and that their callers no longer wait for. Code that could otherwise still find their
-/// lease IDs in Redis waits for these calls.
+/// Tracks pending calls that release a lock and that their callers no longer wait for. Until such a call completes, Redis might still have its
+/// lease ID, so code that acquires or inspects the same lock waits for it first.
 /// </summary>
 /// <remarks>Each call completes by its deadline. The tasks that this class returns don't fail if a call fails.</remarks>
 internal class PendingCleanups
@@ -37,7 +37,10 @@ internal class PendingCleanups
         if (_count == 0)
             return Task.CompletedTask;
         lock (_gate)
-            return _pending.GetValueOrDefault(name).Completion?.WaitAsync(cancellationToken) ?? Task.CompletedTask;
+        {
+            var completion = _pending.GetValueOrDefault(name).Completion;
+            return completion is null ? Task.CompletedTask : completion.WaitAsync(cancellationToken);
+        }
     }
 
     /// <summary>Returns a task that completes when the currently pending calls for all locks have completed.</summary>

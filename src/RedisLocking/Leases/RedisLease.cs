@@ -91,6 +91,7 @@ internal class RedisLease : LockLease, IBackgroundReleasable
             throw new LockUnavailableException(Name, $"Lock '{Name}' cannot guard a transaction now: {failure.Message}.", failure);
         }
 
+        // Redis no longer has the entry. Prefer the lease's own exception, which also covers a concurrent release.
         ThrowIfLost();
         throw _entry.Loss.ToException(Name);
     }
@@ -99,8 +100,8 @@ internal class RedisLease : LockLease, IBackgroundReleasable
     public string LockKey => _entry.Keys.Lock;
 
     /// <summary>
-    /// Prevents the lock entry from passing to another lease in this process, and returns its ID, or null if the lease was lost or released. The
-    /// lock's key has this value, with or without the waiter mark, for the rest of the lease's lifetime.
+    /// Prevents the lock entry from passing to another lease in this process, and returns its ID, or null if the lease was lost or released. For the
+    /// rest of the lease's lifetime, the value of the lock's key is this ID, possibly with the mark that indicates waiting processes.
     /// </summary>
     public string? PinLocally()
     {
@@ -161,7 +162,10 @@ internal class RedisLease : LockLease, IBackgroundReleasable
 
     protected override bool TryContinueInBackground(Task<bool> release)
     {
-        if (!ReleasesInBackground || release is { IsCompletedSuccessfully: true, Result: true })
+        if (!ReleasesInBackground)
+            return false;
+        var isAlreadyConfirmed = release is { IsCompletedSuccessfully: true, Result: true };
+        if (isAlreadyConfirmed)
             return false;
         var isWithinLimit = Host.Background.Add(this, release);
         if (!isWithinLimit)
@@ -169,7 +173,8 @@ internal class RedisLease : LockLease, IBackgroundReleasable
 
         // Let the next acquire attempt follow the release immediately. A quorum must wait for the reply, which indicates whether
         // other processes go first.
-        if (_entry.HasEnded && Host.Connection is not null)
+        var isQuorum = Host.Connection is null;
+        if (_entry.HasEnded && !isQuorum)
             _entry.Owner.OnReleased(_entry);
         return true;
     }

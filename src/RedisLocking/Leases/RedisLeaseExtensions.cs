@@ -32,16 +32,24 @@ public static class RedisLeaseExtensions
         ArgumentNullException.ThrowIfNull(lease);
         ArgumentNullException.ThrowIfNull(transaction);
         RedisLease[] leases = [.. GetRedisLeases(lease)];
-        if (transaction is IDatabase { Database: var database } && Array.Find(leases, part => part.Database != database) is { } mismatch)
-        {
-            var message = string.Create(
-                CultureInfo.InvariantCulture,
-                $"The lock '{mismatch.Name}' is in the logical database {mismatch.Database} of its server, and the transaction is in {database}. "
-                + $"Create it with GetDatabase({mismatch.Database}).");
-            throw new ArgumentException(message, nameof(transaction));
-        }
-
+        ThrowIfDifferentDatabase(leases, transaction);
         return GuardCoreAsync(leases, transaction);
+    }
+
+    private static void ThrowIfDifferentDatabase(RedisLease[] leases, ITransaction transaction)
+    {
+        if (transaction is not IDatabase { Database: var database })
+            return;
+
+        var mismatch = Array.Find(leases, lease => lease.Database != database);
+        if (mismatch is null)
+            return;
+
+        var message = string.Create(
+            CultureInfo.InvariantCulture,
+            $"The lock '{mismatch.Name}' is in the logical database {mismatch.Database} of its server, and the transaction is in {database}. "
+            + $"Create it with GetDatabase({mismatch.Database}).");
+        throw new ArgumentException(message, nameof(transaction));
     }
 
     private static async Task GuardCoreAsync(RedisLease[] leases, ITransaction transaction)
@@ -56,6 +64,7 @@ public static class RedisLeaseExtensions
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
     }
 
+    /// <summary>Returns the lease of each lock that <paramref name="lease"/> covers, and throws if one of them can't guard a transaction.</summary>
     private static IEnumerable<RedisLease> GetRedisLeases(ILockLease lease) => lease switch
     {
         RedisLease { PinCondition: not null } redisLease => [redisLease],

@@ -136,24 +136,33 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
             return true;
         }
 
+        /// <summary>Returns the time from the start of the sweep until the attempt with the specified zero-based index.</summary>
+        private static TimeSpan GetOffset(int attempt)
+        {
+            if (attempt < InitialOffsets.Length)
+                return InitialOffsets[attempt];
+
+            var intervalCount = attempt - InitialOffsets.Length + 1;
+            return InitialOffsets[^1] + (intervalCount * RetryInterval);
+        }
+
         private async Task TryAndRescheduleAsync()
         {
             var isDeleted = await TryAsync().ConfigureAwait(false);
             _attempts++;
-            var offset = _attempts < InitialOffsets.Length
-                ? InitialOffsets[_attempts]
-                : InitialOffsets[^1] + ((_attempts - InitialOffsets.Length + 1) * RetryInterval);
+            var offset = GetOffset(_attempts);
             var next = _startedAt + offset;
             var now = Host.Clock.Now;
             var isFinished = isDeleted || offset > MaxDuration;
-            var isRescheduled = false;
             if (!isFinished)
-                isRescheduled = Host.Wheel.Schedule(this, next > now ? next : now);
-            if (!isRescheduled)
             {
-                sweeper.Remove(this);
-                onEnd?.Invoke();
+                var isRescheduled = Host.Wheel.Schedule(this, next > now ? next : now);
+                if (isRescheduled)
+                    return;
             }
+
+            sweeper.Remove(this);
+            onEnd?.Invoke();
         }
     }
 }

@@ -54,18 +54,18 @@ internal sealed class MultiLockAcquirer(
             throw;
         }
 
-        MultiLockAttempt? rejected = null;
+        MultiLockAttempt? conflictAttempt = null;
         var deadline = host.Clock.Now + operationDeadline;
         try
         {
             await runner.OpenAsync(deadline).ConfigureAwait(false);
-            if (runner.IsCluster() && (runner.Connection.Cluster.NeedsEqualTags || SpansMultipleSlots(locks)))
+            if (!CanShareCall(locks))
             {
                 Withdraw(participants);
                 return null;
             }
 
-            rejected = await SendAsync(participants, deadline).ConfigureAwait(false);
+            conflictAttempt = await SendAsync(participants, deadline).ConfigureAwait(false);
         }
         catch (Exception error)
         {
@@ -74,9 +74,10 @@ internal sealed class MultiLockAcquirer(
                 participant.LockCoordinator.OnFailure(failure, deadline);
         }
 
-        if (rejected is not null)
-            return rejected;
+        if (conflictAttempt is not null)
+            return conflictAttempt;
 
+        // Each coordinator has received a grant or a failure, and its caller's task reports the outcome.
         var leases = await GetLeasesAsync(participants).ConfigureAwait(false);
         return MultiLockAttempt.Acquired(leases);
     }
@@ -87,30 +88,25 @@ internal sealed class MultiLockAcquirer(
         return slots.Skip(1).Any();
     }
 
+    /// <summary>Determines whether the server accepts the keys of all the locks in one call. The connection must be open.</summary>
+    private bool CanShareCall(IReadOnlyList<RedisLock> locks)
+    {
+        if (!runner.IsCluster())
+            return true;
+
+        return !runner.Connection.Cluster.NeedsEqualTags && !SpansMultipleSlots(locks);
+    }
+
     /// <summary>Sends the call and delivers the result to each coordinator. Returns the conflict if one of the locks is held.</summary>
     private async Task<MultiLockAttempt?> SendAsync(List<Participant> participants, TimeSpan deadline)
     {
         var sent = host.Clock.Now;
-        var result = await runner.RunAsync(
-            acquire,
-            cluster =>
-            [
-                runner.GetCounterKey(participants[0].Lock.Name, cluster),
-                .. participants.Select(participant => (RedisKey)participant.Lock.Keys.LockBytes),
-                .. participants.Select(participant => participant.Lock.Keys.QueueBytes),
-                .. _session,
-            ],
-            [
-                LeaseClock.ToMilliseconds(WaitTimes.HandoffWindow),
-                runner.Keys.WakeChannels,
-                host.StartedAt.ToUnixTimeMilliseconds(),
-                .. participants.SelectMany(participant => GetArguments(participant)),
-            ],
-            deadline).ConfigureAwait(false);
+        var arguments = CreateArguments(participants);
+        var result = await runner.RunAsync(acquire, isCluster => CreateKeys(participants, isCluster), arguments, deadline).ConfigureAwait(false);
         var reply = (RedisResult[])result!;
 
         // The reply starts with 0 and the first fencing token, or with the one-based position of the lock that failed and its remaining TTL.
-        // A negative second value indicates an error.
+        // A negative second value indicates an error, and the third value is then its message.
         var failedPosition = (int)reply[0];
         var tokenOrTtl = (long)reply[1];
         if (failedPosition == 0)
@@ -129,8 +125,25 @@ internal sealed class MultiLockAcquirer(
         }
 
         Withdraw(participants);
-        return MultiLockAttempt.Conflict(rejected.Lock.Name, LockAttempt.Conflict(TimeSpan.FromMilliseconds(tokenOrTtl)).RetryAfter);
+        var conflict = LockAttempt.Conflict(TimeSpan.FromMilliseconds(tokenOrTtl));
+        return MultiLockAttempt.Conflict(rejected.Lock.Name, conflict.RetryAfter);
     }
+
+    private RedisKey[] CreateKeys(List<Participant> participants, bool isCluster) =>
+    [
+        runner.GetCounterKey(participants[0].Lock.Name, isCluster),
+        .. participants.Select(participant => (RedisKey)participant.Lock.Keys.LockBytes),
+        .. participants.Select(participant => participant.Lock.Keys.QueueBytes),
+        .. _session,
+    ];
+
+    private RedisValue[] CreateArguments(List<Participant> participants) =>
+    [
+        LeaseClock.ToMilliseconds(WaitTimes.HandoffWindow),
+        runner.Keys.WakeChannels,
+        host.StartedAt.ToUnixTimeMilliseconds(),
+        .. participants.SelectMany(participant => GetArguments(participant)),
+    ];
 
     private static RedisValue[] GetArguments(Participant participant) =>
         [participant.LockCoordinator.Id, LeaseClock.ToMilliseconds(participant.Lock.Terms.Ttl)];

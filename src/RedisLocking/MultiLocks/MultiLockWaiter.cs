@@ -20,11 +20,13 @@ internal sealed class MultiLockWaiter(RedisLock[] locks, int[] order, LockTable 
     private int _acquiredCount;
 
     // Each fencing token that remains for the previous lock represents a waiter that will request this lock next.
-    public override int ExpectedFollowers => _acquiredCount > 0 && _leases[order[_acquiredCount - 1]] is RedisLease previous ? previous.RemainingPasses : 0;
+    public override int ExpectedFollowers => LastAcquired is RedisLease previous ? previous.RemainingPasses : 0;
 
     protected override bool MayHoldLocks => true;
 
     private RedisLock NextLock => locks[order[_acquiredCount]];
+
+    private ILockLease? LastAcquired => _acquiredCount > 0 ? _leases[order[_acquiredCount - 1]] : null;
 
     /// <summary>Starts waiting for the remaining time.</summary>
     public ValueTask<ILockLease?> Start(TimeSpan remaining, TimeSpan now)
@@ -32,7 +34,8 @@ internal sealed class MultiLockWaiter(RedisLock[] locks, int[] order, LockTable 
         if (remaining == TimeSpan.Zero)
             MarkTimedOut();
         RequestNext();
-        return OnJoined(now - (Wait - remaining));
+        var elapsed = Wait - remaining;
+        return OnJoined(startedAt: now - elapsed);
     }
 
     /// <summary>Starts the timeout for a waiter that is already in the queue of the first lock.</summary>

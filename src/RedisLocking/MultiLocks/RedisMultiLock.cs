@@ -34,10 +34,13 @@ internal class RedisMultiLock(RedisLock[] locks, MultiLockAcquirer acquirer) : M
         return await AcquireInOrderAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    private ValueTask<ILockLease?> AcquireNowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
-        wait == TimeSpan.Zero || IsObserved
-            ? base.AcquireCoreAsync(wait, onConflict, cancellationToken)
-            : WaitAsync(wait, onConflict, entry: null, cancellationToken);
+    private ValueTask<ILockLease?> AcquireNowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
+    {
+        if (wait == TimeSpan.Zero || IsObserved)
+            return base.AcquireCoreAsync(wait, onConflict, cancellationToken);
+
+        return WaitAsync(wait, onConflict, entry: null, cancellationToken);
+    }
 
     // Wait for the pending releases first. The call for all locks isn't batched, so it would overtake them.
     private async ValueTask<ILockLease?> AcquireAfterCleanupAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
@@ -48,9 +51,11 @@ internal class RedisMultiLock(RedisLock[] locks, MultiLockAcquirer acquirer) : M
 
     private ValueTask<ILockLease?> WaitAsync(TimeSpan wait, OnConflict onConflict, FlowEntry? entry, CancellationToken cancellationToken)
     {
-        // If this process already holds or waits for the first lock, a single call can't acquire all of them, so join the local queue instead.
         var waiter = new MultiLockWaiter(locks, Order, acquirer.Table, wait, onConflict, cancellationToken) { Entry = entry };
-        if (acquirer.Table.TryJoin(locks[Order[0]], waiter))
+
+        // If this process already holds or waits for the first lock, a single call can't acquire all of them, so join the local queue instead.
+        var firstLock = locks[Order[0]];
+        if (acquirer.Table.TryJoin(firstLock, waiter))
             return waiter.OnJoined(acquirer.Now);
         return AcquireAllOrWaitAsync(waiter, new WaitBudget(acquirer.Time, wait), onConflict, cancellationToken);
     }

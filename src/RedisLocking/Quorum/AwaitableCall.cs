@@ -3,6 +3,10 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Quorum;
 
 /// <summary>Represents a quorum call whose reply can be awaited.</summary>
+/// <param name="keys">The keys of the lock.</param>
+/// <param name="leaseId">The lease ID.</param>
+/// <param name="terms">The TTL and the number of fencing tokens to request, if the script needs them.</param>
+/// <param name="mark">A suffix that is appended to the lease ID in the script's argument.</param>
 internal sealed class AwaitableCall(LockKeys keys, string leaseId, BatchedTerms terms = default, string mark = "") : BatchedCall
 {
     private readonly TaskCompletionSource<long> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);

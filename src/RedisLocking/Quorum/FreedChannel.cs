@@ -18,16 +18,21 @@ internal sealed class FreedChannel(string channel, MonotonicClock clock, Random 
     private readonly RedisChannel _channel = new(channel, RedisChannel.PatternMode.Literal);
     private readonly ConcurrentDictionary<string, IWakeable> _waiting = new(StringComparer.Ordinal);
 
-    // The latest lease ID with which this process waits, by lock key.
+    // The lease ID of this process's most recent waiter for each lock key.
     private readonly ConcurrentDictionary<string, string> _leaseIdByLockKey = new(StringComparer.Ordinal);
 
     /// <summary>Subscribes as soon as the connection is open.</summary>
-    public void ListenOn(RedisConnection connection) => connection.WhenOpened(
-        multiplexer => _ = multiplexer.TrySubscribeAsync(_channel, (_, message) => Notify(message!)));
+    public void ListenOn(RedisConnection connection)
+    {
+        // The result of the subscription is ignored, because waiters keep polling either way. Each message is the key of a released lock.
+        connection.WhenOpened(multiplexer => _ = multiplexer.TrySubscribeAsync(_channel, (_, lockKey) => Notify(lockKey!)));
+    }
 
-    // A server remembers a waiting process only for one handoff window, and each poll by another process resets that time.
+    // A server remembers a waiting process only for one handoff window, and each poll by another process resets that time. A waiter must therefore
+    // keep polling at the short interval, even while subscribed.
     public TimeSpan MaxPollInterval => WaitTimes.PollInterval;
 
+    // The poll interval doesn't depend on whether messages arrive, so there's no need to probe or track the subscription.
     public bool TryBeginProbe(TimeSpan now) => false;
 
     public void Add(string leaseId, IWakeable waiting)

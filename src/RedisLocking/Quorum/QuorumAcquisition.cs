@@ -7,7 +7,7 @@ namespace RedisLocking.Quorum;
 /// <summary>Requests a lock from all servers of a quorum, and writes its fencing token back to a majority of them.</summary>
 /// <remarks>
 /// <list type="number">
-/// <item>Each server that grants the lock returns its last fencing token.</item>
+/// <item>Each server that grants the lock reports its last fencing token.</item>
 /// <item>
 /// When a majority has granted the lock, the new token is one more than the greatest of their tokens, and at least the current time in
 /// microseconds. It's written back to those servers, and each one verifies that it still has the lease. A server that replies later is
@@ -44,7 +44,9 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
     private readonly List<long> _rejections = [];
     private readonly List<StoreFailure> _failures = [];
     private List<QuorumServer>? _mayHaveGranted;
-    private long _lastToken;
+
+    // The lowest token that is greater than the last token of every server that has granted the lock so far.
+    private long _minToken;
     private long _token;
     private int _tokenCount = call.Terms.TokenCount;
     private int _writtenCount;
@@ -67,11 +69,13 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
             var hasMajorityResponded = _granted.Count + _rejections.Count >= _majority;
             if (PendingVotes <= 0 || !hasMajorityResponded)
                 return false;
-            if (_token == 0)
+            if (!HasChosenToken)
                 return !IsRejectedByMajority();
             return _writtenCount + _notWrittenCount == _granted.Count;
         }
     }
+
+    private bool HasChosenToken => _token != 0;
 
     private int PendingVotes => servers.Count - _granted.Count - _rejections.Count - _failures.Count;
 
@@ -125,21 +129,29 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
             result = isReleasingSplit ? null : _outcome;
         }
 
-        foreach (var (server, kind) in requests ?? [])
+        if (requests is not null)
         {
-            if (kind == QuorumRequestKind.WriteBack)
-            {
-                var argument = string.Create(CultureInfo.InvariantCulture, $"{_id} {_token + _tokenCount - 1}");
-                server.WriteBacks.Send(new QuorumRequest(call, server, this, kind, argument));
-            }
-            else
-            {
-                server.Releases.Send(new QuorumRequest(call, server, this, kind, _id));
-            }
+            foreach (var request in requests)
+                Send(request);
         }
 
         if (result is { } outcome)
             _completion.TrySetResult(outcome);
+    }
+
+    private void Send(FollowUp request)
+    {
+        var (server, kind) = request;
+        if (kind == QuorumRequestKind.WriteBack)
+        {
+            var lastReservedToken = _token + _tokenCount - 1;
+            var argument = string.Create(CultureInfo.InvariantCulture, $"{_id} {lastReservedToken}");
+            server.WriteBacks.Send(new QuorumRequest(call, server, this, kind, argument));
+        }
+        else
+        {
+            server.Releases.Send(new QuorumRequest(call, server, this, kind, _id));
+        }
     }
 
     private List<FollowUp>? OnGranted(QuorumServer server, long reply)
@@ -152,26 +164,36 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
             return [new FollowUp(server, QuorumRequestKind.Release)];
         }
 
-        var last = Math.Abs(reply);
+        // The absolute value of the reply is the server's last token plus one.
+        var nextTokenOfServer = Math.Abs(reply);
         _hasOtherWaiters |= reply < 0;
         _granted.Add(server);
-        if (_token != 0)
+        if (HasChosenToken)
         {
-            // The token has already been chosen, so this server can store it only if its last token is smaller.
-            if (last <= _token)
+            // This server can store the chosen token only if its last token is smaller.
+            if (nextTokenOfServer <= _token)
                 return [new FollowUp(server, QuorumRequestKind.WriteBack)];
             return OnWritten(isWritten: false);
         }
 
-        _lastToken = Math.Max(_lastToken, last);
+        _minToken = Math.Max(_minToken, nextTokenOfServer);
         if (_granted.Count < _majority)
             return Decide();
-        var now = (clock.Provider.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
-        _token = Math.Max(_lastToken, now);
 
-        // If all servers lose their counters, the clock must have passed every reserved token by the end of their hold-off.
-        _tokenCount = (int)Math.Clamp(now + (long)(rejoin.HoldOff.TotalMicroseconds / 2) - _token, 1, _tokenCount);
+        ChooseTokens();
         return [.. _granted.Select(granted => new FollowUp(granted, QuorumRequestKind.WriteBack))];
+    }
+
+    /// <summary>Chooses the first fencing token and the number of tokens to reserve.</summary>
+    private void ChooseTokens()
+    {
+        var nowMicroseconds = (clock.Provider.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+        _token = Math.Max(_minToken, nowMicroseconds);
+
+        // If all servers lose their counters, the clock must have passed every reserved token by the end of their hold-off. Therefore, don't reserve
+        // additional tokens that are more than half a hold-off ahead of the clock.
+        var tokenLimit = nowMicroseconds + (long)(rejoin.HoldOff.TotalMicroseconds / 2);
+        _tokenCount = (int)Math.Clamp(tokenLimit - _token, 1, _tokenCount);
     }
 
     private List<FollowUp>? OnRejected(long reply)
@@ -223,6 +245,7 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
         return null;
     }
 
+    /// <summary>Completes the acquisition if the replies so far determine its outcome.</summary>
     private List<FollowUp>? Decide()
     {
         if (_outcome is not null)
@@ -240,7 +263,7 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
         var canStillSucceed = _granted.Count - _notWrittenCount + PendingVotes >= _majority;
         if (canStillSucceed)
             return null;
-        if (_token != 0)
+        if (HasChosenToken)
             return Complete(CreateWriteBackFailure());
 
         var responded = _granted.Count + _rejections.Count;
@@ -288,7 +311,8 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
             _isSettling = false;
             if (!DependsOnPendingServers)
                 return null;
-            return Complete(_token != 0 ? CreateWriteBackFailure() : GrantOutcome.Split());
+            var outcome = HasChosenToken ? CreateWriteBackFailure() : GrantOutcome.Split();
+            return Complete(outcome);
         });
     }
 
@@ -318,7 +342,9 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
             return 0;
         var ttls = _rejections.ConvertAll(static rejection => rejection & ((1L << MillisecondBits) - 1));
         ttls.Sort();
-        return ttls[Math.Clamp(_majority - _granted.Count - 1, 0, ttls.Count - 1)];
+        var missingVotes = _majority - _granted.Count;
+        var lastNeededIndex = Math.Clamp(missingVotes - 1, 0, ttls.Count - 1);
+        return ttls[lastNeededIndex];
     }
 
     private StoreFailure CreateFailure(string reason)
@@ -334,7 +360,8 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
             + $"and {_failures.Count + PendingVotes} did not respond{details}";
         var mayHaveRun = PendingVotes > 0 || _failures.Exists(static failure => failure.MayHaveRun);
         var permanentFailures = _failures.Count(static failure => failure.IsPermanent);
-        return new StoreFailure(message, mayHaveRun, _failures.FirstOrDefault()) { IsPermanent = permanentFailures > servers.Count - _majority };
+        var isMajorityImpossible = permanentFailures > servers.Count - _majority;
+        return new StoreFailure(message, mayHaveRun, _failures.FirstOrDefault()) { IsPermanent = isMajorityImpossible };
     }
 
     /// <summary>Represents a write-back or a release that must be sent to a server after a state transition.</summary>

@@ -6,6 +6,9 @@ namespace RedisLocking.Quorum;
 /// Counts the votes for a renewal or release, to which each server replies with yes or no. The result is known as soon as a majority agrees, or as
 /// soon as so many servers have failed that no majority is possible.
 /// </summary>
+/// <param name="call">The call that receives the result.</param>
+/// <param name="serverCount">The number of servers in the quorum.</param>
+/// <param name="onOthersWait">Receives whether another process is waiting for the lock, immediately before the call receives its reply.</param>
 internal sealed class QuorumCall(BatchedCall call, int serverCount, Action<bool>? onOthersWait = null) : IVoteCounter
 {
     // The reply to a release if the server had the lease and another process is waiting.
@@ -56,13 +59,14 @@ internal sealed class QuorumCall(BatchedCall call, int serverCount, Action<bool>
         lock (_gate)
         {
             hasYesMajority = _yesVotes >= _majority;
-            var hasNoMajority = !hasYesMajority && _noVotes < _majority;
+            var hasMajority = hasYesMajority || _noVotes >= _majority;
             var pending = serverCount - _yesVotes - _noVotes - _failureCount;
             var canReachMajority = Math.Max(_yesVotes, _noVotes) + pending >= _majority;
-            if (_isDecided || (hasNoMajority && canReachMajority))
+            var needsMoreVotes = !hasMajority && canReachMajority;
+            if (_isDecided || needsMoreVotes)
                 return;
             _isDecided = true;
-            failure = hasNoMajority ? _failure : null;
+            failure = hasMajority ? null : _failure;
             hasOtherWaiters = _hasOtherWaiters;
         }
 

@@ -40,9 +40,14 @@ internal sealed class QuorumRequest(BatchedCall call, QuorumServer server, IVote
 
     public override void OnFailure(StoreFailure failure)
     {
-        // Read the ID from the argument, because the call might already have a new ID for its next attempt.
         if (kind == QuorumRequestKind.Release)
-            server.ReleaseRetries.Add(Keys, argument.Split(' ')[0], NotBefore);
+        {
+            // Read the ID from the argument, because the call might already have a new ID for its next attempt. The argument is either the ID
+            // alone or, for a release with a MinHold, "<lease ID> <replacement ID> <milliseconds>".
+            var leaseId = argument.Split(' ')[0];
+            server.ReleaseRetries.Add(Keys, leaseId, NotBefore);
+        }
+
         counter.OnFailure(this, failure);
     }
 }

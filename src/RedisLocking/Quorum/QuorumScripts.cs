@@ -5,8 +5,8 @@ namespace RedisLocking.Quorum;
 /// <summary>Provides the scripts that run on each server of a quorum.</summary>
 internal static class QuorumScripts
 {
-    /// <summary>The reply from a server that doesn't vote because it was restarted or has lost its data.</summary>
-    public const long NotMember = -4503599627370496;
+    /// <summary>The reply from a server that doesn't vote because it was restarted or has lost its data. It must match <c>acquire.lua</c>.</summary>
+    public const long NotMember = -(1L << 52);
 
     public static readonly RedisScript Acquire = RedisScript.Load("Quorum/acquire.lua");
     public static readonly RedisScript Extend = RedisScript.Load("Quorum/extend.lua");

@@ -64,8 +64,8 @@ internal sealed class QuorumServer
         if (!Connection.WasConnected)
             return;
 
-        // A release without a lease ID completes after all previous calls. The first one waits for pending votes, and the second
-        // one for their releases.
+        // A release with an empty lease ID changes nothing and completes after all previous calls, so it serves as a barrier. The first barrier
+        // waits for pending votes, and the second one for the releases of those votes.
         for (var round = 0; round < 2; round++)
         {
             var barrier = new AwaitableCall(Runner.Keys.ForLock(HealthCheckLock.Name), leaseId: "");
@@ -76,7 +76,11 @@ internal sealed class QuorumServer
         await ReleaseRetries.SendDueAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Reads the server's membership, or makes it a member. The header of <c>admit.lua</c> describes the arguments.</summary>
+    /// <summary>Reads the server's membership, or makes it a member if <paramref name="mark"/> is specified. See <c>admit.lua</c>.</summary>
+    /// <param name="holdOff">How long the server must wait before it can become a member, if its hold-off starts with this call.</param>
+    /// <param name="mark">The hold-off marker from a previous call, or an empty string to only read the membership and start the hold-off.</param>
+    /// <param name="lastTokenOfOthers">The greatest fencing token of the other servers, which this server adopts.</param>
+    /// <param name="isUnused">Whether no server has ever voted, in which case the hold-off doesn't need to have elapsed.</param>
     /// <exception cref="StoreFailure">The server didn't respond.</exception>
     public async Task<Membership> AdmitAsync(TimeSpan holdOff, string mark = "", long lastTokenOfOthers = 0, bool isUnused = false)
     {
@@ -99,9 +103,10 @@ internal sealed class QuorumServer
     public async Task<string> ReadInfoAsync()
     {
         var deadline = Runner.Clock.Now + _operationDeadline;
+        object[] arguments = ["all"];
         var info = await Runner.RunAsync(
             deadline,
-            (client, until) => Runner.WaitForReplyAsync(client.GetDatabase().ExecuteAsync("INFO", (object[])["all"], ScriptRunner.OnPrimary), until),
+            (client, until) => Runner.WaitForReplyAsync(client.GetDatabase().ExecuteAsync("INFO", arguments, ScriptRunner.OnPrimary), until),
             deadline).ConfigureAwait(false);
         return info.ToString();
     }

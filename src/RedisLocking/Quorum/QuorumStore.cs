@@ -18,6 +18,9 @@ internal sealed class QuorumStore : ILockStore
 {
     private const int MaxAttempts = 10;
 
+    // After a split vote, a waiter retries within twice the normal random delay, so that another collision is less likely.
+    private const int SplitVoteDelayFactor = 2;
+
     // The suffix of a lease ID that makes acquire.lua record that a process is waiting for the lock.
     private const string WaiterMark = "?";
 
@@ -27,7 +30,7 @@ internal sealed class QuorumStore : ILockStore
     private readonly ServerRejoin _rejoin;
     private readonly UnusedServerAdmission _unusedServerAdmission;
 
-    // The locks that this process has just released while other processes were waiting. It lets those processes try first.
+    // For each lock that this process has just released while other processes were waiting, the time until which it lets them try first.
     private readonly ConcurrentDictionary<string, TimeSpan> _yielding = new(StringComparer.Ordinal);
 
     public QuorumStore(
@@ -45,19 +48,15 @@ internal sealed class QuorumStore : ILockStore
         _unusedServerAdmission = unusedServerAdmission;
         OperationDeadline = operationDeadline;
         Acquires = new QuorumQueue(clock, operationDeadline, call => _ = AcquireAsync(call));
-        Renewals = new QuorumQueue(clock, operationDeadline, call => SendToAll(call, QuorumRequestKind.Renew, new QuorumCall(call, servers.Count)));
-        Releases = new QuorumQueue(clock, operationDeadline, call =>
-        {
-            var ballot = new QuorumCall(call, servers.Count, othersWait => YieldIfOthersWait(call.Keys.Lock, othersWait));
-            SendToAll(call, QuorumRequestKind.Release, ballot);
-        });
+        Renewals = new QuorumQueue(clock, operationDeadline, SendRenewal);
+        Releases = new QuorumQueue(clock, operationDeadline, SendRelease);
     }
 
     public TimeSpan OperationDeadline { get; }
 
     public bool WasConnected => _servers.Count(server => server.Connection.WasConnected) > _servers.Count / 2;
 
-    // A failed attempt releases its votes, so any that remain are about to be removed.
+    // A failed attempt releases its votes, so after a lost reply, there's no acquisition to recover.
     public bool CanRecoverLostReplies => false;
 
     public ICallQueue Acquires { get; }
@@ -81,14 +80,13 @@ internal sealed class QuorumStore : ILockStore
         var call = new AwaitableCall(keys, leaseId, new BatchedTerms(LeaseClock.ToMilliseconds(ttl), tokens), WaiterMark);
         var outcome = await RequestVotesAsync(call, isExtension: false, deadline).ConfigureAwait(false);
         if (outcome.Status == GrantOutcome.GrantStatus.Split)
-            _freedChannel.Notify(keys.Lock, factor: 2);
-        return outcome.Status switch
-        {
-            GrantOutcome.GrantStatus.Granted =>
-                new AcquireReply(AcquireStatus.Granted, outcome.Token.Value, WaitersAhead: 0, HasOtherPermitCount: false) { TokenCount = outcome.TokenCount },
-            _ when outcome.Failure is { } failure => throw failure,
-            _ => new AcquireReply(AcquireStatus.Queued, outcome.MillisecondsUntilFree, WaitersAhead: 0, HasOtherPermitCount: false),
-        };
+            _freedChannel.Notify(keys.Lock, SplitVoteDelayFactor);
+        if (outcome.Failure is { } failure)
+            throw failure;
+        if (outcome.Status != GrantOutcome.GrantStatus.Granted)
+            return new AcquireReply(AcquireStatus.Queued, outcome.MillisecondsUntilFree, WaitersAhead: 0, HasOtherPermitCount: false);
+
+        return new AcquireReply(AcquireStatus.Granted, outcome.Token.Value, WaitersAhead: 0, HasOtherPermitCount: false) { TokenCount = outcome.TokenCount };
     }
 
     public async Task<ExtendReply> ExtendAsync(LockKeys keys, string leaseId, TimeSpan ttl, int tokens, TimeSpan deadline, string[]? otherIds = null)
@@ -165,13 +163,23 @@ internal sealed class QuorumStore : ILockStore
                     call.ChangeId();
                     continue;
                 default:
-                    if (outcome.Failure is { } failure)
-                        call.OnFailure(failure);
-                    else
-                        call.OnReply(-Math.Max(outcome.MillisecondsUntilFree, 1));
+                    ReportNotAcquired(call, outcome);
                     return;
             }
         }
+    }
+
+    private static void ReportNotAcquired(BatchedCall call, GrantOutcome outcome)
+    {
+        if (outcome.Failure is { } failure)
+        {
+            call.OnFailure(failure);
+            return;
+        }
+
+        // As on a single server, a conflict is reported as the negated remaining TTL. It must not be 0, even after a split vote.
+        var remainingMilliseconds = Math.Max(outcome.MillisecondsUntilFree, 1);
+        call.OnReply(-remainingMilliseconds);
     }
 
     private async Task<GrantOutcome> RequestVotesAsync(BatchedCall call, bool isExtension, TimeSpan deadline)
@@ -192,6 +200,14 @@ internal sealed class QuorumStore : ILockStore
             ballot.TimeOut();
             return await completion.ConfigureAwait(false);
         }
+    }
+
+    private void SendRenewal(BatchedCall call) => SendToAll(call, QuorumRequestKind.Renew, new QuorumCall(call, _servers.Count));
+
+    private void SendRelease(BatchedCall call)
+    {
+        var ballot = new QuorumCall(call, _servers.Count, othersWait => YieldIfOthersWait(call.Keys.Lock, othersWait));
+        SendToAll(call, QuorumRequestKind.Release, ballot);
     }
 
     private void SendToAll(BatchedCall call, QuorumRequestKind kind, QuorumCall ballot)

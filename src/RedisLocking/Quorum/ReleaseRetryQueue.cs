@@ -43,7 +43,7 @@ internal sealed class ReleaseRetryQueue(ICallQueue releases, TimingWheel wheel) 
     /// <summary>Sends the releases that are due, until none is left or one of them fails.</summary>
     public async Task SendDueAsync()
     {
-        while (TakeDue() is { Length: > 0 } batch)
+        while (CreateDueBatch() is { Length: > 0 } batch)
         {
             foreach (var call in batch)
                 releases.Send(call);
@@ -81,7 +81,7 @@ internal sealed class ReleaseRetryQueue(ICallQueue releases, TimingWheel wheel) 
         }
     }
 
-    private AwaitableCall[] TakeDue()
+    private AwaitableCall[] CreateDueBatch()
     {
         lock (_gate)
         {

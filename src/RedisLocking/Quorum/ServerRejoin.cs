@@ -51,6 +51,7 @@ internal sealed class ServerRejoin : IDisposable
     {
         foreach (var server in _servers)
         {
+            // The first call starts a hold-off of zero length and returns its marker, which the second call needs to admit the server.
             var state = await server.AdmitAsync(TimeSpan.Zero).ConfigureAwait(false);
             if (!state.IsMember)
                 await server.AdmitAsync(TimeSpan.Zero, state.Mark).ConfigureAwait(false);
@@ -114,10 +115,13 @@ internal sealed class ServerRejoin : IDisposable
     {
         var others = _servers.Where(other => other != server);
         var memberships = await Task.WhenAll(others.Select(TryReadMembershipAsync)).ConfigureAwait(false);
-        var members = memberships.Count(membership => membership is { IsMember: true });
+        var memberCount = memberships.Count(membership => membership is { IsMember: true });
         var majority = (_servers.Count / 2) + 1;
-        var isEnough = members >= majority || Array.TrueForAll(memberships, membership => membership is not null);
-        return isEnough ? memberships.Max(membership => membership?.LastToken ?? 0) : null;
+        var haveAllResponded = Array.TrueForAll(memberships, membership => membership is not null);
+        if (memberCount < majority && !haveAllResponded)
+            return null;
+
+        return memberships.Max(membership => membership?.LastToken ?? 0);
     }
 
     private async Task<Membership?> TryReadMembershipAsync(QuorumServer server)

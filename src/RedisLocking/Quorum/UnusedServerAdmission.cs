@@ -68,7 +68,8 @@ internal sealed class UnusedServerAdmission(IReadOnlyList<QuorumServer> servers,
             if (_areUsed)
                 return;
 
-            await Task.WhenAll(servers.Zip(marks, (server, mark) => server.AdmitAsync(holdOff, mark, isUnused: true))).ConfigureAwait(false);
+            var admissions = servers.Zip(marks, (server, mark) => server.AdmitAsync(holdOff, mark, isUnused: true));
+            await Task.WhenAll(admissions).ConfigureAwait(false);
             MarkUsed();
             logger.UnusedServersAdmitted(servers.Count, holdOff);
         }
@@ -97,11 +98,14 @@ internal sealed class UnusedServerAdmission(IReadOnlyList<QuorumServer> servers,
     private bool HasLostNothing(string info)
     {
         // The uptime is a difference of whole seconds, so it can be up to a second too high.
-        var isOldEnough = long.TryParse(GetField("uptime_in_seconds"), CultureInfo.InvariantCulture, out var uptime) && uptime - 1 >= holdOff.TotalSeconds;
+        var hasUptime = long.TryParse(GetField("uptime_in_seconds"), CultureInfo.InvariantCulture, out var uptime);
+        var isOldEnough = hasUptime && uptime - 1 >= holdOff.TotalSeconds;
 
         // The server has just run a script, so if the statistics show none, a proxy is hiding them.
         var hasStatistics = (GetField("cmdstat_eval") ?? GetField("cmdstat_evalsha")) is not null;
         var wasNeverFlushed = hasStatistics && FlushStatistics.All(statistic => GetField(statistic) is null);
+
+        // The secondary replication ID consists of zeros until the server is promoted.
         var wasNeverPromoted = GetField("master_replid2")?.Trim('0') == "";
         var hasNeverEvicted = GetField("evicted_keys") == "0";
         return isOldEnough && wasNeverFlushed && hasNeverEvicted && wasNeverPromoted;

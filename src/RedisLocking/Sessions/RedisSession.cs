@@ -19,7 +19,7 @@ namespace RedisLocking.Sessions;
 /// </remarks>
 internal sealed class RedisSession : ILockSession
 {
-    // This many releases complete well within the operation deadline.
+    // Redis completes this many releases well within the operation deadline.
     private const int MaxConcurrentReleases = 4096;
 
     private const string ClosedReason = "its session is over";
@@ -121,14 +121,15 @@ internal sealed class RedisSession : ILockSession
     /// </summary>
     public void OnLeaseLost(RedisLease lease)
     {
-        // Redis can now grant this lock to another caller, and the session's Lost token must be canceled before that.
+        // Redis can soon grant an expired lock to another caller, so mark the session as lost now to cancel its Lost token first.
         if (lease.Entry.Loss == LossCause.Expired)
             Entry.Expire();
         if (lease.Entry.Loss != LossCause.Session && lease.Entry.Loss != LossCause.Shutdown)
             return;
         _invalidatedLeases.Enqueue(lease);
 
-        // The holder might have closed the session as soon as it detected the loss, before the lease was added to the queue.
+        // The holder might have closed the session as soon as it detected the loss, before the lease was added to the queue. The close can then
+        // miss the lease, so release it here.
         if (_isReleasing)
             _ = RevokeInBackgroundAsync(lease);
     }
@@ -202,10 +203,10 @@ internal sealed class RedisSession : ILockSession
     /// <summary>Returns a task that completes when the session has no pending calls. <see cref="CloseTable"/> must be called first.</summary>
     public Task WaitUntilEmptyAsync() => _table.WaitUntilEmptyAsync();
 
-    // The provider logs a failed release and retries it.
+    // A failure is ignored, because the provider logs a failed release and retries it.
     private static async Task RevokeInBackgroundAsync(RedisLease lease) => await lease.RevokeAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    // The table also contains the entry of the session itself.
+    // Returns the entries of the session's locks. The table also contains the entry of the session itself, which is excluded.
     private IEnumerable<LockEntry> GetLockEntries() => _table.GetEntries().Where(entry => entry != Entry);
 
     private void ThrowIfClosed()
@@ -251,6 +252,8 @@ internal sealed class RedisSession : ILockSession
         var failure = await ReleaseLeasesAsync().ConfigureAwait(false);
         await _services.Host.Background.WaitForAllAsync().ConfigureAwait(false);
         var wasValid = await release.ConfigureAwait(false);
+
+        // With hash slots, deleting the session doesn't free its locks, so the caller must be informed of a failed release.
         if (failure is not null && _layout.HasSlots)
             throw new LockUnavailableException(_lease.Name, $"Not all locks of the session could be released. {failure.Message}", failure);
         return wasValid;

@@ -32,10 +32,9 @@ internal sealed class RedisSessions
         _services = services;
 
         // A server that was promoted or restarted might have lost a lock but kept its session, and the lock's next renewal might be
-        // far in the future.
-        runner.Connection.WhenRestored(() => ThreadPool.UnsafeQueueUserWorkItem(static sessions => sessions.RenewSoon(), this, preferLocal: false));
-        runner.Connection.Cluster.OnGainedSlots =
-            () => ThreadPool.UnsafeQueueUserWorkItem(static sessions => sessions.OnSlotsEnabled(), this, preferLocal: false);
+        // far in the future. Therefore, renew everything as soon as the connection is restored.
+        runner.Connection.WhenRestored(() => RunOnThreadPool(static sessions => sessions.RenewSoon()));
+        runner.Connection.Cluster.OnGainedSlots = () => RunOnThreadPool(static sessions => sessions.OnSlotsEnabled());
     }
 
     /// <summary>
@@ -68,8 +67,13 @@ internal sealed class RedisSessions
     }
 
     /// <summary>Returns the store for the mutexes of a session.</summary>
-    public LockStore GetMutexStore(SessionLayout layout) =>
-        layout.CheckedKey is { } key ? new LockStore(_scripts, _runner, _services.Host, _sessionStore.OperationDeadline, key) : _sessionStore;
+    public LockStore GetMutexStore(SessionLayout layout)
+    {
+        if (layout.CheckedKey is not { } sessionKey)
+            return _sessionStore;
+
+        return new LockStore(_scripts, _runner, _services.Host, _sessionStore.OperationDeadline, sessionKey);
+    }
 
     /// <summary>Creates the object that acquires multiple locks of a session in one call.</summary>
     public MultiLockAcquirer CreateMultiLockAcquirer(SessionLayout layout, LockTable table) =>
@@ -92,6 +96,8 @@ internal sealed class RedisSessions
     /// <summary>Returns a task that completes when no session has a pending call. <see cref="Close"/> must be called first.</summary>
     public Task WaitUntilEmptyAsync() => Task.WhenAll(_openSessions.Keys.Select(session => session.WaitUntilEmptyAsync()));
 
+    private void RunOnThreadPool(Action<RedisSessions> action) => ThreadPool.UnsafeQueueUserWorkItem(action, this, preferLocal: false);
+
     private void RenewSoon()
     {
         foreach (var session in _openSessions.Keys)
@@ -107,7 +113,7 @@ internal sealed class RedisSessions
     /// <summary>Stops tracking a session that was closed or lost. This method can be called twice for a session.</summary>
     public void Remove(RedisSession session)
     {
-        // A provider that is being disposed still has to wait for the session's calls.
+        // While the provider is being disposed, keep tracking the session, because the provider still has to wait for its calls.
         if (!_closed)
             _openSessions.TryRemove(session, out _);
     }

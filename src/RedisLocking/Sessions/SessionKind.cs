@@ -24,7 +24,15 @@ internal sealed class SessionKind(LockStore store, ContentionServices services, 
         // be lost at the same time.
         private const long TicksPerLease = 5 * TimeSpan.TicksPerMicrosecond;
 
-        public override TimeSpan TimeToSignal => TimeSpan.FromTicks(Math.Min(Entry.Host.UnreleasedCount * TicksPerLease, Entry.Ttl.Ticks / 4));
+        public override TimeSpan TimeToSignal
+        {
+            get
+            {
+                var estimatedTicks = Entry.Host.UnreleasedCount * TicksPerLease;
+                var maxTicks = Entry.Ttl.Ticks / 4;
+                return TimeSpan.FromTicks(Math.Min(estimatedTicks, maxTicks));
+            }
+        }
 
         protected override void OnEnded(bool lost)
         {

@@ -22,7 +22,9 @@ internal sealed record SessionLayout(string Id, LockKeys Keys, LeaseTerms LeaseT
     public RedisKey? CheckedKey => HasSlots ? default(RedisKey?) : Keys.Lock;
 
     /// <summary>Creates a layout in which the lease IDs refer to the session, and the leases are valid as long as its key exists.</summary>
-    /// <remarks>When a lease is renewed, two thirds of its TTL remain. That must still cover the full TTL of the session.</remarks>
+    /// <remarks>
+    /// When a lease is renewed, two thirds of its TTL remain. That must still cover the full TTL of the session, which is the reason for the factor 1.5.
+    /// </remarks>
     public static SessionLayout WithoutSlots(string id, TimeSpan ttl, KeySpace keys) =>
         new(id, keys.ForSession(id), new LeaseTerms(MinLockTtl + (1.5 * ttl), MaxHold: null, Session: id), HasSlots: false);
 

@@ -62,20 +62,29 @@ internal sealed class SlotLeases
             var terms = new LeaseTerms(_session.Ttl, MaxHold: null);
             var wait = _kind.Store.OperationDeadline;
             var lease = await _table.AcquireAsync(_kind, keys, terms, wait, OnConflict.ReturnNull, CancellationToken.None).ConfigureAwait(false);
-            return (RedisLease?)lease ?? throw new LockUnavailableException(keys.Name, "the session could not acquire its key in the hash slot of the entry");
+            if (lease is null)
+                throw new LockUnavailableException(keys.Name, "the session could not acquire its key in the hash slot of the entry");
+
+            return (RedisLease)lease;
         }
-        catch (Exception failure) when (failure is ObjectDisposedException || (failure is LockUnavailableException && _session.Entry.IsOver))
+        catch (ObjectDisposedException)
+        {
+            return null;
+        }
+        catch (LockUnavailableException) when (_session.Entry.IsOver)
         {
             return null;
         }
         catch (LockUnavailableException)
         {
+            // Forget the failed acquisition, so that the next call tries again.
             _leases.TryRemove(slot, out _);
             throw;
         }
     }
 
-    // The session's store entries in that slot are gone, and their owner can be notified only by the loss of the session.
+    // If Redis no longer has a slot's lease, the session's store entries in that slot are gone. The only way to notify their owner is to mark the
+    // whole session as lost.
     private void OnLost(RedisLease lease)
     {
         _session.OnLeaseLost(lease);
