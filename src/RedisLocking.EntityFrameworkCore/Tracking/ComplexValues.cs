@@ -28,6 +28,7 @@ internal static class ComplexValues
             .Where(inner => isCompared(inner))
             .Any(inner => HasConflict(inner, originalValue, currentValue, storedValue, isCompared));
 
+        // JSON is stored as one value, and a null object has no columns to compare individually.
         bool HasConflictAsWhole() => !AreEqual(complex, original, current) && !AreEqual(complex, original, stored, isCompared);
     }
 
@@ -40,9 +41,20 @@ internal static class ComplexValues
         if (leftValues.Count != rightValues.Count)
             return false;
 
-        return leftValues.Zip(rightValues).All(pair =>
-            complex.ComplexType.GetProperties().All(property => !isCompared(property) || AreEqual(property, pair.First, pair.Second))
-            && complex.ComplexType.GetComplexProperties().All(inner => !isCompared(inner) || AreEqual(inner, pair.First, pair.Second, isCompared)));
+        return leftValues.Zip(rightValues).All(pair => HaveEqualMembers(complex.ComplexType, pair.First, pair.Second, isCompared));
+    }
+
+    private static bool HaveEqualMembers(IComplexType type, object left, object right, Func<IPropertyBase, bool> isCompared)
+    {
+        var haveEqualScalars = type.GetProperties()
+            .Where(property => isCompared(property))
+            .All(property => AreEqual(property, left, right));
+        if (!haveEqualScalars)
+            return false;
+
+        return type.GetComplexProperties()
+            .Where(inner => isCompared(inner))
+            .All(inner => AreEqual(inner, left, right, isCompared));
     }
 
     private static bool AreEqual(IProperty property, object left, object right) =>

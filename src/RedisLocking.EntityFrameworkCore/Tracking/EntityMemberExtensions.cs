@@ -38,17 +38,26 @@ internal static class EntityMemberExtensions
         if (member is not IComplexProperty complex)
             return [((IProperty)member, value)];
 
-        return from part in ToObjects(complex, value)
+        return from complexValue in ToObjects(complex, value)
                from inner in complex.ComplexType.GetValueMembers()
                where !inner.IsShadowProperty()
-               from scalar in inner.GetScalars(inner.GetMemberValue(part))
+               from scalar in inner.GetScalars(inner.GetMemberValue(complexValue))
                select scalar;
     }
 
     /// <summary>Returns whether the key values of an entry equal the leading values of the given properties in another entry.</summary>
-    public static bool HasKey(this EntityEntry entry, IKey key, EntityEntry other, IEnumerable<IProperty> properties) =>
-        key.Properties.Zip(properties).All(pair =>
-            pair.First.GetKeyValueComparer().Equals(entry.Property(pair.First).CurrentValue, other.Property(pair.Second).CurrentValue));
+    public static bool HasKey(this EntityEntry entry, IKey key, EntityEntry other, IEnumerable<IProperty> otherProperties)
+    {
+        foreach (var (keyProperty, otherProperty) in key.Properties.Zip(otherProperties))
+        {
+            var keyValue = entry.Property(keyProperty).CurrentValue;
+            var otherValue = other.Property(otherProperty).CurrentValue;
+            if (!keyProperty.GetKeyValueComparer().Equals(keyValue, otherValue))
+                return false;
+        }
+
+        return true;
+    }
 
     /// <summary>Returns the elements of a collection, or the target of a reference if it isn't null.</summary>
     public static List<object> GetObjects(this IPropertyBase member, object owner) => ToObjects(member, member.GetMemberValue(owner));

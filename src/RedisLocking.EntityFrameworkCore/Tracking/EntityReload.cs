@@ -9,11 +9,17 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 /// types, JSON columns and query filters, and sends one query for each entity.
 /// </summary>
 /// <param name="history">The history of the context. Automatic change detection must be off during the reload.</param>
-/// <param name="guard">The state of the guard that requests the reload, or null to discard changes that EF Core hasn't detected.</param>
+/// <param name="guard">
+/// The state of the guard that requests the reload. A guard checks a lock's fencing token in a transaction, and its reload preserves the changes that EF Core
+/// hasn't detected. Null if no guard requests the reload, in which case those changes are discarded.
+/// </param>
 internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? guard)
 {
     private readonly DbContext _context = history.Context;
     private readonly StoredRows _rows = new(history.Context);
+
+    /// <summary>Gets whether the application has turned off change detection, so that any entity might have changes to preserve.</summary>
+    private bool MayHaveUndetectedChanges => guard is { DetectsChanges: false };
 
     /// <summary>
     /// Detaches an entity and its owned objects. The entity passes through <see cref="EntityState.Deleted"/>, because only that removes it from navigations.
@@ -41,17 +47,8 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
             ThrowIfChangesAreLost(roots);
         Apply(roots);
 
-        // Tracking queries add the owned objects that are new in the database.
         roots.RemoveAll(root => root.Entry.State == EntityState.Detached);
-        var keysByType = roots
-            .Where(root => root.Differences.HasNewObjects)
-            .GroupBy(root => root.Entry.Metadata, root => RowKey.From(root.Entry));
-        foreach (var ofType in keysByType)
-        {
-            var query = new RowQuery(_context, ofType.Key) { Tracks = true, IgnoresFilters = true };
-            await query.ReadAsync(ofType.Key.FindPrimaryKey()!.Properties, ofType, additionalValues: [], cancellationToken).ConfigureAwait(false);
-        }
-
+        await LoadNewOwnedObjectsAsync(roots, cancellationToken).ConfigureAwait(false);
         foreach (var root in roots.Where(root => root.Differences.Owners.Count > 0))
             JsonArrays.Restore(root.Entry, _rows.Find(root.Entry)!.Entity);
         await navigations.LoadAsync(history.Sources, cancellationToken).ConfigureAwait(false);
@@ -74,8 +71,23 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
         }
 
         var roots = await CompareAsync(loaded, cancellationToken).ConfigureAwait(false);
-        var outdated = roots.Where(root => root.IsHidden || root.Differences.Deleted.Count > 0 || root.Differences.Values.Exists(IsExternalChange));
-        return [.. outdated.Select(root => root.Entry)];
+        return [.. roots.Where(IsOutdated).Select(root => root.Entry)];
+    }
+
+    private bool IsOutdated(Root root) => root.IsHidden || root.Differences.Deleted.Count > 0 || root.Differences.Values.Exists(IsExternalChange);
+
+    // The query results aren't needed, because a tracking query adds the missing owned objects to their tracked owners.
+    private async Task LoadNewOwnedObjectsAsync(List<Root> roots, CancellationToken cancellationToken)
+    {
+        var keysByType = roots
+            .Where(root => root.Differences.HasNewObjects)
+            .GroupBy(root => root.Entry.Metadata, root => RowKey.From(root.Entry));
+        foreach (var keys in keysByType)
+        {
+            var entityType = keys.Key;
+            var query = new RowQuery(_context, entityType) { Tracks = true, IgnoresFilters = true };
+            await query.ReadAsync(entityType.FindPrimaryKey()!.Properties, keys, additionalValues: [], cancellationToken).ConfigureAwait(false);
+        }
     }
 
     // Entities that only describe a raw SQL result can't be reloaded. If they remained tracked, the application's next raw query would return their old
@@ -88,7 +100,8 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
             if (canReload)
                 continue;
 
-            foreach (var entry in ofType.SelectMany(entry => entry.WithOwned().Reverse()).ToList())
+            var ownersFirst = ofType.SelectMany(entry => entry.WithOwned().Reverse()).ToList();
+            foreach (var entry in ownersFirst)
                 entry.State = EntityState.Detached;
         }
     }
@@ -99,10 +112,11 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
         await _rows.ReadWithFiltersAsync(roots, cancellationToken).ConfigureAwait(false);
         await _rows.ReadAsync(entries.Where(entry => RowDifferences.HasSeparateRow(entry.Metadata)), cancellationToken).ConfigureAwait(false);
 
-        var loadedOwned = guard is { DetectsChanges: false } ? RowDifferences.GroupByOwner(entries) : null;
+        var loadedOwned = MayHaveUndetectedChanges ? RowDifferences.GroupByOwner(entries) : null;
+        var loadedValues = guard is null ? null : history.Values;
         return roots.ConvertAll(entry =>
         {
-            var differences = new RowDifferences(_rows, guard is null ? null : history.Values, loadedOwned);
+            var differences = new RowDifferences(_rows, loadedValues, loadedOwned);
             differences.Find(entry, _rows.Find(entry));
 
             // The database might have rounded or reordered a value that this transaction saved. That difference must not discard a later change to the value.
@@ -123,8 +137,15 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
         return history.Filters.ShouldStillPass(entry) || differences.Values.Exists(IsExternalChange);
     }
 
-    private bool IsExternalChange((EntityEntry Entry, IPropertyBase Member, object? Stored) value) =>
-        !IsSaved(value.Entry, value.Member) && value.Member.GetScalars(value.Stored).All(scalar => ValueSnapshot.IsComparable(scalar.Property, scalar.Value));
+    // A difference shows that another transaction has changed the value, unless this transaction has saved it or two reads of it always differ.
+    private bool IsExternalChange(ValueDifference difference)
+    {
+        if (IsSaved(difference.Entry, difference.Member))
+            return false;
+
+        var storedScalars = difference.Member.GetScalars(difference.Stored);
+        return storedScalars.All(scalar => ValueSnapshot.IsComparable(scalar.Property, scalar.Value));
+    }
 
     private bool IsSaved(EntityEntry entry, IPropertyBase member) => guard?.Saved.Contains(entry, member) == true;
 
@@ -140,10 +161,11 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
             .Select(value => $"{value.Entry.Metadata.ShortName()}.{value.Member.Name}")
             .Distinct(StringComparer.Ordinal)
             .ToList();
-        if (!guard!.DetectsChanges)
+        if (MayHaveUndetectedChanges)
         {
             DetectChanges(roots);
-            if (TrackedEntities.GetUnsaved(_context) is [_, ..] unsaved)
+            var unsaved = TrackedEntities.GetUnsaved(_context);
+            if (unsaved.Count > 0)
                 lost.Add(TrackedEntities.Describe(unsaved));
         }
 
@@ -160,26 +182,33 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
         foreach (var (root, differences, isHidden) in roots)
         {
             foreach (var (entry, member, stored) in differences.Values)
-            {
-                var canAcceptIndependently = guard is { DetectsChanges: false } && CanReplaceIndependently(entry, member);
-                entry.Member(member).CurrentValue = stored;
-                if (canAcceptIndependently)
-                    Accept(entry.Property((IProperty)member));
-                if (guard is not null && history.IsAttached(entry) && !member.IsShadowProperty() && !IsSaved(entry, member))
-                    history.Lost.OnReplaced(entry, member, guard.IsFirst);
-            }
-
+                ReplaceValue(entry, member, stored);
             foreach (var deleted in differences.Deleted)
                 Detach(deleted);
             if (isHidden)
                 Detach(root);
         }
 
-        if (guard is { DetectsChanges: false })
+        if (MayHaveUndetectedChanges)
             DetectChanges(roots);
         else
             _context.ChangeTracker.DetectChanges();
         _context.ChangeTracker.AcceptAllChanges();
+    }
+
+    private void ReplaceValue(EntityEntry entry, IPropertyBase member, object? stored)
+    {
+        var canAcceptIndependently = MayHaveUndetectedChanges && CanReplaceIndependently(entry, member);
+        entry.Member(member).CurrentValue = stored;
+        if (canAcceptIndependently)
+            Accept(entry.Property((IProperty)member));
+        if (guard is null)
+            return;
+
+        // The application supplied the values of an attached entity, and might still intend to save the one that was replaced.
+        var wasSetByApplication = history.IsAttached(entry) && !member.IsShadowProperty() && !IsSaved(entry, member);
+        if (wasSetByApplication)
+            history.Lost.OnReplaced(entry, member, guard.IsFirst);
     }
 
     private static void Accept(PropertyEntry property)
@@ -222,7 +251,10 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
             }
 
             history.OnReloaded(entry, keepsChanges: guard is not null);
-            if (_rows.TryGetFilterResult(entry, out var passes) && (!passes || history.ObservesCommands))
+
+            // Record a passing result only if commands are observed. Otherwise, the application could hide the row with a write that isn't detected.
+            var hasResult = _rows.TryGetFilterResult(entry, out var passes);
+            if (hasResult && (!passes || history.ObservesCommands))
                 history.Filters.RecordResult(entry, passes);
             else
                 history.Filters.Forget(entry);

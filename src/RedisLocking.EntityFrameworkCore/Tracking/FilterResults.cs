@@ -15,7 +15,8 @@ internal sealed class FilterResults(IModel model)
     private readonly ConditionalWeakTable<object, Result> _results = [];
 
     /// <summary>
-    /// Records a write to each filter table whose name appears in the SQL. Raw SQL and bulk updates identify their tables only in the command text.
+    /// Counts a write for each entity type whose filters read a table that the SQL mentions. The text is searched because raw SQL and bulk updates don't
+    /// identify their tables in any other way.
     /// </summary>
     public void RecordWrite(string sql)
     {
@@ -28,6 +29,7 @@ internal sealed class FilterResults(IModel model)
 
     public void RecordResult(EntityEntry entry, bool passes)
     {
+        // A passing result is needed only if the filters read other rows. Otherwise, a reload recognizes a newly hidden row by its changed values.
         if (!passes || _tables.ContainsKey(entry.Metadata.GetRootType()))
             _results.AddOrUpdate(entry.Entity, new(passes, GetWriteCount(entry)));
         else

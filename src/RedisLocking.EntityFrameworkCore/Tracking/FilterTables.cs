@@ -13,19 +13,21 @@ internal static class FilterTables
     private static readonly ConditionalWeakTable<IModel, Dictionary<IEntityType, string[]>> ByModel = [];
 
     /// <summary>Returns the tables for each root entity type whose filters read other rows.</summary>
-    public static Dictionary<IEntityType, string[]> Find(IModel model) => ByModel.GetValue(model, static model => model.GetEntityTypes()
-        .Where(type => type.BaseType is null)
-        .Select(type => (Type: type, Tables: Find(type)))
-        .Where(filter => filter.Tables.Length > 0)
-        .ToDictionary());
+    public static Dictionary<IEntityType, string[]> Find(IModel model) => ByModel.GetValue(model, FindTablesByType);
 
-    private static string[] Find(IEntityType type)
+    private static Dictionary<IEntityType, string[]> FindTablesByType(IModel model) => model.GetEntityTypes()
+        .Where(type => type.BaseType is null)
+        .Select(type => (Type: type, Tables: FindTables(type)))
+        .Where(filter => filter.Tables.Length > 0)
+        .ToDictionary();
+
+    private static string[] FindTables(IEntityType type)
     {
         var finder = new TypeFinder(type.Model);
         finder.VisitFiltersOf(type);
         var tables = finder.Types
-            .SelectMany(read => read.GetDerivedTypesInclusive())
-            .Select(read => read.GetTableName() ?? read.GetViewName())
+            .SelectMany(referenced => referenced.GetDerivedTypesInclusive())
+            .Select(referenced => referenced.GetTableName() ?? referenced.GetViewName())
             .OfType<string>()
             .Distinct(StringComparer.Ordinal);
         return [.. tables];
@@ -44,9 +46,11 @@ internal static class FilterTables
 
         public override Expression? Visit(Expression? node)
         {
+            // A parameter, a cast or a lambda doesn't itself read another row, even if its type includes an entity type.
             if (node is null or ParameterExpression or UnaryExpression or LambdaExpression)
                 return base.Visit(node);
 
+            // The generic arguments cover collection navigations and subqueries, such as List<Order> and DbSet<Order>.
             var types = node.Type.GenericTypeArguments.Append(node.Type).SelectMany(clrType => model.FindEntityTypes(clrType));
             foreach (var type in types.Where(type => !type.IsOwned()))
                 Add(type);

@@ -10,7 +10,12 @@ internal static class JsonArrays
     public static bool IsJsonArray(INavigation navigation) => navigation.IsCollection && navigation.TargetEntityType.IsMappedToJson();
 
     // The last part of an element's key is its one-based position in the array.
-    public static int GetIndex(EntityEntry element) => (int)element.Property(element.Metadata.FindPrimaryKey()!.Properties[^1]).CurrentValue! - 1;
+    public static int GetIndex(EntityEntry element)
+    {
+        var positionProperty = element.Metadata.FindPrimaryKey()!.Properties[^1];
+        var position = (int)element.Property(positionProperty).CurrentValue!;
+        return position - 1;
+    }
 
     /// <summary>Sorts the elements of each array, because a query adds missing elements in an arbitrary order.</summary>
     /// <exception cref="InvalidOperationException">An array differs from that of the stored copy.</exception>
@@ -21,7 +26,7 @@ internal static class JsonArrays
             var tracked = navigation.GetObjects(owner.Entity).ConvertAll(owner.Context.Entry);
             var stored = navigation.GetObjects(storedOwner);
 
-            // EF Core can't find an element by its new position after a save has moved it.
+            // After a save has moved an element, EF Core can't find it by its new position. The array then has the wrong length, and can't be restored.
             if (tracked.Count != stored.Count)
             {
                 throw new InvalidOperationException(

@@ -9,15 +9,13 @@ internal sealed class LoadedNavigations(DbContext context, List<EntityEntry> ent
 {
     private readonly List<NavigationEntry> _loaded = entries
         .SelectMany(entry => entry.Navigations)
-        .Where(loaded => loaded is { IsLoaded: true, Metadata: not INavigation { ForeignKey.IsOwnership: true } })
+        .Where(navigation => navigation.IsLoaded && !IsOwnership(navigation.Metadata))
         .ToList();
 
     /// <summary>Loads the related rows that are new. Each navigation is queried for all of its entities together.</summary>
     public async Task LoadAsync(RowSources sources, CancellationToken cancellationToken)
     {
-        // A reference that already has its target can't gain a row.
-        var incomplete = _loaded.Where(loaded => loaded.EntityEntry.State != EntityState.Detached && loaded is not ReferenceEntry { CurrentValue: not null });
-        foreach (var ofNavigation in incomplete.GroupBy(loaded => loaded.Metadata))
+        foreach (var ofNavigation in _loaded.Where(CanGainRows).GroupBy(loaded => loaded.Metadata))
         {
             var canQuery = await sources.ExistsAsync(ofNavigation.Key.TargetEntityType, cancellationToken).ConfigureAwait(false);
             if (canQuery)
@@ -26,6 +24,12 @@ internal sealed class LoadedNavigations(DbContext context, List<EntityEntry> ent
                 loaded.IsLoaded = true;
         }
     }
+
+    private static bool IsOwnership(INavigationBase navigation) => navigation is INavigation { ForeignKey.IsOwnership: true };
+
+    // A reference that already has its target can't gain a row.
+    private static bool CanGainRows(NavigationEntry navigation) =>
+        navigation.EntityEntry.State != EntityState.Detached && navigation is not ReferenceEntry { CurrentValue: not null };
 
     private Task LoadAsync(INavigationBase navigation, IEnumerable<EntityEntry> owners, CancellationToken cancellationToken)
     {

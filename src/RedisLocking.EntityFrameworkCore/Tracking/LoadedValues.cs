@@ -21,6 +21,8 @@ internal sealed class LoadedValues
     public static bool CanHideChanges(IEntityType type) => GetMembers(type).Length > 0;
 
     /// <summary>Takes a snapshot of each value whose in-place changes EF Core wouldn't detect.</summary>
+    /// <param name="entry">The entry whose values are read.</param>
+    /// <param name="replaces">Whether an existing snapshot of a value is replaced, so that any previous in-place change is forgotten.</param>
     public void RememberContents(EntityEntry entry, bool replaces)
     {
         if (!CanHideChanges(entry.Metadata))
@@ -55,10 +57,13 @@ internal sealed class LoadedValues
     public bool WasLoadedAs(PropertyEntry property, object? value) => WasLoadedAs(property.Metadata, GetOriginalValue(property), value);
 
     /// <summary>Returns whether a value equals what the loaded value was before any in-place change.</summary>
-    public bool WasLoadedAs(IProperty property, object? loaded, object? value) =>
-        Find(property, loaded)?.Matches(value) ?? ValueSnapshot.AreEqual(property, loaded, value);
+    public bool WasLoadedAs(IProperty property, object? loaded, object? value)
+    {
+        var snapshot = Find(property, loaded);
+        return snapshot is null ? ValueSnapshot.AreEqual(property, loaded, value) : snapshot.Matches(value);
+    }
 
-    public bool IsChangedInPlace(IProperty property, object? value) => Find(property, value)?.Matches(value) == false;
+    public bool IsChangedInPlace(IProperty property, object? value) => Find(property, value) is { } snapshot && !snapshot.Matches(value);
 
     private static bool LacksOriginals(EntityEntry entry) =>
         entry.Metadata.GetChangeTrackingStrategy() == ChangeTrackingStrategy.ChangingAndChangedNotifications;
@@ -81,7 +86,7 @@ internal sealed class LoadedValues
             if (value is null || !ValueSnapshot.CanHideChanges(property))
                 continue;
 
-            // With a notification strategy, EF Core doesn't inspect the content of a value even if it has a comparer.
+            // With a notification strategy, EF Core doesn't inspect the content of a value even if it has a comparer, so every value needs a snapshot.
             var snapshot = new ValueSnapshot(property, value);
             if (snapshot.HasFingerprint || entry.Metadata.GetChangeTrackingStrategy() != ChangeTrackingStrategy.Snapshot)
                 yield return (value, snapshot);
@@ -96,6 +101,12 @@ internal sealed class LoadedValues
         return _originalsByEntity.TryGetValue(property.EntityEntry.Entity, out var originals) ? originals[property.Metadata] : property.CurrentValue;
     }
 
-    private ValueSnapshot? Find(IProperty property, object? value) =>
-        value is not null && _snapshotsByValue.TryGetValue(value, out var snapshot) && snapshot.Property == property ? snapshot : null;
+    private ValueSnapshot? Find(IProperty property, object? value)
+    {
+        if (value is null || !_snapshotsByValue.TryGetValue(value, out var snapshot))
+            return null;
+
+        // One object can be the value of multiple properties, but its snapshot applies only to the property for which it was taken.
+        return snapshot.Property == property ? snapshot : null;
+    }
 }

@@ -55,11 +55,14 @@ internal sealed class LostChanges(LoadedValues values)
 
     private List<string> TakeDetached(Dictionary<object, EntityEntry> tracked)
     {
-        var used = _detached.Values.Where(detached => detached.IsChanged || tracked.ContainsKey(detached.Entity)).ToList();
-        var lost = used.FindAll(detached => !tracked.TryGetValue(detached.Entity, out var entry) || IsInsertedAgain(detached, entry, tracked.Values));
-        foreach (var detached in used)
+        var changedOrTracked = _detached.Values.Where(detached => detached.IsChanged || tracked.ContainsKey(detached.Entity)).ToList();
+        var lost = changedOrTracked.FindAll(IsLost);
+        foreach (var detached in changedOrTracked)
             _detached.Remove(detached.Entity);
         return lost.ConvertAll(Describe);
+
+        // A save ignores an entity that is still detached. An entity that is tracked again is an error only if it's inserted unintentionally.
+        bool IsLost(DetachedEntity candidate) => !tracked.TryGetValue(candidate.Entity, out var entry) || IsInsertedAgain(candidate, entry, tracked.Values);
     }
 
     // Add also inserts each untracked entity that the new entity references, which would recreate a deleted row. A retry that adds its own entities again
@@ -77,26 +80,38 @@ internal sealed class LostChanges(LoadedValues values)
 
     private List<string> TakeReplaced(Dictionary<object, EntityEntry> tracked)
     {
+        // Forget the values of entities that the application itself has stopped tracking.
         _replaced.RemoveAll(replaced => !tracked.ContainsKey(replaced.Entity) && !_detached.ContainsKey(replaced.Entity));
         var marked = _replaced
-            .Where(replaced => tracked.TryGetValue(replaced.Entity, out var entry) && entry.Member(replaced.Stored.Member).IsModified)
+            .Where(replaced => tracked.TryGetValue(replaced.Entity, out var owner) && owner.Member(replaced.Stored.Member).IsModified)
             .ToHashSet();
         _replaced.RemoveAll(marked.Contains);
-        return
-        [
-            .. from replaced in marked
-               let entry = tracked[replaced.Entity]
-               where replaced.Stored.Matches(replaced.Entity) && !(replaced.IsFirstGuard && IsUpdatedAfterChange(entry))
-               select $"{entry.Metadata.ShortName()}.{replaced.Stored.Member.Name} is marked as modified, but the guard of a lock has replaced the value "
-                   + "that it was attached with. Attach the entity after the guard, or mark and save it before the guard.",
-        ];
+
+        List<string> descriptions = [];
+        foreach (var replaced in marked)
+        {
+            var entry = tracked[replaced.Entity];
+            var stillHasReloadedValue = replaced.Stored.Matches(replaced.Entity);
+            if (!stillHasReloadedValue)
+                continue;
+            if (replaced.IsFirstGuard && IsUpdatedAfterChange(entry))
+                continue;
+
+            descriptions.Add(
+                $"{entry.Metadata.ShortName()}.{replaced.Stored.Member.Name} is marked as modified, but the guard of a lock has replaced the value "
+                + "that it was attached with. Attach the entity after the guard, or mark and save it before the guard.");
+        }
+
+        return descriptions;
     }
 
     // Allows the pattern in which a cached entity is attached before the lock, changed under the lock, and passed to Update. That save should write the
     // reloaded values.
-    private bool IsUpdatedAfterChange(EntityEntry entry) =>
-        entry.Properties.All(property => property.IsModified || property.Metadata.GetAfterSaveBehavior() != PropertySaveBehavior.Save)
-        && entry.Properties.Any(property => !values.WasLoadedAs(property, property.CurrentValue));
+    private bool IsUpdatedAfterChange(EntityEntry entry)
+    {
+        var areAllMarked = entry.Properties.All(property => property.IsModified || property.Metadata.GetAfterSaveBehavior() != PropertySaveBehavior.Save);
+        return areAllMarked && entry.Properties.Any(property => !values.WasLoadedAs(property, property.CurrentValue));
+    }
 
     private sealed class MemberSnapshot(IPropertyBase member, object entity)
     {
@@ -123,6 +138,7 @@ internal sealed class LostChanges(LoadedValues values)
         public bool IsFirstGuard => isFirstGuard;
     }
 
+    /// <summary>Remembers the values and related objects of an entity when a reload detaches it, so that later changes can be detected.</summary>
     private sealed class DetachedEntity
     {
         private readonly List<MemberSnapshot> _members;

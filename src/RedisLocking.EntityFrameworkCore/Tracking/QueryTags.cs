@@ -25,6 +25,7 @@ internal sealed class QueryTags : IQueryExpressionInterceptor
     [SuppressMessage("Security", "CA2100", Justification = "It only removes a comment.")]
     public static bool Remove(DbCommand command, string tag)
     {
+        // EF Core puts each tag on a line before the statement, as in "-- RedisLocking: raw SQL".
         var text = command.CommandText;
         if (!text.StartsWith("--", StringComparison.Ordinal) || !text.Contains(tag, StringComparison.Ordinal))
             return false;
@@ -42,10 +43,14 @@ internal sealed class QueryTags : IQueryExpressionInterceptor
     private sealed class Tagger(bool tagsFilters) : ExpressionVisitor
     {
         // The root expression types of FromSql and SqlQuery are internal, so they are matched by name.
-        protected override Expression VisitExtension(Expression node) =>
-            node is QueryRootExpression root && root.GetType().Name.EndsWith("SqlQueryRootExpression", StringComparison.Ordinal)
-                ? AddTag(root, root.ElementType, RawSql)
-                : node;
+        protected override Expression VisitExtension(Expression node)
+        {
+            if (node is not QueryRootExpression root)
+                return node;
+
+            var isRawSql = root.GetType().Name.EndsWith("SqlQueryRootExpression", StringComparison.Ordinal);
+            return isRawSql ? AddTag(root, root.ElementType, RawSql) : node;
+        }
 
         protected override Expression VisitMethodCall(MethodCallExpression node)
         {

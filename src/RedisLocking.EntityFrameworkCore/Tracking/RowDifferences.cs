@@ -4,6 +4,9 @@ using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
+/// <summary>Represents a member of a tracked object that has a different value in the database.</summary>
+internal readonly record struct ValueDifference(EntityEntry Entry, IPropertyBase Member, object? Stored);
+
 /// <summary>Finds the differences between the database and one entity with its owned objects, without modifying any of them.</summary>
 /// <param name="rows">The rows of the entity, and of the owned objects for which <see cref="HasSeparateRow"/> is true.</param>
 /// <param name="values">The loaded values, or null to compare the current values, so that every unsaved change is a difference.</param>
@@ -13,7 +16,7 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILookup<(IEntityType Type, RowKey Owner), EntityEntry>? loadedOwned)
 {
     /// <summary>Gets the members that have a different value in the database.</summary>
-    public List<(EntityEntry Entry, IPropertyBase Member, object? Stored)> Values { get; } = [];
+    public List<ValueDifference> Values { get; } = [];
 
     /// <summary>Gets the entity or owned objects that no longer exist in the database.</summary>
     public List<EntityEntry> Deleted { get; } = [];
@@ -37,11 +40,15 @@ internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILoo
         return isCollectionElement || type.GetProperties().Any(property => property.IsShadowProperty() && !property.IsPrimaryKey());
     }
 
+    /// <summary>Groups the owned objects by their type and their owner's key.</summary>
     public static ILookup<(IEntityType Type, RowKey Owner), EntityEntry> GroupByOwner(IEnumerable<EntityEntry> entries) =>
         entries.Where(entry => entry.Metadata.IsOwned()).ToLookup(owned =>
         {
             var ownership = owned.Metadata.FindOwnership()!;
-            return (owned.Metadata, RowKey.From(owned, ownership.Properties) with { Properties = ownership.PrincipalKey.Properties });
+
+            // Use the owner's key properties, so that this key is compared and hashed like one that is read from the owner.
+            var ownerKey = RowKey.From(owned, ownership.Properties) with { Properties = ownership.PrincipalKey.Properties };
+            return (owned.Metadata, ownerKey);
         });
 
     /// <summary>Collects the differences between an entry, including its owned objects, and its row. The row is null if it was deleted.</summary>
@@ -59,7 +66,7 @@ internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILoo
             var stored = row.GetValue(property.Metadata);
             var loaded = hasOriginals ? property.OriginalValue : property.CurrentValue;
             if (!AreEqual((property.Metadata, loaded), stored))
-                Values.Add((entry, property.Metadata, stored));
+                Values.Add(new(entry, property.Metadata, stored));
         }
 
         foreach (var complex in entry.Metadata.GetComplexProperties())
@@ -81,17 +88,26 @@ internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILoo
         var areEqual = loadedScalars.Count == storedScalars.Count
             && loadedScalars.Zip(storedScalars).All(pair => pair.First.Property == pair.Second.Property && AreEqual(pair.First, pair.Second.Value));
         if (!areEqual)
-            Values.Add((entry, member, stored));
+            Values.Add(new(entry, member, stored));
     }
 
-    private bool AreEqual((IProperty Property, object? Value) loaded, object? stored) =>
-        values?.WasLoadedAs(loaded.Property, loaded.Value, stored) ?? ValueSnapshot.AreEqual(loaded.Property, loaded.Value, stored);
+    private bool AreEqual((IProperty Property, object? Value) loaded, object? stored) => values is null
+        ? ValueSnapshot.AreEqual(loaded.Property, loaded.Value, stored)
+        : values.WasLoadedAs(loaded.Property, loaded.Value, stored);
+
+    // If there might be undetected changes, the navigation might no longer contain the objects that were loaded, so they are found by the owner's key.
+    private List<EntityEntry> GetOwnedEntries(EntityEntry owner, INavigation navigation)
+    {
+        if (loadedOwned is null)
+            return navigation.GetObjects(owner.Entity).ConvertAll(owner.Context.Entry);
+
+        var ownerKey = RowKey.From(owner, navigation.ForeignKey.PrincipalKey.Properties);
+        return [.. loadedOwned[(navigation.TargetEntityType, ownerKey)]];
+    }
 
     private void FindInOwned(EntityEntry owner, INavigation navigation, List<object> stored)
     {
-        var objects = loadedOwned is null
-            ? navigation.GetObjects(owner.Entity).ConvertAll(owner.Context.Entry)
-            : [.. loadedOwned[(navigation.TargetEntityType, RowKey.From(owner, navigation.ForeignKey.PrincipalKey.Properties))]];
+        var objects = GetOwnedEntries(owner, navigation);
         var isJsonArray = JsonArrays.IsJsonArray(navigation);
         var found = 0;
         var isInOrder = true;

@@ -26,7 +26,11 @@ internal readonly record struct RowKey(IReadOnlyList<IProperty> Properties, obje
     {
         var hash = 0;
         for (var index = 0; index < Values.Length; index++)
-            hash = HashCode.Combine(hash, Values[index] is { } value ? Properties[index].GetKeyValueComparer().GetHashCode(value) : 0);
+        {
+            var valueHash = Values[index] is { } value ? Properties[index].GetKeyValueComparer().GetHashCode(value) : 0;
+            hash = HashCode.Combine(hash, valueHash);
+        }
+
         return hash;
     }
 }

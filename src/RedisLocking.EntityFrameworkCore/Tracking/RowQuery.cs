@@ -24,6 +24,7 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
 
     public bool HasAutoIncludes { get; init; }
 
+    /// <summary>Gets the lambda parameter that represents a row in the query.</summary>
     public ParameterExpression Row { get; } = Expression.Parameter(type.ClrType);
 
     /// <summary>Returns an expression that reads a property as nullable, because an owned object might be missing.</summary>
@@ -47,15 +48,24 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
     /// <summary>Reads the rows of a join table, each together with the entity that it links to.</summary>
     public Task ReadLinksAsync(ISkipNavigation navigation, IEnumerable<RowKey> keys, CancellationToken cancellationToken)
     {
-        var link = navigation.Inverse.ForeignKey;
+        // Builds: joinRows.SelectMany(row => targets.Where(target => target.Id == row.TargetId), (row, target) => new object[] { row, target })
+        var foreignKey = navigation.Inverse.ForeignKey;
         var target = Expression.Parameter(navigation.TargetEntityType.ClrType);
-        var isLinked = link.PrincipalKey.Properties.Zip(link.Properties, (key, foreign) => AreEqual(Member(target, key), Member(Row, foreign)));
-        var all = GetSource(navigation.TargetEntityType).Expression;
-        var linked = Call(nameof(Queryable.Where), [target.Type], all, Expression.Lambda(isLinked.Aggregate<Expression>(Expression.AndAlso), target));
-        var targets = Expression.Lambda(Expression.GetFuncType(Row.Type, typeof(IEnumerable<>).MakeGenericType(target.Type)), linked, Row);
-        var both = Expression.Lambda(ArrayOf([Row, target]), Row, target);
-        Type[] types = [Row.Type, target.Type, typeof(object[])];
-        return RunAsync(navigation.ForeignKey.Properties, keys, rows => Call(nameof(Queryable.SelectMany), types, rows, targets, both), cancellationToken);
+        var targets = GetSource(navigation.TargetEntityType).Expression;
+        var isLinked = foreignKey.PrincipalKey.Properties
+            .Zip(foreignKey.Properties, (key, foreign) => AreEqual(Member(target, key), Member(Row, foreign)))
+            .Aggregate<Expression>(Expression.AndAlso);
+        var linkedTargets = Call(nameof(Queryable.Where), [target.Type], targets, Expression.Lambda(isLinked, target));
+
+        var collectionSelectorType = Expression.GetFuncType(Row.Type, typeof(IEnumerable<>).MakeGenericType(target.Type));
+        var collectionSelector = Expression.Lambda(collectionSelectorType, linkedTargets, Row);
+        var resultSelector = Expression.Lambda(ArrayOf([Row, target]), Row, target);
+        Type[] typeArguments = [Row.Type, target.Type, typeof(object[])];
+        return RunAsync(
+            navigation.ForeignKey.Properties,
+            keys,
+            joinRows => Call(nameof(Queryable.SelectMany), typeArguments, joinRows, collectionSelector, resultSelector),
+            cancellationToken);
     }
 
     private static MethodCallExpression Member(Expression owner, IPropertyBase member, Type? asType = null) =>
@@ -101,13 +111,17 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
     {
         // A list requires a provider that can translate collection parameters of any type. Oracle's MySQL provider isn't known to do that.
         var usesList = properties.Count == 1 && context.Database.ProviderName != "MySql.EntityFrameworkCore";
-        var size = usesList ? MaxListLength : GetMaxAlternatives(properties.Count);
+        var batchSize = usesList ? MaxListLength : GetMaxAlternatives(properties.Count);
         var source = GetSource(type);
         List<object?[]> rows = [];
-        foreach (var batch in keys.Where(key => !key.Values.Contains(null)).Distinct().Chunk(size))
+
+        // A foreign key that contains null refers to no row, so it isn't queried.
+        var distinctKeys = keys.Where(key => !key.Values.Contains(null)).Distinct();
+        foreach (var batch in distinctKeys.Chunk(batchSize))
         {
             var hasKey = usesList && batch.Length > 1 ? IsInList(properties[0], batch) : IsOneOf(properties, batch);
-            var query = select(Call(nameof(Queryable.Where), [type.ClrType], source.Expression, Expression.Lambda(hasKey, Row)));
+            var matchingRows = Call(nameof(Queryable.Where), [type.ClrType], source.Expression, Expression.Lambda(hasKey, Row));
+            var query = select(matchingRows);
             var batchRows = await source.Provider.CreateQuery<object?[]>(query).ToListAsync(cancellationToken).ConfigureAwait(false);
             rows.AddRange(batchRows);
         }
@@ -146,7 +160,8 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
 
         var owners = GetSource(ownership.PrincipalEntityType);
         var owner = Expression.Parameter(owners.ElementType);
-        var owned = Member(owner, navigation, navigation.IsCollection ? typeof(IEnumerable<>).MakeGenericType(entityType.ClrType) : entityType.ClrType);
+        var navigationType = navigation.IsCollection ? typeof(IEnumerable<>).MakeGenericType(entityType.ClrType) : entityType.ClrType;
+        var owned = Member(owner, navigation, navigationType);
         var method = navigation.IsCollection ? nameof(Queryable.SelectMany) : nameof(Queryable.Select);
         return owners.Provider.CreateQuery(Call(method, [owner.Type, entityType.ClrType], owners.Expression, Expression.Lambda(owned, owner)));
     }

@@ -36,7 +36,7 @@ internal sealed class RowSources(DbContext context)
             return await IsInCatalogAsync(view, type.GetViewSchema(), cancellationToken).ConfigureAwait(false);
         if (type.GetTableName() is { } table)
         {
-            // The table is in doubt only if raw SQL has returned this type.
+            // Assume that the table exists, unless raw SQL has returned entities of this type.
             if (!_fromSql.Contains(type))
                 return true;
 
@@ -47,6 +47,7 @@ internal sealed class RowSources(DbContext context)
         return type.GetDerivedTypes().Any(derived => (derived.GetTableName() ?? derived.GetViewName()) is not null);
     }
 
+    // Assumes that the table or view exists if the catalog can't be queried for it.
     private async Task<bool> IsInCatalogAsync(string name, string? schema, CancellationToken cancellationToken)
     {
         var quoted = context.GetService<ISqlGenerationHelper>().DelimitIdentifier(name, schema);
@@ -55,9 +56,11 @@ internal sealed class RowSources(DbContext context)
             "Npgsql.EntityFrameworkCore.PostgreSQL" => $"SELECT count(to_regclass({quoted})) AS \"Value\"",
             "Microsoft.EntityFrameworkCore.SqlServer" => $"SELECT COUNT_BIG(OBJECT_ID({quoted})) AS [Value]",
             "Microsoft.EntityFrameworkCore.Sqlite" => $"SELECT count(*) AS \"Value\" FROM pragma_table_info({name})",
+
+            // The remaining providers are for MySQL. They differ in how they interpret a schema, so only a name without one is looked up.
             _ when schema is null =>
                 (FormattableString)$"SELECT count(*) AS `Value` FROM information_schema.tables WHERE table_schema = DATABASE() AND table_name = {name}",
-            _ => null, // The MySQL providers interpret a schema differently.
+            _ => null,
         };
         if (query is null)
             return true;

@@ -21,6 +21,7 @@ internal sealed class StaleChanges(TrackingHistory history, List<EntityEntry> un
 
     public async Task<List<EntityEntry>> FindAsync(CancellationToken cancellationToken)
     {
+        // An entity that is inserted or deleted as a whole isn't compared, and neither are the objects that it owns.
         var addedOrRemovedRoots = unsaved.Where(entry => entry.State != EntityState.Modified && !entry.Metadata.IsOwned());
         var addedOrRemoved = TrackedEntities.ToEntitySet(addedOrRemovedRoots.SelectMany(EntityMemberExtensions.WithOwned));
         var checks = unsaved
@@ -43,6 +44,7 @@ internal sealed class StaleChanges(TrackingHistory history, List<EntityEntry> un
     private bool IsChanged(PropertyEntry property) =>
         property.IsModified && !_values.WasLoadedAs(property, property.CurrentValue) && !LacksOriginalValue(property);
 
+    // If an entity was never loaded, the original value of a shadow property is only a placeholder, which must not be compared with the database.
     private bool LacksOriginalValue(PropertyEntry property) =>
         property.Metadata.IsShadowProperty() && history.WasNeverLoaded(property.EntityEntry) && _values.WasLoadedAs(property, property.Metadata.Sentinel);
 
@@ -60,31 +62,41 @@ internal sealed class StaleChanges(TrackingHistory history, List<EntityEntry> un
             return null;
 
         var original = complexes.Count > 0 ? entry.OriginalValues.ToObject() : null;
-        return new(entry, entry, row => row is not null && (DiffersFromLoaded(changed, row) || HasComplexConflict(row)));
+        return new(Changed: entry, Row: entry, IsStale: row => row is not null && (DiffersFromLoaded(changed, row) || HasComplexConflict(row)));
 
         bool HasComplexConflict(StoredRow row) =>
             complexes.Exists(complex => ComplexValues.HasConflict(complex, original!, entry.Entity, row.Entity, member => !saved.Contains(entry, member)));
     }
 
-    // A replaced object has two entries with one key. The deleted one has the values that were loaded.
     private Check? CreateOwnedCheck(EntityEntry owned)
     {
         if (owned.State == EntityState.Added)
-        {
-            if (!owned.Metadata.FindOwnership()!.IsUnique)
-                return null;
-
-            // If the reference was null when it was loaded, an existing row was written by another transaction.
-            var key = owned.Metadata.FindPrimaryKey()!;
-            var replacesObject = unsaved.Exists(
-                other => other.State == EntityState.Deleted && other.Metadata == owned.Metadata && other.HasKey(key, owned, key.Properties));
-            return replacesObject ? null : new(owned, owned, row => row is not null);
-        }
+            return CreateAddedOwnedCheck(owned);
 
         var overwritten = GetUnsavedProperties(owned)
             .Where(property => !property.Metadata.IsKey() && (owned.State == EntityState.Deleted || IsChanged(property)))
             .ToList();
-        return overwritten.Count > 0 ? new(owned, owned, row => row is null || DiffersFromLoaded(overwritten, row)) : null;
+        if (overwritten.Count == 0)
+            return null;
+
+        return new(Changed: owned, Row: owned, IsStale: row => row is null || DiffersFromLoaded(overwritten, row));
+    }
+
+    private Check? CreateAddedOwnedCheck(EntityEntry owned)
+    {
+        var isCollectionElement = !owned.Metadata.FindOwnership()!.IsUnique;
+        if (isCollectionElement)
+            return null;
+
+        // A replaced object has two entries with one key. The deleted one has the values that were loaded, so it's checked instead.
+        var key = owned.Metadata.FindPrimaryKey()!;
+        var replacesObject = unsaved.Exists(
+            other => other.State == EntityState.Deleted && other.Metadata == owned.Metadata && other.HasKey(key, owned, key.Properties));
+        if (replacesObject)
+            return null;
+
+        // The reference was null when it was loaded, so an existing row was written by another transaction.
+        return new(Changed: owned, Row: owned, IsStale: row => row is not null);
     }
 
     // A save might write the whole column, or address an element by its position. The column is therefore compared as one value.
@@ -96,7 +108,7 @@ internal sealed class StaleChanges(TrackingHistory history, List<EntityEntry> un
         if (!_checkedJson.Add((owner, column)))
             return null;
 
-        return new(owned, owner, row => row is not null && !Json.IsAsLoaded(owner, column, row.Entity));
+        return new(Changed: owned, Row: owner, IsStale: row => row is not null && !Json.IsAsLoaded(owner, column, row.Entity));
     }
 
     /// <summary>Represents the comparison of one changed entry with the database.</summary>

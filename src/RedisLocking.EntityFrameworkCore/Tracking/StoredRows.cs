@@ -46,7 +46,7 @@ internal sealed class StoredRows(DbContext context)
             {
                 await ReadAsync(ofType.Key, [.. ofType], ignoresFilters: false, cancellationToken).ConfigureAwait(false);
             }
-            catch (Exception failure) when (failure.GetBaseException() is not (DbException or OperationCanceledException) && failure is not DbException)
+            catch (Exception failure) when (!IsDatabaseErrorOrCancellation(failure))
             {
                 // A filter can throw in situations where the application ignores it, for example without a tenant. Any other failure occurs again in the next
                 // query.
@@ -60,14 +60,21 @@ internal sealed class StoredRows(DbContext context)
         await ReadAsync(entries, cancellationToken).ConfigureAwait(false);
     }
 
+    private static bool IsDatabaseErrorOrCancellation(Exception failure) =>
+        failure.GetBaseException() is DbException or OperationCanceledException || failure is DbException;
+
     private async Task ReadAsync(IEntityType type, List<EntityEntry> entries, bool ignoresFilters, CancellationToken cancellationToken)
     {
-        var key = type.FindPrimaryKey()!.Properties;
+        var keyProperties = type.FindPrimaryKey()!.Properties;
         var rows = await QueryAsync(type, entries, ignoresFilters, cancellationToken).ConfigureAwait(false);
-        var keys = rows.ConvertAll(row => new RowKey(key, [.. key.Select(row.GetValue)]));
-        foreach (var (row, rowKey) in rows.Zip(keys))
+        var rowKeys = rows.ConvertAll(row => new RowKey(keyProperties, [.. keyProperties.Select(row.GetValue)]));
+        foreach (var (row, rowKey) in rows.Zip(rowKeys))
             _rows[(type, rowKey)] = row;
-        if (type.IsOwned() || entries.Select(RowKey.From).ToHashSet().IsSupersetOf(keys))
+        if (type.IsOwned())
+            return;
+
+        var requestedKeys = entries.Select(RowKey.From).ToHashSet();
+        if (requestedKeys.IsSupersetOf(rowKeys))
             return;
 
         // The database has matched a key that differs in .NET, for example in case. Only a query for a single key shows which entry that row belongs to.

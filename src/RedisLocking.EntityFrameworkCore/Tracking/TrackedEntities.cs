@@ -43,14 +43,20 @@ internal static class TrackedEntities
     /// <param name="isFirstGuard">Whether this is the first guard of the transaction.</param>
     /// <param name="cancellationToken">Cancels the queries.</param>
     /// <exception cref="InvalidOperationException">The database has also changed a value that has an undetected change.</exception>
-    public static Task RefreshAsync(TrackingHistory history, SavedMembers saved, bool isFirstGuard, CancellationToken cancellationToken) =>
-        ReloadAsync(history, only: null, new(saved, isFirstGuard, history.Context.ChangeTracker.AutoDetectChangesEnabled), cancellationToken);
+    public static Task RefreshAsync(TrackingHistory history, SavedMembers saved, bool isFirstGuard, CancellationToken cancellationToken)
+    {
+        var guard = new EntityReload.Guard(saved, isFirstGuard, DetectsChanges: history.Context.ChangeTracker.AutoDetectChangesEnabled);
+        return ReloadAsync(history, only: null, guard, cancellationToken);
+    }
 
     /// <summary>Returns the loaded, unchanged entities that a reload would update or detach, without modifying them.</summary>
     public static async Task<List<EntityEntry>> FindOutdatedAsync(TrackingHistory history, CancellationToken cancellationToken)
     {
         using var pause = new DetectionPause(history.Context.ChangeTracker);
-        var reload = new EntityReload(history, new(new SavedMembers(), IsFirst: true, DetectsChanges: true));
+
+        // Compare the entities as the first guard of a transaction would, before anything is saved.
+        var guard = new EntityReload.Guard(new SavedMembers(), IsFirst: true, DetectsChanges: true);
+        var reload = new EntityReload(history, guard);
         return await reload.FindOutdatedAsync(history.Context.ChangeTracker.Entries(), cancellationToken).ConfigureAwait(false);
     }
 
@@ -60,7 +66,7 @@ internal static class TrackedEntities
         var cascadeDeleteTiming = tracker.CascadeDeleteTiming;
         var deleteOrphansTiming = tracker.DeleteOrphansTiming;
         using var pause = new DetectionPause(tracker);
-        if (guard is not { DetectsChanges: false })
+        if (guard is null || guard.DetectsChanges)
             tracker.DetectChanges();
         tracker.CascadeChanges();
 

@@ -13,12 +13,15 @@ internal sealed class TrackingHistory
 {
     private readonly DbContextId _contextId;
 
-    // The state in which each entity that didn't come from a query was first tracked. The keys are weak, because ChangeTracker.Clear raises no event.
+    // The boxed EntityState in which each entity that didn't come from a query was first tracked. The keys are weak, because ChangeTracker.Clear raises no
+    // event.
     private readonly ConditionalWeakTable<object, object> _origins = [];
 
     // The IDs of the FromSql commands and IgnoreQueryFilters commands whose results are being read.
     private readonly HashSet<Guid> _rawQueries = [];
     private readonly HashSet<Guid> _unfilteredQueries = [];
+
+    // Whether the context has tracked an entity whose in-place changes EF Core might not detect.
     private bool _canHideChanges;
 
     public TrackingHistory(DbContext context, bool observesCommands)
@@ -50,7 +53,9 @@ internal sealed class TrackingHistory
 
     public UnsavedHandlerChanges LeftUnsaved { get; } = new();
 
-    /// <summary>Gets or sets whether a guard has run. Data that only a nested guard needs isn't collected before then.</summary>
+    /// <summary>
+    /// Gets or sets whether a guard has checked a lock's fencing token in this context. Data that only a nested guard needs isn't collected before then.
+    /// </summary>
     public bool IsGuarded { get; set; }
 
     /// <summary>Gets or sets a callback that fails the guarded transaction when a save is rejected.</summary>
@@ -128,7 +133,10 @@ internal sealed class TrackingHistory
 
     private void RecordOrigin(EntityEntry entry)
     {
-        if (entry.State == EntityState.Unchanged || (entry.State == EntityState.Added && IsGuarded))
+        // Before the first guard, only attached entities are recorded. After it, Update and Remove don't overwrite an origin that is already known.
+        var isAttached = entry.State == EntityState.Unchanged;
+        var isAddedAfterGuard = entry.State == EntityState.Added && IsGuarded;
+        if (isAttached || isAddedAfterGuard)
             _origins.AddOrUpdate(entry.Entity, entry.State);
         else if (IsGuarded)
             _origins.TryAdd(entry.Entity, entry.State);

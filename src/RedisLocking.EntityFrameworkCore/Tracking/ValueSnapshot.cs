@@ -21,7 +21,10 @@ internal sealed class ValueSnapshot
     {
         Property = property;
         _copy = property.GetValueComparer().Snapshot(value);
-        _fingerprint = ReferenceEquals(_copy, value) && CanHideChanges(property) ? GetFingerprint(property, value) : null;
+
+        // If the comparer returns the same object instead of a copy, an in-place change would also change this snapshot.
+        var needsFingerprint = ReferenceEquals(_copy, value) && CanHideChanges(property);
+        _fingerprint = needsFingerprint ? GetFingerprint(property, value) : null;
     }
 
     public IProperty Property { get; }
@@ -65,10 +68,12 @@ internal sealed class ValueSnapshot
         if (AreSame(_fingerprint, GetFingerprint(Property, value)))
             return true;
 
+        // Different fingerprints prove a change only if the fingerprint is stable. Otherwise, fall back to EF Core's comparer.
         return !IsComparable(Property, value) && Property.GetValueComparer().Equals(_copy, value);
     }
 
-    // Npgsql maps any class to JSON without a converter.
+    // Determines whether the database representation of a value can be computed. JSON columns are included, because Npgsql maps any class to JSON without a
+    // converter.
     private static bool HasStoredForm(IProperty property) => property.ClrType == typeof(byte[])
         || property.FindRelationalTypeMapping() is { Converter: not null } or { StoreType: "json" or "jsonb" };
 
