@@ -38,8 +38,9 @@ public static class DbContextFencingServiceCollectionExtensions
         if (services.FirstOrDefault(service => service.ServiceType == typeof(FencingRegistration<TContext>)) is { } previous)
         {
             // AddFence must not be ignored after AddFencing, because the context would then lack the automatic fence.
-            var isSame = !options.IsRecommended || previous.ImplementationInstance is FencingRegistration<TContext> { Options.IsRecommended: true };
-            if (configure is null && isSame)
+            var wasRecommended = previous.ImplementationInstance is FencingRegistration<TContext> { Options.IsRecommended: true };
+            var isAddFenceAfterAddFencing = options.IsRecommended && !wasRecommended;
+            if (configure is null && !isAddFenceAfterAddFencing)
                 return services;
 
             throw new InvalidOperationException($"AddFence or AddFencing<{typeof(TContext).Name}> was called before. Set its options in the first call.");
@@ -55,16 +56,7 @@ public static class DbContextFencingServiceCollectionExtensions
         services.TryAddSingleton<StartupChecks>();
         services.ConfigureDbContext<TContext>((scope, context) => FencingOptionsExtension.AddTo(context, options, registration.IsInTest(scope)));
         if (options.GuardOwnTransactions)
-        {
-            options.GuardUsage ??= GuardUsage.InProcess;
-            services.AddSingleton(_ => new GuardedContextType(typeof(TContext), typeof(DbContextOptions<TContext>), services)
-            {
-                RecordsTokenOnAcquire = options.RecordTokenOnAcquire,
-            });
-            services.TryAddScoped<ApplicationTransactions, ScopeContexts>();
-            services.ConfigureDbContext<TContext>(static (scope, _) => ScopeContexts.OnOptionsBuilt(scope, typeof(TContext)));
-            services.AddHostedService<StartupCheckService>();
-        }
+            AddAutomaticFence<TContext>(services, options);
 
         // A lock provider registers its store only if there is none. If it has already done so, this later registration takes precedence.
         if (options.StoreAnswers && !HasOtherResponseStore(services))
@@ -74,7 +66,20 @@ public static class DbContextFencingServiceCollectionExtensions
         return services;
     }
 
-    // The default store of a lock provider is ignored.
+    private static void AddAutomaticFence<TContext>(IServiceCollection services, DbContextFencingOptions options)
+        where TContext : DbContext
+    {
+        options.GuardUsage ??= GuardUsage.InProcess;
+        services.AddSingleton(_ => new GuardedContextType(typeof(TContext), typeof(DbContextOptions<TContext>), services)
+        {
+            RecordsTokenOnAcquire = options.RecordTokenOnAcquire,
+        });
+        services.TryAddScoped<ApplicationTransactions, ScopeContexts>();
+        services.ConfigureDbContext<TContext>(static (scope, _) => ScopeContexts.OnOptionsBuilt(scope, typeof(TContext)));
+        services.AddHostedService<StartupCheckService>();
+    }
+
+    // Determines whether an idempotency store is registered, other than the default store of a lock provider.
     private static bool HasOtherResponseStore(IServiceCollection services) => services
         .Where(service => service.ServiceType == typeof(IAnswerStore) && !service.IsKeyedService)
         .Any(service => !ProviderServices.IsProviderStore(service));

@@ -61,7 +61,9 @@ public static class FenceHostBuilderExtensions
     }
 
     private static void Add<TContext>(IServiceCollection services, Action<DbContextFencingOptions>? configure)
-        where TContext : DbContext =>
-        DbContextFencingServiceCollectionExtensions.Add<TContext>(
-            services, new() { IsRecommended = true, GuardOwnTransactions = true, RemoveOldRows = true, StoreAnswers = false }, configure);
+        where TContext : DbContext
+    {
+        var recommended = new DbContextFencingOptions { IsRecommended = true, GuardOwnTransactions = true, RemoveOldRows = true, StoreAnswers = false };
+        DbContextFencingServiceCollectionExtensions.Add<TContext>(services, recommended, configure);
+    }
 }

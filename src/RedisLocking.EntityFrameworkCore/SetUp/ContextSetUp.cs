@@ -10,6 +10,8 @@ namespace RedisLocking.EntityFrameworkCore.SetUp;
 internal static class ContextSetUp
 {
     /// <summary>Returns the state of a context that is configured for fencing.</summary>
+    /// <param name="context">The context to verify.</param>
+    /// <param name="needsAutomaticFence">Whether the context must also have the fence of <see cref="DbContextFencingOptions.GuardOwnTransactions"/>.</param>
     /// <exception cref="FencingSetUpException">The context ignores the fencing options, or has another transaction manager.</exception>
     public static ContextState Require(DbContext context, bool needsAutomaticFence = false)
     {

@@ -19,10 +19,9 @@ internal sealed record DatabaseIdentity(Type? Provider, string? Name)
             return new(provider?.GetType(), Name: null);
 
         var settings = new DbConnectionStringBuilder { ConnectionString = relational.ConnectionString ?? relational.Connection?.ConnectionString };
-        var isFile = provider.GetType().Name.StartsWith("Sqlite", StringComparison.Ordinal);
-        var key = Array.Find(isFile ? FileKeys : NameKeys, settings.ContainsKey);
-        var name = key is null ? null : settings[key].ToString();
-        return new(provider.GetType(), isFile ? Path.GetFileName(name) : name);
+        var isSqlite = provider.GetType().Name.StartsWith("Sqlite", StringComparison.Ordinal);
+        var name = isSqlite ? Path.GetFileName(FindSetting(settings, FileKeys)) : FindSetting(settings, NameKeys);
+        return new(provider.GetType(), name);
     }
 
     public bool MayBeSameAs(DatabaseIdentity other)
@@ -30,5 +29,11 @@ internal sealed record DatabaseIdentity(Type? Provider, string? Name)
         var providersDiffer = Provider is not null && other.Provider is not null && Provider != other.Provider;
         var namesDiffer = Name is not null && other.Name is not null && !Name.Equals(other.Name, StringComparison.OrdinalIgnoreCase);
         return !providersDiffer && !namesDiffer;
+    }
+
+    private static string? FindSetting(DbConnectionStringBuilder settings, string[] synonymousKeys)
+    {
+        var key = Array.Find(synonymousKeys, settings.ContainsKey);
+        return key is null ? null : settings[key].ToString();
     }
 }

@@ -1,6 +1,9 @@
 namespace RedisLocking.EntityFrameworkCore.SetUp;
 
-/// <summary>Describes a fenced context at startup. A value is null if the context needs a request, for example to select a tenant.</summary>
+/// <summary>Describes a fenced context at startup.</summary>
+/// <remarks>
+/// The dialect, fence table and database are unknown if the context can be created only during a request, for example because it selects a tenant.
+/// </remarks>
 /// <param name="Registration">The registration of its fence.</param>
 /// <param name="Type">The type of its instances, which can derive from the registered type.</param>
 internal sealed record FencedContextInfo(FencingRegistration Registration, Type Type)

@@ -26,13 +26,14 @@ internal abstract class FencingRegistration(Type contextType, DbContextFencingOp
     public DbContext GetContext(IServiceProvider scope) => Resolve(scope, contextType);
 
     /// <summary>Determines whether the services belong to a test, which may have given the context a database or options that cannot be fenced.</summary>
+    /// <remarks>A test server indicates a test only if the context was registered with <c>AddFence</c>.</remarks>
     public bool IsInTest(IServiceProvider provider) => TestHost.HasTestLocks(provider) || (options.IsRecommended && TestHost.HasTestServer(provider));
 
     /// <summary>Determines whether the context of a test runs without its fence.</summary>
     public bool IsDisabledInTest(IServiceProvider scope) =>
         IsInTest(scope) && GetContext(scope).GetService<IDbContextTransactionManager>() is not FencingTransactionManager;
 
-    /// <summary>Determines whether each consumer in a scope gets a different instance. A transient factory method can also return a scoped instance.</summary>
+    /// <summary>Determines whether each consumer in a scope gets a different instance of the context.</summary>
     public bool IsTransient(IServiceProvider scope) => _isTransient ??= CreatesSeparateInstances(scope);
 
     protected static DbContext Resolve(IServiceProvider scope, Type type) =>
@@ -45,7 +46,13 @@ internal abstract class FencingRegistration(Type contextType, DbContextFencingOp
         var descriptor = services.LastOrDefault(service => service.ServiceType == contextType && !service.IsKeyedService);
         if (descriptor is not { Lifetime: ServiceLifetime.Transient })
             return false;
-        return descriptor.ImplementationType is not null || !ReferenceEquals(GetContext(scope), GetContext(scope));
+        if (descriptor.ImplementationType is not null)
+            return true;
+
+        // A transient factory method might return a scoped instance, so resolve the context twice and compare the results.
+        var first = GetContext(scope);
+        var second = GetContext(scope);
+        return !ReferenceEquals(first, second);
     }
 }
 

@@ -20,16 +20,20 @@ internal sealed class OldRowCleanup(FencingRegistration registration)
     {
         // The contexts of a test often share one connection, which a second thread must not use.
         var isDisabled = registration.Options.IsRecommended ? registration.IsInTest(scope) : registration.IsDisabledInTest(scope);
-        if (isDisabled || FindConnection(scope) is not { } connection)
+        if (isDisabled)
+            return 0;
+
+        var connection = FindConnection(scope);
+        if (connection is null)
             return 0;
 
         var tables = LockingTables.Get(connection.Context);
         await connection.Context.Database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            var fences = await tables.Fence.RemoveOldRowsAsync(connection.DbConnection, options.KeepFencesFor, cancellationToken).ConfigureAwait(false);
-            var responses = await tables.CreateResponseStore(connection.DbConnection).RemoveOldRowsAsync(cancellationToken).ConfigureAwait(false);
-            return fences + responses;
+            var fenceCount = await tables.Fence.RemoveOldRowsAsync(connection.DbConnection, options.KeepFencesFor, cancellationToken).ConfigureAwait(false);
+            var responseCount = await tables.CreateResponseStore(connection.DbConnection).RemoveOldRowsAsync(cancellationToken).ConfigureAwait(false);
+            return fenceCount + responseCount;
         }
         catch (InvalidOperationException failure) when (registration.Options.GuardOwnTransactions && tables.IsMissingTable(failure))
         {
@@ -42,6 +46,7 @@ internal sealed class OldRowCleanup(FencingRegistration registration)
         }
     }
 
+    /// <summary>Returns the context's connection, or null if the context can't be created without a request. That case is logged once.</summary>
     private IRelationalConnection? FindConnection(IServiceProvider scope)
     {
         try

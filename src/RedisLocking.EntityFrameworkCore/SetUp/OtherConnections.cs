@@ -28,12 +28,15 @@ internal static class OtherConnections
     public static void Report(ILoggerFactory loggers, IReadOnlyList<FencedContextInfo> contexts)
     {
         var contextNames = string.Join(" and ", contexts.Select(context => context.Type.Name));
-        foreach (var assembly in contexts.SelectMany(context => GetApplicationAssemblies(context.Type)).Distinct())
+        var assemblies = contexts.SelectMany(context => GetApplicationAssemblies(context.Type)).Distinct();
+        foreach (var assembly in assemblies)
         {
-            var connectionApi = AssemblyUses.Get(assembly)?.ConnectionApis.FirstOrDefault(api => contexts.Any(context => CanReach(api, context.Dialect)));
+            var connectionApi = AssemblyUses.Get(assembly)?.ConnectionApis.FirstOrDefault(CanReachAnyContext);
             if (connectionApi is not null)
                 FencingLog.OtherConnections(loggers.CreateLogger(Category), assembly.GetName().Name!, connectionApi, contextNames);
         }
+
+        bool CanReachAnyContext(string api) => contexts.Any(context => CanReach(api, context.Dialect));
     }
 
     /// <summary>
@@ -62,6 +65,7 @@ internal static class OtherConnections
             assembly.GetName().Name is { } name && projects.Contains(name) && !name.StartsWith(nameof(RedisLocking), StringComparison.Ordinal);
     }
 
+    // Reads entries such as "libraries": { "Shop/1.0.0": { "type": "project" } }. The result is empty if the file can't be read or parsed.
     private static HashSet<string> ReadProjectNames(string? depsFile)
     {
         try
@@ -69,7 +73,7 @@ internal static class OtherConnections
             using var file = JsonDocument.Parse(File.ReadAllText(depsFile ?? ""));
             var projectNames = file.RootElement.GetProperty("libraries").EnumerateObject()
                 .Where(library => library.Value.GetProperty("type").ValueEquals("project"))
-                .Select(library => library.Name.Split('/')[0]); // The format is "name/version".
+                .Select(library => library.Name.Split('/')[0]);
             return [.. projectNames];
         }
         catch (Exception failure) when (failure is IOException or ArgumentException or UnauthorizedAccessException or JsonException or KeyNotFoundException)

@@ -31,7 +31,10 @@ internal static class RegisteredContexts
     public static bool HasConstructorWithoutOptions(Type contextType) =>
         contextType.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .Where(constructor => constructor.IsPublic || constructor.IsAssembly)
-            .Any(constructor => !constructor.GetParameters().Any(parameter => parameter.ParameterType.IsAssignableTo(typeof(DbContextOptions))));
+            .Any(constructor => !HasOptionsParameter(constructor));
+
+    private static bool HasOptionsParameter(ConstructorInfo constructor) =>
+        constructor.GetParameters().Any(parameter => parameter.ParameterType.IsAssignableTo(typeof(DbContextOptions)));
 
     private static Type? FindContextType(ServiceDescriptor service)
     {

@@ -2,7 +2,10 @@ using Microsoft.Extensions.Hosting;
 
 namespace RedisLocking.EntityFrameworkCore.SetUp;
 
-/// <summary>Runs the <see cref="StartupChecks"/> of the automatic fence, because no attribute shows that the application relies on it.</summary>
+/// <summary>
+/// Runs the <see cref="StartupChecks"/> for contexts with <see cref="DbContextFencingOptions.GuardOwnTransactions"/>. That option needs no <c>[Fenced]</c>
+/// attribute, so the checks that the attribute triggers don't cover it.
+/// </summary>
 internal sealed class StartupCheckService(StartupChecks checks) : IHostedLifecycleService, IDisposable
 {
     private readonly CancellationTokenSource _stopping = new();

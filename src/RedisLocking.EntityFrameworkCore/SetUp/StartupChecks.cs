@@ -12,13 +12,14 @@ using RedisLocking.EntityFrameworkCore.Tables;
 namespace RedisLocking.EntityFrameworkCore.SetUp;
 
 /// <summary>Checks every precondition of the fence that can be checked at startup. Each finding is logged once.</summary>
-/// <remarks>A fence that can't work at all throws. In a test, the warnings about the application's design are omitted.</remarks>
+/// <remarks>A check throws if the fence can't work at all. In a test, the warnings about the application's design are omitted.</remarks>
 internal sealed class StartupChecks(IServiceProvider services, IEnumerable<FencingRegistration> registrations, ILoggerFactory? loggers = null)
 {
     private readonly ILogger _logger = (loggers ?? NullLoggerFactory.Instance).CreateLogger(FencingLog.Category);
     private readonly ConcurrentDictionary<FencingRegistration, FencedContextInfo?> _inspected = [];
     private readonly ConcurrentDictionary<(string Finding, Type Context), bool> _reported = [];
 
+    /// <summary>Gets the registrations with <see cref="DbContextFencingOptions.GuardOwnTransactions"/>, which fence requests without <c>[Fenced]</c>.</summary>
     private IEnumerable<FencingRegistration> AutomaticFences => registrations.Where(registration => registration.Options.GuardOwnTransactions);
 
     /// <summary>Checks the contexts that have <see cref="DbContextFencingOptions.GuardOwnTransactions"/>.</summary>
@@ -85,9 +86,10 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
         var scope = services.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
-            // Contexts might share a connection object that the application has created, and requests are already running.
+            // Skip a connection object that the application has created. Requests are already running, and their contexts might share it.
             var context = registration.GetContext(scope.ServiceProvider);
-            if (RelationalOptionsExtension.Extract(context.GetService<IDbContextOptions>()).Connection is not null)
+            var relationalOptions = RelationalOptionsExtension.Extract(context.GetService<IDbContextOptions>());
+            if (relationalOptions.Connection is not null)
                 return;
 
             var tables = LockingTables.Get(context);
@@ -100,8 +102,8 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
     /// <summary>Validates and describes the context of a registration once. Returns null if the context runs without its fence in a test.</summary>
     private FencedContextInfo? Inspect(FencingRegistration registration) => _inspected.GetOrAdd(registration, _ =>
     {
-        var unknown = new FencedContextInfo(registration, registration.ContextType);
-        return TryInScope(scope => Inspect(registration, scope), fallback: unknown);
+        var withoutDetails = new FencedContextInfo(registration, registration.ContextType);
+        return TryInScope(scope => Inspect(registration, scope), fallback: withoutDetails);
     });
 
     private FencedContextInfo? Inspect(FencingRegistration registration, IServiceProvider scope)
@@ -114,7 +116,7 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
         }
 
         var provider = DatabaseProvider.Get(context.Database.ProviderName);
-        _ = ContextSetUp.Require(context, needsAutomaticFence: registration.Options.GuardOwnTransactions);
+        _ = ContextSetUp.Require(context, needsAutomaticFence: registration.Options.GuardOwnTransactions); // Throws if the options weren't applied.
         var tables = LockingTables.Get(context);
         if (context.GetInfrastructure().GetService<FencingOptionsExtension.ReplacedManager>() is { } replaced)
             FencingLog.ManagerReplaced(_logger, replaced.Name, context.GetType().Name);
@@ -152,14 +154,15 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
         var candidates = contexts.FindAll(context => context.FenceTable is not null && !IsSuppressed(context.Type));
         foreach (var (index, context) in candidates.Index())
         {
-            if (candidates.Take(index).FirstOrDefault(other => HaveSeparateFences(context, other)) is { } other)
-                FencingLog.SeparateFenceTables(_logger, context.Type.Name, other.Type.Name);
+            var previous = candidates.Take(index).FirstOrDefault(other => HaveSeparateFences(context, other));
+            if (previous is not null)
+                FencingLog.SeparateFenceTables(_logger, context.Type.Name, previous.Type.Name);
         }
 
         static bool HaveSeparateFences(FencedContextInfo first, FencedContextInfo second)
         {
-            var bothRecordEarly = first.Options.RecordTokenOnAcquire && second.Options.RecordTokenOnAcquire;
-            return first.FenceTable != second.FenceTable && first.Database.MayBeSameAs(second.Database) && !bothRecordEarly;
+            var bothRecordOnAcquire = first.Options.RecordTokenOnAcquire && second.Options.RecordTokenOnAcquire;
+            return first.FenceTable != second.FenceTable && first.Database.MayBeSameAs(second.Database) && !bothRecordOnAcquire;
         }
     }
 

@@ -111,13 +111,14 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     /// <summary>Gets whether the driver enlists its connections in a <c>TransactionScope</c>.</summary>
     public bool JoinsScopes { get; init; } = true;
 
-    /// <summary>Returns the description of an EF Core database provider.</summary>
+    /// <summary>Returns the description of an EF Core database provider, and throws if fencing doesn't support it.</summary>
     /// <param name="assembly">The name of the provider's assembly.</param>
     public static DatabaseProvider Get(string? assembly) => Find(assembly) ?? throw new FencingSetUpException(
         $"Fencing does not support the provider '{assembly}'. Use PostgreSQL, MySQL, MariaDB, SQL Server or SQLite. In a test, call AddTestLocking. "
         + $"For another relational database, guard its transactions with a {nameof(SqlFence)} that has your own {nameof(SqlFenceDialect)}.");
 
-    /// <inheritdoc cref="Get"/>
+    /// <summary>Returns the description of an EF Core database provider, or null if fencing doesn't support it.</summary>
+    /// <param name="assembly">The name of the provider's assembly.</param>
     public static DatabaseProvider? Find(string? assembly) => assembly switch
     {
         "Npgsql.EntityFrameworkCore.PostgreSQL" => PostgreSql,
@@ -128,7 +129,7 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     };
 }
 
-/// <summary>Describes the column types of the two tables in one database.</summary>
+/// <summary>Describes the column types of the fence table and the response table in one database.</summary>
 internal sealed record ColumnTypes(string Key, string Token, string LeaseId, string Time, string Request, string Response)
 {
     /// <summary>Gets whether lock names and lease IDs are stored as bytes instead of text.</summary>

@@ -41,7 +41,7 @@ internal sealed class LockingTables
 
     public static bool AreInModel(DbContext context) => context.Model.FindEntityType(FenceEntity) is not null;
 
-    public SqlAnswerStore CreateResponseStore(DbConnection open) => new(open, Responses);
+    public SqlAnswerStore CreateResponseStore(DbConnection openConnection) => new(openConnection, Responses);
 
     /// <summary>Determines whether a statement has failed because its table is missing or has other columns.</summary>
     public bool IsMissingTable(InvalidOperationException failure) =>
@@ -68,6 +68,7 @@ internal sealed class LockingTables
         }
     }
 
+    // Detects a column that the application has added, such as a tenant ID on every entity type. The library's INSERT statements wouldn't fill it.
     private static bool IsUnknownRequiredColumn(IProperty property) =>
         property is { IsNullable: false, ValueGenerated: ValueGenerated.Never }
         && property.Name is not ("resource" or "name" or "token" or "lease_id" or "guarded_at" or "request" or "ends_at");

@@ -8,8 +8,8 @@ using Microsoft.EntityFrameworkCore.Metadata.Internal;
 namespace RedisLocking.EntityFrameworkCore.Tables;
 
 /// <summary>
-/// Adds the two tables after <c>OnModelCreating</c>, unless that method has already added them. Unlike a model customizer, a convention doesn't replace
-/// another library's customizer.
+/// Adds the fence table and the response table after <c>OnModelCreating</c>, unless that method has already added them. This is a convention because a model
+/// customizer would replace another library's customizer.
 /// </summary>
 internal sealed class LockingTablesConvention : IConventionSetPlugin, IModelFinalizingConvention
 {

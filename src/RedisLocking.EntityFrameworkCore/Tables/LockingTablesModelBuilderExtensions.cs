@@ -33,11 +33,15 @@ public static class LockingTablesModelBuilderExtensions
         ArgumentNullException.ThrowIfNull(modelBuilder);
         ArgumentException.ThrowIfNullOrWhiteSpace(fenceTable);
         ArgumentException.ThrowIfNullOrWhiteSpace(answersTable);
-        var provider = FindProvider(modelBuilder);
-        if (provider is not (null or RelationalLoggingDefinitions))
+
+        // Each database provider has its own class of logging definitions, so that class identifies the provider.
+        var loggingDefinitions = FindLoggingDefinitions(modelBuilder);
+        var isNonRelational = loggingDefinitions is not (null or RelationalLoggingDefinitions);
+        if (isNonRelational)
             return modelBuilder;
 
-        var types = DatabaseProvider.Get(provider?.GetType().Assembly.GetName().Name).Types;
+        var providerAssembly = loggingDefinitions?.GetType().Assembly.GetName().Name;
+        var types = DatabaseProvider.Get(providerAssembly).Types;
         var textType = types.HasBinaryNames ? typeof(byte[]) : typeof(string);
 
         var fence = AddTable(LockingTables.FenceEntity, fenceTable, "resource");
@@ -63,7 +67,8 @@ public static class LockingTablesModelBuilderExtensions
             builder.ToTable(table, schema, mapping => mapping.ExcludeFromMigrations(excludeFromMigrations));
             AddColumn(builder, textType, key, types.Key).UseCollation(types.KeyCollation).ValueGeneratedNever();
             AddColumn(builder, typeof(long), "token", types.Token);
-            builder.HasKey(key).HasName(types.PrimaryKeySuffix is { } suffix ? table + suffix : $"PK_{table}");
+            var primaryKeyName = types.PrimaryKeySuffix is { } suffix ? table + suffix : $"PK_{table}";
+            builder.HasKey(key).HasName(primaryKeyName);
             return builder;
         }
     }
@@ -80,5 +85,6 @@ public static class LockingTablesModelBuilderExtensions
     }
 
     [SuppressMessage("Usage", "EF1001", Justification = "No public member of a ModelBuilder exposes its provider.")]
-    private static LoggingDefinitions? FindProvider(ModelBuilder modelBuilder) => ((Model)modelBuilder.Model).ScopedModelDependencies?.Logger.Definitions;
+    private static LoggingDefinitions? FindLoggingDefinitions(ModelBuilder modelBuilder) =>
+        ((Model)modelBuilder.Model).ScopedModelDependencies?.Logger.Definitions;
 }
