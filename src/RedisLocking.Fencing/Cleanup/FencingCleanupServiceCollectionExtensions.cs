@@ -50,9 +50,13 @@ public static class FencingCleanupServiceCollectionExtensions
     private static bool HasSqlTables(IServiceProvider provider)
     {
         using var scope = provider.CreateScope();
-        return scope.ServiceProvider.GetService<SqlFence>() is null
-            ? FindResponseStore(scope.ServiceProvider) is not null
-            : scope.ServiceProvider.GetService<DbDataSource>() is not null;
+        var services = scope.ServiceProvider;
+
+        // Unlike the response store, a fence has no data source, so its cleanup needs a registered one.
+        if (services.GetService<SqlFence>() is not null)
+            return services.GetService<DbDataSource>() is not null;
+
+        return FindResponseStore(services) is not null;
     }
 
     private static SqlAnswerStore? FindResponseStore(IServiceProvider services) =>

@@ -9,10 +9,14 @@ internal sealed record FenceEntry(LockName Name, FencingToken Token, string Leas
     /// <summary>
     /// Returns one instance for each lock of the lease. They are sorted by name, so that two transactions with the same locks can't deadlock.
     /// </summary>
-    public static FenceEntry[] From(ILockLease lease) =>
-        lease.Parts.Count == 0
-            ? [FromSingle(lease)]
-            : [.. lease.Parts.SelectMany(From).OrderBy(entry => entry.Name.Value, StringComparer.Ordinal)];
+    public static FenceEntry[] From(ILockLease lease)
+    {
+        var isSingleLock = lease.Parts.Count == 0;
+        if (isSingleLock)
+            return [FromSingle(lease)];
+
+        return [.. lease.Parts.SelectMany(From).OrderBy(entry => entry.Name.Value, StringComparer.Ordinal)];
+    }
 
     public static FenceEntry FromSingle(ILockLease single) => new(single.Name, single.FencingToken, single.LeaseId) { Lease = single };
 

@@ -54,10 +54,11 @@ internal sealed class LeaseFenceState
         foreach (var holder in GetOtherHolders(session.Connection))
         {
             object[]? row = null;
-            if (holder is { IsExclusive: true, SessionId: { } id } && table.Database?.DescribeSession is { } query)
+            var query = table.Database?.DescribeSession;
+            if (query is not null && holder is { IsExclusive: true, SessionId: { } id })
                 row = await session.FindAsync(table.Fill(query), [new("@session", id)], cancellationToken).ConfigureAwait(false);
 
-            // Without a row, the database can't report on the session, so the driver's state is used.
+            // The columns are whether the session exists and whether it has written the table. Without a row, the driver's state is used.
             var isTerminated = row is [false, _];
             var hasNotWrittenTable = row is [_, false];
             if (isTerminated)
@@ -84,5 +85,6 @@ internal sealed class LeaseFenceState
 /// <param name="SessionId">The ID of the database session, if it's known.</param>
 internal sealed record RowHolder(DbConnection Connection, Func<bool> HoldsRow, bool IsExclusive, bool IsAutomatic, object? SessionId = null)
 {
-    public bool Replaces(RowHolder other) => (Connection, IsExclusive, IsAutomatic) == (other.Connection, other.IsExclusive, other.IsAutomatic);
+    /// <summary>Returns whether the other holder is the same kind of row lock on the same connection, so that only this one needs to be tracked.</summary>
+    public bool Replaces(RowHolder other) => Connection == other.Connection && IsExclusive == other.IsExclusive && IsAutomatic == other.IsAutomatic;
 }

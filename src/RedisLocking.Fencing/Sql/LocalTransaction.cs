@@ -26,7 +26,7 @@ internal sealed class LocalTransaction : FencedTransaction
             if (transaction.Connection is not { State: ConnectionState.Open } connection)
                 return null;
 
-            // Npgsql retains the connection, but throws for the isolation level.
+            // Npgsql retains the connection of a completed transaction, but its IsolationLevel getter throws. The property is read only to detect that.
             _ = transaction.IsolationLevel;
             return new LocalTransaction(connection, transaction);
         }
@@ -84,7 +84,8 @@ internal sealed class LocalTransaction : FencedTransaction
             return;
         }
 
-        // Only an error with a SQLSTATE comes from the database. If the next statement succeeds, that error hasn't aborted the transaction.
+        // The transaction is known to be aborted only if the database rejects both this statement and the next one. An error without a SQLSTATE doesn't
+        // come from the database. In every other case, the connection is closed, so that it can't write.
         var error = await ExecuteExpectingErrorAsync(statement).ConfigureAwait(false);
         if (error is { SqlState: not null })
         {

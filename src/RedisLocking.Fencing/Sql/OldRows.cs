@@ -12,16 +12,18 @@ internal static class OldRows
             + "Delete the rows with a custom statement.");
         var (findFirst, findNext, delete) = GetStatements(database, table.KeyColumn, timeColumn);
         var session = new SqlSession(connection);
-        var time = SqlValue.FromDuration(-age);
+        var offsetFromNow = SqlValue.FromDuration(-age);
         return table.UseAsync(session, async () =>
         {
             long removed = 0;
-            var batch = await session.FindAsync(table.Fill(findFirst), [time], cancellationToken).ConfigureAwait(false);
-            while (batch is [not DBNull and var first, var last])
+
+            // Each query returns the first and last key of a batch. Both are NULL if no old rows remain.
+            var keyRange = await session.FindAsync(table.Fill(findFirst), [offsetFromNow], cancellationToken).ConfigureAwait(false);
+            while (keyRange is [var firstKey, var lastKey] && firstKey is not DBNull)
             {
-                SqlValue[] values = [time, new("@first", first), new("@last", last)];
+                SqlValue[] values = [offsetFromNow, new("@first", firstKey), new("@last", lastKey)];
                 removed += await session.ExecuteAsync(table.Fill(delete), values, cancellationToken).ConfigureAwait(false);
-                batch = await session.FindAsync(table.Fill(findNext), [time, new("@last", last)], cancellationToken).ConfigureAwait(false);
+                keyRange = await session.FindAsync(table.Fill(findNext), [offsetFromNow, new("@last", lastKey)], cancellationToken).ConfigureAwait(false);
             }
 
             return removed;
@@ -35,8 +37,12 @@ internal static class OldRows
 
         // The delete checks the age again, because a transaction might have used the row since it was selected.
         var isOldInBatch = $"{key} BETWEEN @first AND @last AND {isOld}";
-        return (Find(isOld), Find($"{key} > @last AND {isOld}"), database.WithAutocommit(database.DeleteUnlocked(key, isOldInBatch)));
+        var findFirst = SelectKeyRange(isOld);
+        var findNext = SelectKeyRange($"{key} > @last AND {isOld}");
+        var delete = database.WithAutocommit(database.DeleteUnlocked(key, isOldInBatch));
+        return (findFirst, findNext, delete);
 
-        string Find(string condition) => database.WithAutocommit($"SELECT min({key}), max({key}) FROM ({database.SelectBatch(key, condition)}) AS batch");
+        string SelectKeyRange(string condition) =>
+            database.WithAutocommit($"SELECT min({key}), max({key}) FROM ({database.SelectBatch(key, condition)}) AS batch");
     }
 }

@@ -64,7 +64,8 @@ internal sealed class ScopeTransaction : FencedTransaction
         Connection.StateChange += RejectOpenInScope;
     }
 
-    // Dapper and EF Core reopen a closed connection. With Enlist=false, the driver wouldn't detect that the scope has failed.
+    // Dapper and EF Core reopen a closed connection. With Enlist=false, the driver wouldn't detect that the scope has failed and would autocommit their
+    // writes, so the connection is prevented from opening inside that scope.
     private void RejectOpenInScope(object sender, StateChangeEventArgs change)
     {
         if (change.CurrentState != ConnectionState.Open)

@@ -23,11 +23,13 @@ public sealed class SqlAnswerStore : IAnswerStore
     /// <summary>The default name of the table: <c>idempotent_answers</c>.</summary>
     public const string DefaultTable = "idempotent_answers";
 
-    // One of the conflicting statements always succeeds, so a few attempts are enough.
+    // The limit for a statement that the database rolls back because of a concurrent one. One of the two always succeeds, so a few attempts are enough.
     private const int MaxAttempts = 5;
 
+    // Exactly one of these two fields is set, depending on the constructor.
     private readonly DbDataSource? _source;
     private readonly DbConnection? _borrowed;
+
     private readonly SqlDatabase _database;
     private readonly SqlTable _table;
 
@@ -57,9 +59,9 @@ public sealed class SqlAnswerStore : IAnswerStore
     }
 
     /// <summary>Initializes a store on an open connection, which it doesn't dispose.</summary>
-    internal SqlAnswerStore(DbConnection open, SqlTable table)
+    internal SqlAnswerStore(DbConnection openConnection, SqlTable table)
     {
-        _borrowed = open;
+        _borrowed = openConnection;
         _table = table;
         _database = table.Database!;
     }
@@ -137,7 +139,7 @@ public sealed class SqlAnswerStore : IAnswerStore
                 if (row is not null)
                     return new AnswerRecord(token, request, Answer: null);
 
-                // If the record has expired in the meantime, try again to create it.
+                // Another record exists, so return that one. If it has expired in the meantime, try again to create the new one.
                 var record = await FindCoreAsync(session, name, cancellationToken).ConfigureAwait(false);
                 if (record is not null)
                     return record;
@@ -157,14 +159,14 @@ public sealed class SqlAnswerStore : IAnswerStore
     {
         ArgumentNullException.ThrowIfNull(transaction);
         ArgumentNullException.ThrowIfNull(response);
-        var open = LocalTransaction.Find(transaction)
+        var session = LocalTransaction.Find(transaction)
             ?? throw new ArgumentException(
                 $"The transaction for the response of '{response.Name}' has already completed, or its connection is not open.", nameof(transaction));
         var sql = _table.Fill(_database.InTransaction(_database.Responses.Store));
-        return open.RunOrAbortAsync(_table, idleLimit, async () =>
+        return session.RunOrAbortAsync(_table, idleLimit, async () =>
         {
             var values = GetParameters(response);
-            var row = await _table.UseAsync(open, () => open.FindAsync(sql, values, cancellationToken), cancellationToken).ConfigureAwait(false);
+            var row = await _table.UseAsync(session, () => session.FindAsync(sql, values, cancellationToken), cancellationToken).ConfigureAwait(false);
             if (row is null)
             {
                 throw new LockLostException(
@@ -195,6 +197,8 @@ public sealed class SqlAnswerStore : IAnswerStore
     private SqlValue[] GetParameters(LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor) =>
         [new("@name", _table.GetKey(name)), new("@token", token.Value), new("@request", request.ToArray()), SqlValue.FromDuration(keepFor)];
 
+    /// <summary>Runs an operation outside of a transaction, and retries it after a conflict with a concurrent statement.</summary>
+    /// <exception cref="LockUnavailableException">The database didn't respond, or returned an error that isn't retried.</exception>
     private async ValueTask<T> ExecuteAsync<T>(LockName name, Func<SqlSession, Task<T>> operation, CancellationToken cancellationToken)
     {
         for (var attempt = 1; ; attempt++)

@@ -98,7 +98,8 @@ internal abstract class SqlDatabase
         _ => null,
     };
 
-    /// <summary>Returns the script that creates a table. The package also contains this script as a file.</summary>
+    /// <summary>Returns the script that creates a table, with the placeholder instead of its name. The package also contains this script as a file.</summary>
+    /// <param name="table">The default name of the table, which is also the name of the script.</param>
     public string ReadScript(string table)
     {
         using var script = typeof(SqlDatabase).Assembly.GetManifestResourceStream($"{Name}/{table}.sql")!;

@@ -150,11 +150,13 @@ public sealed class SqlFence
     public Task RaiseAsync(DbTransaction transaction, LockName name, FencingToken token, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        var open = RequireOpen(transaction, name);
-        return open.RunOrAbortAsync(
+        var openTransaction = RequireOpen(transaction, name);
+
+        // A rejection is ignored, because it means that the row already has this token or a newer one.
+        return openTransaction.RunOrAbortAsync(
             _table,
             idleLimit: null,
-            () => FindRejectedAsync(open, [new(name, token, RaisedLeaseId)], cancellationToken),
+            () => FindRejectedAsync(openTransaction, [new(name, token, RaisedLeaseId)], cancellationToken),
             cancellationToken);
     }
 
@@ -212,6 +214,7 @@ public sealed class SqlFence
                 throw rejected.CreateRejection(_table);
         }
 
+        // Track the row locks, so that other transactions of the same lease can avoid waiting for this one.
         foreach (var entry in entries)
         {
             var state = LeaseFenceState.GetOrCreate(entry.Lease!, transaction.Connection, _table);
@@ -244,10 +247,13 @@ public sealed class SqlFence
 
     /// <summary>Records the tokens in the transaction. Returns the first one that is rejected, or null.</summary>
     internal Task<FenceEntry?> FindRejectedAsync(FencedTransaction transaction, FenceEntry[] entries, CancellationToken cancellationToken) =>
-        _table.UseAsync(
-            transaction,
-            () => _table.Database is { } builtIn
-                ? builtIn.GuardAsync(transaction, _table, entries, cancellationToken)
-                : transaction.GuardEachAsync(_table.Dialect.Guard, _table, entries, cancellationToken),
-            cancellationToken);
+        _table.UseAsync(transaction, () => RunGuardStatementsAsync(transaction, entries, cancellationToken), cancellationToken);
+
+    private Task<FenceEntry?> RunGuardStatementsAsync(FencedTransaction transaction, FenceEntry[] entries, CancellationToken cancellationToken)
+    {
+        if (_table.Database is { } builtInDatabase)
+            return builtInDatabase.GuardAsync(transaction, _table, entries, cancellationToken);
+
+        return transaction.GuardEachAsync(_table.Dialect.Guard, _table, entries, cancellationToken);
+    }
 }

@@ -55,7 +55,7 @@ internal class SqlSession(DbConnection connection, DbTransaction? transaction = 
                     if (isQueryResult)
                     {
                         var hasRow = IsSynchronous ? reader.Read() : await reader.ReadAsync(cancellationToken).ConfigureAwait(false);
-                        rows.Add(hasRow ? [.. Enumerable.Range(0, reader.FieldCount).Select(reader.GetValue)] : null);
+                        rows.Add(hasRow ? GetValues(reader) : null);
                     }
 
                     hasResult = IsSynchronous ? reader.NextResult() : await reader.NextResultAsync(cancellationToken).ConfigureAwait(false);
@@ -81,6 +81,7 @@ internal class SqlSession(DbConnection connection, DbTransaction? transaction = 
             return await command.ExecuteNonQueryAsync(cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Creates the next command. It consumes any pending statements from <see cref="PrependToNext"/> and <see cref="AppendToNext"/>.</summary>
     public DbCommand CreateCommand(string text, IEnumerable<SqlValue> values)
     {
         var command = connection.CreateCommand();
@@ -103,4 +104,6 @@ internal class SqlSession(DbConnection connection, DbTransaction? transaction = 
 
         return command;
     }
+
+    private static object[] GetValues(DbDataReader reader) => [.. Enumerable.Range(0, reader.FieldCount).Select(reader.GetValue)];
 }

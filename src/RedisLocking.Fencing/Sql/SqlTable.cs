@@ -31,13 +31,21 @@ internal sealed class SqlTable
     public string KeyColumn { get; }
 
     /// <summary>Gets a string that identifies the table within a database, even if its name is quoted or includes the default schema.</summary>
-    public string Identity => $"{(_name.Schema is "public" or "dbo" ? "" : _name.Schema)}\n{_name.Table}";
+    public string Identity
+    {
+        get
+        {
+            var isDefaultSchema = _name.Schema is "public" or "dbo";
+            var schema = isDefaultSchema ? "" : _name.Schema;
+            return $"{schema}\n{_name.Table}";
+        }
+    }
 
     public static SqlTable ForFences(TableName name, SqlFenceDialect dialect, string? remedy = null) =>
-        new(name, dialect, "resource", "fence table", remedy ?? GetDefaultRemedy(nameof(SqlFence)));
+        new(name, dialect, keyColumn: "resource", kind: "fence table", remedy ?? GetDefaultRemedy(nameof(SqlFence)));
 
     public static SqlTable ForResponses(TableName name, SqlFenceDialect dialect, string? remedy = null) =>
-        new(name, dialect, "name", "response table", remedy ?? GetDefaultRemedy(nameof(SqlAnswerStore)));
+        new(name, dialect, keyColumn: "name", kind: "response table", remedy ?? GetDefaultRemedy(nameof(SqlAnswerStore)));
 
     /// <summary>Returns a string that identifies the table among all databases. The connection must be open.</summary>
     public string GetLocation(DbConnection connection) => $"{connection.DataSource}\n{connection.Database}\n{Identity}";
@@ -103,7 +111,8 @@ internal sealed class SqlTable
     private static string GetDefaultRemedy(string owner) =>
         $"Create it with {owner}.{nameof(SqlFence.EnsureTableAsync)}, or run {nameof(SqlFence.CreateTableScript)} among your migrations.";
 
-    // The dialect is checked only after a failure, because a dialect can work on a database that it wasn't written for.
+    // Returns the connection's database if it differs from the dialect's. This is checked only after a failure, because a dialect can work on a database that
+    // it wasn't written for.
     private SqlDatabase? FindOtherDatabase(DbConnection connection, Exception failure)
     {
         if (failure is OperationCanceledException || Database is null)
@@ -116,6 +125,7 @@ internal sealed class SqlTable
     private string DescribeDialectMismatch(SqlDatabase actual) =>
         $"The dialect for '{Name}' is {Database!.Name}, which does not fit the connection. Pass 'dialect: {nameof(SqlFenceDialect)}.{actual.Name}'.";
 
+    // Throws if the table has the wrong structure. After the check has passed for a database, it isn't repeated.
     private async Task CheckOnceAsync(SqlSession session, CancellationToken cancellationToken)
     {
         if (Database?.TableCheck is not { } check)

@@ -18,7 +18,8 @@ internal static class DocumentClasses
         var classes = BsonClassMap.GetRegisteredClassMaps()
             .Select(static map => map.ClassType)
             .Where(static type => !type.IsAbstract && type.IsAssignableTo(typeof(TDocument)));
-        if (classes.FirstOrDefault(static type => !AcceptsFenceField(BsonClassMap.LookupClassMap(type))) is { } unreadableClass)
+        var unreadableClass = classes.FirstOrDefault(static type => !AcceptsFenceField(BsonClassMap.LookupClassMap(type)));
+        if (unreadableClass is not null)
         {
             throw new InvalidOperationException(
                 $"A fenced write adds the field '{FenceMark.Field}' to the document, and the driver could then no longer read it as {unreadableClass.Name}. "

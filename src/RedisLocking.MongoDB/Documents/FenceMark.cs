@@ -22,7 +22,7 @@ internal sealed class FenceMark(ILockLease lease)
 
     public BsonDocument Value => new() { { "token", lease.FencingToken.Value }, { "leaseId", lease.LeaseId } };
 
-    /// <summary>Gets a filter that matches the documents that reject this lease.</summary>
+    /// <summary>Gets a filter that matches the documents that reject this lease: those with a newer token, or the same token from another lease.</summary>
     public BsonDocument RejectionFilter => new("$or", new BsonArray
     {
         new BsonDocument($"{Path}.token", new BsonDocument("$gt", lease.FencingToken.Value)),

@@ -71,7 +71,8 @@ internal sealed class FencedDocument<TDocument>
         }
     }
 
-    // The token of a mark only increases, so a mark that has rejected the write still rejects the lease here.
+    // Determines why a write didn't update a document. A separate query is reliable, because the token of a mark only increases, so a mark that has rejected
+    // the write still rejects the lease here.
     private async Task ThrowIfRejectedAsync(Collation? collation, CancellationToken cancellationToken)
     {
         var primary = _collection.WithReadPreference(ReadPreference.Primary).WithReadConcern(ReadConcern.Local);
@@ -85,13 +86,15 @@ internal sealed class FencedDocument<TDocument>
         }
     }
 
+    /// <summary>Returns an update that also sets the marks.</summary>
+    /// <param name="update">A rendered update: an array of pipeline stages, or a document of operators such as <c>$set</c>.</param>
     private UpdateDefinition<TDocument> WithMarks(BsonValue update)
     {
         if (update is BsonArray stages)
         {
             var literals = _marks.Select(static mark => new BsonElement(mark.Path, new BsonDocument("$literal", mark.Value)));
-            var last = new BsonDocument("$set", new BsonDocument(literals));
-            return new PipelineUpdateDefinition<TDocument>(stages.Cast<BsonDocument>().Append(last).ToArray());
+            var setMarksStage = new BsonDocument("$set", new BsonDocument(literals));
+            return new PipelineUpdateDefinition<TDocument>(stages.Cast<BsonDocument>().Append(setMarksStage).ToArray());
         }
 
         // Copy the update, because the driver renders a BsonDocument as the same instance, which the caller might use again.

@@ -6,6 +6,7 @@ namespace RedisLocking.Mongo;
 internal static class IdFilter
 {
     /// <summary>Returns the single value that the filter requires for <c>_id</c>, or null if it allows multiple values.</summary>
+    /// <remarks>It recognizes <c>{ _id: 7 }</c> and <c>{ _id: { $eq: 7 } }</c>, including inside an <c>$and</c>.</remarks>
     public static BsonValue? FindId(BsonDocument filter)
     {
         var id = filter.GetValue("_id", defaultValue: null) switch

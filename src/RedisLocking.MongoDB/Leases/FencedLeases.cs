@@ -4,8 +4,14 @@ namespace RedisLocking.Mongo;
 internal static class FencedLeases
 {
     /// <summary>Returns the leases of the individual locks, sorted by name.</summary>
-    public static IEnumerable<ILockLease> GetSingleLeases(this ILockLease lease) =>
-        lease.Parts.Count == 0 ? [lease] : lease.Parts.SelectMany(GetSingleLeases).OrderBy(static single => single.Name.Value, StringComparer.Ordinal);
+    public static IEnumerable<ILockLease> GetSingleLeases(this ILockLease lease)
+    {
+        var isSingleLock = lease.Parts.Count == 0;
+        if (isSingleLock)
+            return [lease];
+
+        return lease.Parts.SelectMany(GetSingleLeases).OrderBy(static single => single.Name.Value, StringComparer.Ordinal);
+    }
 
     /// <summary>Creates the exception for a rejected write.</summary>
     /// <param name="lease">The lease of a single lock.</param>

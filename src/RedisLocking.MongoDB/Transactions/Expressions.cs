@@ -11,6 +11,7 @@ internal static class Expressions
 
     public static BsonDocument MatchId(LockName name) => new("_id", name.Value);
 
+    /// <summary>Returns an expression that applies an operator to its arguments, such as <c>{ $lt: ["$token", 5] }</c>.</summary>
     public static BsonDocument Call(string name, params BsonValue[] arguments) => new(name, new BsonArray(arguments));
 
     /// <summary>Returns a string literal. In an expression, a plain string with a leading <c>$</c> would refer to a field.</summary>

@@ -85,8 +85,9 @@ public sealed class MongoAnswerStore : IAnswerStore
     {
         ArgumentNullException.ThrowIfNull(name);
         var hasExpired = Expressions.Call("$lte", $"${Expressions.ExpiresAtField}", "$$NOW");
-        var isRetry = Expressions.Call(
-            "$and", Expressions.Call("$not", "$answer"), Expressions.Call("$eq", "$request", request.ToArray()), HasNoLaterToken(token));
+        var hasNoResponse = Expressions.Call("$not", "$answer");
+        var isSameRequest = Expressions.Call("$eq", "$request", request.ToArray());
+        var isRetry = Expressions.Call("$and", hasNoResponse, isSameRequest, HasNoLaterToken(token));
         var canStart = Expressions.Call("$or", hasExpired, isRetry);
         var write = new TokenWrite(name, token, canStart, new BsonDocument("request", request.ToArray()), keepFor);
         return ExecuteAsync(name, async () =>

@@ -49,6 +49,7 @@ public sealed class MongoFence
     /// <exception cref="MongoException">The database rejected the command, for example because the user can't create indexes.</exception>
     public async Task EnsureCollectionsAsync(CancellationToken cancellationToken = default)
     {
+        // The ping makes the driver connect, because it doesn't know the server type before then.
         await _fences.Database.RunCommandAsync<BsonDocument>(new BsonDocument("ping", 1), cancellationToken: cancellationToken).ConfigureAwait(false);
         if (SessionTransaction.IsStandalone(_fences.Database.Client))
             throw SessionTransaction.CreateStandaloneException();
@@ -104,9 +105,11 @@ public sealed class MongoFence
 
     private static TokenWrite CreateWrite(LockName name, FencingToken token, string leaseId)
     {
-        var isSameLease = Expressions.Call(
-            "$and", Expressions.Call("$eq", "$token", token.Value), Expressions.Call("$eq", $"${LeaseIdField}", Expressions.Literal(leaseId)));
-        var isAccepted = Expressions.Call("$or", Expressions.Call("$lt", "$token", token.Value), isSameLease);
+        var hasOlderToken = Expressions.Call("$lt", "$token", token.Value);
+        var hasSameToken = Expressions.Call("$eq", "$token", token.Value);
+        var hasSameLeaseId = Expressions.Call("$eq", $"${LeaseIdField}", Expressions.Literal(leaseId));
+        var isSameLease = Expressions.Call("$and", hasSameToken, hasSameLeaseId);
+        var isAccepted = Expressions.Call("$or", hasOlderToken, isSameLease);
         return new TokenWrite(name, token, isAccepted, new BsonDocument(LeaseIdField, Expressions.Literal(leaseId)), Retention);
     }
 }

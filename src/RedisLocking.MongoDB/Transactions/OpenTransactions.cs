@@ -27,17 +27,20 @@ internal sealed class OpenTransactions(IMongoCollection<BsonDocument> collection
     /// </summary>
     public Task AddAsync(IClientSessionHandle session, LockName name, FencingToken token, CancellationToken cancellationToken)
     {
-        var id = session.ServerSession.Id;
-        var number = session.WrappedCoreSession.CurrentTransaction.TransactionNumber;
-        var entry = new BsonDocument { { "token", token.Value }, { "session", id }, { "number", number } };
-        var others = new BsonDocument("$filter", new BsonDocument
+        var sessionId = session.ServerSession.Id;
+        var transactionNumber = session.WrappedCoreSession.CurrentTransaction.TransactionNumber;
+        var entry = new BsonDocument { { "token", token.Value }, { "session", sessionId }, { "number", transactionNumber } };
+
+        // Replace any previous entry of this session, and retain only the newest entries. With a negative count, $slice takes elements from the end.
+        var entriesOfOtherSessions = new BsonDocument("$filter", new BsonDocument
         {
             { "input", Expressions.Call("$ifNull", "$entries", new BsonArray()) },
-            { "cond", Expressions.Call("$ne", "$$this.session", id) },
+            { "cond", Expressions.Call("$ne", "$$this.session", sessionId) },
         });
+        var entries = Expressions.Call("$concatArrays", entriesOfOtherSessions, new BsonArray { entry });
         var fields = new BsonDocument
         {
-            { "entries", Expressions.Call("$slice", Expressions.Call("$concatArrays", others, new BsonArray { entry }), -MaxEntries) },
+            { "entries", Expressions.Call("$slice", entries, -MaxEntries) },
             { Expressions.ExpiresAtField, Expressions.FromNow(Retention) },
         };
         return Collection.UpdateOneAsync(Expressions.MatchId(name), Expressions.CreatePipelineUpdate("$set", fields), Upsert, cancellationToken);
@@ -46,7 +49,8 @@ internal sealed class OpenTransactions(IMongoCollection<BsonDocument> collection
     /// <summary>Aborts the listed transactions that have a smaller token. Their holders have lost the lock.</summary>
     public async Task AbortOlderAsync(LockName name, FencingToken token, CancellationToken cancellationToken)
     {
-        // Most of these transactions have already ended, which MongoDB reports as an error. If the database is unavailable, the waiting write reports that.
+        // Errors are ignored. Most of these transactions have already completed, which MongoDB reports as an error. If the database is unavailable, the
+        // waiting write reports that.
         await AbortOlderCoreAsync(name, token, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
     }

@@ -69,10 +69,13 @@ internal sealed class TokenCollection
         var writeTask = _documents.FindOneAndUpdateAsync(Expressions.MatchId(write.Name), write.ToUpdate(), Upsert, cancellationToken);
         while (true)
         {
-            await ((Task)writeTask).WaitAsync(BlockedAfter, TimeProvider.System, CancellationToken.None)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // The cast is needed because Task<T> doesn't support SuppressThrowing.
+            var completionOrTimeout = ((Task)writeTask).WaitAsync(BlockedAfter, TimeProvider.System, CancellationToken.None);
+            await completionOrTimeout.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (writeTask.IsCompleted)
                 return await writeTask.ConfigureAwait(false);
+
+            // The transaction of a previous lock holder might be blocking the write.
             await _openTransactions.AbortOlderAsync(write.Name, write.Token, cancellationToken).ConfigureAwait(false);
         }
     }

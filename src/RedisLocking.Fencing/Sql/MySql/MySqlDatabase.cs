@@ -78,7 +78,8 @@ internal sealed class MySqlDatabase : SqlDatabase
     // The database server might be configured with autocommit=0.
     public override string WithAutocommit(string statements) => $"{statements};\nCOMMIT";
 
-    // A MySql.Data transaction still appears open after it has completed, and no driver detects that a deadlock or DDL has terminated one.
+    // A MySql.Data transaction still appears open after it has completed, and no driver detects that a deadlock or DDL has terminated one. The
+    // release of a savepoint detects both cases, because it fails outside of a transaction.
     public override string InTransaction(string statements) => $"SAVEPOINT redis_locking; RELEASE SAVEPOINT redis_locking;\n{statements}";
 
     public override async Task<FenceEntry?> GuardAsync(FencedTransaction transaction, SqlTable table, FenceEntry[] entries, CancellationToken cancellationToken)
@@ -93,9 +94,11 @@ internal sealed class MySqlDatabase : SqlDatabase
         foreach (var entry in entries)
         {
             var row = await RunAsync(Guard, entry).ConfigureAwait(false);
-            if (row is not [var isCurrent])
+
+            // A rejected lease gets no row. Otherwise, the only column indicates whether the snapshot includes the last commit under this lock.
+            if (row is not [var isSnapshotCurrent])
                 return entry;
-            if (!Convert.ToBoolean(isCurrent, CultureInfo.InvariantCulture))
+            if (!Convert.ToBoolean(isSnapshotCurrent, CultureInfo.InvariantCulture))
                 throw new OldSnapshotException(entry.Name);
         }
 
@@ -121,11 +124,12 @@ internal sealed class MySqlDatabase : SqlDatabase
     // MySQL has no idle limit for a transaction, only for the connection. GREATEST allows multiple limits to be removed in any order.
     public override async Task<string?> LimitIdleTimeAsync(SqlSession session, TimeSpan limit, CancellationToken cancellationToken)
     {
-        var before = await session.FindAsync(
+        var row = await session.FindAsync(
             "SELECT @@session.wait_timeout; SET SESSION wait_timeout = LEAST(@@session.wait_timeout, CAST(@seconds AS UNSIGNED))",
             [new("@seconds", (long)Math.Ceiling(limit.TotalSeconds))],
             cancellationToken).ConfigureAwait(false);
-        return string.Create(CultureInfo.InvariantCulture, $"SET SESSION wait_timeout = GREATEST(@@session.wait_timeout, CAST({before![0]} AS UNSIGNED))");
+        var previousTimeout = row![0];
+        return string.Create(CultureInfo.InvariantCulture, $"SET SESSION wait_timeout = GREATEST(@@session.wait_timeout, CAST({previousTimeout} AS UNSIGNED))");
     }
 
     // DELETE doesn't support SKIP LOCKED, so it gets its keys from a SELECT and reads no other rows. READ COMMITTED avoids gap locks, and applies only to the

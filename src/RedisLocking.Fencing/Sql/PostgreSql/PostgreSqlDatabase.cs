@@ -32,7 +32,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
 
     public override string LockMatchingRow => $"{FindMatchingRow} FOR SHARE";
 
-    // SERIALIZABLE tracks reads by page or table, so the update would make transactions of unrelated locks fail each other.
+    // SERIALIZABLE tracks reads by page or table, so the update would make transactions of unrelated locks fail each other. It's skipped at that level.
     public override string UpdateMatchingRow =>
         $"UPDATE {{table}} SET guarded_at = now() WHERE {MatchesLease} AND current_setting('transaction_isolation') <> 'serializable';\n{LockMatchingRow}";
 
@@ -68,6 +68,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     public override async Task<List<FenceEntry>> FindMissingAsync(
         SqlSession session, string statements, SqlTable table, FenceEntry[] entries, CancellationToken cancellationToken)
     {
+        // Each lock gets a copy of the statements with numbered parameters: @token0, @token1, and so on.
         var suffixes = entries.Select((_, index) => index.ToString(CultureInfo.InvariantCulture)).ToList();
         var sql = table.Fill(string.Join(";\n", suffixes.Select(WithSuffix)));
         var values = entries.SelectMany((entry, index) => entry.GetParameters(table, suffixes[index]));

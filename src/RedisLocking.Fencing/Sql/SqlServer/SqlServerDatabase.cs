@@ -26,7 +26,7 @@ internal sealed class SqlServerDatabase : SqlDatabase
     private const int MaxBinarySize = 8000;
     private const int UnlimitedSize = -1;
 
-    // A clustered key has at most 900 bytes.
+    // A clustered key has at most 900 bytes, and each character needs two.
     private const int MaxKeyLength = 450;
 
     // Separates the start of a long name from its hash.
@@ -91,8 +91,8 @@ internal sealed class SqlServerDatabase : SqlDatabase
         _ => null,
     };
 
-    // Every collation ignores trailing spaces. An escaped name never has a single backslash before '#' or at its end, so these keys can't collide with the
-    // key of another name.
+    // A name that ends with a space gets a final backslash, because every collation ignores trailing spaces. A long name becomes "start\#hash". An escaped
+    // name never has a single backslash before '#' or at its end, so these keys can't collide with the key of another name.
     public override object GetKey(string name)
     {
         if (name.Length < MaxKeyLength)
@@ -112,7 +112,7 @@ internal sealed class SqlServerDatabase : SqlDatabase
         + $"SET XACT_ABORT ON; SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN TRANSACTION;\n{statements};\nCOMMIT";
 
     // A failed transaction doesn't outlast its batch, and SqlClient autocommits the commands of a completed transaction. However, it rejects those
-    // commands while the connection has another transaction, which lasts until the connection is closed.
+    // commands while the connection has another transaction. This method therefore begins one, which lasts until the connection is closed.
     public override async Task AbortAsync(LocalTransaction transaction)
     {
         await transaction.RollbackAsync().ConfigureAwait(false);
@@ -123,7 +123,7 @@ internal sealed class SqlServerDatabase : SqlDatabase
     public override string SelectBatch(string key, string condition) =>
         $"SELECT TOP ({BatchSize}) {key} FROM {{table}} WITH (READPAST, READCOMMITTEDLOCK) WHERE {condition} ORDER BY {key}";
 
-    // The DELETE doesn't report its row count if SQL Server is configured with NOCOUNT.
+    // NOCOUNT is turned off, because the DELETE wouldn't report its row count if SQL Server is configured with that option.
     public override string DeleteUnlocked(string key, string condition) =>
         $"SET NOCOUNT OFF; DELETE FROM {{table}} WITH (READPAST, READCOMMITTEDLOCK) WHERE {condition}";
 

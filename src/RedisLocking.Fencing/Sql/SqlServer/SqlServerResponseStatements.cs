@@ -7,7 +7,7 @@ internal static class SqlServerResponseStatements
 {
     private const string EndsAt = SqlServerDatabase.NowPlusMilliseconds;
 
-    // A varbinary comparison ignores trailing zeros.
+    // A varbinary comparison ignores trailing zeros, so the lengths are also compared.
     private const string IsSameRequest = "request = @request AND DATALENGTH(request) = DATALENGTH(@request)";
 
     public static string Begin { get; } =
