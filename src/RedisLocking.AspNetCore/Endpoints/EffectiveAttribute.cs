@@ -26,6 +26,7 @@ internal static class EffectiveAttribute<TOn, TOff>
     }
 
     // ASP.NET Core lists the inherited attributes of a member after its declared ones, so a base class would override its derived class.
+    // Such inherited settings are therefore removed before the last one is selected. A setting is a TOn or a TOff attribute.
     private static object FindEffectiveSetting(IReadOnlyList<object> metadata)
     {
         var settings = GetSettings(metadata);

@@ -31,7 +31,7 @@ internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogg
         }
     }
 
-    /// <summary>Validates the locks of the endpoints.</summary>
+    /// <summary>Validates the locks of the endpoints, and disables long polling for locked hubs.</summary>
     /// <exception cref="InvalidOperationException">The locks of some endpoints are invalid. The message lists these endpoints.</exception>
     public void ThrowIfInvalid(IReadOnlyList<Endpoint> endpoints)
     {
@@ -43,6 +43,13 @@ internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogg
     {
         foreach (var subscription in _subscriptions)
             subscription.Dispose();
+    }
+
+    // With long polling, no request would hold the lock of a hub between two polls.
+    private static void DisableLongPolling(Endpoint endpoint)
+    {
+        if (endpoint.Metadata.GetMetadata<HttpConnectionDispatcherOptions>() is { } connections)
+            connections.Transports &= ~HttpTransportType.LongPolling;
     }
 
     private void LogErrors(EndpointDataSource source)
@@ -59,11 +66,9 @@ internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogg
             errors.AddRange(RazorPages.FindErrors(endpoint));
             try
             {
-                var isLocked = locks.Find(endpoint) is not null;
-
-                // With long polling, no request would hold the lock of a hub between two polls.
-                if (isLocked && endpoint.Metadata.GetMetadata<HttpConnectionDispatcherOptions>() is { } connections)
-                    connections.Transports &= ~HttpTransportType.LongPolling;
+                var isLocked = locks.Find(endpoint) is not null; // Throws if the lock is invalid.
+                if (isLocked)
+                    DisableLongPolling(endpoint);
             }
             catch (InvalidOperationException error)
             {
@@ -85,6 +90,12 @@ internal sealed class EndpointCheck(EndpointLocks locks, RazorPages pages, ILogg
                 $"ForRoute(\"{route.Key}\") serves only GET, but its lock name requires the form or the body, so no request would acquire the lock. "
                 + "Specify the route that the form is posted to.");
 
-    private bool CanAcquireLock(Endpoint endpoint) =>
-        endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods is not [_, ..] methods || methods.Any(locks.Find(endpoint)!.AppliesTo);
+    private bool CanAcquireLock(Endpoint endpoint)
+    {
+        // An endpoint that lists no HTTP methods serves all of them.
+        if (endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods is not [_, ..] methods)
+            return true;
+
+        return methods.Any(locks.Find(endpoint)!.AppliesTo);
+    }
 }

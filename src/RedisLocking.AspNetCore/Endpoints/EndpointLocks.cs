@@ -66,12 +66,14 @@ internal sealed class EndpointLocks
     // If no handler input matches a placeholder, every request might run without the lock, although the application didn't opt in to that.
     private static void ThrowIfPlaceholderIsUnmatched(LockNameReader names, EndpointBindings bindings)
     {
-        if (names.Values.FirstOrDefault(value => !bindings.MayProvide(value.Placeholder))?.Placeholder is not { } unknown)
+        var unmatchedValue = names.Values.FirstOrDefault(value => !bindings.MayProvide(value.Placeholder));
+        if (unmatchedValue?.Placeholder is not { } unknown)
             return;
 
+        var bodyFormat = unknown.Source is "form" ? "form" : "JSON";
         var hint = unknown.Source is null
             ? $"A value in the JSON body is written {{body:{unknown.Path}}}. For a query parameter that only the lock reads, write {{query:{unknown.Path}}}."
-            : $"Use the name that the value has in the {(unknown.Source is "form" ? "form" : "JSON")}.";
+            : $"Use the name that the value has in the {bodyFormat}.";
         throw new FormatException(
             $"The placeholder {unknown} does not match any input of the handler, so requests might run without the lock. {hint} "
             + "If the endpoint needs no lock, use DisableLocking. If the handler reads the value itself, "

@@ -15,18 +15,17 @@ internal sealed class LockedMethods
 
     private static readonly string[] StandardMethods = [Get, "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRACE", "CONNECT", "QUERY"];
 
-    private static readonly LockedMethods All = new([], areLocked: false);
-    private static readonly LockedMethods OnlyGet = new([Get], areLocked: true);
-    private static readonly LockedMethods AllButGet = new([Get], areLocked: false);
+    private static readonly LockedMethods All = new([], isExclusionList: true);
+    private static readonly LockedMethods OnlyGet = new([Get], isExclusionList: false);
+    private static readonly LockedMethods AllButGet = new([Get], isExclusionList: true);
 
-    // If _areLocked is true, only these methods acquire the lock. Otherwise, all other methods do.
     private readonly string[] _methods;
-    private readonly bool _areLocked;
+    private readonly bool _isExclusionList;
 
-    private LockedMethods(string[] methods, bool areLocked)
+    private LockedMethods(string[] methods, bool isExclusionList)
     {
         _methods = methods;
-        _areLocked = areLocked;
+        _isExclusionList = isExclusionList;
     }
 
     /// <summary>Determines the locked methods from the attribute or, if it lists none, from the kind of endpoint.</summary>
@@ -34,7 +33,7 @@ internal sealed class LockedMethods
     public static LockedMethods Create(Endpoint endpoint, LockedAttribute locked, LockNameReader names)
     {
         if (locked.Methods is { } methods)
-            return new LockedMethods(Validate(endpoint, methods, names.ReadsForm), areLocked: true);
+            return new LockedMethods(ValidateAndNormalize(endpoint, methods, names.ReadsForm), isExclusionList: false);
 
         // A hub connection is one long GET request. The client's other requests belong to the same connection, and would conflict with its lock.
         if (IsHubConnection(endpoint))
@@ -47,9 +46,13 @@ internal sealed class LockedMethods
         return excludesGet ? AllButGet : All;
     }
 
-    public bool Includes(string method) => _methods.Contains(Normalize(method), StringComparer.OrdinalIgnoreCase) == _areLocked;
+    public bool Includes(string method)
+    {
+        var isListed = _methods.Contains(Normalize(method), StringComparer.OrdinalIgnoreCase);
+        return _isExclusionList ? !isListed : isListed;
+    }
 
-    private static string[] Validate(Endpoint endpoint, string[] methods, bool readsForm)
+    private static string[] ValidateAndNormalize(Endpoint endpoint, string[] methods, bool readsForm)
     {
         if (methods.Length == 0)
             throw new FormatException("Methods of [Locked] is empty, so no request would acquire the lock. Remove it, or write Methods = [\"POST\"].");

@@ -11,6 +11,7 @@ namespace RedisLocking.AspNetCore.Endpoints;
 /// </summary>
 internal sealed class RouteSelection(IEndpointConventionBuilder innerBuilder, IEnumerable<RoutePattern> routes) : IEndpointConventionBuilder
 {
+    // Recorded for ApplyConventions, which applies them to endpoints that are already built.
     private readonly List<Action<EndpointBuilder>> _conventions = [];
 
     public IEndpointConventionBuilder InnerBuilder => innerBuilder;
@@ -44,14 +45,26 @@ internal sealed class RouteSelection(IEndpointConventionBuilder innerBuilder, IE
 
     public bool Matches(Endpoint endpoint) => endpoint is RouteEndpoint routed && Routes.Contains(FormatRoute(routed.RoutePattern));
 
-    public void Add(Action<EndpointBuilder> convention) => innerBuilder.Add(ForSelectedRoutes(convention));
+    public void Add(Action<EndpointBuilder> convention)
+    {
+        var wrapped = RegisterAndWrap(convention);
+        innerBuilder.Add(wrapped);
+    }
 
-    public void Finally(Action<EndpointBuilder> finallyConvention) => innerBuilder.Finally(ForSelectedRoutes(finallyConvention));
+    public void Finally(Action<EndpointBuilder> finallyConvention)
+    {
+        var wrapped = RegisterAndWrap(finallyConvention);
+        innerBuilder.Finally(wrapped);
+    }
 
-    /// <summary>Applies the conventions to an endpoint that is already built, unless they were applied while it was built.</summary>
+    /// <summary>
+    /// Applies the conventions to an endpoint that is already built, unless they were applied while it was built. The caller must have checked that
+    /// the endpoint is selected.
+    /// </summary>
     public Endpoint ApplyConventions(Endpoint endpoint, IServiceProvider services)
     {
-        if (endpoint.RequestDelegate is null || endpoint.Metadata.GetOrderedMetadata<AppliedConvention>().Any(applied => applied.Selection == this))
+        var isAlreadyApplied = endpoint.Metadata.GetOrderedMetadata<AppliedConvention>().Any(applied => applied.Selection == this);
+        if (endpoint.RequestDelegate is null || isAlreadyApplied)
             return endpoint;
 
         var pattern = (endpoint as RouteEndpoint)?.RoutePattern ?? RoutePatternFactory.Parse("");
@@ -65,7 +78,8 @@ internal sealed class RouteSelection(IEndpointConventionBuilder innerBuilder, IE
         return endpoint.With(builder.Build().RequestDelegate, [.. builder.Metadata]);
     }
 
-    private Action<EndpointBuilder> ForSelectedRoutes(Action<EndpointBuilder> convention)
+    // Records the convention, and returns a wrapper that applies it only to the selected routes.
+    private Action<EndpointBuilder> RegisterAndWrap(Action<EndpointBuilder> convention)
     {
         ArgumentNullException.ThrowIfNull(convention);
         _conventions.Add(ApplyAndMark);

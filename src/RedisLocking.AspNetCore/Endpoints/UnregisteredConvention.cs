@@ -17,21 +17,21 @@ internal static class UnregisteredConvention
     public static void Guard(IEndpointConventionBuilder builder, string name, Func<IReadOnlyList<object>, Attribute?> findEffective) =>
         builder.Add(endpoint =>
         {
-            if (IsGuarded(endpoint.ApplicationServices) || endpoint.RequestDelegate is not { } run)
+            if (AreGuardsRegistered(endpoint.ApplicationServices) || endpoint.RequestDelegate is not { } run)
                 return;
 
             // Some endpoint types are built without the application's services, so check again on the first request.
-            var isAllowed = false;
+            var hasPassedCheck = false;
             endpoint.RequestDelegate = context =>
             {
-                var isUnprotected = !isAllowed && !IsGuarded(context.RequestServices) && findEffective([.. endpoint.Metadata]) is not null;
+                var isUnprotected = !hasPassedCheck && !AreGuardsRegistered(context.RequestServices) && findEffective([.. endpoint.Metadata]) is not null;
                 if (isUnprotected)
                     AttributeWithoutReader.ThrowIfUnhandled(context.RequestServices, AttributeWithoutReader.ForEndpoint(name, endpoint.DisplayName));
-                isAllowed = true;
+                hasPassedCheck = true;
                 return run(context);
             };
         });
 
-    // EndpointGuards registers this service.
-    private static bool IsGuarded(IServiceProvider services) => services.GetService<RazorPages>() is not null;
+    // Only EndpointGuards registers RazorPages, so that service indicates that all guards are registered.
+    private static bool AreGuardsRegistered(IServiceProvider services) => services.GetService<RazorPages>() is not null;
 }

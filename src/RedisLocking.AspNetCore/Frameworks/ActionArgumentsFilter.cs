@@ -89,6 +89,7 @@ internal sealed class ActionArgumentsFilter(int order) : IAsyncActionFilter, IAs
     private static async Task AwaitAndContinueAsync(ValueTask<RejectionResult?> check, ActionExecutingContext context, ActionExecutionDelegate next)
     {
         var rejection = await check.ConfigureAwait(false);
+        // The synchronous part of the later filters and the action has run when ContinueAsync returns, so capture its AsyncLocal values then.
         var action = ContinueAsync(rejection, context, next);
         var ambientState = ExecutionContext.Capture();
         await action.ConfigureAwait(false);

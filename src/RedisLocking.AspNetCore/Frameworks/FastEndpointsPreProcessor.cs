@@ -43,22 +43,25 @@ internal class FastEndpointsPreProcessor : DispatchProxy
         return endpoint.With(context => RunAsync(context, run, new RequestState(stopsAtFailures, hasRequestClassLock)), new ArgumentCheckMetadata());
     }
 
+    // The proxy calls this method for IGlobalPreProcessor.PreProcessAsync, whose first argument is the pre-processor context.
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
     {
-        var context = (HttpContext)FastEndpoint.GetProperty(args![0], "HttpContext")!;
-        var request = FastEndpoint.GetProperty(args[0], "Request");
+        var processorContext = args![0];
+        var context = (HttpContext)FastEndpoint.GetProperty(processorContext, "HttpContext")!;
+        var request = FastEndpoint.GetProperty(processorContext, "Request");
         if (context.Features.Get<RequestState>() is not { } state)
             return Task.CompletedTask;
 
-        // FastEndpoints also calls the pre-processors for a request that it's about to reject.
-        if (!_isLast)
+        if (_isLast)
         {
-            var hasFailures = FastEndpoint.GetProperty(args[0], "ValidationFailures") is ICollection { Count: > 0 };
-            state.IsInvalid = hasFailures && (request is null || state.StopsAtFailures);
+            var isHandlerSkipped = state.IsInvalid || context.Response.HasStarted;
+            return isHandlerSkipped ? Task.CompletedTask : CheckAsync(context, state, request);
         }
 
-        var skipsCheck = _isLast ? state.IsInvalid || context.Response.HasStarted : state is { IsInvalid: true, HasRequestClassLock: true };
-        return skipsCheck ? Task.CompletedTask : CheckAsync(context, state, request);
+        // FastEndpoints also calls the pre-processors for a request that it's about to reject. The lock of a request class isn't acquired then.
+        var hasFailures = FastEndpoint.GetProperty(processorContext, "ValidationFailures") is ICollection { Count: > 0 };
+        state.IsInvalid = hasFailures && (request is null || state.StopsAtFailures);
+        return state.IsInvalid && state.HasRequestClassLock ? Task.CompletedTask : CheckAsync(context, state, request);
     }
 
     // Only an exception prevents later pre-processors from running. A post-processor can swallow it, so the response is stored separately.
@@ -85,13 +88,13 @@ internal class FastEndpointsPreProcessor : DispatchProxy
     private async Task CheckAsync(HttpContext context, RequestState state, object? request)
     {
         var rejection = await LockedRequest.CheckAsync(context, new BoundArguments { Owner = request }).ConfigureAwait(false);
-        state.StopIfRejected(rejection);
+        state.ThrowIfRejected(rejection);
         if (!_isLast)
             return;
 
         var canStart = await HandlerStartFilter.BeginAsync(context).ConfigureAwait(false);
         if (!canStart)
-            state.StopIfRejected(Results.Empty);
+            state.ThrowIfRejected(Results.Empty);
     }
 
     private sealed record RequestState(bool StopsAtFailures, bool HasRequestClassLock)
@@ -100,7 +103,8 @@ internal class FastEndpointsPreProcessor : DispatchProxy
 
         public IResult? Response { get; private set; }
 
-        public void StopIfRejected(IResult? response)
+        /// <summary>Stores the response for <see cref="RunAsync"/> to write, and throws to stop the pre-processors, unless the response is null.</summary>
+        public void ThrowIfRejected(IResult? response)
         {
             Response = response;
             if (response is not null)

@@ -49,7 +49,9 @@ internal sealed class MinimalApiFilter
 
         try
         {
-            return services.GetService<EndpointLocks>()?.Find(endpoint.With(run: null, new ArgumentCheckMetadata())) is { Names.IsChecked: true };
+            // Values count as checked only on an endpoint with this marker, so create the lock of a marked copy.
+            var withCheck = endpoint.With(run: null, new ArgumentCheckMetadata());
+            return services.GetService<EndpointLocks>()?.Find(withCheck) is { Names.IsChecked: true };
         }
         catch (InvalidOperationException)
         {
@@ -113,7 +115,8 @@ internal sealed class MinimalApiFilter
         return invocation => InvokeAsync(invocation, next, writer);
     }
 
-    // Factories run from last to first. An earlier one, such as the factory of AddValidation, hasn't decided yet whether it creates a filter.
+    // Factories run from last to first. An earlier one, such as the factory of AddValidation, hasn't decided yet whether it creates a filter, so
+    // it's wrapped to record its decision.
     private void DetectOuterFilters()
     {
         var factories = _builder.FilterFactories;

@@ -44,7 +44,7 @@ internal sealed class LockExceptionHandler(LockRejections rejections, ILogger<Lo
         catch (Exception failure) when (!context.Response.HasStarted && rejections.Find(failure, context) is not null)
         {
             context.Response.Clear();
-            await TryHandleAsync(context, failure, CancellationToken.None).ConfigureAwait(false);
+            _ = await TryHandleAsync(context, failure, CancellationToken.None).ConfigureAwait(false); // The filter has found a rejection.
         }
     }
 }

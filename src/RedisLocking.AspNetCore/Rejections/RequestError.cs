@@ -9,10 +9,18 @@ namespace RedisLocking.AspNetCore.Rejections;
 /// <param name="Placeholder">The placeholder that the message refers to, if any.</param>
 internal sealed record RequestError(int StatusCode, string Message, LockPlaceholder? Placeholder = null)
 {
-    /// <summary>Gets the message for a browser user, which contains the field name instead of the placeholder.</summary>
-    public string BrowserMessage => Placeholder is { Text: var text, Path: var path }
-        ? Message.Replace(text, $"'{path[(path.LastIndexOf('.') + 1)..]}'", StringComparison.Ordinal)
-        : Message;
+    /// <summary>Gets the message for a browser user, which contains the field name instead of the placeholder: 'email' for <c>{body:user.email}</c>.</summary>
+    public string BrowserMessage
+    {
+        get
+        {
+            if (Placeholder is not { Text: var text, Path: var path })
+                return Message;
+
+            var fieldName = path[(path.LastIndexOf('.') + 1)..];
+            return Message.Replace(text, $"'{fieldName}'", StringComparison.Ordinal);
+        }
+    }
 
     /// <summary>Creates the error for an exception, or returns null if the request didn't cause the exception.</summary>
     public static RequestError? FromException(Exception failure) => failure switch

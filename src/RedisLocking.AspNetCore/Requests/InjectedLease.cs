@@ -37,9 +37,10 @@ internal class InjectedLease(Func<ILockLease?> getLease) : ILockLease, IDisposab
         if (lease is null && !allowsMissingLease)
             throw CreateNoLeaseException();
 
-        Func<ILockLease?> getLease = request is not null && request.HandlerLease == lease ? request.GetInjectedLease : () => lease;
-        var isReadWrite = lease is null ? request!.Lock.Policy.Mode != LockMode.Exclusive : lease is IReadWriteLease;
-        return isReadWrite ? new ReadWrite(getLease) : new InjectedLease(getLease);
+        // The request's lease changes if model binding adds a lock, so it's looked up on each use. Any other lease is used as it is.
+        var isLeaseOfRequest = request is not null && request.HandlerLease == lease;
+        Func<ILockLease?> getLease = isLeaseOfRequest ? request!.GetInjectedLease : () => lease;
+        return IsReadWrite(lease, request) ? new ReadWrite(getLease) : new InjectedLease(getLease);
     }
 
     public void ThrowIfLost() => Current.ThrowIfLost();
@@ -55,6 +56,10 @@ internal class InjectedLease(Func<ILockLease?> getLease) : ILockLease, IDisposab
     {
         // The middleware releases the lease.
     }
+
+    // If the lock isn't acquired yet, the endpoint's policy determines which kind of lease it will have.
+    private static bool IsReadWrite(ILockLease? lease, LockedRequest? request) =>
+        lease is null ? request!.Lock.Policy.Mode != LockMode.Exclusive : lease is IReadWriteLease;
 
     private static InvalidOperationException CreateNoLeaseException() => new(
         $"An {nameof(ILockLease)} was injected, but the request holds no lock. Add [Locked(\"order:{{id}}\")] or RequireLock to the endpoint. "

@@ -48,7 +48,7 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
     /// <summary>Gets a value indicating whether the request is rejected unless model binding provides a value.</summary>
     public bool NeedsBinder => Names is null && MayGetLease;
 
-    /// <summary>Gets a value indicating whether a value couldn't be read or must not be missing, and model binding hasn't provided it yet.</summary>
+    /// <summary>Gets a value indicating whether a value is unreadable, or required and missing, and model binding hasn't run yet.</summary>
     public bool IsWaitingForBinder => IsCheckPending && (Names is null || _values.FirstReadFailure is not null);
 
     /// <summary>Gets a value indicating whether the bound arguments must still be checked. The handler can't have run in that case.</summary>
@@ -89,7 +89,7 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
             if (WasLeaseUsedTooEarly && _values.FirstReadFailure is { } unreadable)
                 return Reject(RequestError.FromException(unreadable)!);
 
-            Lock.Names.FormatNames(_values);
+            _ = Lock.Names.FormatNames(_values); // Throws if a value is missing or invalid.
             return null;
         }
         catch (Exception failure) when (RequestError.FromException(failure) is { } error)
@@ -104,15 +104,7 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
         if (attempt.Lease is not { } lease)
             return StopAcquiring(attempt.Rejection);
 
-        if (_remainingWait > TimeSpan.Zero)
-            _remainingWait = attempt.Waited < _remainingWait ? _remainingWait - attempt.Waited : TimeSpan.Zero;
-        if (Lock.Policy.WhenLost == WhenLost.Abort)
-        {
-            _aborts ??= [];
-            _aborts.Push(new AbortOnLoss(_context, lease));
-        }
-
-        AddLease(Names!, lease);
+        OnAcquired(lease, attempt.Waited);
         return null;
     }
 
@@ -135,6 +127,8 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
         }
 
         var release = lease is null ? Task.CompletedTask : _locker.ReleaseAsync(lease, Lock.Tags, _acquiredAt);
+
+        // If the release can overlap with storing an idempotent response, the idempotency middleware awaits it instead.
         if (PendingRelease.Find(_context) is { } pendingRelease)
             pendingRelease.Completion = release;
         else
@@ -174,20 +168,34 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
             return null;
         }
 
-        // Requests wait for locks in name order. Waiting for a name that sorts before a held one could cause a deadlock.
+        // Requests wait for locks in name order. Waiting for a name that sorts before a held one could cause a deadlock, so such a request doesn't wait.
         var isInOrder = missing.All(name => previousNames.All.All(held => NameOrder.Compare(held.Value, name.Value) < 0));
-        var attempt = await _locker.AcquireAsync(_context, Lock, missing, isInOrder ? _remainingWait : TimeSpan.Zero).ConfigureAwait(false);
+        var wait = isInOrder ? _remainingWait : TimeSpan.Zero;
+        var attempt = await _locker.AcquireAsync(_context, Lock, missing, wait).ConfigureAwait(false);
         if (attempt.Lease is not { } lease)
             return StopAcquiring(attempt.Rejection);
 
         Names = names;
-        ApplyAttempt(attempt);
+        OnAcquired(lease, attempt.Waited);
         await BeforeHandlerAsync(_context.RequestAborted).ConfigureAwait(false);
 
         // The transaction of a fenced endpoint begins before model binding, so it must be fenced by the new lease too.
         if (IsFenced && CurrentTransaction is { } transaction)
             await transaction.DependOnAsync(lease, Lock.Policy.CanGuard(), _context.RequestAborted).ConfigureAwait(false);
         return null;
+    }
+
+    private void OnAcquired(ILockLease lease, TimeSpan waited)
+    {
+        if (_remainingWait > TimeSpan.Zero)
+            _remainingWait = waited < _remainingWait ? _remainingWait - waited : TimeSpan.Zero;
+        if (Lock.Policy.WhenLost == WhenLost.Abort)
+        {
+            _aborts ??= [];
+            _aborts.Push(new AbortOnLoss(_context, lease));
+        }
+
+        AddLease(Names!, lease);
     }
 
     private RejectionResult? Reject(RequestError error) => StopAcquiring(_locker.RejectInvalid(Lock, error));

@@ -79,7 +79,7 @@ internal sealed class LockingMiddleware(
         }
         else if (hasOrMayAcquireLease || defersToApplicationValidation)
         {
-            RequestDelegate pipeline = request.IsWaitingForBinder ? httpContext => RunBinderAsync(httpContext, request) : next;
+            RequestDelegate pipeline = request.IsWaitingForBinder ? httpContext => RunAndReportBindingFailureAsync(httpContext, request) : next;
             await request.RunAsync(pipeline).ConfigureAwait(false);
         }
         else
@@ -93,21 +93,22 @@ internal sealed class LockingMiddleware(
     }
 
     // If the request fails before its bound arguments are checked, the response reports why the lock name couldn't be determined.
-    private async Task RunBinderAsync(HttpContext context, LockedRequest request)
+    private async Task RunAndReportBindingFailureAsync(HttpContext context, LockedRequest request)
     {
         var response = context.Response;
         try
         {
             await next(context).ConfigureAwait(false);
         }
-        catch (BadHttpRequestException unbound) when (request.NeedsBinder && !response.HasStarted)
+        catch (BadHttpRequestException bindingFailure) when (request.NeedsBinder && !response.HasStarted)
         {
-            response.StatusCode = unbound.StatusCode;
+            response.StatusCode = bindingFailure.StatusCode;
         }
         catch (Exception) when (request is { WasLeaseUsedTooEarly: true, IsWaitingForBinder: true } && !response.HasStarted)
         {
             // The container might have wrapped the exception from the injected lease, so its type is unknown.
-            if (request.RejectUnbound() is not { } earlyRejection)
+            var earlyRejection = request.RejectUnbound();
+            if (earlyRejection is null)
                 throw;
 
             await earlyRejection.ExecuteAsync(context).ConfigureAwait(false);

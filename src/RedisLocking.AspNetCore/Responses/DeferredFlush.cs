@@ -60,7 +60,7 @@ internal sealed class DeferredFlush
         if (previousState != Pending)
             return false;
 
-        _ = FlushAsync();
+        _ = FlushAsync(); // Not awaited, because the endpoint spins until the state is Done.
         Volatile.Write(ref _state, Done);
         _timer.Dispose();
         return true;

@@ -25,11 +25,11 @@ internal sealed class DeferredResponse : IHttpResponseBodyFeature
     private readonly TimeProvider _time;
     private DeferredResponseStream? _stream;
     private DeferredResponseWriter? _writer;
-    private long _written;
+    private long _bytesWritten;
     private bool _isFlushDeferred;
     private bool _isCompletionDeferred;
     private DeferredFlush? _firstFlush;
-    private bool _isStream;
+    private bool _isStreaming;
 
     private DeferredResponse(HttpContext context, IHttpResponseBodyFeature inner, TimeProvider time)
     {
@@ -46,6 +46,9 @@ internal sealed class DeferredResponse : IHttpResponseBodyFeature
     /// Gets a value indicating whether the body is discarded because this is a HEAD request. Kestrel discards it only after the response has started.
     /// </summary>
     public bool DropsBody => HttpMethods.IsHead(_context.Request.Method);
+
+    /// <summary>Gets a value indicating whether the recorded writes complete the response.</summary>
+    public bool IsFullyWritten => HasNoBody || _bytesWritten >= Response.ContentLength;
 
     private HttpResponse Response => _context.Response;
 
@@ -78,16 +81,24 @@ internal sealed class DeferredResponse : IHttpResponseBodyFeature
             await _inner.CompleteAsync().ConfigureAwait(false);
     }
 
-    public void DisableBuffering() => StartStreaming(_inner).DisableBuffering();
+    public void DisableBuffering()
+    {
+        StartStreaming();
+        _inner.DisableBuffering();
+    }
 
     public Task StartAsync(CancellationToken cancellationToken = default) =>
         HasNoBody ? Task.CompletedTask : _inner.StartAsync(cancellationToken);
 
-    // A file with a known length is written through the stream, so that its end is also deferred.
-    public Task SendFileAsync(string path, long offset, long? count, CancellationToken cancellationToken = default) =>
-        Response.ContentLength is null && !HasNoBody
-            ? StartStreaming(_inner).SendFileAsync(path, offset, count, cancellationToken)
-            : SendFileFallback.SendFileAsync(Stream, path, offset, count, cancellationToken);
+    public Task SendFileAsync(string path, long offset, long? count, CancellationToken cancellationToken = default)
+    {
+        // A file with a known length is written through the stream, so that its end is also deferred.
+        if (Response.ContentLength is not null || HasNoBody)
+            return SendFileFallback.SendFileAsync(Stream, path, offset, count, cancellationToken);
+
+        StartStreaming();
+        return _inner.SendFileAsync(path, offset, count, cancellationToken);
+    }
 
     public Task CompleteAsync()
     {
@@ -95,23 +106,23 @@ internal sealed class DeferredResponse : IHttpResponseBodyFeature
         return Task.CompletedTask;
     }
 
-    /// <summary>Adds the size of the next write to the total, and returns whether that write completes the response.</summary>
-    public bool RecordWriteAndCheckEnd(long bytes)
-    {
-        _written += bytes;
-        return HasNoBody || _written >= Response.ContentLength;
-    }
+    /// <summary>Adds the size of a write to the total that <see cref="IsFullyWritten"/> compares with the content length.</summary>
+    public void RecordWrite(long bytes) => _bytesWritten += bytes;
 
-    /// <summary>Returns whether a flush is deferred, because the whole response has been written or the first flush is still pending.</summary>
+    /// <summary>Defers a flush if the whole response has been written or the first flush is still pending. Returns whether it was deferred.</summary>
     public bool TryDeferFlush()
     {
-        _isFlushDeferred |= RecordWriteAndCheckEnd(bytes: 0);
+        _isFlushDeferred |= IsFullyWritten;
         return _isFlushDeferred || _firstFlush is { IsPending: true };
     }
 
     /// <summary>Returns whether the response has no content length and the data written so far might be all of it.</summary>
-    public bool MightBeComplete() =>
-        !_isStream && _firstFlush is null && Response.ContentLength is null && _written is > 0 and <= MaxDeferredBytes && FlushesOnCompletion;
+    public bool MightBeComplete()
+    {
+        var isBeforeFirstFlush = !_isStreaming && _firstFlush is null;
+        var isSmall = _bytesWritten is > 0 and <= MaxDeferredBytes;
+        return isBeforeFirstFlush && Response.ContentLength is null && isSmall && FlushesOnCompletion;
+    }
 
     /// <summary>Writes data that might be the rest of the response, and defers the flush.</summary>
     public async ValueTask DeferFirstFlushAsync(ReadOnlyMemory<byte> rest, CancellationToken cancellationToken)
@@ -120,23 +131,27 @@ internal sealed class DeferredResponse : IHttpResponseBodyFeature
         await StartAsync(cancellationToken).ConfigureAwait(false);
         _inner.Writer.Write(rest.Span);
         if (Response.ContentLength is null)
+        {
             _firstFlush = new DeferredFlush(_inner.Writer, _time);
-        else if (!TryDeferFlush())
-            await StartStreaming(_inner.Writer).FlushAsync(cancellationToken).ConfigureAwait(false);
+            return;
+        }
+
+        // A callback set the content length when the response started, so it's now known whether the response is complete.
+        if (TryDeferFlush())
+            return;
+
+        StartStreaming();
+        await _inner.Writer.FlushAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Sends any deferred flush, because another write shows that the response wasn't complete. Returns <paramref name="inner"/>.</summary>
-    public T PrepareForWrite<T>(T inner)
-    {
-        _firstFlush?.Send();
-        return inner;
-    }
+    /// <summary>Sends the deferred first flush, if any, because another write shows that the response wasn't complete.</summary>
+    public void PrepareForWrite() => _firstFlush?.Send();
 
-    /// <summary>Switches to streaming, so that data is sent as it's written. Returns <paramref name="inner"/>.</summary>
-    public T StartStreaming<T>(T inner)
+    /// <summary>Switches to streaming, so that data is sent as it's written.</summary>
+    public void StartStreaming()
     {
-        _isStream = true;
-        return PrepareForWrite(inner);
+        _isStreaming = true;
+        PrepareForWrite();
     }
 
     /// <summary>Returns how many bytes of a final write with the specified length are sent immediately.</summary>

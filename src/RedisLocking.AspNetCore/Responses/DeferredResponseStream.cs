@@ -19,12 +19,14 @@ internal sealed class DeferredResponseStream(DeferredResponse response, Stream i
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        if (response.RecordWriteAndCheckEnd(buffer.Length))
+        response.RecordWrite(buffer.Length);
+        if (response.IsFullyWritten)
             return WriteEndAsync(buffer, cancellationToken);
+        if (response.MightBeComplete())
+            return response.DeferFirstFlushAsync(buffer, cancellationToken);
 
-        return response.MightBeComplete()
-            ? response.DeferFirstFlushAsync(buffer, cancellationToken)
-            : response.StartStreaming(inner).WriteAsync(buffer, cancellationToken);
+        response.StartStreaming();
+        return inner.WriteAsync(buffer, cancellationToken);
     }
 
     public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
@@ -34,17 +36,20 @@ internal sealed class DeferredResponseStream(DeferredResponse response, Stream i
     {
         if (response.TryDeferFlush())
             return Task.CompletedTask;
+        if (response.MightBeComplete())
+            return response.DeferFirstFlushAsync(ReadOnlyMemory<byte>.Empty, cancellationToken).AsTask();
 
-        return response.MightBeComplete()
-            ? response.DeferFirstFlushAsync(default, cancellationToken).AsTask()
-            : response.StartStreaming(inner).FlushAsync(cancellationToken);
+        response.StartStreaming();
+        return inner.FlushAsync(cancellationToken);
     }
 
     public override void Write(ReadOnlySpan<byte> buffer)
     {
-        if (!response.RecordWriteAndCheckEnd(buffer.Length))
+        response.RecordWrite(buffer.Length);
+        if (!response.IsFullyWritten)
         {
-            response.StartStreaming(inner).Write(buffer);
+            response.StartStreaming();
+            inner.Write(buffer);
             return;
         }
 
@@ -58,8 +63,11 @@ internal sealed class DeferredResponseStream(DeferredResponse response, Stream i
 
     public override void Flush()
     {
-        if (!response.TryDeferFlush())
-            response.StartStreaming(inner).Flush();
+        if (response.TryDeferFlush())
+            return;
+
+        response.StartStreaming();
+        inner.Flush();
     }
 
     public override IAsyncResult BeginWrite(byte[] buffer, int offset, int count, AsyncCallback? callback, object? state) =>

@@ -9,33 +9,46 @@ internal sealed class DeferredResponseWriter(DeferredResponse response, PipeWrit
 
     public override long UnflushedBytes => inner.UnflushedBytes;
 
-    public override Memory<byte> GetMemory(int sizeHint = 0) => response.PrepareForWrite(inner).GetMemory(sizeHint);
+    public override Memory<byte> GetMemory(int sizeHint = 0)
+    {
+        response.PrepareForWrite();
+        return inner.GetMemory(sizeHint);
+    }
 
-    public override Span<byte> GetSpan(int sizeHint = 0) => response.PrepareForWrite(inner).GetSpan(sizeHint);
+    public override Span<byte> GetSpan(int sizeHint = 0)
+    {
+        response.PrepareForWrite();
+        return inner.GetSpan(sizeHint);
+    }
 
     public override void Advance(int bytes)
     {
         if (!response.DropsBody)
             inner.Advance(bytes);
-        response.RecordWriteAndCheckEnd(bytes);
+        response.RecordWrite(bytes);
     }
 
     public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
     {
         if (response.TryDeferFlush())
             return new ValueTask<FlushResult>(default(FlushResult));
+        if (response.MightBeComplete())
+            return DeferFirstFlushAsync(ReadOnlyMemory<byte>.Empty, cancellationToken);
 
-        return response.MightBeComplete() ? DeferFirstFlushAsync(default, cancellationToken) : response.StartStreaming(inner).FlushAsync(cancellationToken);
+        response.StartStreaming();
+        return inner.FlushAsync(cancellationToken);
     }
 
     public override ValueTask<FlushResult> WriteAsync(ReadOnlyMemory<byte> source, CancellationToken cancellationToken = default)
     {
-        if (response.RecordWriteAndCheckEnd(source.Length))
+        response.RecordWrite(source.Length);
+        if (response.IsFullyWritten)
             return WriteEndAsync(source, cancellationToken);
+        if (response.MightBeComplete())
+            return DeferFirstFlushAsync(source, cancellationToken);
 
-        return response.MightBeComplete()
-            ? DeferFirstFlushAsync(source, cancellationToken)
-            : response.StartStreaming(inner).WriteAsync(source, cancellationToken);
+        response.StartStreaming();
+        return inner.WriteAsync(source, cancellationToken);
     }
 
     public override void CancelPendingFlush() => inner.CancelPendingFlush();
@@ -44,7 +57,7 @@ internal sealed class DeferredResponseWriter(DeferredResponse response, PipeWrit
     public override void Complete(Exception? exception = null)
     {
         if (exception is null)
-            _ = response.CompleteAsync();
+            _ = response.CompleteAsync(); // Only records the completion, so the task is already complete.
         else
             inner.Complete(exception);
     }

@@ -25,8 +25,13 @@ internal sealed class ActionsWithoutEndpoints(IServiceProvider services) : IActi
     private bool IsNeeded => !services.GetRequiredService<IOptions<MvcOptions>>().Value.EnableEndpointRouting;
 
     /// <summary>Creates the substitute endpoints of all actions for the startup checks.</summary>
-    public IEnumerable<Endpoint> CreateEndpoints() =>
-        services.GetService<IActionDescriptorCollectionProvider>() is { } actions && IsNeeded ? actions.ActionDescriptors.Items.Select(CreateSubstitute) : [];
+    public IEnumerable<Endpoint> CreateEndpoints()
+    {
+        if (services.GetService<IActionDescriptorCollectionProvider>() is not { } actions || !IsNeeded)
+            return [];
+
+        return actions.ActionDescriptors.Items.Select(CreateSubstitute);
+    }
 
     public void OnProvidersExecuting(ActionDescriptorProviderContext context)
     {
@@ -50,6 +55,7 @@ internal sealed class ActionsWithoutEndpoints(IServiceProvider services) : IActi
         }
     }
 
+    // This provider is added to the metadata, so that ValueCheck can recognize a substitute.
     private Endpoint CreateSubstitute(ActionDescriptor action) => new(RunActionAsync, new([.. action.EndpointMetadata, action, this]), action.DisplayName);
 
     private static async Task RunActionAsync(HttpContext context)
@@ -86,8 +92,13 @@ internal sealed class ActionsWithoutEndpoints(IServiceProvider services) : IActi
 
         // MapControllers also works if endpoint routing is disabled. The mapped endpoint and its conventions then apply, unless UseMvc handles the
         // request before that endpoint runs.
-        private static bool HasRunAsEndpoint(HttpContext context, ActionDescriptor action) =>
-            context.GetEndpoint()?.Metadata is { } metadata && metadata.GetMetadata<ActionDescriptor>() == action
-            && metadata.GetMetadata<GuardedEndpoint>() == context.Features.Get<GuardedEndpoint>();
+        private static bool HasRunAsEndpoint(HttpContext context, ActionDescriptor action)
+        {
+            if (context.GetEndpoint()?.Metadata is not { } metadata || metadata.GetMetadata<ActionDescriptor>() != action)
+                return false;
+
+            // A guarded endpoint sets its marker as a feature when it runs. For an endpoint without a guard, both are null.
+            return metadata.GetMetadata<GuardedEndpoint>() == context.Features.Get<GuardedEndpoint>();
+        }
     }
 }

@@ -15,6 +15,8 @@ namespace RedisLocking.AspNetCore.SetUp;
 internal sealed class ApplicationEndpoints(IServiceProvider services)
 {
     private readonly List<(IList<EndpointDataSource> Sources, int Index, EndpointDataSource Original)> _replaced = [];
+
+    // The endpoints that were built at startup for a pipeline branch. Routing builds separate instances of them.
     private readonly HashSet<Endpoint> _branchCopies = [];
 
     /// <summary>Gets the endpoints of all sources. Empty until <see cref="Build"/> is called.</summary>
@@ -31,18 +33,18 @@ internal sealed class ApplicationEndpoints(IServiceProvider services)
     /// <summary>Builds the endpoints. This method must run after all endpoints are mapped, and before the routing middleware is constructed.</summary>
     public void Build(IApplicationBuilder app)
     {
-        // Routing gets all change tokens before it reads any endpoint. The order matters, because MVC builds its endpoints in both calls
-        // and keeps only the last endpoint filters of an action.
+        // Routing gets all change tokens before it reads any endpoint, so do the same here. The order matters, because MVC builds its endpoints in
+        // both calls and keeps only the last endpoint filters of an action.
         var sources = GetSources();
         foreach (var source in sources)
-            source.GetChangeToken();
+            _ = source.GetChangeToken();
 
         var routeBuilder = app.Properties.Values.OfType<IEndpointRouteBuilder>().FirstOrDefault();
         var routedSources = routeBuilder?.DataSources as IList<EndpointDataSource> ?? [];
         foreach (var source in sources)
         {
             if (PrebuiltEndpointDataSource.CanWrap(source))
-                All.AddRange(Prebuild(source, routedSources));
+                All.AddRange(PrebuildAndReplace(source, routedSources));
             else
                 All.AddRange(source.Endpoints);
         }
@@ -75,7 +77,7 @@ internal sealed class ApplicationEndpoints(IServiceProvider services)
 
     private static IReadOnlyList<string> GetHttpMethods(Endpoint endpoint) => endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? [];
 
-    private IReadOnlyList<Endpoint> Prebuild(EndpointDataSource source, IList<EndpointDataSource> routedSources)
+    private IReadOnlyList<Endpoint> PrebuildAndReplace(EndpointDataSource source, IList<EndpointDataSource> routedSources)
     {
         var prebuilt = new PrebuiltEndpointDataSource(source, services);
         var index = routedSources.IndexOf(source);

@@ -11,9 +11,9 @@ namespace RedisLocking.AspNetCore.SetUp;
 /// </summary>
 internal sealed class EndpointGuard(EndpointPipeline pipeline, EndpointFinisher finisher) : MatcherPolicy, IEndpointSelectorPolicy
 {
-    private readonly ConditionalWeakTable<Endpoint, Endpoint> _guarded = [];
+    private readonly ConditionalWeakTable<Endpoint, Endpoint> _guardedCopies = [];
 
-    // The mapped endpoints that need a guard. Any other candidate that needs one was resolved dynamically, or replaced by another policy.
+    // A weak set of the mapped endpoints that need a guard. Any other candidate that needs one was resolved dynamically, or replaced by another policy.
     private readonly ConditionalWeakTable<Endpoint, object?> _mapped = [];
 
     // Runs after all other policies, so that dynamic endpoints are already resolved.
@@ -22,13 +22,11 @@ internal sealed class EndpointGuard(EndpointPipeline pipeline, EndpointFinisher 
     public bool AppliesToEndpoints(IReadOnlyList<Endpoint> endpoints)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
-        var guarded = endpoints
-            .Where(endpoint => EndpointFinisher.NeedsMiddleware(endpoint) || finisher.AddAttributes(endpoint) != endpoint)
-            .ToList();
-        foreach (var endpoint in guarded)
+        var endpointsToGuard = endpoints.Where(MayNeedGuard).ToList();
+        foreach (var endpoint in endpointsToGuard)
             _mapped.TryAdd(endpoint, value: null);
 
-        return guarded.Count > 0 || ContainsDynamicEndpoints(endpoints);
+        return endpointsToGuard.Count > 0 || ContainsDynamicEndpoints(endpoints);
     }
 
     public Task ApplyAsync(HttpContext httpContext, CandidateSet candidates)
@@ -40,7 +38,7 @@ internal sealed class EndpointGuard(EndpointPipeline pipeline, EndpointFinisher 
             if (!candidates.IsValidCandidate(index) || candidate.Endpoint is not { RequestDelegate: not null } endpoint)
                 continue;
 
-            var guarded = _guarded.GetOrAdd(endpoint, static (endpoint, guard) => guard.CreateGuardedCopy(endpoint), this);
+            var guarded = _guardedCopies.GetOrAdd(endpoint, static (endpoint, guard) => guard.CreateGuardedCopy(endpoint), this);
             candidates.ReplaceEndpoint(index, guarded, candidate.Values);
             if (pipeline.AddsMiddleware)
                 pipeline.BufferIdempotentForm(guarded, httpContext.Request);
@@ -48,6 +46,9 @@ internal sealed class EndpointGuard(EndpointPipeline pipeline, EndpointFinisher 
 
         return Task.CompletedTask;
     }
+
+    // AddAttributes returns a copy only if the endpoint's metadata lacks something that applies to it.
+    private bool MayNeedGuard(Endpoint endpoint) => EndpointFinisher.NeedsMiddleware(endpoint) || finisher.AddAttributes(endpoint) != endpoint;
 
     private Endpoint CreateGuardedCopy(Endpoint mapped)
     {

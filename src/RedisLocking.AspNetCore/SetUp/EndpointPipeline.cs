@@ -83,6 +83,7 @@ internal sealed class EndpointPipeline(IServiceProvider services, bool addsMiddl
         if (FencedEndpoints.IsFenced(endpoint))
             run = services.GetRequiredService<FencedEndpoints>().Wrap(endpoint, run);
 
+        // The resolver is null unless the endpoint is idempotent and the idempotency services are registered.
         var callerResolver = IdempotentEndpoints.FindEffectiveAttribute(endpoint.Metadata) is null ? null : services.GetService<CallerResolver>();
         if (callerResolver is not null)
             run = HandlerStartFilter.Wrap(endpoint, PartialResponseGuard.Wrap(run));

@@ -18,10 +18,15 @@ internal static class InteractivePages
             .OfType<Type>()
             .Distinct()
             .ToList();
-        if (pages.Count == 0 || services.GetService<ILoggerFactory>()?.CreateLogger(typeof(InteractivePages).FullName!) is not { } logger)
+        if (pages.Count == 0)
             return;
 
-        // The render mode of the router or a child component is set in Razor markup, so it isn't visible in metadata.
+        var logger = services.GetService<ILoggerFactory>()?.CreateLogger(typeof(InteractivePages).FullName!);
+        if (logger is null)
+            return;
+
+        // The render mode of the router or a child component is set in Razor markup, so it isn't visible in metadata. Any page might therefore be
+        // interactive if the application registers a render mode.
         var hasRenderModes = services.GetServices<RenderModeEndpointProvider>().Any();
         foreach (var page in pages)
         {

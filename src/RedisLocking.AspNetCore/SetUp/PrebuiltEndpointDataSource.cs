@@ -46,13 +46,14 @@ internal sealed class PrebuiltEndpointDataSource : EndpointDataSource
 
     public override IChangeToken GetChangeToken() => _source.GetChangeToken();
 
-    // An application can map a route between startup and the first request. No change token signals that, and no public member exposes it.
+    // An application can map a route between startup and the first request. No change token signals that, and no public member exposes it, so the
+    // routes are counted through reflection.
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "If the fields are trimmed, only routes that are mapped after startup are missed.")]
     private static int CountRoutes(EndpointDataSource source)
     {
         const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
         if (source.GetType().GetField("_routeGroupBuilder", Private)?.GetValue(source) is IEndpointRouteBuilder group)
-            return group.DataSources.Sum(static part => 1 + CountRoutes(part));
+            return group.DataSources.Sum(static nestedSource => 1 + CountRoutes(nestedSource));
         return source.GetType().GetField("_routeEntries", Private)?.GetValue(source) is ICollection routes ? routes.Count : 0;
     }
 
@@ -60,7 +61,8 @@ internal sealed class PrebuiltEndpointDataSource : EndpointDataSource
     {
         var endpoints = Build(extraHandlers: []);
 
-        // RequireLock adds the filter, but a lock that is added with WithMetadata is visible only when it's too late for that.
+        // RequireLock adds the filter, but a lock that is added with WithMetadata is visible only when it's too late for that. The endpoints are
+        // therefore built again, with the filter for those handlers.
         var missedHandlers = endpoints
             .Where(endpoint => MinimalApiFilter.Find(endpoint) is null && MinimalApiFilter.IsNeededBy(endpoint, _services))
             .Select(static endpoint => endpoint.Metadata.GetRequiredMetadata<MethodInfo>())

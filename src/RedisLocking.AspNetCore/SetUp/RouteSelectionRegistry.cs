@@ -15,6 +15,8 @@ internal sealed class RouteSelectionRegistry(IServiceProvider services)
     private const int MaxListedRoutes = 50;
 
     private readonly List<RouteSelection> _groupSelections = [];
+
+    // The key is the result of FindPageOrAction. Null until RecordHandlers is called.
     private ILookup<object?, RouteSelection>? _byHandler;
 
     /// <summary>Registers a selection on a group. It can't be found through metadata if the group has no endpoints.</summary>
@@ -85,21 +87,30 @@ internal sealed class RouteSelectionRegistry(IServiceProvider services)
         return null;
     }
 
-    private static IEnumerable<string> FindErrors(RouteSelection selection, List<RouteEndpoint> builderEndpoints)
+    private static IEnumerable<string> FindErrors(RouteSelection selection, List<RouteEndpoint> builderEndpoints) =>
+        FindUnmatchedRoutes(selection, builderEndpoints).Concat(FindUnselectedRoutes(selection, builderEndpoints));
+
+    private static IEnumerable<string> FindUnmatchedRoutes(RouteSelection selection, List<RouteEndpoint> builderEndpoints)
     {
-        var known = builderEndpoints
+        var mappedRoutes = builderEndpoints
             .Select(static endpoint => RouteSelection.FormatRoute(endpoint.RoutePattern))
             .Distinct(StringComparer.OrdinalIgnoreCase)
             .ToList();
-        foreach (var route in selection.Routes.Except(known, StringComparer.OrdinalIgnoreCase))
+        foreach (var route in selection.Routes.Except(mappedRoutes, StringComparer.OrdinalIgnoreCase))
         {
-            var likely = known
-                .OrderByDescending(item => item.EndsWith(route[route.LastIndexOf('/')..], StringComparison.OrdinalIgnoreCase))
+            // Routes with the same last segment are listed first, because the group prefix might be missing.
+            var lastSegment = route[route.LastIndexOf('/')..];
+            var suggestions = mappedRoutes
+                .OrderByDescending(mappedRoute => mappedRoute.EndsWith(lastSegment, StringComparison.OrdinalIgnoreCase))
                 .Take(MaxListedRoutes);
             yield return $"ForRoute(\"{route}\") matches no endpoint. Specify the full route, including the group prefix. "
-                + $"Its builder has: {string.Join(", ", likely.DefaultIfEmpty("no endpoint"))}.";
+                + $"Its builder has: {string.Join(", ", suggestions.DefaultIfEmpty("no endpoint"))}.";
         }
+    }
 
+    // Finds the other routes of the selected pages and actions, if no ForRoute call selects them.
+    private static IEnumerable<string> FindUnselectedRoutes(RouteSelection selection, List<RouteEndpoint> builderEndpoints)
+    {
         var handlers = builderEndpoints
             .Where(selection.Matches)
             .Select(FindPageOrAction)
@@ -117,19 +128,33 @@ internal sealed class RouteSelectionRegistry(IServiceProvider services)
 
     private static IEnumerable<string> FindUnprotectedRoutes(List<Endpoint> endpoints, Func<Endpoint, object?> getHandler)
     {
+        var routesByHandler = endpoints
+            .OfType<RouteEndpoint>()
+            .Where(static endpoint => endpoint.Metadata.GetMetadata<ISuppressMatchingMetadata>() is not { SuppressMatching: true })
+            .GroupBy(endpoint => getHandler(endpoint))
+            .Where(static routes => routes.Key is not null);
         var errors =
-            from endpoint in endpoints.OfType<RouteEndpoint>()
-            where endpoint.Metadata.GetMetadata<ISuppressMatchingMetadata>() is not { SuppressMatching: true }
-            group endpoint by getHandler(endpoint) into routes
-            where routes.Key is not null
+            from routes in routesByHandler
             from selected in routes.Where(RouteSelection.IsSelected)
             from other in routes
             where !IsUnselectedRouteOfSameBuilder(other, selected)
-            from remedy in RouteSelection.GetAddedMetadata(selected).Select(added => FindRemedy(added, other.Metadata)).OfType<string>()
-            let route = RouteSelection.FormatRoute(other.RoutePattern)
-            select $"ForRoute protects '{selected.DisplayName}', but the route \"{route}\" reaches the same handler without protection. "
-                + $"Select that route with ForRoute on the builder that maps it, and call {remedy}.";
+            from error in DescribeMissingProtection(selected, other)
+            select error;
         return errors.Distinct(StringComparer.Ordinal);
+    }
+
+    // Returns an error for each attribute that ForRoute added to the selected endpoint, and that the other endpoint neither has nor disables.
+    private static IEnumerable<string> DescribeMissingProtection(RouteEndpoint selected, RouteEndpoint other)
+    {
+        foreach (var added in RouteSelection.GetAddedMetadata(selected))
+        {
+            if (FindRemedy(added, other.Metadata) is not { } remedy)
+                continue;
+
+            var route = RouteSelection.FormatRoute(other.RoutePattern);
+            yield return $"ForRoute protects '{selected.DisplayName}', but the route \"{route}\" reaches the same handler without protection. "
+                + $"Select that route with ForRoute on the builder that maps it, and call {remedy}.";
+        }
     }
 
     // Such a route of a page or action is already reported as an error of the selection.

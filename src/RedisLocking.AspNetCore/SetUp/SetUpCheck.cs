@@ -25,8 +25,8 @@ internal sealed class SetUpCheck(
     RouteSelectionRegistry selections,
     ILogger<SetUpCheck> logger) : IStartupFilter
 {
-    // The two factories add no middleware. The pipeline is built from last to first, so they run before and after the routing middleware
-    // is constructed. By then, other startup filters have mapped their endpoints too.
+    // The first and the last Use call add no middleware. The pipeline is built from last to first, so the last callback runs before the routing
+    // middleware is constructed, and the first one runs after that. By then, other startup filters have mapped their endpoints too.
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
     {
         app.Use(pipeline =>
@@ -50,38 +50,62 @@ internal sealed class SetUpCheck(
     private void Check()
     {
         var mapped = application.All.ConvertAll(services.GetRequiredService<RazorPages>().Load);
-        ThrowIfInvalid(mapped, endpointPipeline.AddsMiddleware);
-
-        var locks = services.GetService<EndpointCheck>();
-        if (locks is { IsMiddlewareAdded: true } && !endpointPipeline.AddsMiddleware)
-            locks.ThrowIfInvalid(mapped);
-        if (locks is not null && (locks.IsMiddlewareAdded || endpointPipeline.AddsMiddleware))
-            locks.Watch(application.GetSources());
+        ValidateAndWatch(mapped);
 
         selections.RecordHandlers(mapped);
-        var completed = mapped.ConvertAll(finisher.AddAttributes);
-        ThrowIfAny(selections.FindErrors(completed));
+        var withAttributes = mapped.ConvertAll(finisher.AddAttributes);
+        ThrowIfAny(selections.FindErrors(withAttributes));
 
-        var originals = mapped.ToHashSet();
-        List<Endpoint> finished = [];
-        foreach (var endpoint in completed.Concat(new ActionsWithoutEndpoints(services).CreateEndpoints()))
+        var guarded = PrepareEndpointsWithMiddleware(mapped, withAttributes);
+        InteractivePages.Check(services, guarded);
+        ReportUnprotectedHandlers(mapped, withAttributes);
+        services.GetService<ValueCheck>()?.Run(guarded);
+    }
+
+    private void ValidateAndWatch(List<Endpoint> mapped)
+    {
+        var isAddedAutomatically = endpointPipeline.AddsMiddleware;
+        ThrowIfInvalid(mapped, checksSettings: isAddedAutomatically);
+        if (services.GetService<EndpointCheck>() is not { } lockCheck)
+            return;
+
+        // With only UseLocking, the call above has skipped the lock settings.
+        if (lockCheck.IsMiddlewareAdded && !isAddedAutomatically)
+            lockCheck.ThrowIfInvalid(mapped);
+        if (lockCheck.IsMiddlewareAdded || isAddedAutomatically)
+            lockCheck.Watch(application.GetSources());
+    }
+
+    /// <summary>Adds the argument check to the endpoints that need middleware, including those of <c>UseMvc</c>, and returns the valid ones.</summary>
+    /// <param name="mapped">The endpoints as the application mapped them. They're already validated.</param>
+    /// <param name="withAttributes">The same endpoints, or copies of those whose metadata lacked an attribute.</param>
+    private List<Endpoint> PrepareEndpointsWithMiddleware(List<Endpoint> mapped, List<Endpoint> withAttributes)
+    {
+        var alreadyValidated = mapped.ToHashSet();
+        var substitutes = new ActionsWithoutEndpoints(services).CreateEndpoints();
+        List<Endpoint> validEndpoints = [];
+        foreach (var endpoint in withAttributes.Concat(substitutes))
         {
             var prepared = EndpointFinisher.NeedsMiddleware(endpoint) ? finisher.AddArgumentCheck(endpoint) : endpoint;
-
-            // The mapped endpoints were validated above.
-            var isValid = originals.Contains(endpoint) || TryValidate(prepared);
+            var isValid = alreadyValidated.Contains(endpoint) || ValidateOrLog(prepared);
             if (isValid && EndpointFinisher.NeedsMiddleware(prepared))
-                finished.Add(prepared);
+                validEndpoints.Add(prepared);
         }
 
-        InteractivePages.Check(services, finished);
+        return validEndpoints;
+    }
+
+    // Logs the handlers that can run without a declared lock. With AddRedisLocks, an overridden lock of a request class throws instead.
+    private void ReportUnprotectedHandlers(List<Endpoint> mapped, List<Endpoint> withAttributes)
+    {
         var overriddenLocks = mapped.Select(FastEndpointClasses.FindOverriddenLock).OfType<string>();
         if (RecommendedSetUp.IsRegistered(services))
             ThrowIfAny(overriddenLocks);
+
         var serviceMethods = services.GetService<LockedServiceMethods>()?.FindErrors(mapped) ?? [];
-        foreach (var error in RouteSelectionRegistry.FindSharedMethods(completed).Concat(overriddenLocks).Concat(serviceMethods))
+        var sharedMethods = RouteSelectionRegistry.FindSharedMethods(withAttributes);
+        foreach (var error in sharedMethods.Concat(overriddenLocks).Concat(serviceMethods))
             logger.Unprotected(error);
-        services.GetService<ValueCheck>()?.Run(finished);
     }
 
     private static void ThrowIfAny(IEnumerable<string> errors)
@@ -90,7 +114,8 @@ internal sealed class SetUpCheck(
             throw new InvalidOperationException(string.Join(Environment.NewLine, found));
     }
 
-    private bool TryValidate(Endpoint endpoint)
+    // For an invalid endpoint, this method throws if the application calls AddRedisLocks. Otherwise, it logs the error and returns false.
+    private bool ValidateOrLog(Endpoint endpoint)
     {
         try
         {
@@ -114,7 +139,7 @@ internal sealed class SetUpCheck(
         AttributeWithoutReader.ThrowIfUnhandled(services, unregistered.Concat(ignored));
         if (checksSettings && services.GetService<EndpointCheck>() is { } locks)
         {
-            // Skipped for a provider that waits for an application-managed client. That provider is registered and has an idempotency store.
+            // The provider checks are skipped for a provider that waits for an application-managed client, because it's known to pass them.
             ProviderCreation.RunIfReady(services, () => MissingProvider.GetProviderOrThrow(services));
             locks.ThrowIfInvalid(endpoints);
             services.GetService<IdempotentEndpoints>()?.Check(endpoints);

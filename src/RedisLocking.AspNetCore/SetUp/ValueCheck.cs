@@ -18,30 +18,56 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
     public void Run(IEnumerable<Endpoint> endpoints)
     {
         var templates = endpoints.SelectMany(GetTemplates).ToList();
-
-        // Skip the target of a fallback, which is a second endpoint for the same action.
-        var values = (from template in templates
-                      where template.Endpoint is RouteEndpoint || template.Endpoint.Metadata.GetMetadata<ActionsWithoutEndpoints>() is not null
+        var usages = (from template in templates
+                      where !IsFallbackTarget(template.Endpoint)
                       from value in template.Reader.Values
-                      select (template.Endpoint, template.IsKey, Value: value)).ToList();
+                      select new ValueUsage(template.Endpoint, template.IsKey, value)).ToList();
 
-        if (values.FindAll(static item => item.Value.IsNotInModel) is [_, ..] unknown)
-            logger.NotInModel(Describe(unknown));
+        LogValuesNotInModel(usages);
+        LogUncheckedValues(usages);
+        LogRoutesWithoutBody(templates);
+    }
 
-        // Model binding doesn't matter for a key, which a client resends unchanged, or for a claim, cookie, or computed value.
-        var uncheckedValues = values.Where(static item => item is { IsKey: false, Value: { IsChecked: false, IsNotInModel: false } }
-            && !HttpCaller.ProvidesValue(item.Value.Placeholder));
-        foreach (var similar in uncheckedValues.GroupBy(static item => (item.Value.HasUnknownType, Advice: GetAdvice(item.Endpoint))))
+    // The target of a fallback is a second endpoint for the same action, so its values would be reported twice.
+    private static bool IsFallbackTarget(Endpoint endpoint) =>
+        endpoint is not RouteEndpoint && endpoint.Metadata.GetMetadata<ActionsWithoutEndpoints>() is null;
+
+    // Model binding doesn't matter for a key, which a client resends unchanged, or for a claim, cookie, or computed value.
+    private static bool IsUnchecked(ValueUsage usage) =>
+        usage is { IsKey: false, Value: { IsChecked: false, IsNotInModel: false } } && !HttpCaller.ProvidesValue(usage.Value.Placeholder);
+
+    private void LogValuesNotInModel(List<ValueUsage> usages)
+    {
+        var notInModel = usages.FindAll(static usage => usage.Value.IsNotInModel);
+        if (notInModel.Count > 0)
+            logger.NotInModel(Describe(notInModel));
+    }
+
+    private void LogUncheckedValues(List<ValueUsage> usages)
+    {
+        var groups = usages
+            .Where(IsUnchecked)
+            .GroupBy(static usage => (usage.Value.HasUnknownType, Advice: GetAdvice(usage.Endpoint)));
+        foreach (var similar in groups)
         {
             if (similar.Key.HasUnknownType)
+            {
                 logger.UnknownTypes(Describe(similar), similar.Key.Advice);
-            else if (similar.Where(static item => !item.Value.IsUnboundHeader).ToList() is [_, ..] changeable)
-                logger.Unchecked(Describe(changeable), similar.Key.Advice);
-        }
+                continue;
+            }
 
+            var changeableByBinding = similar.Where(static usage => !usage.Value.IsUnboundHeader).ToList();
+            if (changeableByBinding.Count > 0)
+                logger.Unchecked(Describe(changeableByBinding), similar.Key.Advice);
+        }
+    }
+
+    // Logs each ForRoute route whose template reads the body, although none of its endpoints appears to accept one.
+    private void LogRoutesWithoutBody(List<Template> templates)
+    {
         var selectedRoutes = templates
-            .Where(static item => item is { Endpoint: RouteEndpoint, Reader: { ReadsForm: true } or { ReadsJson: true } })
-            .Where(static item => RouteSelection.IsSelected(item.Endpoint))
+            .Where(static template => template is { Endpoint: RouteEndpoint, Reader: { ReadsForm: true } or { ReadsJson: true } })
+            .Where(static template => RouteSelection.IsSelected(template.Endpoint))
             .GroupBy(GetRoute, StringComparer.OrdinalIgnoreCase);
         foreach (var route in selectedRoutes)
         {
@@ -52,9 +78,9 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
 
     private static string GetRoute(Template template) => RouteSelection.FormatRoute(((RouteEndpoint)template.Endpoint).RoutePattern);
 
-    private static string Describe(IEnumerable<(Endpoint Endpoint, bool IsKey, RequestValue Value)> values)
+    private static string Describe(IEnumerable<ValueUsage> usages)
     {
-        var descriptions = values.Select(static item => $"{item.Value.Placeholder} of {EndpointNames.GetRoute(item.Endpoint)}");
+        var descriptions = usages.Select(static usage => $"{usage.Value.Placeholder} of {EndpointNames.GetRoute(usage.Endpoint)}");
         return string.Join(", ", descriptions.Distinct(StringComparer.Ordinal));
     }
 
@@ -105,5 +131,9 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
         }
     }
 
+    /// <summary>Represents the lock templates of an endpoint or, if <paramref name="IsKey"/> is true, the template of its idempotency key.</summary>
     private sealed record Template(Endpoint Endpoint, LockNameReader Reader, bool IsKey);
+
+    /// <summary>Represents one placeholder of a <see cref="Template"/>.</summary>
+    private sealed record ValueUsage(Endpoint Endpoint, bool IsKey, RequestValue Value);
 }

@@ -42,16 +42,16 @@ internal static class BodyBytes
         var filled = 0;
         while (true)
         {
-            var read = await body.ReadAsync(buffer.AsMemory(filled), cancellationToken).ConfigureAwait(false);
-            if (read == 0)
+            var bytesRead = await body.ReadAsync(buffer.AsMemory(filled), cancellationToken).ConfigureAwait(false);
+            if (bytesRead == 0)
                 break;
 
-            filled += read;
+            filled += bytesRead;
             if (filled > maxBytes)
                 throw CreateTooLargeException(maxBytes);
             if (filled == buffer.Length)
             {
-                // A decompressed body can be longer than its Content-Length.
+                // A decompressed body can be longer than its Content-Length. The buffer can then grow up to the limit.
                 var maxLength = length >= filled ? length.Value : maxBytes;
                 Array.Resize(ref buffer, (int)Math.Min(buffer.Length * 2L, maxLength + 1));
             }

@@ -47,7 +47,7 @@ internal static class FormBody
         try
         {
             if (context.Features.Get<IFormFeature>()?.Form is null)
-                await ReadAsync(context.Request, context.RequestAborted).ConfigureAwait(false);
+                await ReadAndRewindAsync(context.Request, context.RequestAborted).ConfigureAwait(false);
             return context.Request.Form;
         }
         catch (Exception failure) when (failure is InvalidDataException or (IOException and not BadHttpRequestException))
@@ -58,7 +58,7 @@ internal static class FormBody
 
     private static bool IsMultipart(HttpRequest request) => request.ContentType!.StartsWith("multipart/", StringComparison.OrdinalIgnoreCase);
 
-    private static async Task ReadAsync(HttpRequest request, CancellationToken cancellationToken)
+    private static async Task ReadAndRewindAsync(HttpRequest request, CancellationToken cancellationToken)
     {
         // ASP.NET Core holds a URL-encoded form in memory, so reading one must not require a writable temporary folder.
         if (IsMultipart(request))

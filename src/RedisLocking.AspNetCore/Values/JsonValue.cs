@@ -41,7 +41,7 @@ internal sealed class JsonValue
         {
             var reader = new Utf8JsonReader(body, _options);
             reader.Read();
-            var root = reader;
+            var root = reader; // The reader is a struct, so this copy stays at the first token.
             while (reader.Read())
             {
                 // Read to the end, because model binding also rejects JSON that has an error after the value.
@@ -58,13 +58,13 @@ internal sealed class JsonValue
 
     private RawValue? Find(Utf8JsonReader reader)
     {
-        for (var step = 0; step < _names.Length; step++)
+        foreach (var name in _names)
         {
             if (reader.TokenType == JsonTokenType.Null)
                 return null;
             if (reader.TokenType != JsonTokenType.StartObject)
                 throw new LockTemplateValueException(_placeholder, "is not inside an object");
-            if (!TryMoveToLastProperty(ref reader, step))
+            if (!TryMoveToLastProperty(ref reader, name))
                 return null;
         }
 
@@ -80,13 +80,13 @@ internal sealed class JsonValue
     }
 
     // Moves from the start of an object to the value of its last property with that name.
-    private bool TryMoveToLastProperty(ref Utf8JsonReader reader, int step)
+    private bool TryMoveToLastProperty(ref Utf8JsonReader reader, string name)
     {
         var last = default(Utf8JsonReader);
         var isFound = false;
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
-            var isMatch = HasName(ref reader, step);
+            var isMatch = HasName(ref reader, name);
             reader.Read();
             if (isMatch)
             {
@@ -101,8 +101,8 @@ internal sealed class JsonValue
         return isFound;
     }
 
-    private bool HasName(ref Utf8JsonReader reader, int step) =>
-        reader.ValueTextEquals(_names[step]) || (_ignoresCase && string.Equals(reader.GetString(), _names[step], StringComparison.OrdinalIgnoreCase));
+    private bool HasName(ref Utf8JsonReader reader, string name) =>
+        reader.ValueTextEquals(name) || (_ignoresCase && string.Equals(reader.GetString(), name, StringComparison.OrdinalIgnoreCase));
 
     private static RawValue CreateLiteral(string text) => new(text, CultureInfo.InvariantCulture, IsJsonLiteral: true);
 

@@ -11,21 +11,17 @@ internal sealed class LockNameReader
 {
     private readonly (LockTemplate Template, RequestValue[] Values)[] _templates;
     private readonly bool _mayComeFromForm;
-    private readonly bool _isBodyChecked;
+    private readonly bool _areAllBodyValuesChecked;
     private readonly bool _requiresBody;
 
     /// <exception cref="FormatException">A template is invalid, or has a placeholder that the endpoint's requests can't provide.</exception>
     public LockNameReader(IEnumerable<string> templates, EndpointBindings bindings, ValueRules rules)
     {
-        _templates =
-        [
-            .. from template in templates.Select(LockTemplate.Parse)
-               select (template, template.Placeholders.Select(placeholder => RequestValue.Create(template, placeholder, bindings)).ToArray()),
-        ];
+        _templates = [.. templates.Select(LockTemplate.Parse).Select(template => (template, CreateReaders(template, bindings)))];
         rules.ValidateOptionalValues(Values.Select(static value => value.Placeholder));
         Rules = rules;
         _mayComeFromForm = Values.Any(static value => value.MayComeFromForm);
-        _isBodyChecked = Values.All(static value => value.IsChecked || !value.IsInBody);
+        _areAllBodyValuesChecked = Values.All(static value => value.IsChecked || !value.IsInBody);
         _requiresBody = rules.WhenMissing is WhenValueIsMissing.Reject && Values.Any(value => value.IsInBody && !rules.IsOptional(value.Placeholder));
         ReadsForm = Values.Any(static value => value.Placeholder.Source is "form");
         ReadsJson = Values.Any(static value => value.Placeholder.Source is "body");
@@ -61,10 +57,10 @@ internal sealed class LockNameReader
     public bool ApplyBoundValues(HttpContext context, RequestValues values, BoundArguments arguments)
     {
         var hasChanged = false;
-        for (var template = 0; template < _templates.Length; template++)
+        for (var templateIndex = 0; templateIndex < _templates.Length; templateIndex++)
         {
-            var readers = _templates[template].Values;
-            var current = values.ByTemplate[template];
+            var readers = _templates[templateIndex].Values;
+            var current = values.ByTemplate[templateIndex];
             for (var index = 0; index < current.Length; index++)
             {
                 var isInUnreadBody = current[index].ReadFailure is not null && readers[index].IsInBody && MayHaveBody(context);
@@ -98,7 +94,7 @@ internal sealed class LockNameReader
         try
         {
             // Some endpoints never have their values before model binding, so avoid the cost of an exception for them.
-            return NeedsBinder(values) ? null : FormatNames(values);
+            return MustAwaitBinding(values) ? null : FormatNames(values);
         }
         catch (LockTemplateValueException failure) when (Values.Any(value => value.IsChecked && value.Placeholder == failure.Placeholder))
         {
@@ -106,10 +102,14 @@ internal sealed class LockNameReader
         }
     }
 
+    private static RequestValue[] CreateReaders(LockTemplate template, EndpointBindings bindings) =>
+        [.. template.Placeholders.Select(placeholder => RequestValue.Create(template, placeholder, bindings))];
+
     private static bool MayHaveBody(HttpContext context) =>
         FormBody.IsForm(context.Request)
         || (context.Request.ContentLength != 0 && context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody is not false);
 
+    // Overwrites the value with the bound value, unless the handler receives no value or the same one.
     private static bool TryReplace(ref PlaceholderValue value, StringValues bound)
     {
         var current = value.Elements is { } elements ? new StringValues(elements) : new StringValues(value.Text);
@@ -133,7 +133,8 @@ internal sealed class LockNameReader
         return isAcceptedLargeBody ? null : failure;
     }
 
-    private bool NeedsBinder(RequestValues values)
+    // Determines whether missing values would reject the request now, although model binding might still provide all of them.
+    private bool MustAwaitBinding(RequestValues values)
     {
         var rejectsMissingValue = Rules.WhenMissing is WhenValueIsMissing.Reject || FindReportableFailure(values) is not null;
         var lacksValue = Array.Exists(values.ByTemplate, static templateValues => Array.Exists(templateValues, static value => value.IsMissing));
@@ -147,8 +148,10 @@ internal sealed class LockNameReader
     // An optional value is included only if it couldn't be read, because the request might contain it.
     private IEnumerable<RequestValue> GetMissingValues(RequestValues values) =>
         from pair in Values.Zip(values.ByTemplate.SelectMany(static templateValues => templateValues))
-        where pair.Second.IsMissing && (pair.Second.ReadFailure is not null || !Rules.IsOptional(pair.First.Placeholder))
-        select pair.First;
+        let reader = pair.First
+        let value = pair.Second
+        where value.IsMissing && (value.ReadFailure is not null || !Rules.IsOptional(reader.Placeholder))
+        select reader;
 
     private async ValueTask<RequestValues> ReadWithBodyAsync(HttpContext context, int maxBodyBytes)
     {
@@ -168,11 +171,12 @@ internal sealed class LockNameReader
             }
         }
         catch (InvalidRequestException failure)
-            when (_isBodyChecked && (Rules.AcceptsAnyValue || failure.StatusCode is StatusCodes.Status415UnsupportedMediaType))
+            when (_areAllBodyValuesChecked && (Rules.AcceptsAnyValue || failure.StatusCode is StatusCodes.Status415UnsupportedMediaType))
         {
+            // Model binding might still read this body, for example with an XML formatter, so the failure isn't reported yet.
             return Read(context, body, bodyFailure: failure);
         }
-        catch (BadHttpRequestException) when (_isBodyChecked && Rules.NeverRejects)
+        catch (BadHttpRequestException) when (_areAllBodyValuesChecked && Rules.NeverRejects)
         {
             // Model binding gets the same exception, and the application handles it.
         }
@@ -189,27 +193,30 @@ internal sealed class LockNameReader
     private RequestValues Read(HttpContext context, RequestBody body, Exception? bodyFailure = null)
     {
         var firstFailure = bodyFailure;
-        var all = new PlaceholderValue[_templates.Length][];
-        for (var template = 0; template < all.Length; template++)
+        var valuesByTemplate = new PlaceholderValue[_templates.Length][];
+        for (var templateIndex = 0; templateIndex < _templates.Length; templateIndex++)
         {
-            var readers = _templates[template].Values;
-            all[template] = new PlaceholderValue[readers.Length];
+            var readers = _templates[templateIndex].Values;
+            var values = new PlaceholderValue[readers.Length];
+            valuesByTemplate[templateIndex] = values;
             for (var index = 0; index < readers.Length; index++)
             {
                 try
                 {
                     var value = readers[index].Read(context, body);
-                    all[template][index] = value.IsMissing && readers[index].IsInBody ? value with { ReadFailure = bodyFailure } : value;
+                    var isMissingFromBody = value.IsMissing && readers[index].IsInBody;
+                    values[index] = isMissingFromBody ? value with { ReadFailure = bodyFailure } : value;
                 }
                 catch (Exception failure) when (failure is InvalidRequestException or LockTemplateValueException && readers[index].IsChecked)
                 {
-                    all[template][index] = new PlaceholderValue(Text: null, LegacyText: null) { ReadFailure = failure };
+                    // Model binding might still provide this value, so the failure is recorded instead of thrown.
+                    values[index] = new PlaceholderValue(Text: null, LegacyText: null) { ReadFailure = failure };
                     firstFailure ??= failure;
                 }
             }
         }
 
-        return new RequestValues(all, firstFailure);
+        return new RequestValues(valuesByTemplate, firstFailure);
     }
 }
 

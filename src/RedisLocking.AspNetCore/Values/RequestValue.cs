@@ -111,28 +111,30 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
         values.Count <= 1 ? values.ToString() : throw new LockTemplateValueException(placeholder, "occurs more than once");
 
     /// <summary>A route, query, header, or form value. If model binding prefers a value from another location, both values are locked.</summary>
-    private sealed class KeyedRequestValue(LockPlaceholder placeholder, ValueLocation[] placeholderLocations, HandlerValue bound, bool isMvc)
-        : RequestValue(placeholder, bound)
+    private sealed class KeyedRequestValue(LockPlaceholder placeholder, ValueLocation[] placeholderLocations, HandlerValue handlerValue, bool isMvc)
+        : RequestValue(placeholder, handlerValue)
     {
-        private readonly ValueLocation[] _binderLocations = bound.Locations;
+        private readonly ValueLocation[] _binderLocations = handlerValue.Locations;
 
         public override bool MayComeFromForm => Array.Exists(_binderLocations, static location => location.Source is "form");
 
         public override PlaceholderValue Read(HttpContext context, RequestBody body)
         {
-            var (sentLocation, values) = FindFirst(placeholderLocations, context.Request, body.Form);
+            var (sentLocation, sentValues) = FindFirst(placeholderLocations, context.Request, body.Form);
 
             // A selected checkbox also sends the value of its hidden field.
-            var sent = isMvc && values is ["true", "false"] ? "true" : GetSingle(values);
-            var (preferredLocation, found) = FindFirst(_binderLocations, context.Request, body.Form);
+            var isSelectedCheckbox = isMvc && sentValues is ["true", "false"];
+            var sentText = isSelectedCheckbox ? "true" : GetSingle(sentValues);
+            var (preferredLocation, preferredValues) = FindFirst(_binderLocations, context.Request, body.Form);
             var location = preferredLocation ?? sentLocation;
             if (location is null)
                 return default;
 
             var culture = isMvc ? location.GetMvcCulture(body.Form) : CultureInfo.InvariantCulture;
-            var preferredText = found is [{ } first, ..] ? first : sent;
-            var text = GetText(new RawValue(preferredText, culture));
-            return new PlaceholderValue(string.IsNullOrWhiteSpace(text) ? sent : text, sent, IsOtherValue: preferredText != sent);
+            var preferredText = preferredValues is [{ } first, ..] ? first : sentText;
+            var canonicalText = GetText(new RawValue(preferredText, culture));
+            var text = string.IsNullOrWhiteSpace(canonicalText) ? sentText : canonicalText;
+            return new PlaceholderValue(text, LegacyText: sentText, IsOtherValue: preferredText != sentText);
         }
 
         private static (ValueLocation? Location, StringValues Values) FindFirst(ValueLocation[] locations, HttpRequest request, IFormCollection? form)
@@ -167,10 +169,15 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
         }
     }
 
-    private sealed class JsonRequestValue(LockPlaceholder placeholder, HandlerValue bound, JsonValue value) : RequestValue(placeholder, bound)
+    private sealed class JsonRequestValue(LockPlaceholder placeholder, HandlerValue handlerValue, JsonValue reader) : RequestValue(placeholder, handlerValue)
     {
-        public override PlaceholderValue Read(HttpContext context, RequestBody body) =>
-            body.Json is { } json && value.Read(json.Span) is { } sent ? new PlaceholderValue(GetText(sent), sent.Text) : default;
+        public override PlaceholderValue Read(HttpContext context, RequestBody body)
+        {
+            if (body.Json is not { } json)
+                return default;
+
+            return reader.Read(json.Span) is { } sent ? new PlaceholderValue(GetText(sent), LegacyText: sent.Text) : default;
+        }
     }
 
     /// <summary>A property of a locked request class. It has no value until the request object is bound.</summary>

@@ -19,7 +19,11 @@ internal sealed class Binding
 
     private readonly Func<RawValue, object?>? _parse;
     private readonly bool _isBuiltIn;
+
+    // True if the type defines both its own text and its own equality, so that a round trip through the text can be verified.
     private readonly bool _hasCustomText;
+
+    // The only field of a wrapper around a built-in type, such as record OrderId(int Value). Null for other types.
     private readonly FieldInfo? _wrappedField;
 
     [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = TrimmingJustification)]
@@ -36,8 +40,8 @@ internal sealed class Binding
             return;
 
         var fields = type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic);
-        if (fields is [var only] && IsBuiltIn(only.FieldType))
-            _wrappedField = only;
+        if (fields is [var onlyField] && IsBuiltIn(onlyField.FieldType))
+            _wrappedField = onlyField;
     }
 
     public bool HasParser => _parse is not null;
@@ -58,11 +62,11 @@ internal sealed class Binding
         if (TryParse(raw) is not { } value)
             return raw.Text;
 
-        return GetText(value, raw.IsJsonLiteral) ?? raw.Text;
+        return GetText(value, raw.IsJsonLiteral ? SentAs.JsonLiteral : SentAs.String) ?? raw.Text;
     }
 
     /// <summary>Gets the canonical text of a bound value, or null if no text identifies it.</summary>
-    public string? GetBoundText(object value) => GetText(value, isJsonLiteral: null);
+    public string? GetBoundText(object value) => GetText(value, SentAs.Unknown);
 
     private static bool IsBuiltIn(Type type)
     {
@@ -72,8 +76,7 @@ internal sealed class Binding
         return type.Assembly == typeof(object).Assembly && type.IsAssignableTo(typeof(IFormattable));
     }
 
-    // isJsonLiteral is null for a bound value, which the JSON might have contained as a string or as a literal.
-    private string? GetText(object value, bool? isJsonLiteral)
+    private string? GetText(object value, SentAs sentAs)
     {
         if (_isBuiltIn)
             return ValueText.Format(value);
@@ -81,9 +84,9 @@ internal sealed class Binding
         // A custom ToString might omit part of the value. Use it only if it round-trips, so that different values never share a lock.
         if (_hasCustomText && ValueText.Format(value) is { } text)
         {
-            var roundTrips = isJsonLiteral is { } isLiteral
-                ? RoundTrips(value, text, isLiteral)
-                : RoundTrips(value, text, isJsonLiteral: false) || RoundTrips(value, text, isJsonLiteral: true);
+            var roundTrips = sentAs is SentAs.Unknown
+                ? RoundTrips(value, text, isJsonLiteral: false) || RoundTrips(value, text, isJsonLiteral: true)
+                : RoundTrips(value, text, isJsonLiteral: sentAs is SentAs.JsonLiteral);
             if (roundTrips)
                 return text;
         }
@@ -104,6 +107,16 @@ internal sealed class Binding
         {
             return null; // An application's converter can throw any exception. Model binding then fails in the same way, and reports it.
         }
+    }
+
+    /// <summary>Specifies the form in which the client sent a value.</summary>
+    private enum SentAs
+    {
+        String,
+        JsonLiteral,
+
+        /// <summary>The value is already bound, so it might have been sent in either form.</summary>
+        Unknown,
     }
 }
 

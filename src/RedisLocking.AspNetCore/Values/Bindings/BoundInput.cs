@@ -10,9 +10,9 @@ namespace RedisLocking.AspNetCore.Values;
 /// <param name="keys">Its keys in the form, the route, or the query string. Empty for a property of a JSON body.</param>
 internal sealed class BoundInput(HandlerInput input, Binding binding, string[] keys)
 {
-    private readonly object? _default = GetDefault(input.Type);
+    private readonly object? _defaultValue = GetDefault(input.Type);
 
-    /// <summary>Gets a value indicating whether the input is a top-level value rather than a property of a model.</summary>
+    /// <summary>Gets a value indicating whether the input is a top-level value, which has one key, rather than a model property.</summary>
     public bool IsParameter => keys is [_];
 
     public bool AppliesTo(BoundArguments arguments) => input.PageHandler is null || input.PageHandler == arguments.PageHandler;
@@ -36,7 +36,7 @@ internal sealed class BoundInput(HandlerInput input, Binding binding, string[] k
             return StringValues.Empty;
 
         // Model binding leaves the default if it finds no value. Treat that as missing, or all such requests would share one lock.
-        var isUnset = value.Equals(_default) && !WasSent(arguments, mayBeSent);
+        var isUnset = value.Equals(_defaultValue) && !WasSent(arguments, mayBeSent);
         return isUnset ? StringValues.Empty : new StringValues(GetText(value));
     }
 

@@ -63,17 +63,25 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
 
     private JsonSerializerOptions MinimalJson => GetOptions<MinimalJsonOptions>().SerializerOptions;
 
+    // A plain RequestDelegate, such as one that a framework maps in a locked group, doesn't declare its inputs. A handler without parameters does.
+    private bool HasUnknownInputs => !IsMvc && _inputs.Length == 0 && endpoint.Metadata.GetMetadata<MethodInfo>()?.GetParameters() is not [];
+
     /// <summary>Determines whether the route or an input of the handler might contain the value of the placeholder.</summary>
     /// <remarks>A placeholder with another explicit source, such as the query string, a header, or a claim, is valid even if only the lock reads it.</remarks>
-    public bool MayProvide(LockPlaceholder placeholder) => placeholder.Source switch
+    public bool MayProvide(LockPlaceholder placeholder)
     {
-        // A plain RequestDelegate, such as one that a framework maps in a locked group, has no declared inputs to compare.
-        _ when !IsMvc && _inputs.Length == 0 && endpoint.Metadata.GetMetadata<MethodInfo>()?.GetParameters() is not [] => true,
-        null => LockedClass is not null || MayBeInRoute(placeholder.Path) || HasInput("route", placeholder.Path) || HasInput("query", placeholder.Path),
-        "form" => HasInput("form", placeholder.Path),
-        "body" => _inputs.Any(static input => input.Source is "body") && FindInBody(placeholder.Path).Binding != Binding.NotInModel,
-        _ => true,
-    };
+        if (HasUnknownInputs)
+            return true;
+
+        var path = placeholder.Path;
+        return placeholder.Source switch
+        {
+            null => LockedClass is not null || MayBeInRoute(path) || HasInput("route", path) || HasInput("query", path),
+            "form" => HasInput("form", path),
+            "body" => _inputs.Any(static input => input.Source is "body") && FindInBody(path).Binding != Binding.NotInModel,
+            _ => true,
+        };
+    }
 
     /// <summary>Determines whether the route might have the value. That's always the case if the route is unknown until a request arrives.</summary>
     public bool IsInRoute(string name) => Route is null || Route.GetParameter(name) is not null || Route.RequiredValues.ContainsKey(name);
@@ -91,8 +99,9 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
 
         // The predicted value is also part of stored idempotency keys, so it must not change. The FastEndpoints converters therefore apply only to
         // the bound value.
-        var accepted = new HandlerInput("", endpoint.Metadata.GetMetadata<IAcceptsMetadata>()?.RequestType ?? typeof(object), "body");
-        var prediction = new JsonBindings(MinimalJson, isOtherSerializer: false).Find(accepted, path).Binding;
+        var acceptedType = endpoint.Metadata.GetMetadata<IAcceptsMetadata>()?.RequestType ?? typeof(object);
+        var acceptedBody = new HandlerInput(Name: "", acceptedType, Source: "body");
+        var prediction = new JsonBindings(MinimalJson, isOtherSerializer: false).Find(acceptedBody, path).Binding;
         return found with { Binding = prediction == Binding.NotInModel ? null : prediction };
     }
 
@@ -103,30 +112,36 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
     {
         var matches = sources
             .SelectMany(source => _inputs.Select(input => input.Find(source, key)))
-            .OfType<(HandlerInput Input, string[] Keys)>()
+            .OfType<InputMatch>()
             .ToList();
-        BoundInput[] bound =
-        [
-            .. from match in matches
-               where match.Input.Read is not null
-               let binding = Binding.Create(GetValueType(match.Input), FindParser(GetValueType(match.Input)))
-               where binding is not null
-               orderby match.Keys.Length
-               select new BoundInput(match.Input, binding, match.Keys),
-        ];
+        var boundInputs = CreateBoundInputs(matches);
 
+        // The value that a custom binder produces can't be predicted.
         matches.RemoveAll(static match => match.Input.HasCustomBinder);
         if (matches.Count == 0)
-            return new HandlerValue(sources.Contains("route") ? FindByConstraint(key) : null, Locations: [], bound);
+            return new HandlerValue(sources.Contains("route") ? FindByConstraint(key) : null, Locations: [], boundInputs);
 
-        // If a parameter has the name, a model property with that name is an unrelated value. Only a parameter has a single key.
-        if (matches.Exists(static match => match.Keys is [_]))
-            matches.RemoveAll(static match => match.Keys is not [_]);
+        // If a parameter has the name, a model property with that name is an unrelated value.
+        if (matches.Exists(static match => match.IsParameter))
+            matches.RemoveAll(static match => !match.IsParameter);
 
         // The handlers of a page can declare different types. Prefer one that parses the value.
-        var found = matches.ConvertAll(match => Predict(match.Input, match.Keys));
-        return (found.Find(static candidate => candidate.Binding is { HasParser: true }) ?? found[0]) with { Bound = bound };
+        var predictions = matches.ConvertAll(match => Predict(match.Input, match.Keys));
+        var preferred = predictions.Find(static prediction => prediction.Binding is { HasParser: true }) ?? predictions[0];
+        return preferred with { Bound = boundInputs };
     }
+
+    // Parameters have the fewest keys, so they're sorted before model properties.
+    private BoundInput[] CreateBoundInputs(List<InputMatch> matches) =>
+    [
+        .. from match in matches
+           where match.Input.Read is not null
+           let type = GetValueType(match.Input)
+           let binding = Binding.Create(type, FindParser(type))
+           where binding is not null
+           orderby match.Keys.Length
+           select new BoundInput(match.Input, binding, match.Keys),
+    ];
 
     private static HandlerInput[] GetInputs(Endpoint endpoint, IServiceProvider services)
     {
@@ -146,13 +161,15 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         if (Route is not null || endpoint.Metadata.GetMetadata<ActionDescriptor>() is not { AttributeRouteInfo.Template: { } template } action)
             return IsInRoute(name);
 
-        return action.RouteValues.ContainsKey(name)
-            || template.Replace("*", "", StringComparison.Ordinal).Contains('{' + name, StringComparison.OrdinalIgnoreCase);
+        // Matches the start of a parameter, such as {id}, {id:int}, or the catch-all {*id}.
+        var withoutCatchAll = template.Replace("*", "", StringComparison.Ordinal);
+        return action.RouteValues.ContainsKey(name) || withoutCatchAll.Contains('{' + name, StringComparison.OrdinalIgnoreCase);
     }
 
     private static Type GetValueType(HandlerInput input) => Nullable.GetUnderlyingType(input.Type) ?? input.Type;
 
-    private static Type? GetValueType(string? constraint) => constraint?.Split('(')[0].ToUpperInvariant() switch
+    // Returns the type that a route constraint implies, such as long for "range(1,9)".
+    private static Type? FindConstraintType(string? constraint) => constraint?.Split('(')[0].ToUpperInvariant() switch
     {
         "INT" or "LONG" or "MIN" or "MAX" or "RANGE" => typeof(long),
         "DECIMAL" => typeof(decimal),
@@ -175,14 +192,22 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
 
     private HandlerValue Predict(HandlerInput input, string[] keys)
     {
-        var binding = CreateTextBinding(GetValueType(input), FindParser(GetValueType(input)));
-        if (!IsMvc)
-            return new(binding, input.Source is "query" ? [new ValueLocation("query", keys[^1])] : [], Bound: []);
+        var type = GetValueType(input);
+        var binding = CreateTextBinding(type, FindParser(type));
+        if (IsMvc)
+            return new HandlerValue(HasCustomBinder(input.Type) ? null : binding, GetMvcLocations(input, keys), Bound: []);
 
-        var locations = from key in input.Source is "header" ? [] : keys
-                        from source in input.Source is { } only ? [only] : MvcSources
-                        select new ValueLocation(source, key);
-        return new(HasCustomBinder(input.Type) ? null : binding, [.. locations], Bound: []);
+        ValueLocation[] locations = input.Source is "query" ? [new ValueLocation("query", keys[^1])] : [];
+        return new HandlerValue(binding, locations, Bound: []);
+    }
+
+    private static ValueLocation[] GetMvcLocations(HandlerInput input, string[] keys)
+    {
+        if (input.Source is "header")
+            return [];
+
+        string[] sources = input.Source is { } explicitSource ? [explicitSource] : MvcSources;
+        return [.. keys.SelectMany(key => sources.Select(source => new ValueLocation(source, key)))];
     }
 
     private bool HasCustomBinder(Type type)
@@ -190,11 +215,12 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         var context = new ModelBinderFactoryContext { Metadata = services.GetRequiredService<IModelMetadataProvider>().GetMetadataForType(type) };
         try
         {
-            return services.GetRequiredService<IModelBinderFactory>().CreateBinder(context).GetType().Assembly != typeof(ModelBinderFactory).Assembly;
+            var binder = services.GetRequiredService<IModelBinderFactory>().CreateBinder(context);
+            return binder.GetType().Assembly != typeof(ModelBinderFactory).Assembly;
         }
         catch (InvalidOperationException)
         {
-            return true;
+            return true; // MVC can't create a binder from the type alone, so the value can't be predicted.
         }
     }
 
@@ -204,7 +230,7 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
             return Binding.Verbatim;
 
         var type = Route?.GetParameter(name)?.ParameterPolicies
-            .Select(static policy => GetValueType(policy.Content))
+            .Select(static policy => FindConstraintType(policy.Content))
             .OfType<Type>()
             .FirstOrDefault();
         return type is null ? null : CreateTextBinding(type, TextParsers.Find(type));

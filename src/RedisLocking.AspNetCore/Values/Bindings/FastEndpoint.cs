@@ -36,10 +36,14 @@ internal sealed class FastEndpoint(object definition)
 
     public static object? GetProperty(object? owner, string property) => owner?.GetType().GetProperty(property)?.GetValue(owner);
 
-    public static JsonSerializerOptions? FindJsonOptions(IServiceProvider services) =>
-        Type.GetType("FastEndpoints.Config, FastEndpoints") is { } config
-            ? GetProperty(GetProperty(services.GetService(config), "Serializer"), "Options") as JsonSerializerOptions
-            : null;
+    public static JsonSerializerOptions? FindJsonOptions(IServiceProvider services)
+    {
+        if (Type.GetType("FastEndpoints.Config, FastEndpoints") is not { } configType)
+            return null;
+
+        var serializer = GetProperty(services.GetService(configType), "Serializer");
+        return GetProperty(serializer, "Options") as JsonSerializerOptions;
+    }
 
     /// <summary>
     /// Gets the inputs of the request class. FastEndpoints binds the body first, and then overwrites properties from the form, the route, and the
@@ -47,27 +51,35 @@ internal sealed class FastEndpoint(object definition)
     /// </summary>
     public IEnumerable<HandlerInput> GetInputs(JsonNamingPolicy? naming)
     {
-        var request = new HandlerInput("", Request ?? typeof(object), "body") { Read = static arguments => arguments.Owner };
+        var request = new HandlerInput(Name: "", Request ?? typeof(object), Source: "body") { Read = static arguments => arguments.Owner };
         var properties = request.Type.GetProperties(BindingFlags.Instance | BindingFlags.Public);
+        if (properties is [])
+            return [];
+
         var bodyProperty = Array.Find(properties, static property => FindAttribute(property, "FromBody") is not null);
         var body = bodyProperty is null ? request : request.ForProperty(bodyProperty);
-        return properties is [] ? [] : [body, .. properties.SelectMany(property => GetPropertyInputs(property, request.ForProperty(property), naming))];
+        var propertyInputs = properties.SelectMany(property => GetPropertyInputs(property, request.ForProperty(property), naming));
+        return [body, .. propertyInputs];
     }
 
-    private static HandlerInput[] GetPropertyInputs(PropertyInfo property, HandlerInput part, JsonNamingPolicy? naming)
+    private static HandlerInput[] GetPropertyInputs(PropertyInfo property, HandlerInput input, JsonNamingPolicy? naming)
     {
-        var single = part with { Source = null, HasCustomBinder = true };
         if (FindAttribute(property, "FromBody") is not null)
             return [];
         if (FindAttribute(property, "FromForm") is not null)
-            return [part with { Source = "form" }];
+            return [input with { Source = "form" }];
         if (FindAttribute(property, "FromQuery") is not null)
-            return [part with { Source = "query" }];
+            return [input with { Source = "query" }];
+
+        // FastEndpoints parses any other property from a single value with its own parsers, so the result can't be predicted.
+        var scalar = input with { Source = null, HasCustomBinder = true };
         if (FindAttribute(property, "FromHeader") is { } header)
-            return [single with { Source = "header", Name = GetProperty(header, "HeaderName") as string ?? part.Name }];
+            return [scalar with { Source = "header", Name = GetProperty(header, "HeaderName") as string ?? input.Name }];
         if (GetProperty(FindAttribute(property, "BindFrom"), "Name") is string name)
-            return [single with { Name = name }];
-        return [single, single with { Name = naming?.ConvertName(part.Name) ?? part.Name }];
+            return [scalar with { Name = name }];
+
+        var convertedName = naming?.ConvertName(input.Name) ?? input.Name;
+        return [scalar, scalar with { Name = convertedName }];
     }
 
     private static object? FindAttribute(PropertyInfo property, string name) =>

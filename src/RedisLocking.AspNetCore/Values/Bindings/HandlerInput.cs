@@ -30,13 +30,20 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
     /// <summary>Creates the input for a property of this input.</summary>
     public HandlerInput ForProperty(PropertyInfo property)
     {
-        var input = ForNestedValue(property.PropertyType, owner => property.DeclaringType!.IsInstanceOfType(owner) ? property.GetValue(owner) : null);
+        var input = ForNestedValue(property.PropertyType, ReadProperty);
         return input with { Name = property.Name };
+
+        object? ReadProperty(object owner) => property.DeclaringType!.IsInstanceOfType(owner) ? property.GetValue(owner) : null;
     }
 
-    /// <summary>Creates the input for a nested value, which <paramref name="step"/> reads from the value of this input.</summary>
-    public HandlerInput ForNestedValue(Type type, Func<object, object?> step) =>
-        this with { Type = type, Read = Read is { } outer ? arguments => Apply(step, outer(arguments)) : null };
+    /// <summary>Creates the input for a nested value, which <paramref name="selector"/> reads from the value of this input.</summary>
+    public HandlerInput ForNestedValue(Type type, Func<object, object?> selector)
+    {
+        if (Read is not { } readOwner)
+            return this with { Type = type };
+
+        return this with { Type = type, Read = arguments => ApplySelector(selector, readOwner(arguments)) };
+    }
 
     /// <summary>Gets the input for all elements of this list. Its value is a <see cref="ListElements"/>.</summary>
     public HandlerInput ForAllElements(Type elementType) =>
@@ -63,30 +70,32 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
     /// <summary>
     /// Finds the input that receives the value with the specified key. A form can refer to a model property as <c>Input.Email</c> or <c>Email</c>.
     /// </summary>
-    /// <returns>The input and its keys in MVC's order of preference, or null if no input matches.</returns>
-    public (HandlerInput Input, string[] Keys)? Find(string source, string key)
+    /// <returns>The match, or null if no input receives the value.</returns>
+    public InputMatch? Find(string source, string key)
     {
         if (Source is Other or "body")
             return null;
 
-        if (FindUnderName(source, key) is { } named)
+        if (FindUnderName(source, key) is { } namedInput)
         {
-            string[] keys = key[Name.Length..] is ['.', .. var unprefixed] ? [key, unprefixed] : [key];
-            return (named, keys);
+            var suffix = key[Name.Length..];
+            var isPropertyPath = suffix.StartsWith('.');
+            string[] keys = isPropertyPath ? [key, suffix[1..]] : [key];
+            return new InputMatch(namedInput, keys);
         }
 
-        if (FindProperty(source, key) is not { } part)
+        if (FindProperty(source, key) is not { } propertyInput)
             return null;
 
-        string[] propertyKeys = [$"{Name}.{key}", key];
-        return (part, propertyKeys);
+        return new InputMatch(propertyInput, [$"{Name}.{key}", key]);
     }
 
-    private static object? Apply(Func<object, object?> step, object? value) => value switch
+    // For the elements of a list, the selector is applied to each element.
+    private static object? ApplySelector(Func<object, object?> selector, object? value) => value switch
     {
         null => null,
-        ListElements list => new ListElements([.. list.Items.Select(step).SelectMany(Flatten)]),
-        _ => step(value),
+        ListElements list => new ListElements([.. list.Items.Select(selector).SelectMany(Flatten)]),
+        _ => selector(value),
     };
 
     private static IEnumerable<object> Flatten(object? value) => value switch
@@ -113,25 +122,27 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
     {
         _ when Type == typeof(byte[]) => null, // Model binding reads it as a single Base64 value.
         { IsArray: true } => Type.GetElementType(),
-        { GenericTypeArguments: [var only] } when Type.IsAssignableTo(typeof(IEnumerable)) => only,
+        { GenericTypeArguments: [var elementType] } when Type.IsAssignableTo(typeof(IEnumerable)) => elementType,
         _ => null,
     };
 
+    // Matches keys that start with this input's name: Name, Name.Property, Name[0], or Name[0].Property.
     private HandlerInput? FindUnderName(string source, string key)
     {
         if (Source is Other or "body" || !key.StartsWith(Name, StringComparison.OrdinalIgnoreCase))
             return null;
 
-        var rest = key[Name.Length..];
-        var index = rest.StartsWith('[') ? rest[..(rest.IndexOf(']') + 1)] : "";
-        rest = rest[index.Length..];
-        if (rest.Length == 0)
+        var suffix = key[Name.Length..];
+        var indexer = suffix.StartsWith('[') ? suffix[..(suffix.IndexOf(']') + 1)] : "";
+        var index = indexer.Trim('[', ']');
+        var propertyPath = suffix[indexer.Length..];
+        if (propertyPath.Length == 0)
         {
             var isInSource = Source is null ? source is not "header" : Source == source;
-            return isInSource ? ForElement(index.Trim('[', ']')) : null;
+            return isInSource ? ForElement(index) : null;
         }
 
-        return rest.StartsWith('.') ? ForElement(index.Trim('[', ']')).FindProperty(source, rest[1..]) : null;
+        return propertyPath.StartsWith('.') ? ForElement(index).FindProperty(source, propertyPath[1..]) : null;
     }
 
     // An object from a custom binder, such as the current user, can have an Id property that doesn't come from the request.
@@ -141,17 +152,28 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
         if (HasCustomBinder || Type.Assembly == typeof(object).Assembly)
             return null;
 
-        // The attributes of a positional record are on the parameters of its constructor.
-        var parameters = Type.GetConstructors()
-            .SelectMany(static member => member.GetParameters())
-            .ToLookup(static member => member.Name, StringComparer.Ordinal);
+        var constructorParameters = Type.GetConstructors()
+            .SelectMany(static constructor => constructor.GetParameters())
+            .ToLookup(static parameter => parameter.Name, StringComparer.Ordinal);
         return Type.GetProperties(BindingFlags.Instance | BindingFlags.Public)
-            .Select(property => ForProperty(property)
-                .WithAttributes(parameters[property.Name].SelectMany(static parameter => parameter.GetCustomAttributes(inherit: true)))
-                .WithAttributes(property.GetCustomAttributes(inherit: true)))
-            .Select(part => part.FindUnderName(source, key))
+            .Select(property => CreatePropertyInput(property, constructorParameters[property.Name]))
+            .Select(propertyInput => propertyInput.FindUnderName(source, key))
             .FirstOrDefault(static found => found is not null);
     }
+
+    // The attributes of a positional record are on the parameters of its constructor.
+    private HandlerInput CreatePropertyInput(PropertyInfo property, IEnumerable<ParameterInfo> constructorParameters) =>
+        ForProperty(property)
+            .WithAttributes(constructorParameters.SelectMany(static parameter => parameter.GetCustomAttributes(inherit: true)))
+            .WithAttributes(property.GetCustomAttributes(inherit: true));
+}
+
+/// <summary>Identifies the input that receives a request value.</summary>
+/// <param name="Input">The parameter or property.</param>
+/// <param name="Keys">Its keys in MVC's order of preference. A model property has two, such as <c>Input.Email</c> and <c>Email</c>.</param>
+internal sealed record InputMatch(HandlerInput Input, string[] Keys)
+{
+    public bool IsParameter => Keys.Length == 1;
 }
 
 /// <summary>The non-null elements of a bound list. Each of them identifies a separate lock.</summary>

@@ -39,14 +39,17 @@ internal static class HandlerInputs
         var binding = parameter.BindingInfo;
 
         // MVC applies the default value of a parameter only when it calls the handler, so it isn't in the bound arguments.
-        var fallback = parameter is IParameterInfoParameterDescriptor { ParameterInfo: { HasDefaultValue: true } optional } ? optional.DefaultValue : null;
+        var defaultValue = parameter is IParameterInfoParameterDescriptor { ParameterInfo: { HasDefaultValue: true } optional } ? optional.DefaultValue : null;
         var input = new HandlerInput(name, parameter.ParameterType, GetSource(binding)) { HasCustomBinder = binding?.BinderType is not null };
-        input = parameter is IPropertyInfoParameterDescriptor { PropertyInfo: var property }
-            ? (input with { Read = static arguments => arguments.Owner }).ForProperty(property)
-            : input with { Read = ReadArgument };
-        return input with { Name = binding?.BinderModelName ?? name };
+        var requestName = binding?.BinderModelName ?? name;
+        if (parameter is not IPropertyInfoParameterDescriptor { PropertyInfo: var property })
+            return input with { Name = requestName, Read = ReadArgument };
 
-        object? ReadArgument(BoundArguments arguments) => arguments.ByName?.TryGetValue(name, out var value) is true ? value : fallback;
+        // A bound property is read from the controller or the page model.
+        var owner = input with { Read = static arguments => arguments.Owner };
+        return owner.ForProperty(property) with { Name = requestName };
+
+        object? ReadArgument(BoundArguments arguments) => arguments.ByName?.TryGetValue(name, out var value) is true ? value : defaultValue;
     }
 
     private static string? GetSource(BindingInfo? binding) => binding?.BindingSource?.Id switch
@@ -62,9 +65,13 @@ internal static class HandlerInputs
 
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Binding.TrimmingJustification)]
     private static IEnumerable<HandlerInput> FromComponent(Type page) =>
-        page.GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic).Select(static property =>
-            new HandlerInput(property.Name, property.PropertyType, property.IsDefined(typeof(ParameterAttribute)) ? "route" : HandlerInput.Other)
-                .WithAttributes(property.GetCustomAttributes(inherit: true)));
+        page.GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic).Select(FromComponentProperty);
+
+    private static HandlerInput FromComponentProperty(PropertyInfo property)
+    {
+        var source = property.IsDefined(typeof(ParameterAttribute)) ? "route" : HandlerInput.Other;
+        return new HandlerInput(property.Name, property.PropertyType, source).WithAttributes(property.GetCustomAttributes(inherit: true));
+    }
 
     // Without an attribute, a parameter comes from the route or the query string only if it's a string, or has TryParse or BindAsync.
     private static IEnumerable<HandlerInput> FromMinimalApi(EndpointMetadataCollection metadata)
@@ -74,18 +81,23 @@ internal static class HandlerInputs
         {
             var type = parameter.ParameterInfo.ParameterType;
             var isText = parameter.HasBindAsync || parameter.HasTryParse || type == typeof(string) || type == typeof(string[]);
-            var input = new HandlerInput(parameter.Name, type, isText ? null : HandlerInput.Other)
+            var argument = arguments.Find(candidate => candidate.Type == type && candidate.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase));
+            var input = new HandlerInput(parameter.Name, type, Source: isText ? null : HandlerInput.Other)
             {
-                Read = arguments.Find(candidate => candidate.Type == type && candidate.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase))?.Read,
+                Read = argument?.Read,
                 HasCustomBinder = parameter.HasBindAsync,
             };
             yield return input.WithAttributes(parameter.ParameterInfo.GetCustomAttributes(inherit: true));
         }
 
-        if (metadata.GetMetadata<IAcceptsMetadata>()?.RequestType is { } body)
-            yield return new HandlerInput("", body, "body") { Read = arguments.Find(candidate => candidate.Type == body)?.Read };
+        if (metadata.GetMetadata<IAcceptsMetadata>()?.RequestType is { } bodyType)
+        {
+            var bodyArgument = arguments.Find(candidate => candidate.Type == bodyType);
+            yield return new HandlerInput(Name: "", bodyType, Source: "body") { Read = bodyArgument?.Read };
+        }
     }
 
+    // Returns an input for each parameter of the handler. An [AsParameters] object is replaced by its properties.
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Binding.TrimmingJustification)]
     private static IEnumerable<HandlerInput> GetArguments(MethodInfo? handler) =>
         from parameter in handler?.GetParameters() ?? []

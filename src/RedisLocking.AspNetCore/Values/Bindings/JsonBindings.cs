@@ -12,18 +12,20 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
     // Use a copy, because using the application's options would make them read-only.
     private readonly JsonSerializerOptions _json = new(options);
 
+    /// <summary>Determines how the handler receives the value at a path such as <c>user.email</c>.</summary>
     public HandlerValue Find(HandlerInput body, string path)
     {
         try
         {
-            return Find(body, path.Split('.'), owner: null);
+            return Find(body, path.Split('.'), inputProperty: null);
         }
         catch (Exception failure) when (failure is NotSupportedException or InvalidOperationException)
         {
-            return HandlerValue.Unknown;
+            return HandlerValue.Unknown; // System.Text.Json has no valid contract for a type on the path.
         }
     }
 
+    // Every serializer reads a GUID or a number in the same way.
     private static bool IsSerializerIndependent(Type type) =>
         type == typeof(Guid) || (!type.IsEnum && Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.Decimal);
 
@@ -32,7 +34,8 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
     {
         try
         {
-            return JsonSerializer.Deserialize(sent.IsJsonLiteral ? sent.Text : $"\"{JsonEncodedText.Encode(sent.Text)}\"", contract);
+            var json = sent.IsJsonLiteral ? sent.Text : $"\"{JsonEncodedText.Encode(sent.Text)}\"";
+            return JsonSerializer.Deserialize(json, contract);
         }
         catch (JsonException)
         {
@@ -40,42 +43,59 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
         }
     }
 
-    private HandlerValue Find(HandlerInput input, string[] names, JsonPropertyInfo? owner)
+    // Multiple derived types can declare a property with the same name, so the type of the model selects one.
+    private static object? ReadProperty(object model, List<JsonPropertyInfo> candidates)
     {
-        if (names is not [var name, .. var rest])
+        foreach (var property in candidates)
         {
-            return FindElementType(input, owner) is { } elementType
+            if (property.DeclaringType.IsInstanceOfType(model))
+                return property.Get?.Invoke(model);
+        }
+
+        return null;
+    }
+
+    /// <summary>Follows a path from an input, one name per recursive call.</summary>
+    /// <param name="input">The value that the path has reached.</param>
+    /// <param name="names">The names that remain in the path.</param>
+    /// <param name="inputProperty">The property that contains <paramref name="input"/>. Null for the body and for a dictionary entry.</param>
+    private HandlerValue Find(HandlerInput input, string[] names, JsonPropertyInfo? inputProperty)
+    {
+        if (names is not [var name, .. var remainingNames])
+        {
+            return FindElementType(input, inputProperty) is { } elementType
                 ? DescribeValue(input.ForAllElements(elementType), property: null)
-                : DescribeValue(input, owner);
+                : DescribeValue(input, inputProperty);
         }
 
+        // The properties of a value with a custom converter are unknown.
         var contract = _json.GetTypeInfo(Nullable.GetUnderlyingType(input.Type) ?? input.Type);
-        if (owner?.CustomConverter is not null || contract.Kind is JsonTypeInfoKind.None)
+        if (inputProperty?.CustomConverter is not null || contract.Kind is JsonTypeInfoKind.None)
             return HandlerValue.Unknown;
-        if (contract is { Kind: JsonTypeInfoKind.Dictionary, ElementType: { } element })
-            return Find(input.ForNestedValue(element, entries => (entries as IDictionary)?[name]), rest, owner: null);
 
-        var derived = contract.PolymorphismOptions?.DerivedTypes.Select(item => _json.GetTypeInfo(item.DerivedType)) ?? [];
-        var properties = derived.Prepend(contract).SelectMany(static item => item.Properties).ToList();
-        var comparison = _json.PropertyNameCaseInsensitive ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
-        var named = properties.FindAll(item => item.Name.Equals(name, comparison));
-        if (named is [var property, ..])
-            return Find(input.ForNestedValue(property.PropertyType, model => GetValue(model, named)), rest, property);
-
-        var mayHaveUnknownProperties = isOtherSerializer || properties.Exists(static item => item.IsExtensionData);
-        return mayHaveUnknownProperties ? HandlerValue.Unknown : HandlerValue.Unknown with { Binding = Binding.NotInModel };
-
-        // Multiple derived types can declare a property with the same name.
-        static object? GetValue(object model, List<JsonPropertyInfo> named)
+        if (contract is { Kind: JsonTypeInfoKind.Dictionary, ElementType: { } entryType })
         {
-            foreach (var property in named)
-            {
-                if (property.DeclaringType.IsInstanceOfType(model))
-                    return property.Get?.Invoke(model);
-            }
-
-            return null;
+            var entryInput = input.ForNestedValue(entryType, dictionary => (dictionary as IDictionary)?[name]);
+            return Find(entryInput, remainingNames, inputProperty: null);
         }
+
+        var properties = GetPropertiesIncludingDerived(contract);
+        var comparison = _json.PropertyNameCaseInsensitive ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
+        var candidates = properties.FindAll(candidate => candidate.Name.Equals(name, comparison));
+        if (candidates is [var property, ..])
+        {
+            var propertyInput = input.ForNestedValue(property.PropertyType, model => ReadProperty(model, candidates));
+            return Find(propertyInput, remainingNames, property);
+        }
+
+        var mayHaveUnknownProperties = isOtherSerializer || properties.Exists(static candidate => candidate.IsExtensionData);
+        return mayHaveUnknownProperties ? HandlerValue.Unknown : HandlerValue.Unknown with { Binding = Binding.NotInModel };
+    }
+
+    private List<JsonPropertyInfo> GetPropertiesIncludingDerived(JsonTypeInfo contract)
+    {
+        var derivedContracts = contract.PolymorphismOptions?.DerivedTypes.Select(derived => _json.GetTypeInfo(derived.DerivedType)) ?? [];
+        return derivedContracts.Prepend(contract).SelectMany(static type => type.Properties).ToList();
     }
 
     private Type? FindElementType(HandlerInput input, JsonPropertyInfo? property)
@@ -87,17 +107,25 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
     private HandlerValue DescribeValue(HandlerInput input, JsonPropertyInfo? property)
     {
         var type = Nullable.GetUnderlyingType(input.Type) ?? input.Type;
-        var json = property?.CustomConverter is null ? _json : new JsonSerializerOptions(_json);
-        if (property?.CustomConverter is { } converter)
-            json.Converters.Insert(0, converter);
-
-        var contract = json.GetTypeInfo(input.Type);
+        var contract = GetContract(input.Type, property);
         var lenient = TextParsers.Find(type);
         var isPlainString = type == typeof(string) && contract.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
         Func<RawValue, object?>? parse = isOtherSerializer ? lenient : sent => Parse(sent, contract, lenient);
         var binding = isPlainString ? Binding.Verbatim : Binding.Create(type, parse);
+
         var isPredictable = binding == Binding.Verbatim || !isOtherSerializer || IsSerializerIndependent(type);
         BoundInput[] bound = binding is null || input.Read is null ? [] : [new BoundInput(input, binding, keys: [])];
         return new HandlerValue(isPredictable ? binding : null, Locations: [], bound);
+    }
+
+    // The converter of a property takes precedence over the converters in the options.
+    private JsonTypeInfo GetContract(Type type, JsonPropertyInfo? property)
+    {
+        if (property?.CustomConverter is not { } converter)
+            return _json.GetTypeInfo(type);
+
+        var withConverter = new JsonSerializerOptions(_json);
+        withConverter.Converters.Insert(0, converter);
+        return withConverter.GetTypeInfo(type);
     }
 }

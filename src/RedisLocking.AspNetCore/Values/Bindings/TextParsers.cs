@@ -50,22 +50,30 @@ internal static class TextParsers
         _ => null,
     };
 
-    // Prefers the overload with a format provider. An explicit IParsable implementation is private, and its name includes the interface.
+    // Prefers the overload with a format provider.
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Binding.TrimmingJustification)]
     private static Func<RawValue, object?>? FindTryParse(Type type)
     {
         var methods = type.GetMethods(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.FlattenHierarchy);
-        var result = type.MakeByRefType();
-        if (FindOverload(typeof(string), typeof(IFormatProvider), result) is { } withCulture)
-            return raw => Call(withCulture, [raw.Text, raw.Culture, null]);
-        if (FindOverload(typeof(string), result) is { } plain)
-            return raw => Call(plain, [raw.Text, null]);
+        var outParameterType = type.MakeByRefType();
+        if (FindOverload(typeof(string), typeof(IFormatProvider), outParameterType) is { } withCulture)
+            return raw => InvokeTryParse(withCulture, [raw.Text, raw.Culture, null]);
+        if (FindOverload(typeof(string), outParameterType) is { } withoutCulture)
+            return raw => InvokeTryParse(withoutCulture, [raw.Text, null]);
         return null;
 
-        MethodInfo? FindOverload(params Type[] parameters) => Array.Find(methods, method =>
-            (method.IsPublic ? method.Name == "TryParse" : method.Name.EndsWith(".TryParse", StringComparison.Ordinal))
-            && method.GetParameters().Select(static parameter => parameter.ParameterType).SequenceEqual(parameters));
+        MethodInfo? FindOverload(params Type[] parameterTypes) => Array.Find(methods, method =>
+            IsTryParse(method) && method.GetParameters().Select(static parameter => parameter.ParameterType).SequenceEqual(parameterTypes));
+    }
 
-        static object? Call(MethodInfo method, object?[] arguments) => method.Invoke(obj: null, arguments) is true ? arguments[^1] : null;
+    // An explicit IParsable implementation is private, and its name includes the interface.
+    private static bool IsTryParse(MethodInfo method) =>
+        method.IsPublic ? method.Name == "TryParse" : method.Name.EndsWith(".TryParse", StringComparison.Ordinal);
+
+    // The last argument is the out parameter, which receives the parsed value.
+    private static object? InvokeTryParse(MethodInfo method, object?[] arguments)
+    {
+        var isParsed = method.Invoke(obj: null, arguments) is true;
+        return isParsed ? arguments[^1] : null;
     }
 }
