@@ -44,6 +44,7 @@ internal sealed class DbContextResponseStore<TContext>(IServiceScopeFactory scop
         return ExecuteAsync(answer.Name, store => store.KeepAsync(answer, cancellationToken), cancellationToken);
     }
 
+    /// <summary>Returns the record in the lock provider's store if it has a response. A pending record there is ignored.</summary>
     private async ValueTask<AnswerRecord?> FindInProviderStoreAsync(LockName name, CancellationToken cancellationToken)
     {
         if (ProviderStore is not { } store)
@@ -81,6 +82,7 @@ internal sealed class DbContextResponseStore<TContext>(IServiceScopeFactory scop
         }
     }
 
+    /// <exception cref="LockUnavailableException">The database is unavailable.</exception>
     private static Task OpenAsync(DbContext context, LockName name, CancellationToken cancellationToken) =>
         new NoRetryExecutionStrategy(context).ExecuteAsync(async () =>
         {

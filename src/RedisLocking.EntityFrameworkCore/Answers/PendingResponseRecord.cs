@@ -20,14 +20,14 @@ internal static class PendingResponseRecord
     {
         const string Write = $"UPDATE {{table}} SET answer = @response WHERE {MatchesRequest};\nSELECT token FROM {{table}} WHERE name = @name";
         var row = await SendAsync(watch, Write, response, cancellationToken).ConfigureAwait(false);
-        var token = (long?)row?[0];
-        if (token > response.Token.Value)
+        var storedToken = (long?)row?[0];
+        if (storedToken > response.Token.Value)
         {
             throw new LockLostException(
                 response.Name, $"The response for '{response.Name}' was rejected because a request with a newer token than {response.Token} has started.");
         }
 
-        if (token != response.Token.Value)
+        if (storedToken != response.Token.Value)
         {
             var name = watch.Context.GetType().Name;
             throw new InvalidOperationException(

@@ -41,8 +41,9 @@ internal static class CommandRules
         if (!command.HasLocks)
         {
             // A lease without an exclusive lock is a read lock or a semaphore permit.
-            return When(command.HasLease && command.Effect.Writes(), FenceSteps.WarnOfSharedLock)
-                | When(command is { HasLease: true, Effect: SqlEffect.Read or SqlEffect.RawQuery }, FenceSteps.TrackRead);
+            var writesUnderSharedLock = command.HasLease && command.Effect.Writes();
+            var readsUnderSharedLock = command is { HasLease: true, Effect: SqlEffect.Read or SqlEffect.RawQuery };
+            return When(writesUnderSharedLock, FenceSteps.WarnOfSharedLock) | When(readsUnderSharedLock, FenceSteps.TrackRead);
         }
 
         var isUnguarded = command is { Effect: SqlEffect.MustRunFirst or SqlEffect.Unguardable }
@@ -70,16 +71,26 @@ internal static class CommandRules
         SqlEffect.Read => FenceSteps.RecordToken,
 
         // The command might write, so it gets a transaction in which the tokens are checked.
-        _ => FenceSteps.RecordToken
-            | FenceSteps.BeginTransaction
-            | When(command.Source is not (CommandSource.LinqQuery or CommandSource.FromSqlQuery), FenceSteps.LimitIdleTime)
-            | When(command.Effect is not SqlEffect.Write, FenceSteps.WatchForCommit),
+        _ => GetHiddenTransactionSteps(command),
     };
+
+    private static FenceSteps GetHiddenTransactionSteps(CommandFacts command)
+    {
+        // The application's code runs between the rows of a query, so an idle limit could terminate a slow handler.
+        var isStreamed = command.Source is CommandSource.LinqQuery or CommandSource.FromSqlQuery;
+        var isRawSql = command.Effect is not SqlEffect.Write;
+        return FenceSteps.RecordToken
+            | FenceSteps.BeginTransaction
+            | When(!isStreamed, FenceSteps.LimitIdleTime)
+            | When(isRawSql, FenceSteps.WatchForCommit);
+    }
 
     private static FenceSteps GetTransactionSteps(CommandFacts command) => command switch
     {
         // No statement may precede this command. The tokens are checked before the commit.
         { Effect: SqlEffect.MustRunFirst, Transaction: TransactionKind.OfContext } => FenceSteps.None,
+
+        // The rollback can release the row locks. Only a commit through EF Core is checked again afterward, so any other transaction gets a warning.
         { Effect: SqlEffect.PartialRollback, Transaction: TransactionKind.OfContext } => FenceSteps.ForgetRowLocks,
         { Effect: SqlEffect.PartialRollback } => FenceSteps.ForgetRowLocks | FenceSteps.WarnOfUnguardedSql,
 

@@ -8,13 +8,19 @@ internal static partial class RawSql
 {
     private const RegexOptions Options = RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture | RegexOptions.Singleline | RegexOptions.CultureInvariant;
 
-    /// <summary>Returns the strongest effect of the statements.</summary>
+    /// <summary>
+    /// Returns the strongest effect of the statements. For example, <c>SELECT 1; DELETE FROM orders</c> is a <see cref="SqlEffect.RawWrite"/>.
+    /// </summary>
     /// <param name="sql">One or more statements.</param>
     /// <param name="database">The database whose SQL dialect the statements use.</param>
     public static SqlEffect GetEffect(string sql, SqlDatabase database)
     {
-        var statements = LiteralOrComment.Replace(sql, " ").Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        // Remove literals and comments first, because they can contain keywords and semicolons.
+        var code = LiteralOrComment.Replace(sql, " ");
+        var statements = code.Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         var effects = Array.ConvertAll(statements, statement => GetStatementEffect(statement, database));
+
+        // Maintenance statements, and schema changes on MySQL, commit or can't run in a transaction. A write in the same command therefore can't be guarded.
         var commitsImplicitly = effects.Contains(SqlEffect.Maintenance) || (effects.Contains(SqlEffect.Standalone) && database == SqlDatabase.MySql);
         if (commitsImplicitly && effects.Contains(SqlEffect.RawWrite))
             return SqlEffect.Unguardable;
@@ -27,10 +33,12 @@ internal static partial class RawSql
     [GeneratedRegex("""'[^']*'|"[^"]*"|`[^`]*`|--[^\n]*|/\*.*?\*/|(?<tag>\$\w*\$).*?\k<tag>""", Options, Timeout.Infinite)]
     private static partial Regex LiteralOrComment { get; }
 
+    // Captures the first two words after any opening parentheses, such as ROLLBACK and TO in "ROLLBACK TO SAVEPOINT s".
     [GeneratedRegex(@"^[\s(]*(?<first>\w*)\s*(?<second>\w*)", Options, Timeout.Infinite)]
     private static partial Regex FirstWords { get; }
 
-    // Matches anywhere in the statement, because SQL Server needs no semicolon between statements, and a query can contain a part that writes.
+    // Matches anywhere in the statement, because SQL Server needs no semicolon between statements, and a query can contain a part that writes. The lookbehind
+    // excludes FOR UPDATE and FOR NO KEY UPDATE, which only lock rows.
     [GeneratedRegex(@"\b(INSERT|(?<!FOR\s+(NO\s+KEY\s+)?)UPDATE|DELETE|MERGE|INTO|EXEC|EXECUTE)\b", Options, Timeout.Infinite)]
     private static partial Regex WriteKeyword { get; }
 
@@ -47,6 +55,8 @@ internal static partial class RawSql
         var isPostgreSql = database == SqlDatabase.PostgreSql;
         var isSqlServer = database == SqlDatabase.SqlServer;
         var functionsCanWrite = isPostgreSql || database == SqlDatabase.MySql;
+
+        // The first matching rule applies, so the order matters. For example, "WITH old AS (DELETE ...) SELECT ..." is a write.
         return (words["first"].Value, words["second"].Value) switch
         {
             ("CREATE" or "ALTER" or "DROP", _) => SqlEffect.Standalone,

@@ -30,8 +30,10 @@ internal sealed class ContextState
     private TransactionWatch? _watch;
     private TrackingHistory? _history;
     private PendingSave? _pendingSave;
-    private bool _wasSavedWhileLent;
     private bool _hasUnobservedCommands;
+
+    // True if a save has completed while a running request was borrowing one of the deferred leases. See AfterSaveAsync.
+    private bool _wasSavedWhileLent;
 
     private ContextState(DbContext context)
     {
@@ -81,7 +83,6 @@ internal sealed class ContextState
     /// <summary>Gets or sets whether the latest command is a LINQ query that contains raw SQL.</summary>
     public bool HasRawSql { get; set; }
 
-
     /// <summary>Gets the history of how the tracked entities were loaded. A pooled context gets a new one for each use.</summary>
     public TrackingHistory History
     {
@@ -94,8 +95,11 @@ internal sealed class ContextState
     }
 
     // Tracking how entities were loaded is expensive, and only the reload of a guard needs it. An assembly that uses a guard can be loaded at any time,
-    // but a history that has missed a query would treat its results as attached entities.
-    private bool KeepsHistory => _options is { GuardUsage: null or { IsPossible: true } } && !_hasUnobservedCommands;
+    // but a history that has missed a query would treat its results as attached entities. Once a command has been missed, commands therefore stay
+    // unobserved until the context is reset.
+    private bool KeepsHistory => MayUseGuard && !_hasUnobservedCommands;
+
+    private bool MayUseGuard => _options is { GuardUsage: null or { IsPossible: true } };
 
     public static ContextState GetOrCreate(DbContext context) => States.GetOrAdd(context, static context => new ContextState(context));
 
@@ -108,6 +112,7 @@ internal sealed class ContextState
         if (_outer?.Inner == transaction)
             return _outer;
 
+        // The previous transaction has completed, and the new one doesn't need to wait for the release.
         _ = _outer?.DeferredLeases.ReleaseAsync();
         Fence?.OnTransactionStarted();
         _outer = new OuterTransaction(transaction, _connection, this);
@@ -146,17 +151,12 @@ internal sealed class ContextState
         if (!_hasManager || RunningRequest.Innermost is null)
             return;
 
-        lock (_requests)
-        {
-            foreach (var request in RunningRequest.InCurrentFlow().Where(request => request.Lease is not null && !_requests.Contains(request)))
-            {
-                _requests.Add(request);
-                request.OnCompleting(() => OnRequestCompleting(request));
-            }
-        }
+        SubscribeToCurrentRequests();
+        if (Fence is null)
+            return;
 
-        Fence?.DependOnCurrentLocks();
-        if (Fence is null || _outer is not { } transaction || transaction.Inner != _connection.CurrentTransaction)
+        Fence.DependOnCurrentLocks();
+        if (_outer is not { } transaction || transaction.Inner != _connection.CurrentTransaction)
             return;
 
         if (RunningRequest.Innermost?.Transactions is ScopeContexts scope)
@@ -238,13 +238,27 @@ internal sealed class ContextState
         Fence?.Reset();
     }
 
+    private void SubscribeToCurrentRequests()
+    {
+        lock (_requests)
+        {
+            var newRequests = RunningRequest.InCurrentFlow().Where(request => request.Lease is not null && !_requests.Contains(request));
+            foreach (var request in newRequests)
+            {
+                _requests.Add(request);
+                request.OnCompleting(() => OnRequestCompleting(request));
+            }
+        }
+    }
+
+    /// <summary>Releases the leases that were waiting for a save, or passes them to the open transaction or <c>TransactionScope</c>.</summary>
     private Task ReleaseSavedAsync()
     {
-        var unsaved = Interlocked.Exchange(ref _pendingSave, null);
-        if (unsaved is null)
+        var pendingSave = Interlocked.Exchange(ref _pendingSave, null);
+        if (pendingSave is null)
             return Task.CompletedTask;
 
-        var (saveLeases, scope) = unsaved;
+        var (saveLeases, scope) = pendingSave;
         var transactionLeases = _outer is { IsOpen: true } ? _outer.Owner?.DeferredLeases : ApplicationTransactions.DeferredByScope;
         if (transactionLeases is not null)
         {
@@ -265,43 +279,51 @@ internal sealed class ContextState
             if (!_requests.Remove(request))
                 return;
 
-            var open = _outer is { IsOpen: true } outer ? outer : null;
-            if (open is null)
-                _ = _outer?.DeferredLeases.ReleaseAsync(); // The application may have committed through the driver.
+            var openTransaction = _outer is { IsOpen: true } outer ? outer : null;
+
+            // If the application has committed through the driver, the deferred leases haven't been released yet.
+            if (openTransaction is null)
+                _ = _outer?.DeferredLeases.ReleaseAsync();
+
             if (Fence is not null)
-                DeferReleaseIfNeeded(request, Fence, open);
-            else if (open is not null && _watch?.Leases.Includes(request.Lease!) is not true)
+                DeferReleaseIfNeeded(request, Fence, openTransaction);
+            else if (openTransaction is not null && !IsGuardedBy(request.Lease!))
                 request.WarnOfOpenTransaction($"a transaction of {Context.GetType().Name}");
         }
     }
 
-    private void DeferReleaseIfNeeded(RunningRequest request, ContextFence fence, OuterTransaction? open)
+    private bool IsGuardedBy(ILockLease lease) => _watch is { } watch && watch.Leases.Includes(lease);
+
+    /// <summary>Defers the release of a completing request's lease until its open transaction ends and its unsaved changes are saved.</summary>
+    private void DeferReleaseIfNeeded(RunningRequest request, ContextFence fence, OuterTransaction? openTransaction)
     {
         var scope = request.Transactions as ScopeContexts;
         var belongsToScope = scope is not null && scope.Owns(Context, request);
-        var hasUnsaved = fence.OnRequestCompleted(request, belongsToScope, hasTransaction: open is not null);
+        var hasUnsaved = fence.OnRequestCompleted(request, belongsToScope, hasTransaction: openTransaction is not null);
         scope?.OnRequestCompleted(request);
-        var transactionLeases = open?.Owner?.DeferredLeases;
-        var wasSaved = Interlocked.Exchange(ref _wasSavedWhileLent, false);
+
+        var transactionLeases = openTransaction?.Owner?.DeferredLeases;
+        var wasSavedWhileLent = Interlocked.Exchange(ref _wasSavedWhileLent, false);
         if (transactionLeases is not null)
             request.DeferReleaseTo(transactionLeases);
 
-        // Don't defer the release if the handler has thrown. Its changes are rarely saved, and the caller might retry in another scope.
-        if (!hasUnsaved || request.Failure is not null)
-        {
-            if (wasSaved)
-                _ = ReleaseSavedAsync();
-            return;
-        }
+        // Don't wait for a save if the handler has thrown. Its changes are rarely saved, and the caller might retry in another scope.
+        if (hasUnsaved && request.Failure is null)
+            DeferReleaseUntilSave(request, scope!, transactionLeases);
+        else if (wasSavedWhileLent)
+            _ = ReleaseSavedAsync();
+    }
 
+    private void DeferReleaseUntilSave(RunningRequest request, ScopeContexts scope, DeferredLeaseSet? transactionLeases)
+    {
         if (_pendingSave?.DeferredLeases is not { HasEnded: false } saveLeases)
         {
-            saveLeases = scope!.DeferUntilSave(request.Lease!.Ttl ?? LeaseOptions.DefaultTtl);
+            saveLeases = scope.DeferUntilSave(request.Lease!.Ttl ?? LeaseOptions.DefaultTtl);
             _pendingSave = new PendingSave(saveLeases, scope);
         }
 
         // If a transaction is open, it gets the lease first, and passes it on when it ends.
-        transactionLeases ??= scope!.DeferredLeases;
+        transactionLeases ??= scope.DeferredLeases;
         if (transactionLeases is not null)
             transactionLeases.Successor = saveLeases;
         else

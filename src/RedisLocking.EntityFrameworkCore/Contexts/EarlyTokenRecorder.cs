@@ -26,7 +26,10 @@ internal sealed class EarlyTokenRecorder(IServiceProvider scope, IEnumerable<Gua
         try
         {
             foreach (var type in types.Where(static type => type.RecordsTokenOnAcquire))
-                await RecordAsync((DbContext)scope.GetRequiredService(type.Type), cancellationToken).ConfigureAwait(false);
+            {
+                var context = (DbContext)scope.GetRequiredService(type.Type);
+                await RecordAsync(context, cancellationToken).ConfigureAwait(false);
+            }
         }
         finally
         {

@@ -119,6 +119,7 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
         return outer;
     }
 
+    /// <summary>Wraps a transaction that the application has passed to <c>UseTransaction</c>, and treats it as one that can commit without EF Core.</summary>
     private async Task<OuterTransaction?> OnJoinedAsync(IDbContextTransaction? transaction, CancellationToken cancellationToken)
     {
         if (transaction is null)
@@ -132,9 +133,13 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
         return outer;
     }
 
+    /// <summary>Returns a savepoint inside a <c>[Fenced]</c> handler, or null if the caller must begin a database transaction.</summary>
+    /// <exception cref="InvalidOperationException">The isolation level is higher than that of the fenced transaction.</exception>
     private SavepointTransaction? CreateSavepointIfFenced(IsolationLevel level)
     {
         var watch = State.Watch;
+
+        // Outside of a guarded transaction, EF Core is about to open the connection for the new transaction.
         State.Fence?.OpenTracker.ExpectsOpenByEF = watch is null;
         watch?.ThrowIfFailed();
         if (watch is not { HasHandler: true, Local: { } local })

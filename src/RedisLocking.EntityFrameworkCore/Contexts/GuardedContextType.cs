@@ -9,26 +9,12 @@ internal sealed class GuardedContextType
     public GuardedContextType(Type context, Type options, IServiceCollection services)
     {
         Type = context;
-        if (Find(context) is not { Lifetime: ServiceLifetime.Scoped } registered)
+        if (FindRegistration(services, context) is not { Lifetime: ServiceLifetime.Scoped } registration)
             return;
 
         IsScoped = true;
-        HasScopedOptions = Find(options)?.Lifetime == ServiceLifetime.Scoped;
-        if (HasScopedOptions)
-            return;
-
-        if (registered.ImplementationType is { } type)
-        {
-            var parameters = type.GetConstructors().SelectMany(constructor => constructor.GetParameters());
-            IsIndependentOfScope = parameters.All(parameter => parameter.ParameterType.IsAssignableFrom(options));
-        }
-        else
-        {
-            // EF Core registers a pooled context with a factory method.
-            IsIndependentOfScope = registered.ImplementationFactory?.Method.DeclaringType?.Assembly == typeof(DbContext).Assembly;
-        }
-
-        ServiceDescriptor? Find(Type service) => services.LastOrDefault(descriptor => descriptor.ServiceType == service && !descriptor.IsKeyedService);
+        HasScopedOptions = FindRegistration(services, options)?.Lifetime == ServiceLifetime.Scoped;
+        IsIndependentOfScope = !HasScopedOptions && DependsOnlyOnOptions(registration, options);
     }
 
     public Type Type { get; }
@@ -46,4 +32,19 @@ internal sealed class GuardedContextType
     /// context.
     /// </summary>
     public bool IsIndependentOfScope { get; }
+
+    private static ServiceDescriptor? FindRegistration(IServiceCollection services, Type serviceType) =>
+        services.LastOrDefault(descriptor => descriptor.ServiceType == serviceType && !descriptor.IsKeyedService);
+
+    private static bool DependsOnlyOnOptions(ServiceDescriptor registration, Type optionsType)
+    {
+        if (registration.ImplementationType is { } implementationType)
+        {
+            var parameters = implementationType.GetConstructors().SelectMany(constructor => constructor.GetParameters());
+            return parameters.All(parameter => parameter.ParameterType.IsAssignableFrom(optionsType));
+        }
+
+        // A factory method can use any service, so only EF Core's own is accepted. It registers a pooled context that way.
+        return registration.ImplementationFactory?.Method.DeclaringType?.Assembly == typeof(DbContext).Assembly;
+    }
 }

@@ -80,7 +80,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         await DisposeAsync().ConfigureAwait(false);
     }
 
-    // A failed transaction is only disposed. Its rollback might throw, which would hide the original failure.
+    // A failed or rejected transaction is only disposed. Its rollback might throw, which would hide the original failure.
     public override void Rollback()
     {
         ThrowIfJoinedToHandler();
@@ -108,6 +108,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         }
         finally
         {
+            // Start the release without waiting for it, so that this synchronous method doesn't block on Redis.
             _ = DeferredLeases.ReleaseAsync();
             RemoveIdleLimitsAsync().GetAwaiter().GetResult();
         }
@@ -143,6 +144,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
             await connection.DisposeAsync().ConfigureAwait(false);
     }
 
+    /// <summary>Fails the transaction and throws if it belongs to a <c>[Fenced]</c> handler of another context, which this context has only joined.</summary>
     private void ThrowIfJoinedToHandler()
     {
         if (FencedHandlers.FindJoined(connection.Context, Inner.GetDbTransaction()) is not { } fenced)

@@ -18,6 +18,8 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
 {
     private readonly ConcurrentQueue<Type> _created = [];
     private readonly Dictionary<LockName, List<HeldLock>> _uncommittedLeases = [];
+
+    // The transactions that requests have used, including those of contexts that the scope hasn't created.
     private ImmutableList<(ContextState State, OuterTransaction Transaction)> _used = [];
     private EarlyTokenRecorder? _recorder;
 
@@ -38,10 +40,13 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
             return null;
 
         var usedByRequests = contexts._used.Where(used => used.Transaction.IsOpen).Select(used => used.State);
-        return contexts.GetExistingContexts().Concat(usedByRequests).FirstOrDefault(other =>
+        var candidates = contexts.GetExistingContexts().Concat(usedByRequests);
+        return candidates.FirstOrDefault(IsOtherWriter);
+
+        bool IsOtherWriter(ContextState other) =>
             other.Latest is { IsOpen: true }
             && !ReferenceEquals(other.Context, reader)
-            && other.Connection.ConnectionString == reader.Database.GetConnectionString());
+            && other.Connection.ConnectionString == reader.Database.GetConnectionString();
     }
 
     /// <summary>Returns whether the context belongs to this scope. Call this when a request that has used the context completes.</summary>
@@ -66,8 +71,11 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
     public void TrackTransaction(ContextState state, OuterTransaction transaction)
     {
         var entry = (state, transaction);
-        if (!_used.Contains(entry))
-            ImmutableInterlocked.Update(ref _used, static (used, added) => used.RemoveAll(other => !other.Transaction.IsOpen).Add(added), entry);
+        if (_used.Contains(entry))
+            return;
+
+        // Also remove the completed transactions, so that a long-lived scope doesn't retain them.
+        ImmutableInterlocked.Update(ref _used, static (current, added) => current.RemoveAll(other => !other.Transaction.IsOpen).Add(added), entry);
     }
 
     /// <summary>
@@ -80,7 +88,8 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
             foreach (var held in HeldLock.From(request).Where(held => held.IsNeededAfterRequest))
             {
                 var previous = _uncommittedLeases.GetValueOrDefault(held.Entry.Name, []);
-                _uncommittedLeases[held.Entry.Name] = [.. previous.Where(other => !other.HasSuccessor && other != held), held];
+                var stillNeeded = previous.Where(other => !other.HasSuccessor && other != held);
+                _uncommittedLeases[held.Entry.Name] = [.. stillNeeded, held];
 
                 // Break the chain of replaced leases, so that a loop in one scope doesn't retain all of them.
                 foreach (var replaced in previous.Where(other => other.HasSuccessor))
@@ -107,6 +116,7 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
     public override Task BeforeHandlerAsync(CancellationToken cancellationToken) =>
         types.Any(static type => type.RecordsTokenOnAcquire) ? GetRecorder().RecordAsync(cancellationToken) : Task.CompletedTask;
 
+    /// <summary>Sets <see cref="HeldLock.PreviousLeases"/> for each lock that the request has acquired in this scope.</summary>
     private void SetPreviousLeases(RunningRequest request)
     {
         lock (_uncommittedLeases)

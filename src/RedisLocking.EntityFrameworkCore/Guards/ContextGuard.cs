@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
 using RedisLocking.EntityFrameworkCore.Tracking;
 using RedisLocking.Sql;
 
@@ -7,6 +8,8 @@ namespace RedisLocking.EntityFrameworkCore.Guards;
 /// <summary>Guards the transaction of a context, and reloads its tracked entities so that they are as current as the results of later queries.</summary>
 internal static class ContextGuard
 {
+    /// <summary>Checks the token of the lease, saves the changes from under previous locks, and reloads the entities.</summary>
+    /// <remarks>Any exception also fails the transaction, so that it can't be committed even if the application catches the exception.</remarks>
     public static async Task RunAsync(TransactionWatch watch, ILockLease lease, CancellationToken cancellationToken)
     {
         watch.ThrowIfFailed();
@@ -40,9 +43,7 @@ internal static class ContextGuard
         if (TrackedEntities.GetUnsaved(watch.Context) is not [_, ..] unsaved)
             return;
 
-        var rejected = watch.Leases.IsEmpty ? unsaved : unsaved.FindAll(entry => watch.Saves.Abandoned.Contains(entry.Entity));
-        if (rejected.Count == 0)
-            rejected = await new StaleChanges(watch.History, unsaved, watch.Saves.Saved).FindAsync(cancellationToken).ConfigureAwait(false);
+        var rejected = await FindUnsafeChangesAsync(watch, unsaved, cancellationToken).ConfigureAwait(false);
         if (rejected.Count > 0)
         {
             throw new InvalidOperationException(
@@ -74,6 +75,21 @@ internal static class ContextGuard
         }
     }
 
+    /// <summary>Returns the changes that a guard must not save.</summary>
+    private static async Task<List<EntityEntry>> FindUnsafeChangesAsync(TransactionWatch watch, List<EntityEntry> unsaved, CancellationToken cancellationToken)
+    {
+        // Without a previous guard, none of the changes were made under a lock of this transaction.
+        if (watch.Leases.IsEmpty)
+            return unsaved;
+
+        var abandoned = unsaved.FindAll(entry => watch.Saves.Abandoned.Contains(entry.Entity));
+        if (abandoned.Count > 0)
+            return abandoned;
+
+        var staleChanges = new StaleChanges(watch.History, unsaved, watch.Saves.Saved);
+        return await staleChanges.FindAsync(cancellationToken).ConfigureAwait(false);
+    }
+
     private static async Task CheckTokenAsync(TransactionWatch watch, ILockLease lease, CancellationToken cancellationToken)
     {
         // Don't set an idle limit that can't be removed, because it would terminate the connection for its next user in the pool.
@@ -81,7 +97,7 @@ internal static class ContextGuard
         var canSetLimit = !staysOnConnection || watch.RemoveAtEnd is not null;
         var idleLimit = canSetLimit ? DbContextFencingOptions.GetIdleLimit(lease, watch.IdleLimit) : null;
 
-        // In a TransactionScope, the driver retains the physical connection even while EF Core has closed it.
+        // In a TransactionScope, EF Core closes the connection between commands, so open it. The driver retains the physical connection for the scope.
         var database = watch.Context.Database;
         if (watch.Local is null)
             await database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
@@ -91,9 +107,9 @@ internal static class ContextGuard
                 ? ScopeTransaction.Join(watch.Connection, lease.Name)
                 : SqlFence.RequireOpen(watch.Local, lease.Name);
             transaction.CommandTimeout = database.GetCommandTimeout();
-            var limit = await watch.Tables.Fence.GuardCoreAsync(transaction, lease, idleLimit, cancellationToken).ConfigureAwait(false);
+            var limitRemover = await watch.Tables.Fence.GuardCoreAsync(transaction, lease, idleLimit, cancellationToken).ConfigureAwait(false);
             if (staysOnConnection && idleLimit is not null)
-                watch.RemoveAtEnd!(limit);
+                watch.RemoveAtEnd!(limitRemover);
         }
         finally
         {

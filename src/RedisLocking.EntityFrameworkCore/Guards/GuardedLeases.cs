@@ -42,6 +42,6 @@ internal sealed class GuardedLeases
         return undone.FindAll(lease => !_released.Contains(lease));
     }
 
-    // An unknown savepoint was created before the first guard.
+    // Returns the number of leases that were guarded before the savepoint. An unknown savepoint was created before the first guard, so its count is zero.
     private int CountAt(string savepoint) => Math.Min(_savepoints.GetValueOrDefault(savepoint), _leases.Count);
 }

@@ -12,6 +12,8 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     private bool _isBegunForHandler;
     private bool _isSaveInProgress;
     private bool _hasSentRawSql;
+
+    // True if BeforeSave has just checked the transaction, so that the first command of the save doesn't repeat the check.
     private bool _isProbed;
 
     /// <summary>Gets whether the handler has written through EF Core.</summary>
@@ -46,7 +48,13 @@ internal sealed class HandlerWrites(TransactionWatch watch)
         _isProbed = false;
         _isSaveInProgress |= isSave;
         _hasSentRawSql |= source is CommandSource.ExecuteSqlRaw or CommandSource.FromSqlQuery;
-        HasWritten |= !isSave && RawSql.GetEffect(sql, watch.Tables.Fences.Database!) is SqlEffect.RawWrite or SqlEffect.Standalone;
+
+        // OnSaved detects whether a save has written anything.
+        if (!isSave)
+        {
+            var effect = RawSql.GetEffect(sql, watch.Tables.Fences.Database!);
+            HasWritten |= effect is SqlEffect.RawWrite or SqlEffect.Standalone;
+        }
     }
 
     public void OnSaved(int entities)
@@ -68,6 +76,7 @@ internal sealed class HandlerWrites(TransactionWatch watch)
         if (!mayBePartial)
             return;
 
+        // A save of a single row is atomic. An entity that is mapped to multiple tables has a row in each.
         var rowCount = TrackedEntities.GetUnsaved(watch.Context).Sum(entry => entry.Metadata.GetTableMappings().Count());
         if (rowCount > 1)
         {
@@ -78,7 +87,8 @@ internal sealed class HandlerWrites(TransactionWatch watch)
         }
     }
 
-    // The driver doesn't detect a deadlock inside a reader, or raw SQL that commits. Each later write would then autocommit.
+    // Queries the database if needed, because the driver doesn't detect a deadlock inside a reader, or raw SQL that commits. Each later write would then
+    // autocommit.
     private async Task ThrowIfEndedAsync()
     {
         var provider = watch.Tables.Provider;
@@ -89,7 +99,7 @@ internal sealed class HandlerWrites(TransactionWatch watch)
         if (watch.Local is null || LocalTransaction.Find(watch.Local) is not { } session)
             return;
 
-        // The statement fails inside a transaction, so its success shows that the raw SQL has committed or rolled back.
+        // The inverse probe is a statement that fails inside a transaction, so its success shows that the raw SQL has committed or rolled back.
         _hasSentRawSql = false;
         var error = await session.ExecuteExpectingErrorAsync(inverseProbe).ConfigureAwait(false);
         if (error is null)

@@ -30,8 +30,8 @@ internal sealed class JoinedContexts(TransactionWatch watch)
             await RefreshAsync(joined, isFirstGuard: false, cancellationToken).ConfigureAwait(false);
     }
 
-    // A context with unsaved changes can't be reloaded, because that would discard them, and only the application may save them. Its entities must therefore
-    // already be current.
+    // Returns the type names of the entities whose rows have changed. A context with unsaved changes can't be reloaded, because that would discard them, and
+    // only the application may save them. Its entities must therefore already be current.
     private static async Task<List<string>> FindStaleAsync(TrackingHistory joined, List<EntityEntry> unsaved, CancellationToken cancellationToken)
     {
         var overwriting = new StaleChanges(joined, unsaved, new SavedMembers());
@@ -73,7 +73,11 @@ internal sealed class JoinedContexts(TransactionWatch watch)
     {
         try
         {
-            return !joined.IsCurrent || joined.Context.GetService<IRelationalConnection>().CurrentTransaction?.GetDbTransaction() != watch.Local;
+            if (!joined.IsCurrent)
+                return true; // The context was returned to its pool.
+
+            var transaction = joined.Context.GetService<IRelationalConnection>().CurrentTransaction;
+            return transaction?.GetDbTransaction() != watch.Local;
         }
         catch (ObjectDisposedException)
         {

@@ -55,6 +55,7 @@ internal sealed class SavepointTransaction(IDbContextTransaction inner, Transact
         await DisposeAsync().ConfigureAwait(false);
     }
 
+    // If the rollback fails, the whole transaction must fail. The exception is thrown on the next use, so that it doesn't hide another exception here.
     public override void Dispose()
     {
         try
@@ -68,7 +69,6 @@ internal sealed class SavepointTransaction(IDbContextTransaction inner, Transact
         }
     }
 
-    // If the rollback fails, the whole transaction must fail. The exception is thrown on the next use, so that it doesn't hide another exception here.
     public override async ValueTask DisposeAsync()
     {
         try
@@ -90,6 +90,7 @@ internal sealed class SavepointTransaction(IDbContextTransaction inner, Transact
     }
 
     /// <summary>Marks the savepoint as ended, so that the caller can roll back to it. Returns false if it has already ended.</summary>
+    /// <remarks>If the fenced transaction has failed, this method rethrows that failure, so that no rollback is sent.</remarks>
     private bool TryStartRollback()
     {
         if (!OpenSavepoints.Contains(this))

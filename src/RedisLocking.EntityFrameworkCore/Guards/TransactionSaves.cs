@@ -27,8 +27,12 @@ internal sealed class TransactionSaves(DbContext context)
     /// <summary>Gets the entities whose changes the application has abandoned, because a save failed or a savepoint was rolled back.</summary>
     public HashSet<object> Abandoned { get; } = new(ReferenceEqualityComparer.Instance);
 
-    public void OnSavepointCreated(string name) =>
-        _savepoints[name] = new Savepoint(Saved.Copy(), TrackedEntities.ToEntitySet(TrackedEntities.GetUnsaved(context)));
+    public void OnSavepointCreated(string name)
+    {
+        var saved = Saved.Copy();
+        var unsaved = TrackedEntities.ToEntitySet(TrackedEntities.GetUnsaved(context));
+        _savepoints[name] = new Savepoint(saved, unsaved);
+    }
 
     public void AbandonChanges()
     {
@@ -41,8 +45,9 @@ internal sealed class TransactionSaves(DbContext context)
     {
         foreach (var savepoint in _savepoints.Values)
         {
-            if (unsaved.FindAll(entry => savepoint.Unsaved.Contains(entry.Entity)) is [_, ..] older)
-                savepoint.OlderChanges = TrackedEntities.Describe(older);
+            var olderChanges = unsaved.FindAll(entry => savepoint.Unsaved.Contains(entry.Entity));
+            if (olderChanges.Count > 0)
+                savepoint.OlderChanges = TrackedEntities.Describe(olderChanges);
         }
     }
 
@@ -72,16 +77,18 @@ internal sealed class TransactionSaves(DbContext context)
     /// </summary>
     public string? RollBackTo(string name)
     {
-        // An unknown savepoint was created before the first guard.
+        // An unknown savepoint was created before the first guard, so the rollback undoes all tracked saves.
         var savepoint = _savepoints.GetValueOrDefault(name);
         Saved = savepoint?.Saved.Copy() ?? new SavedMembers();
         return savepoint?.OlderChanges;
     }
 
+    /// <summary>Represents the state of the saves when a savepoint was created.</summary>
     /// <param name="Saved">The members that were saved before the savepoint.</param>
     /// <param name="Unsaved">The entities that had changes when the savepoint was created. The next save clears this set.</param>
     private sealed record Savepoint(SavedMembers Saved, HashSet<object> Unsaved)
     {
+        /// <summary>Gets or sets a description of the changes from before the savepoint that a guard has saved after it, or null if there are none.</summary>
         public string? OlderChanges { get; set; }
     }
 }

@@ -108,6 +108,7 @@ internal sealed class TransactionWatch
 
     public bool IsWatching(IDbContextTransaction transaction) => transaction == _local;
 
+    /// <summary>Determines whether another context is assumed to use the same database, because it has the same type or connection string.</summary>
     public bool IsInDatabaseOf(DbContext other) =>
         Context.GetType() == other.GetType() || (_connectionString is not null && _connectionString == other.Database.GetConnectionString());
 
@@ -133,6 +134,7 @@ internal sealed class TransactionWatch
     /// <summary>Makes the next use check that the transaction still exists, because the database might have rolled it back after the error.</summary>
     public void OnError() => _hasSeenError = true;
 
+    /// <summary>Throws the transaction's failure. It first checks whether the connection is lost, or the transaction has completed prematurely.</summary>
     public void ThrowIfFailed()
     {
         if (_failure is null && IsDisconnected)
@@ -157,7 +159,8 @@ internal sealed class TransactionWatch
         cause);
 
     /// <summary>
-    /// Checks that the transaction still exists in the database. After a deadlock, MySQL and SQL Server would autocommit each later statement.
+    /// Sends the provider's probe statement, and throws if the transaction no longer exists in the database. After a deadlock, MySQL and SQL Server would
+    /// otherwise autocommit each later statement.
     /// </summary>
     [SuppressMessage("Security", "CA2100", Justification = "The probe is a constant.")]
     public async Task ProbeAsync()
@@ -243,15 +246,22 @@ internal sealed class TransactionWatch
         Saves.OnSaveFailed();
     }
 
-    // After a failure, a reopened connection is closed again, which also stops Dapper and contexts without the interceptors. This handler must not throw,
-    // because some drivers would leave the connection open.
+    // This event handler must not throw, because some drivers would leave the connection open.
     private void OnStateChange(object? sender, StateChangeEventArgs change)
     {
+        var isClosed = change.CurrentState is ConnectionState.Closed or ConnectionState.Broken;
         if (IsOver)
+        {
             End();
-        else if (Local is not null && change.CurrentState is ConnectionState.Closed or ConnectionState.Broken)
+        }
+        else if (Local is not null && isClosed)
+        {
             LoseConnection();
+        }
         else if (change.CurrentState == ConnectionState.Open && HasFailed)
+        {
+            // Close a connection that is reopened after a failure. That also stops Dapper and contexts without the interceptors.
             Connection.Close();
+        }
     }
 }

@@ -86,7 +86,11 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
 
     private static async Task BeforeAsync(DbCommand command, CommandEventData eventData, CancellationToken cancellationToken)
     {
-        if (eventData.Context is not { } context || ContextState.GetOrCreate(context) is not { Fence: { } fence } state)
+        if (eventData.Context is not { } context)
+            return;
+
+        var state = ContextState.GetOrCreate(context);
+        if (state.Fence is not { } fence)
             return;
 
         var isSkipped = fence.TrySkipCommand(eventData.CommandSource);
@@ -100,31 +104,44 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
         var fence = state.Fence!;
         var initialFacts = new CommandFacts(eventData.CommandSource, state.HasRawSql);
         var (facts, locks) = await fence.DescribeAsync(command, initialFacts, state.IsExposed).ConfigureAwait(false);
+
+        // If the database allows only one writer and another context has a transaction open, that transaction records the tokens instead.
         var writer = facts.HasLocks && fence.NeedsWriteLock ? ScopeContexts.FindOtherWriter(context) : null;
         var steps = CommandRules.Decide(facts with { HasOtherWriter = writer is not null });
         if (steps.HasFlag(FenceSteps.DeferToOtherWriter))
             writer!.RegisterUse();
+
         try
         {
             await fence.BeforeCommandAsync(command, facts, steps, locks, cancellationToken).ConfigureAwait(false);
         }
         catch (LockLostException rejection) when (eventData.CommandSource == CommandSource.SaveChanges)
         {
-            // EF Core would wrap the exception in a DbUpdateException, which handlers often treat as a duplicate key.
-            context.SaveChangesFailed += Unwrap;
+            UnwrapWhenSaveFails(context, rejection);
             throw;
-
-            void Unwrap(object? sender, SaveChangesFailedEventArgs failed)
-            {
-                context.SaveChangesFailed -= Unwrap;
-                if (failed.Exception.InnerException == rejection)
-                    ExceptionDispatchInfo.Throw(rejection);
-            }
         }
     }
 
-    private static Task AfterAsync(DbCommand command, DbContext? context, bool hasFailed = false) =>
-        FindFence(context) is { } fence && fence.HasHiddenTransaction(command) ? fence.EndCommandAsync(hasFailed) : Task.CompletedTask;
+    // EF Core wraps the rejection in a DbUpdateException, which handlers often treat as a duplicate key. Throwing from the event replaces that exception.
+    private static void UnwrapWhenSaveFails(DbContext context, LockLostException rejection)
+    {
+        context.SaveChangesFailed += Unwrap;
+
+        void Unwrap(object? sender, SaveChangesFailedEventArgs failed)
+        {
+            context.SaveChangesFailed -= Unwrap;
+            if (failed.Exception.InnerException == rejection)
+                ExceptionDispatchInfo.Throw(rejection);
+        }
+    }
+
+    private static Task AfterAsync(DbCommand command, DbContext? context, bool hasFailed = false)
+    {
+        if (FindFence(context) is not { } fence || !fence.HasHiddenTransaction(command))
+            return Task.CompletedTask;
+
+        return fence.EndCommandAsync(hasFailed);
+    }
 
     // The reader must be closed before the commit. EF Core closes it again, which has no effect.
     private static async Task AfterReaderAsync(DbCommand command, DataReaderClosingEventData eventData)

@@ -20,14 +20,7 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
     public DbConnection ConnectionCreated(ConnectionCreatedEventData eventData, DbConnection result)
     {
         var context = eventData.Context;
-        result.StateChange += (sender, change) =>
-        {
-            var state = change.CurrentState == ConnectionState.Open ? FindState(context, (DbConnection)sender) : null;
-            if (state is { Fence.OpenTracker.IsOpeningThroughEF: false })
-                AfterOpenByApplication(state);
-            else if (change.CurrentState == ConnectionState.Closed)
-                AfterClose(context);
-        };
+        result.StateChange += (sender, change) => OnStateChange(context, (DbConnection)sender, change.CurrentState);
         return result;
     }
 
@@ -107,6 +100,21 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
         return Task.CompletedTask;
     }
 
+    private static void OnStateChange(DbContext? context, DbConnection connection, ConnectionState newState)
+    {
+        if (newState == ConnectionState.Open)
+        {
+            // ConnectionOpened handles an open through EF Core.
+            var state = FindState(context, connection);
+            if (state is { Fence.OpenTracker.IsOpeningThroughEF: false })
+                AfterOpenByApplication(state);
+        }
+        else if (newState == ConnectionState.Closed)
+        {
+            AfterClose(context);
+        }
+    }
+
     // A provider can open additional connections for a context, for example to create the database. Those are ignored.
     private static ContextState? FindState(DbContext? context, DbConnection connection)
     {
@@ -132,6 +140,8 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
                 return;
 
             state.RegisterUse();
+
+            // If recording the tokens would wait for another context's transaction, make that transaction's commit depend on the locks instead.
             if (fence.NeedsWriteLock && ScopeContexts.FindOtherWriter(state.Context) is { } writer)
                 writer.RegisterUse();
             else
@@ -143,7 +153,8 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
         }
     }
 
-    // If a command breaks the connection, SqlClient closes it and waits for the Open call that raised this event. The timeout breaks that deadlock.
+    // If a command breaks the connection, SqlClient closes it and waits for the Open call that raised this event. On SQL Server, the work therefore runs on
+    // another thread, so that the timeout can break that deadlock.
     private static void AfterOpenByApplication(ContextState state)
     {
         var commandSeconds = state.Connection.CommandTimeout ?? DefaultTimeoutSeconds;

@@ -61,7 +61,7 @@ internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, I
         return Task.CompletedTask;
     }
 
-    // EF Core reports a concurrency conflict only here.
+    // EF Core reports a concurrency conflict only here, so treat it as a failed save.
     public InterceptionResult ThrowingConcurrencyException(ConcurrencyExceptionEventData eventData, InterceptionResult result)
     {
         SaveChangesFailed(eventData);
@@ -83,6 +83,12 @@ internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, I
         fence.OnTransactionStarting();
     }
 
-    private static Task? BeforeCommitAsync(DbContext? context, CancellationToken cancellationToken) =>
-        FindFence(context)?.BeforeCommitAsync(ContextState.GetOrCreate(context!).IsExposed, cancellationToken);
+    private static Task? BeforeCommitAsync(DbContext? context, CancellationToken cancellationToken)
+    {
+        if (context is null)
+            return null;
+
+        var state = ContextState.GetOrCreate(context);
+        return state.Fence?.BeforeCommitAsync(state.IsExposed, cancellationToken);
+    }
 }

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 using RedisLocking.Core.Attributes.Transactions;
@@ -21,34 +22,16 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
         if (eventData.Context is not { } context)
             return result;
 
-        // A migration doesn't register the context with the request, because it might be the one that creates the fence table.
         var state = ContextState.GetOrCreate(context);
         var source = eventData.CommandSource;
         state.HasRawSql = hasRawSql;
         state.Fence?.OpenTracker.ExpectsOpenByEF = true;
+
+        // A migration doesn't register the context with the request, because it might be the one that creates the fence table.
         if (source != CommandSource.Migrations)
             state.RegisterUse();
 
-        var joined = FencedHandlers.FindJoined(context, result.Transaction);
-        var watch = state.Watch ?? joined;
-        var steps = CommandRules.Decide(new CommandFacts(source, hasRawSql)
-        {
-            IsGuarded = watch is not null,
-            IsOutsideFencedTransaction = joined is null && FencedHandlers.FindInOtherContext(context) is not null,
-        });
-        if (steps.HasFlag(FenceSteps.CheckGuard))
-        {
-            watch!.ThrowIfFailed();
-            joined?.ThrowIfFailed();
-        }
-
-        if (steps.HasFlag(FenceSteps.RejectOutsideFencedTransaction))
-            FencedHandlers.ThrowIfOutsideFencedTransaction(context, result.Transaction);
-        if (steps.HasFlag(FenceSteps.WarnOfSqlOutsideFencedTransaction))
-            RunningRequest.Innermost?.WarnOnce(FencingLog.RawSqlBeside, context.GetType().Name);
-        if (steps.HasFlag(FenceSteps.CheckWrite))
-            watch!.Writes.BeforeCommand(source, result.CommandText);
-
+        PerformGuardSteps(context, state, result, new CommandFacts(source, hasRawSql));
         if (source is not (CommandSource.Migrations or CommandSource.Scaffolding))
             state.AddToHistory(eventData.CommandId, source, result.CommandText, ignoresFilters);
         return result;
@@ -117,6 +100,27 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
         DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result,
         CancellationToken cancellationToken = default) =>
         new(TransactionStarting(connection, eventData, result));
+
+    /// <summary>Performs the steps of <c>[Fenced]</c> and <c>GuardAsync</c> for a command, and throws if the command must not run.</summary>
+    private static void PerformGuardSteps(DbContext context, ContextState state, DbCommand command, CommandFacts facts)
+    {
+        var joined = FencedHandlers.FindJoined(context, command.Transaction);
+        var watch = state.Watch ?? joined;
+        var isOutsideFencedTransaction = joined is null && FencedHandlers.FindInOtherContext(context) is not null;
+        var steps = CommandRules.Decide(facts with { IsGuarded = watch is not null, IsOutsideFencedTransaction = isOutsideFencedTransaction });
+        if (steps.HasFlag(FenceSteps.CheckGuard))
+        {
+            watch!.ThrowIfFailed();
+            joined?.ThrowIfFailed();
+        }
+
+        if (steps.HasFlag(FenceSteps.RejectOutsideFencedTransaction))
+            FencedHandlers.ThrowIfOutsideFencedTransaction(context, command.Transaction);
+        if (steps.HasFlag(FenceSteps.WarnOfSqlOutsideFencedTransaction))
+            RunningRequest.Innermost?.WarnOnce(FencingLog.RawSqlBeside, context.GetType().Name);
+        if (steps.HasFlag(FenceSteps.CheckWrite))
+            watch!.Writes.BeforeCommand(facts.Source, command.CommandText);
+    }
 
     private static TransactionWatch? FindWatch(DbContextEventData eventData) => ContextState.Find(eventData.Context)?.Watch;
 }

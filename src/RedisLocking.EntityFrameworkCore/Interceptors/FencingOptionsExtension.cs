@@ -48,7 +48,7 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
         if (settings.IsRecommended)
             services.AddScoped<IConventionSetPlugin, LockingTablesConvention>();
 
-        // Contexts with different settings can share these services.
+        // Read the settings from the options of each context, because contexts with different settings can share these services.
         services.AddScoped(static scope => scope.GetRequiredService<IDbContextOptions>().FindExtension<FencingOptionsExtension>()!.Settings);
         services.AddSingleton<IInterceptor, FencingInterceptor>();
         services.AddSingleton<IInterceptor, QueryTags>();
@@ -62,20 +62,32 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
             services.AddSingleton<IInterceptor, AutomaticFenceCommandInterceptor>();
         }
 
-        if (services.LastOrDefault(service => service.ServiceType == typeof(IDbContextTransactionManager) && IsFromOtherLibrary(service)) is { } other)
-            services.AddSingleton(new ReplacedManager($"{other.ImplementationType ?? other.ImplementationFactory?.Method.DeclaringType}"));
-        services.RemoveAll<IDbContextTransactionManager>().AddScoped<IDbContextTransactionManager, FencingTransactionManager>();
+        ReplaceTransactionManager(services);
     }
 
     public void Validate(IDbContextOptions options)
     {
-        var provider = options.Extensions.FirstOrDefault(extension => extension.Info.IsDatabaseProvider)?.GetType().Assembly.GetName().Name;
-        IsDisabled = isInTest && DatabaseProvider.Find(provider) is null;
-        if (provider is not null && !IsDisabled)
-            _ = DatabaseProvider.Get(provider);
+        var providerExtension = options.Extensions.FirstOrDefault(extension => extension.Info.IsDatabaseProvider);
+        var providerName = providerExtension?.GetType().Assembly.GetName().Name;
+        IsDisabled = isInTest && DatabaseProvider.Find(providerName) is null;
+        if (providerName is not null && !IsDisabled)
+            _ = DatabaseProvider.Get(providerName); // Throws if the provider isn't supported.
     }
 
-    // EF Core's default registration is a factory that returns the connection.
+    private static void ReplaceTransactionManager(IServiceCollection services)
+    {
+        var otherManager = services.LastOrDefault(service => service.ServiceType == typeof(IDbContextTransactionManager) && IsFromOtherLibrary(service));
+        if (otherManager is not null)
+        {
+            var declaringType = otherManager.ImplementationType ?? otherManager.ImplementationFactory?.Method.DeclaringType;
+            services.AddSingleton(new ReplacedManager($"{declaringType}"));
+        }
+
+        services.RemoveAll<IDbContextTransactionManager>();
+        services.AddScoped<IDbContextTransactionManager, FencingTransactionManager>();
+    }
+
+    // EF Core's default registration is a factory method in its relational assembly, so any other registration is from another library.
     private static bool IsFromOtherLibrary(ServiceDescriptor manager) =>
         manager.ImplementationType is not null || manager.ImplementationFactory?.Method.DeclaringType?.Assembly != typeof(IRelationalConnection).Assembly;
 

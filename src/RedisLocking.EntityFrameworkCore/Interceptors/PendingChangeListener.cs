@@ -22,7 +22,7 @@ internal sealed class PendingChangeListener : LocalViewListener
         if (fromQuery || RunningRequest.Innermost is null)
             return;
 
-        // EF Core raises no event when the handler later changes a property of an attached entity.
+        // Treat an attached entity as changed, because EF Core raises no event when the handler later changes one of its properties.
         var isAttached = oldState == EntityState.Detached;
         if (isAttached)
             ContextState.Find(entry.Context)?.Fence?.OnAttached(entry.Entity);

@@ -20,6 +20,7 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
 
     public DbCommand Command => command;
 
+    /// <summary>Gets or sets the reader of the command's results. The transaction can't be committed before it's closed.</summary>
     public DbDataReader? Reader { get; set; }
 
     /// <summary>Gets or sets whether the command is raw SQL, which might commit or roll back the transaction.</summary>
@@ -69,7 +70,8 @@ internal sealed class CommandTransaction(DbTransaction local, DbCommand command)
         Guarded.End();
         try
         {
-            if (Guarded.Rejection is null && LocalTransaction.Find(local) is not null)
+            var canCommit = Guarded.Rejection is null && LocalTransaction.Find(local) is not null;
+            if (canCommit)
                 await local.CommitAsync(CancellationToken.None).ConfigureAwait(false);
             Guarded.HasCommitted = !hasFailed;
         }

@@ -30,6 +30,7 @@ internal sealed class ConnectionOpenTracker(IServiceProvider services, IDbContex
     /// <summary>Gets or sets whether the application has opened the connection, and it is still open.</summary>
     public bool IsOpenedByApplication { get; set; }
 
+    // Without thread safety checks, EF Core doesn't report its operations, so every open through EF Core is assumed to be for one of them.
     private bool IsOpeningForEF => IsOpeningThroughEF && (ExpectsOpenByEF || _operations > 0 || !_detectsOperations);
 
     /// <summary>Marks the next open of a connection as EF Core's. A HiLo value generator creates its command without a reference to the context.</summary>
@@ -44,6 +45,7 @@ internal sealed class ConnectionOpenTracker(IServiceProvider services, IDbContex
 
     public ConcurrencyDetectorCriticalSectionDisposer EnterCriticalSection()
     {
+        // Return a disposer for this instance instead of the inner detector's, so that the exit is also counted.
         _ = _detector.EnterCriticalSection();
         _operations++;
         return new(this);

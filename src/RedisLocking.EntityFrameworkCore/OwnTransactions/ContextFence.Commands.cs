@@ -25,7 +25,13 @@ internal sealed partial class ContextFence
         return true;
     }
 
-    /// <summary>Completes the facts of a command whose connection is open, and returns them together with the locks that the command runs under.</summary>
+    /// <summary>
+    /// Reports a command whose connection is open to the fence, and adds it to the hidden transaction if one is still open. Returns the completed facts of
+    /// the command, and the locks that it runs under.
+    /// </summary>
+    /// <param name="command">The command that is about to run.</param>
+    /// <param name="facts">The facts that were known when EF Core created the command.</param>
+    /// <param name="isExposed">Whether the application has the underlying <c>DbTransaction</c> of the current transaction.</param>
     public async ValueTask<(CommandFacts Facts, List<HeldLock> Locks)> DescribeAsync(DbCommand command, CommandFacts facts, bool isExposed)
     {
         var locks = HeldLock.FromCurrentFlow();
@@ -48,9 +54,10 @@ internal sealed partial class ContextFence
             HasLocks = locks.Count > 0,
             TransactionHasLocks = transaction is { Locks.Count: > 0 },
         };
-        if (facts is { HasLease: false, HasLocks: false, TransactionHasLocks: false })
+        var involvesLock = facts.HasLease || facts.HasLocks || facts.TransactionHasLocks;
+        if (!involvesLock)
         {
-            // The other facts are expensive, and have no effect without a lock. A snapshot matters if a lock is acquired later in the transaction.
+            // The other facts are expensive, and have no effect without a lock. Only track the snapshot, because the transaction might get a lock later.
             if (transaction is { HasSnapshot: false } && _checker.Rows.UsesSnapshots(transaction))
                 transaction.HasSnapshot = GetEffect(command, facts) != SqlEffect.Setting;
             return (facts, locks);
@@ -77,22 +84,8 @@ internal sealed partial class ContextFence
         if (transaction is not null)
             DependOn(transaction, locks);
 
-        if (steps.HasFlag(FenceSteps.WarnOfOldEntities) && _tracked.FindModifiedOldEntity() is { } entity)
-            FenceWarnings.OnSaveOfOldEntity(entity);
-        if (steps.HasFlag(FenceSteps.TrackRead))
-            Warnings.BeforeUnfencedRead(_transaction);
-        Warnings.BeforeCommand(locks, transaction, steps);
-
-        if (steps.HasFlag(FenceSteps.RecheckToken))
-            await RecheckAsync(locks, effect, cancellationToken).ConfigureAwait(false);
-        if (steps.HasFlag(FenceSteps.RestartTransaction))
-            await ReopenIfEndedAsync(transaction!, cancellationToken).ConfigureAwait(false);
-        if (steps.HasFlag(FenceSteps.BeginTransaction))
-            transaction = await BeginHiddenTransactionAsync(command, effect, steps, locks, cancellationToken).ConfigureAwait(false);
-        else if (steps.HasFlag(FenceSteps.RecordToken))
-            await _checker.CheckAsync(locks, RowCheck.Record(transaction, effect), cancellationToken).ConfigureAwait(false);
-        if (steps.HasFlag(FenceSteps.LockRow))
-            await _checker.CheckAsync(transaction!.Locks, RowCheck.Lock(transaction, effect), cancellationToken).ConfigureAwait(false);
+        WarnBeforeCommand(steps, locks, transaction);
+        transaction = await PerformTokenStepsAsync(command, effect, steps, locks, transaction, cancellationToken).ConfigureAwait(false);
 
         if (steps.HasFlag(FenceSteps.TrackWrite))
             TrackWrite(transaction, effect, locks);
@@ -103,6 +96,35 @@ internal sealed partial class ContextFence
             OnSchemaMayHaveChanged();
     }
 
+    private void WarnBeforeCommand(FenceSteps steps, List<HeldLock> locks, GuardedTransaction? transaction)
+    {
+        if (steps.HasFlag(FenceSteps.WarnOfOldEntities) && _tracked.FindModifiedOldEntity() is { } entityTypeName)
+            FenceWarnings.OnSaveOfOldEntity(entityTypeName);
+        if (steps.HasFlag(FenceSteps.TrackRead))
+            Warnings.BeforeUnfencedRead(_transaction);
+        Warnings.BeforeCommand(locks, transaction, steps);
+    }
+
+    /// <summary>Performs the steps that access the database. Returns the transaction that the command runs in, which can be a new hidden one.</summary>
+    private async ValueTask<GuardedTransaction?> PerformTokenStepsAsync(
+        DbCommand command, SqlEffect effect, FenceSteps steps, List<HeldLock> locks, GuardedTransaction? transaction, CancellationToken cancellationToken)
+    {
+        if (steps.HasFlag(FenceSteps.RecheckToken))
+            await RecheckAsync(locks, effect, cancellationToken).ConfigureAwait(false);
+        if (steps.HasFlag(FenceSteps.RestartTransaction))
+            await ReopenIfEndedAsync(transaction!, cancellationToken).ConfigureAwait(false);
+
+        // Beginning a hidden transaction also records the tokens.
+        if (steps.HasFlag(FenceSteps.BeginTransaction))
+            transaction = await BeginHiddenTransactionAsync(command, effect, steps, locks, cancellationToken).ConfigureAwait(false);
+        else if (steps.HasFlag(FenceSteps.RecordToken))
+            await _checker.CheckAsync(locks, RowCheck.Record(transaction, effect), cancellationToken).ConfigureAwait(false);
+
+        if (steps.HasFlag(FenceSteps.LockRow))
+            await _checker.CheckAsync(transaction!.Locks, RowCheck.Lock(transaction, effect), cancellationToken).ConfigureAwait(false);
+        return transaction;
+    }
+
     private void OnCommand(IReadOnlyList<HeldLock> locks, CommandSource source)
     {
         var completedRequest = _tracked.OnCommand(locks, source);
@@ -110,6 +132,8 @@ internal sealed partial class ContextFence
             Warnings.OnWriteAfterRequest(completedRequest);
 
         OpenTracker.ExpectsOpenByEF = false;
+
+        // A migration opens the connection in the same way as the application, so only its first command tells them apart.
         if (source == CommandSource.Migrations)
             OpenTracker.IsOpenedByApplication = false;
     }
@@ -135,14 +159,19 @@ internal sealed partial class ContextFence
         }
 
         _hiddenTransactionOfSave = facts.Source == CommandSource.SaveChanges ? _hidden?.Guarded : null;
-        if (_transaction is not { } transaction)
-            return;
+        if (_transaction is { } transaction)
+            TrackEffectOnTransaction(transaction, facts);
+    }
+
+    private void TrackEffectOnTransaction(GuardedTransaction transaction, CommandFacts facts)
+    {
+        var effect = facts.Effect;
 
         // If an enclosing request has a lock, the write of a [Fenced] handler is also committed under that lock.
         if (facts.IsInFencedDatabase && effect.Writes())
             transaction.OnWrite(SqlEffect.RawWrite);
 
-        // A setting can make the transaction read-only, or select a schema without the fence table.
+        // A setting can make the transaction read-only, or select a schema without the fence table, so the next check must determine that again.
         if (effect == SqlEffect.Setting)
             transaction.CanUseFenceTable = false;
         else if (!transaction.HasSnapshot && !facts.IsInFencedDatabase)
@@ -160,6 +189,7 @@ internal sealed partial class ContextFence
 
     private SqlEffect GetEffect(DbCommand command, CommandFacts facts) => facts.Source switch
     {
+        // These commands aren't part of the request's work, so they get the effect that the fence ignores.
         CommandSource.Migrations or CommandSource.Scaffolding or CommandSource.ValueGenerator => SqlEffect.Setting,
         CommandSource.SaveChanges or CommandSource.ExecuteUpdate or CommandSource.ExecuteDelete => SqlEffect.Write,
         CommandSource.LinqQuery when !facts.HasRawSql => SqlEffect.Read,

@@ -8,6 +8,8 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 internal sealed partial class ContextFence
 {
     private CommandTransaction? _hidden;
+
+    // The hidden transaction of the latest command if that command is a save. It outlives the command, because the save can still fail afterward.
     private GuardedTransaction? _hiddenTransactionOfSave;
 
     public void OnReaderOpened(DbCommand command, DbDataReader reader)
@@ -41,6 +43,7 @@ internal sealed partial class ContextFence
             var session = hidden.Guarded.FindSession(connection.DbConnection);
             if (hidden.MayBeEndedByCommand && !hasFailed)
             {
+                // If the SQL has completed the transaction itself, the row locks haven't covered its later statements.
                 var isOpen = await _checker.Rows.IsInTransactionAsync(session, CancellationToken.None).ConfigureAwait(false);
                 if (!isOpen)
                     Warnings.OnUnguardedSql();
@@ -71,12 +74,8 @@ internal sealed partial class ContextFence
         // Don't append the commit if the application has a command interceptor, which might append more SQL after it.
         var includesCommit = _checker.Rows.Provider.CommitsInCommand && !interceptors.OfType<IDbCommandInterceptor>().Any();
 
-        // The application's code runs between the rows of a streamed result, so the commit doesn't follow immediately unless the command includes it.
-        var isStreamed = !steps.HasFlag(FenceSteps.LimitIdleTime);
         hidden.Guarded.DependOn(locks);
-        var check = isStreamed
-            ? RowCheck.Lock(hidden.Guarded, effect) with { IsCommitNext = includesCommit }
-            : CreateCommitCheck(hidden.Guarded, effect);
+        var check = CreateHiddenTransactionCheck(hidden.Guarded, effect, steps, includesCommit);
         var usesTransaction = await CheckOrDiscardAsync(hidden, check, cancellationToken).ConfigureAwait(false);
         if (!usesTransaction)
             return null;
@@ -86,6 +85,17 @@ internal sealed partial class ContextFence
         hidden.MayBeEndedByCommand = steps.HasFlag(FenceSteps.WatchForCommit) && !includesCommit;
         _hidden = hidden;
         return hidden.Guarded;
+    }
+
+    private RowCheck CreateHiddenTransactionCheck(GuardedTransaction transaction, SqlEffect effect, FenceSteps steps, bool includesCommit)
+    {
+        // CommandRules omits the idle limit only for a query, whose rows are streamed to the application.
+        var isStreamed = !steps.HasFlag(FenceSteps.LimitIdleTime);
+        if (!isStreamed)
+            return CreateCommitCheck(transaction, effect);
+
+        // The application's code runs between the rows, so the commit doesn't follow immediately unless the command includes it.
+        return RowCheck.Lock(transaction, effect) with { IsCommitNext = includesCommit };
     }
 
     /// <summary>

@@ -14,7 +14,7 @@ internal sealed partial class ContextFence
             held.IsNeededAfterRequest = true;
             _transaction?.InnerLocks.Enqueue(held);
 
-            // A lease that this request reuses from a previous one can be older than the snapshot.
+            // Warn only about a new lease, because one that this request reuses from a previous request can be older than the snapshot.
             var isNewLease = held.Request == request;
             if (isNewLease && _transaction is { HasSnapshot: true })
                 Warnings.OnSnapshotBeforeLock(held);
@@ -36,8 +36,8 @@ internal sealed partial class ContextFence
         if (belongsToScope && locks.Count > 0 && !isStillGuarded)
             hasUnsaved = _tracked.TrackUnsavedChanges(locks);
 
-        var hasOpenScope = _transaction is { Local: null, IsOpen: true };
-        if (hasUnsaved || hasTransaction || hasOpenScope)
+        var isInOpenTransactionScope = _transaction is { Local: null, IsOpen: true };
+        if (hasUnsaved || hasTransaction || isInOpenTransactionScope)
         {
             foreach (var held in locks)
                 held.IsNeededAfterRequest = true;

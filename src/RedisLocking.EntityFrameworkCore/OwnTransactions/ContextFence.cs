@@ -25,6 +25,10 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// </item>
 /// </list>
 /// A commit of a previous holder therefore either precedes the first read of this holder, or is rejected.
+/// <para>
+/// <see cref="CommandRules"/> selects the steps for each command. <see cref="FenceChecker"/> skips a step if the database is read-only, or if the fence table
+/// is missing and EF Core hasn't generated a write. If a write can't get a transaction, its token is only checked beforehand, and a warning is logged.
+/// </para>
 /// </remarks>
 /// <param name="connection">The connection of the context.</param>
 /// <param name="idleLimit">The value of <see cref="DbContextFencingOptions.IdleLimit"/>.</param>
@@ -40,6 +44,8 @@ internal sealed partial class ContextFence(
 
     private readonly LockedEntityTracker _tracked = new(connection.Context);
     private GuardedTransaction? _transaction;
+
+    // True if the database session might have a setting that selects another schema. Such a setting is lost when the connection is reopened.
     private bool _mayHaveSessionSettings;
 
     public ConnectionOpenTracker OpenTracker => openTracker;
@@ -48,7 +54,8 @@ internal sealed partial class ContextFence(
     public bool WasRejected => _transaction?.Rejection is not null;
 
     /// <summary>
-    /// Gets a value indicating whether a token must still be recorded in a database that allows only one writer, where that waits for any other writer.
+    /// Gets a value indicating whether a token must still be recorded in a database that allows only one writer, such as SQLite. Recording it would wait
+    /// for any other transaction that writes.
     /// </summary>
     public bool NeedsWriteLock => FindUnrecorded().Count > 0 && _checker.Rows.Provider.HasOneWriter;
 
@@ -59,7 +66,7 @@ internal sealed partial class ContextFence(
     /// <summary>Determines whether the tokens can be recorded outside of a <c>TransactionScope</c>, before the connection enlists in it.</summary>
     /// <remarks>
     /// That needs a connection that isn't enlisted. If the scope is older than a lock, or the database was already used under a lock, the scope might have
-    /// the last connection of the pool.
+    /// the last connection of the pool. Opening another one could then wait until it times out, so this method returns false.
     /// </remarks>
     public bool CanRecordBefore(System.Transactions.Transaction scope)
     {
@@ -110,19 +117,8 @@ internal sealed partial class ContextFence(
     public async Task RecordForApplicationAsync(CancellationToken cancellationToken)
     {
         // Nothing is recorded in a TransactionScope, because the driver might not have enlisted the connection yet.
-        if (ApplicationTransactions.Ambient is null && FindUnrecorded() is [_, ..] locks)
-        {
-            if (OpenTracker.IsOpeningThroughEF)
-            {
-                await RecordBeforeTransactionAsync(cancellationToken).ConfigureAwait(false);
-            }
-            else
-            {
-                // The caller is the driver's StateChange event, which is synchronous.
-                var check = RowCheck.Record(transaction: null, SqlEffect.Read) with { IsSynchronous = true };
-                await _checker.CheckAsync(locks, check, CancellationToken.None).ConfigureAwait(false);
-            }
-        }
+        if (ApplicationTransactions.Ambient is null)
+            await RecordAfterOpenAsync(cancellationToken).ConfigureAwait(false);
 
         OnConnectionExposed(HeldLock.FromCurrentFlow());
     }
@@ -169,6 +165,8 @@ internal sealed partial class ContextFence(
         var check = RowCheck.Lock(transaction, SqlEffect.RawQuery) with { IsSynchronous = true };
         await _checker.CheckAsync(unlocked, check, CancellationToken.None).ConfigureAwait(false);
         OnConnectionExposed(transaction.Locks);
+
+        // The fence won't see the application's writes, so assume that it makes some.
         foreach (var held in transaction.Locks)
             held.HasWritten = true;
     }
@@ -183,9 +181,11 @@ internal sealed partial class ContextFence(
         if (locks.Count == 0)
             return Task.CompletedTask;
 
-        // The transaction can still write, so the check must not treat what follows as a query.
         _checker.KnownRows.Clear();
-        return _checker.CheckAsync(locks, RowCheck.Lock(transaction, SqlEffect.Standalone), CancellationToken.None);
+
+        // The transaction can still write, so specify an effect that counts as a write. Standalone does, and unlike Write, it tolerates a missing table.
+        var check = RowCheck.Lock(transaction, SqlEffect.Standalone);
+        return _checker.CheckAsync(locks, check, CancellationToken.None);
     }
 
     /// <summary>Stores the outcome of an EF Core transaction, and removes its idle limit. The connection must still be open.</summary>
@@ -201,7 +201,8 @@ internal sealed partial class ContextFence(
     /// </summary>
     public void OnConnectionOpened()
     {
-        if (_mayHaveSessionSettings || Array.Exists(interceptors, static interceptor => interceptor is IDbConnectionInterceptor))
+        var hasConnectionInterceptor = Array.Exists(interceptors, static interceptor => interceptor is IDbConnectionInterceptor);
+        if (_mayHaveSessionSettings || hasConnectionInterceptor)
             _checker.KnownRows.Clear();
         _mayHaveSessionSettings = false;
         _checker.IsConnectionExposed = false;
@@ -215,7 +216,7 @@ internal sealed partial class ContextFence(
     }
 
     /// <summary>Creates the state of the context's new transaction, so that requests that start inside that transaction can add their locks to it.</summary>
-    public void OnTransactionStarted() => GetCurrentTransaction();
+    public void OnTransactionStarted() => _ = GetCurrentTransaction();
 
     /// <summary>Makes the commit of the open transaction depend on the locks of the current async flow.</summary>
     public void DependOnCurrentLocks()
@@ -224,6 +225,7 @@ internal sealed partial class ContextFence(
             DependOn(GetCurrentTransaction()!, HeldLock.FromCurrentFlow());
     }
 
+    /// <summary>Clears the state when the context is disposed or returned to its pool.</summary>
     public void Reset()
     {
         _transaction?.End();
@@ -235,17 +237,36 @@ internal sealed partial class ContextFence(
         _tracked.Clear();
     }
 
+    private Task RecordAfterOpenAsync(CancellationToken cancellationToken)
+    {
+        var locks = FindUnrecorded();
+        if (locks.Count == 0)
+            return Task.CompletedTask;
+        if (OpenTracker.IsOpeningThroughEF)
+            return RecordBeforeTransactionAsync(cancellationToken);
+
+        // The caller is the driver's StateChange event, which is synchronous.
+        var check = RowCheck.Record(transaction: null, SqlEffect.Read) with { IsSynchronous = true };
+        return _checker.CheckAsync(locks, check, CancellationToken.None);
+    }
+
     private RowCheck CreateCommitCheck(GuardedTransaction transaction, SqlEffect effect)
     {
         var hasOtherTransaction = transaction.Locks.Any(held => held.HasOpenTransactionOtherThan(transaction) || _checker.Rows.IsLockedByOther(held));
         return RowCheck.BeforeCommit(transaction, effect, hasOtherTransaction);
     }
 
+    /// <summary>Makes the commit depend on the locks, and logs a warning if the transaction has created its snapshot before one of them.</summary>
     private void DependOn(GuardedTransaction transaction, List<HeldLock> locks)
     {
-        // The lock of a completed request is still held for its unsaved changes, and can be older than the snapshot.
-        if (transaction.HasSnapshot && locks.Find(held => !held.Request.HasEnded && !transaction.Locks.Contains(held)) is { } newer)
-            Warnings.OnSnapshotBeforeLock(newer);
+        if (transaction.HasSnapshot)
+        {
+            // Ignore the lock of a completed request. It's only still held for its unsaved changes, and can be older than the snapshot.
+            var newLock = locks.Find(held => !held.Request.HasEnded && !transaction.Locks.Contains(held));
+            if (newLock is not null)
+                Warnings.OnSnapshotBeforeLock(newLock);
+        }
+
         transaction.DependOn(locks);
     }
 
@@ -264,6 +285,7 @@ internal sealed partial class ContextFence(
         return _transaction;
     }
 
+    /// <summary>Returns the transaction of the <c>TransactionScope</c> that the connection takes part in, or null.</summary>
     private System.Transactions.Transaction? FindEnlistedScope()
     {
         if (connection is not ITransactionEnlistmentManager enlistment)
@@ -276,7 +298,9 @@ internal sealed partial class ContextFence(
         return enlistment.EnlistedTransaction ?? enlistment.CurrentAmbientTransaction;
     }
 
-    /// <summary>Returns the current locks whose tokens this context hasn't committed. A <c>[Fenced]</c> handler records its own tokens.</summary>
+    /// <summary>
+    /// Returns the current locks whose tokens this context hasn't committed. The list is empty in a <c>[Fenced]</c> handler, which records the tokens itself.
+    /// </summary>
     private List<HeldLock> FindUnrecorded()
     {
         var locks = HeldLock.FromCurrentFlow();

@@ -53,6 +53,8 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
             throw new LockLostException(previous.Name, previous.Message, previous);
 
         var transaction = check.Transaction?.FindSession(connection.DbConnection);
+
+        // A completed transaction can commit nothing more, so there is nothing to protect.
         var hasTransactionEnded = check.Transaction is not null && transaction is null;
         if (hasTransactionEnded)
             return CheckResult.Passed;
@@ -67,7 +69,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
         }
         catch (DbException failure) when (FenceRows.CannotWrite(failure) && !BecameReadOnlyAfterWrite(check, failure))
         {
-            // If the application's command writes, it fails with the same error.
+            // Skipping is safe, because if the application's command writes, it fails with the same error.
             return Skip(attempted, check, SkipReason.ReadOnly);
         }
         catch (DbException failure)
@@ -103,6 +105,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
         return isCommitOfWrite && !_hasSkippedCheck && failure.SqlState == FenceRows.ReadOnlyTransaction;
     }
 
+    /// <summary>Checks the locks in batches. Each batch is first added to <paramref name="attempted"/>, so that the caller can attribute a failure.</summary>
     private async Task<CheckResult> CheckPendingAsync(
         IEnumerable<HeldLock> locks, HashSet<HeldLock> attempted, SqlSession session, RowCheck check, CancellationToken cancellationToken)
     {
@@ -149,7 +152,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
             return SkipReason.None;
         }
 
-        // Save the round trip before a commit. If the table couldn't be used from the start, the check before the first command was skipped.
+        // Save the round trip before a commit. No check has been skipped, so the table could be used before the first command.
         // If a later setting has made it unusable, the check fails, and so does the commit.
         if (check.IsCommitNext && !_hasSkippedCheck)
             return SkipReason.None;
@@ -160,9 +163,11 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
         if (isReadOnly)
             return SkipReason.ReadOnly;
 
-        return lacksTable && !check.RequiresTable ? SkipReason.MissingTable : SkipReason.None;
+        var canSkipMissingTable = lacksTable && !check.RequiresTable;
+        return canSkipMissingTable ? SkipReason.MissingTable : SkipReason.None;
     }
 
+    /// <summary>Records that the check of the locks was skipped, and returns <see cref="CheckResult.Skipped"/>.</summary>
     private CheckResult Skip(HashSet<HeldLock> locks, RowCheck check, SkipReason reason)
     {
         _hasSkippedCheck = true;

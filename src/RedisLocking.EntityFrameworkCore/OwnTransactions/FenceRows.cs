@@ -48,8 +48,11 @@ internal sealed class FenceRows(IRelationalConnection connection)
     /// <summary>
     /// Returns the most recent successor of a lease, whose token is checked instead of the lease's own. Returns the lease itself if it has no successor.
     /// </summary>
-    public HeldLock GetLatestSuccessor(HeldLock held) =>
-        held.HasSuccessor && GetLeaseState(held).Successor is { } successor ? GetLatestSuccessor(HeldLock.From(successor)) : held;
+    public HeldLock GetLatestSuccessor(HeldLock held)
+    {
+        var successor = held.HasSuccessor ? GetLeaseState(held).Successor : null;
+        return successor is null ? held : GetLatestSuccessor(HeldLock.From(successor));
+    }
 
     /// <summary>
     /// Determines whether another transaction of the lease has written the row. That transaction blocks the next holder. Locking the row on this connection
@@ -82,7 +85,8 @@ internal sealed class FenceRows(IRelationalConnection connection)
             return false;
 
         var hasDefaultLevel = transaction.Local is null && IgnoresLevelOfScope();
-        return Provider.SnapshotLevels.Contains(hasDefaultLevel ? IsolationLevel.Unspecified : transaction.IsolationLevel);
+        var level = hasDefaultLevel ? IsolationLevel.Unspecified : transaction.IsolationLevel;
+        return Provider.SnapshotLevels.Contains(level);
     }
 
     /// <summary>
@@ -124,6 +128,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
         return locks.Find(held => held.Entry == rejected);
     }
 
+    /// <summary>Makes the database terminate the transaction if it's idle for too long. Returns an object that removes the limit when it's disposed.</summary>
     public async Task<IAsyncDisposable> LimitIdleTimeAsync(FencedTransaction session, TimeSpan limit, CancellationToken cancellationToken)
     {
         var idleLimit = new IdleLimit(Connection, session.Transaction);
@@ -143,6 +148,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
 
         try
         {
+            // The probe is a statement that fails outside of a transaction.
             await session.ExecuteAsync(Provider.Probe!, [], cancellationToken).ConfigureAwait(false);
             return true;
         }
@@ -153,6 +159,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
     }
 
     /// <summary>Detects the conditions in which a statement on the fence table would abort the whole transaction.</summary>
+    /// <returns>The conditions and the ID of the database session. If the provider has no such query, no condition is reported and the ID is null.</returns>
     public async Task<(bool IsReadOnly, bool LacksTable, object? SessionId)> QueryTableAccessAsync(SqlSession session, CancellationToken cancellationToken)
     {
         if (Provider.TableAccessQuery is not { } query)
@@ -175,7 +182,8 @@ internal sealed class FenceRows(IRelationalConnection connection)
 
         var settings = new DbConnectionStringBuilder { ConnectionString = Connection.ConnectionString };
         var isSet = settings.TryGetValue("UseXaTransactions", out var usesXa) || settings.TryGetValue("Use XA Transactions", out usesXa);
-        return !isSet || !"false".Equals(usesXa as string, StringComparison.OrdinalIgnoreCase);
+        var isXaDisabled = isSet && "false".Equals(usesXa as string, StringComparison.OrdinalIgnoreCase);
+        return !isXaDisabled;
     }
 
     private async Task<HeldLock?> RecordWithAutocommitAsync(SqlSession session, List<HeldLock> locks, CancellationToken cancellationToken)
@@ -184,12 +192,14 @@ internal sealed class FenceRows(IRelationalConnection connection)
         {
             try
             {
-                var superseded = await FindMissingAsync(session, Database.WithAutocommit(Database.Guard), locks, cancellationToken).ConfigureAwait(false);
+                // The guard statements record a token, and return no row if the fence row has a newer one.
+                var statements = Database.WithAutocommit(Database.Guard);
+                var superseded = await FindMissingAsync(session, statements, locks, cancellationToken).ConfigureAwait(false);
                 return superseded.FirstOrDefault();
             }
             catch (DbException failure) when (attempt < MaxRecordAttempts && Database.IsConflict(failure))
             {
-                // MySQL reports a deadlock if the previous holder updates a row on which it has a shared lock while this statement waits for it.
+                // Retry. MySQL reports a deadlock if the previous holder updates a row on which it has a shared lock while this statement waits for it.
             }
         }
     }
@@ -198,7 +208,8 @@ internal sealed class FenceRows(IRelationalConnection connection)
     // was never recorded hasn't read anything, so it can't have seen stale data and needs no check.
     private async Task LinkPreviousLeasesAsync(HeldLock held, SqlSession session, CancellationToken cancellationToken)
     {
-        foreach (var previous in held.PreviousLeases.Where(previous => GetLatestSuccessor(previous) == previous))
+        var withoutSuccessor = held.PreviousLeases.Where(lease => GetLatestSuccessor(lease) == lease);
+        foreach (var previous in withoutSuccessor)
         {
             var isSuperseded = false;
             if (previous.WasRecorded)

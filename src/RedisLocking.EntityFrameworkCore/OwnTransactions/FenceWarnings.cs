@@ -23,6 +23,7 @@ internal sealed class FenceWarnings(DbContext context)
     private const int MySqlColumnAccessDenied = 1143;
     private const string SqlServerPermissionDenied = "229";
 
+    // The snapshot of the first read under each read lock.
     private static readonly ConditionalWeakTable<ILockLease, object> FirstSnapshots = [];
 
     private string ContextName => context.GetType().Name;
@@ -34,7 +35,7 @@ internal sealed class FenceWarnings(DbContext context)
             held?.Request.WarnOnce(FencingLog.StatementFailed, remedy);
     }
 
-    public static void OnSaveOfOldEntity(string entity) => RunningRequest.Innermost?.WarnOnce(FencingLog.LoadedBeforeLock, entity);
+    public static void OnSaveOfOldEntity(string entityTypeName) => RunningRequest.Innermost?.WarnOnce(FencingLog.LoadedBeforeLock, entityTypeName);
 
     public void BeforeCommand(List<HeldLock> locks, GuardedTransaction? transaction, FenceSteps steps)
     {
@@ -45,17 +46,19 @@ internal sealed class FenceWarnings(DbContext context)
         if (!steps.HasFlag(FenceSteps.TrackWrite))
             return;
 
-        // A pause between two commits can leave the first without the second.
-        var committed = locks.Find(held => held.WrittenIn is { HasCommitted: true, HasFailedSave: false } previous && previous != transaction);
+        // Warn of a second commit under one lease. If the lease is lost between the two, only the first one is stored.
+        var committed = locks.Find(held => HasCommittedInOtherTransaction(held, transaction));
         committed?.Request.WarnOnce(FencingLog.SecondCommit, ContextName);
     }
 
     /// <summary>Reports a second read under a read lock, unless both reads use one snapshot. A paused writer could commit between them.</summary>
     public void BeforeUnfencedRead(GuardedTransaction? transaction)
     {
-        if (RunningRequest.Find(static request => request is { Lease: not null, Policy.Mode: LockMode.Read }) is not { Lease: { } lease } reader)
+        var reader = RunningRequest.Find(static request => request is { Lease: not null, Policy.Mode: LockMode.Read });
+        if (reader is not { Lease: { } lease })
             return;
 
+        // Without repeatable reads, each read sees a different state of the database, which a new object represents.
         var snapshot = transaction is { IsOpen: true, HasRepeatableReads: true } ? transaction.Identity : new object();
         var firstSnapshot = FirstSnapshots.GetOrAdd(lease, snapshot);
         if (!firstSnapshot.Equals(snapshot))
@@ -63,13 +66,16 @@ internal sealed class FenceWarnings(DbContext context)
     }
 
     /// <summary>Reports a write that has passed its check, but might depend on a read from before the token was recorded.</summary>
-    public void OnWriteChecked(IEnumerable<HeldLock> locks) =>
-        locks.FirstOrDefault(held => held.HasUnprotectedRead)?.Request.WarnOnce(FencingLog.ReadUnclaimed, ContextName);
+    public void OnWriteChecked(IEnumerable<HeldLock> locks)
+    {
+        var unprotected = locks.FirstOrDefault(held => held.HasUnprotectedRead);
+        unprotected?.Request.WarnOnce(FencingLog.ReadUnclaimed, ContextName);
+    }
 
     /// <summary>Reports that the snapshot of a transaction can miss a commit of the previous lock holder.</summary>
     public void OnSnapshotBeforeLock(HeldLock held)
     {
-        // A completed request reads nothing more. Its lock is only still held for its unsaved changes.
+        // A completed request reads nothing more, so it needs no warning. Its lock is only still held for its unsaved changes.
         if (!held.Request.HasEnded)
             held.Request.WarnOnce(FencingLog.SnapshotBeforeLock, ContextName);
     }
@@ -89,6 +95,9 @@ internal sealed class FenceWarnings(DbContext context)
         if (effect is SqlEffect.RawQuery or SqlEffect.RawWrite)
             held.Request.WarnOnce(FencingLog.NoFenceTable, ContextName);
     }
+
+    private static bool HasCommittedInOtherTransaction(HeldLock held, GuardedTransaction? current) =>
+        held.WrittenIn is { HasCommitted: true, HasFailedSave: false } previous && previous != current;
 
     private static string? FindRemedy(DbException failure) => failure switch
     {
@@ -110,7 +119,7 @@ internal sealed class FenceWarnings(DbContext context)
     private static bool IsConcurrentUpdate(DbException failure) =>
         failure.SqlState is SerializationFailure && failure.Data["File"] is not (null or "predicate.c");
 
-    // The drivers have no common error code for a timeout.
+    // The drivers have no common error code for a timeout, so the message is also examined. SQLite reports "database is locked".
     private static bool IsTimeout(DbException failure) =>
         failure.InnerException is TimeoutException
         || failure.SqlState is LockNotAvailable or QueryCanceled

@@ -62,11 +62,19 @@ internal sealed class GuardedTransaction(object identity)
     public IAsyncDisposable? IdleLimit { get; set; }
 
     public bool IsOpen => Local is null
-        ? ScopeTransaction.GetStatus((Transaction)identity) == TransactionStatus.Active
+        ? ScopeTransaction.GetStatus(Scope) == TransactionStatus.Active
         : !_hasEnded && LocalTransaction.Find(Local) is not null;
 
     /// <summary>Gets the isolation level. Read it only while the transaction is open, because SqlClient otherwise throws on the next rollback.</summary>
-    public IsolationLevel IsolationLevel => Local?.IsolationLevel ?? ((Transaction)identity).IsolationLevel switch
+    public IsolationLevel IsolationLevel => Local?.IsolationLevel ?? ScopeIsolationLevel;
+
+    /// <summary>Gets whether the level is at least <c>REPEATABLE READ</c>. Read it only while the transaction is open.</summary>
+    public bool HasRepeatableReads => IsolationLevel >= IsolationLevel.RepeatableRead;
+
+    /// <summary>Gets the transaction of the <c>TransactionScope</c>. Use it only if <see cref="Local"/> is null.</summary>
+    private Transaction Scope => (Transaction)identity;
+
+    private IsolationLevel ScopeIsolationLevel => Scope.IsolationLevel switch
     {
         System.Transactions.IsolationLevel.RepeatableRead => IsolationLevel.RepeatableRead,
         System.Transactions.IsolationLevel.Serializable => IsolationLevel.Serializable,
@@ -74,9 +82,7 @@ internal sealed class GuardedTransaction(object identity)
         _ => IsolationLevel.ReadCommitted,
     };
 
-    /// <summary>Gets whether the level is at least <c>REPEATABLE READ</c>. Read it only while the transaction is open.</summary>
-    public bool HasRepeatableReads => IsolationLevel >= IsolationLevel.RepeatableRead;
-
+    /// <summary>Creates the state of a transaction. For a <c>TransactionScope</c>, it also subscribes to the outcome, which EF Core doesn't report.</summary>
     public static GuardedTransaction Create(object identity)
     {
         var transaction = new GuardedTransaction(identity);
@@ -125,7 +131,9 @@ internal sealed class GuardedTransaction(object identity)
     public bool HasLockedRowForNewerLease(HeldLock held)
     {
         lock (_lockedRows)
-            return _lockedRows.Contains(held) && _lockedRows.Any(later => later.Entry.Name == held.Entry.Name && later.Entry.Token > held.Entry.Token);
+            return _lockedRows.Contains(held) && _lockedRows.Any(IsNewerLease);
+
+        bool IsNewerLease(HeldLock other) => other.Entry.Name == held.Entry.Name && other.Entry.Token > held.Entry.Token;
     }
 
     /// <summary>Creates the record through which other transactions of the same lease detect that this one has locked the row.</summary>
@@ -163,5 +171,5 @@ internal sealed class GuardedTransaction(object identity)
 
     /// <summary>Returns a session that runs statements in the transaction, or null if the driver knows that the transaction has completed.</summary>
     public FencedTransaction? FindSession(DbConnection connection) =>
-        Local is null ? ScopeTransaction.FromEnlisted(connection, (Transaction)identity) : LocalTransaction.Find(Local);
+        Local is null ? ScopeTransaction.FromEnlisted(connection, Scope) : LocalTransaction.Find(Local);
 }

@@ -34,7 +34,9 @@ internal sealed class HeldLock
     /// <summary>Gets whether a context has recorded the token in any database.</summary>
     public bool WasRecorded => LeaseFenceState.GetAll(Lease).Any(static state => state.IsRecorded);
 
-    /// <summary>Gets whether the lease has a <see cref="LeaseFenceState.Successor"/> in any database.</summary>
+    /// <summary>
+    /// Gets whether the lease has a <see cref="LeaseFenceState.Successor"/> in any database, which is a later lease whose token is checked instead of this one.
+    /// </summary>
     public bool HasSuccessor => LeaseFenceState.GetAll(Lease).Any(static state => state.Successor is not null);
 
     /// <summary>
@@ -52,8 +54,10 @@ internal sealed class HeldLock
     public bool IsAbandonedByRequest => Request.HasEnded && !IsNeededAfterRequest && !Lease.Lost.IsCancellationRequested && !FromCurrentFlow().Contains(this);
 
     /// <summary>
-    /// Gets whether the lease is lost and so old that the cleanup might have removed a newer holder's row. A missing row then proves nothing.
+    /// Gets whether the lease is lost and so old that the cleanup of the fence table might have removed a newer holder's row. A missing row then doesn't
+    /// prove that there was no newer holder.
     /// </summary>
+    /// <remarks>The limit is half of the minimum age at which a row is removed, which leaves a safety margin.</remarks>
     public bool MayPredateCleanup => Lease.Lost.IsCancellationRequested && Now - _createdAt > FenceAge.Min / 2;
 
     /// <summary>Gets or sets whether the request might have read from a database under the lease.</summary>
@@ -91,8 +95,9 @@ internal sealed class HeldLock
     /// <summary>Returns the exclusive locks of all requests in the current async flow.</summary>
     public static List<HeldLock> FromCurrentFlow() => [.. RunningRequest.InCurrentFlow().SelectMany(From)];
 
+    /// <summary>Tracks a transaction whose commit depends on the lease, and removes those that have completed.</summary>
     public void AddTransaction(GuardedTransaction transaction) =>
-        ImmutableInterlocked.Update(ref _transactions, static (all, added) => all.RemoveAll(other => !other.IsOpen).Add(added), transaction);
+        ImmutableInterlocked.Update(ref _transactions, static (current, added) => current.RemoveAll(other => !other.IsOpen).Add(added), transaction);
 
     public bool HasOpenTransactionOtherThan(GuardedTransaction transaction) => _transactions.Exists(other => !other.IsSameAs(transaction) && other.IsOpen);
 }

@@ -8,7 +8,9 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 internal sealed class KnownRows(IRelationalConnection connection)
 {
     private readonly Dictionary<HeldLock, (RowState State, GuardedTransaction? Transaction)> _rows = [];
-    private (string? Configured, string Actual, string Database) _location;
+
+    // Identifies the database that the cached states belong to.
+    private (string? ContextConnectionString, string DriverConnectionString, string Database) _location;
 
     /// <summary>Gets the state of a row. A state that was reached in a transaction applies only in that transaction, which can be rolled back.</summary>
     public RowState GetState(HeldLock held, GuardedTransaction? transaction)
@@ -24,7 +26,8 @@ internal sealed class KnownRows(IRelationalConnection connection)
     public void SetState(HeldLock held, RowState state, GuardedTransaction? transaction)
     {
         // Remove the leases of completed requests, so that a long-lived context doesn't retain every lease that it has worked under.
-        foreach (var completed in _rows.Keys.Where(other => other.Request.HasEnded && other != held).ToList())
+        var completedLocks = _rows.Keys.Where(other => other.Request.HasEnded && other != held).ToList();
+        foreach (var completed in completedLocks)
             _rows.Remove(completed);
 
         _rows[held] = (state, transaction);

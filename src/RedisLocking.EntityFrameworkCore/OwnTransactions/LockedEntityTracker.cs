@@ -53,21 +53,9 @@ internal sealed class LockedEntityTracker(DbContext context)
     /// <returns>The request that was passed to <see cref="WatchForLateSave"/> if the command is such a save; otherwise, null.</returns>
     public RunningRequest? OnCommand(IReadOnlyList<HeldLock> locks, CommandSource source)
     {
-        if (locks.Count == 0)
-        {
-            _loadedBefore = null;
-            _hasReadWithoutLock |= source is CommandSource.LinqQuery or CommandSource.FromSqlQuery;
-        }
-        else if (_hasReadWithoutLock)
-        {
-            _loadedBefore = TrackedEntities.ToEntitySet(GetEntriesWithoutDetection().Where(CanOverwrite));
-            _loadedBefore.ExceptWith(_attachedAfterRead ?? []);
-            _hasReadWithoutLock = false;
-        }
+        UpdateLoadedBeforeLock(isUnderLock: locks.Count > 0, source);
 
-        _attachedAfterRead = null;
-
-        // A command under a new lock belongs to a later request. A command under the enclosing locks doesn't.
+        // Stop watching at a command under a new lock, because it belongs to a later request. A command under the enclosing locks doesn't.
         if (_completed is { } watched && !locks.All(watched.EnclosingLocks.Contains))
             _completed = null;
         if (source != CommandSource.SaveChanges)
@@ -130,6 +118,24 @@ internal sealed class LockedEntityTracker(DbContext context)
     private static bool CanOverwrite(EntityEntry entry) =>
         entry.State != EntityState.Added && !entry.Metadata.GetProperties().Any(property => property.IsConcurrencyToken);
 
+    // The first command under a lock captures the entities that were tracked until then, if any query could have loaded them without that lock.
+    private void UpdateLoadedBeforeLock(bool isUnderLock, CommandSource source)
+    {
+        if (!isUnderLock)
+        {
+            _loadedBefore = null;
+            _hasReadWithoutLock |= source is CommandSource.LinqQuery or CommandSource.FromSqlQuery;
+        }
+        else if (_hasReadWithoutLock)
+        {
+            _loadedBefore = TrackedEntities.ToEntitySet(GetEntriesWithoutDetection().Where(CanOverwrite));
+            _loadedBefore.ExceptWith(_attachedAfterRead ?? []);
+            _hasReadWithoutLock = false;
+        }
+
+        _attachedAfterRead = null;
+    }
+
     // Change detection is paused, because it would interfere with the query or save that is running.
     private List<EntityEntry> GetEntriesWithoutDetection()
     {
@@ -137,5 +143,6 @@ internal sealed class LockedEntityTracker(DbContext context)
         return [.. context.ChangeTracker.Entries()];
     }
 
+    /// <summary>Represents a request that is watched for a late save, and the locks of the enclosing requests that were still held when it completed.</summary>
     private sealed record CompletedRequest(RunningRequest Request, List<HeldLock> EnclosingLocks);
 }

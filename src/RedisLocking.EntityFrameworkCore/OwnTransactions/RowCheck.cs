@@ -37,7 +37,9 @@ internal enum CheckResult
 /// <param name="Effect">What the command or commit that follows the check does.</param>
 internal sealed record RowCheck(RowState Required, GuardedTransaction? Transaction, SqlEffect Effect)
 {
-    /// <summary>Gets whether the commit follows before the handler continues. The default idle limit applies only then, so it fails no slow handler.</summary>
+    /// <summary>
+    /// Gets whether the commit follows before the handler continues. The default idle limit applies only then, so that it can't terminate a slow handler.
+    /// </summary>
     public bool IsCommitNext { get; init; }
 
     /// <summary>Gets whether the caller blocks its thread. The check then uses the driver's synchronous methods, so that it needs no second thread.</summary>
@@ -52,7 +54,7 @@ internal sealed record RowCheck(RowState Required, GuardedTransaction? Transacti
     public bool RequiresTable => Effect == SqlEffect.Write;
 
     /// <summary>Gets whether the check is for a single query, and not for a transaction in which the application can also write.</summary>
-    public bool IsForQuery => Effect is SqlEffect.Read or SqlEffect.RawQuery && (!LocksRows || Transaction is { IsHidden: true });
+    public bool IsForQuery => (Effect is SqlEffect.Read or SqlEffect.RawQuery) && (!LocksRows || Transaction is { IsHidden: true });
 
     /// <summary>Creates a check that records the tokens, unless the context has already done so.</summary>
     public static RowCheck Record(GuardedTransaction? transaction, SqlEffect effect) => new(RowState.Recorded, transaction, effect);

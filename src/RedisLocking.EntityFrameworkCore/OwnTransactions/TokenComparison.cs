@@ -5,12 +5,14 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
 /// <summary>Compares the fencing tokens of leases with their fence rows for one <see cref="RowCheck"/>.</summary>
 /// <remarks>
-/// The row alone determines the outcome, so a lost lease can still write until a newer holder records its token:
+/// The row determines the outcome, so a lost lease can still write until a newer holder records its token:
 /// <list type="bullet">
 /// <item>The row has this lease: the check passes (<see cref="VerifyAsync"/>).</item>
 /// <item>The row is missing or has an older token: this lease's token is recorded (<see cref="RecordAsync"/>).</item>
 /// <item>The row has a newer token: the work is rejected (<see cref="OnNewerToken"/>).</item>
 /// </list>
+/// There are exceptions. <see cref="RecordAsync"/> rejects a very old lost lease even without a newer token, and <see cref="OnNewerToken"/> allows some
+/// commands despite one.
 /// </remarks>
 internal sealed class TokenComparison(FenceChecker checker, SqlSession session, RowCheck check)
 {
@@ -24,7 +26,8 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
     {
         var pending = await ExcludeLockedByOtherTransactionAsync(locks, cancellationToken).ConfigureAwait(false);
 
-        // SQLite allows only one writer. If another transaction of this async flow has written a fence row, recording any token would wait for it.
+        // SQLite allows only one writer. If another transaction of this async flow has written a fence row, recording any token would wait for it, so
+        // the command runs without recording them.
         var wouldWaitForItself = Rows.Provider.HasOneWriter && !check.LocksRows && HeldLock.FromCurrentFlow().Exists(Rows.IsWrittenByOther);
         if (wouldWaitForItself)
         {
@@ -48,14 +51,15 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         await RecordAsync(pending, cancellationToken).ConfigureAwait(false);
     }
 
-    // Another transaction of the same lease that has written a row already blocks the next holder. Waiting for it would deadlock the request.
+    // Excludes the locks whose rows another transaction of the same lease has written. That transaction already blocks the next holder, and waiting for it
+    // would deadlock the request.
     private async Task<List<HeldLock>> ExcludeLockedByOtherTransactionAsync(List<HeldLock> locks, CancellationToken cancellationToken)
     {
-        var lockedByOther = await Rows.FindWrittenByOtherAsync(session, locks, cancellationToken).ConfigureAwait(false);
+        var writtenByOther = await Rows.FindWrittenByOtherAsync(session, locks, cancellationToken).ConfigureAwait(false);
         if (check.LocksRows || check.Effect.Writes())
         {
             // Not every database can confirm that the other transaction is still open, so also look for a newer token.
-            foreach (var held in lockedByOther)
+            foreach (var held in writtenByOther)
             {
                 var isSuperseded = await Rows.HasNewerTokenAsync(session, held, cancellationToken).ConfigureAwait(false);
                 if (isSuperseded)
@@ -63,7 +67,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
             }
         }
 
-        return [.. locks.Except(lockedByOther)];
+        return [.. locks.Except(writtenByOther)];
     }
 
     /// <summary>
@@ -105,7 +109,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
     {
         var readWithoutToken = locks.FindAll(HasReadWithoutToken);
 
-        // For a very old lost lease, a missing row doesn't prove that there was no newer holder.
+        // For a very old lost lease, a missing row doesn't prove that there was no newer holder, so reject it.
         var unverifiable = readWithoutToken.Find(held => held.MayPredateCleanup);
         unverifiable?.Lease.ThrowIfLost();
 
@@ -115,6 +119,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
             if (superseded is null)
                 break;
 
+            // This call usually throws. If it allows the command, try again without that lock.
             OnNewerToken(superseded);
             locks.Remove(superseded);
         }
@@ -145,10 +150,13 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
             throw Rows.CreateRejection(held);
     }
 
-    // If a query failed after the handler has committed, the caller would retry work that is already stored.
+    // A query is allowed after the handler has committed, because its failure would make the caller retry work that is already stored.
     private bool MayQueryWhenSuperseded(HeldLock held) => check.IsForQuery && held.MayHaveCommitted;
 
     /// <summary>Caches the state of a row, and makes a row lock known to the other transactions of the lease, so that they don't wait for it.</summary>
+    /// <param name="held">The lock whose check has passed.</param>
+    /// <param name="state">The state that the row has reached.</param>
+    /// <param name="hasRecorded">Whether the check has written the token to the row, as opposed to finding it there.</param>
     private void OnPassed(HeldLock held, RowState state, bool hasRecorded)
     {
         // If the token is already committed, don't replace that state with one that is valid only until this transaction ends.
@@ -183,11 +191,14 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
     {
         if (!held.HasRead)
             return false;
+
+        // The application might have read in any schema, so a token that was recorded elsewhere might not have protected that read.
         if (checker.IsConnectionExposed)
             return held.WasRecorded;
 
+        var wasRecordedInThisDatabase = Rows.GetLeaseState(held).IsRecorded;
         var wasRolledBack = held.RecordedIn is { IsOpen: false, HasCommitted: false };
-        return Rows.GetLeaseState(held).IsRecorded && (check.Effect.Writes() || wasRolledBack);
+        return wasRecordedInThisDatabase && (check.Effect.Writes() || wasRolledBack);
     }
 
     private async Task LimitIdleTimeAsync(FencedTransaction transaction, HeldLock held, CancellationToken cancellationToken)
@@ -196,7 +207,10 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         // removed after a commit that EF Core sends.
         var appliesEarly = checker.IdleLimit is not null && !Rows.Provider.HasSessionIdleLimit;
         var needsLimit = (check.IsCommitNext || appliesEarly) && check.Transaction!.IdleLimit is null;
-        if (needsLimit && DbContextFencingOptions.GetIdleLimit(held.Lease, checker.IdleLimit) is { } limit)
+        if (!needsLimit)
+            return;
+
+        if (DbContextFencingOptions.GetIdleLimit(held.Lease, checker.IdleLimit) is { } limit)
             check.Transaction!.IdleLimit = await Rows.LimitIdleTimeAsync(transaction, limit, cancellationToken).ConfigureAwait(false);
     }
 }

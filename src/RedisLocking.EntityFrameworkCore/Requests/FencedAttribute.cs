@@ -76,7 +76,8 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
         if (registration is null || registration.IsDisabledInTest(services))
             return work(new NoTransaction(services));
 
-        // The handler wouldn't get the transient instance that has the transaction. Its own instances are fenced individually, as error 126 reports.
+        // With a transient context, the handler wouldn't get the instance that has the transaction, so don't begin one. Each save of the handler's own
+        // instances is fenced instead, which the startup check reports as error 126.
         var fencesEachSave = registration.Options.GuardOwnTransactions && registration.IsTransient(services) && HeldLock.FromCurrentFlow().Count > 0;
         if (fencesEachSave)
             return work(new NoTransaction(services));

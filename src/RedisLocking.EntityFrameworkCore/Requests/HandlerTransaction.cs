@@ -22,17 +22,23 @@ namespace RedisLocking.EntityFrameworkCore.Requests;
 internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTransaction? begun, OuterTransaction? outer)
     : IFencedTransaction, IUnknownOutcomeMarker, IJoinsTransactions
 {
+    // In a joined transaction, this savepoint lets a failed handler be rolled back. In a new one, releasing it proves that the transaction is still open.
     private const string Savepoint = "fenced_handler";
 
     // PostgreSQL's SQLSTATE for a statement in a transaction that an earlier error has aborted.
     private const string FailedTransaction = "25P02";
 
+    // The application's transaction, after the handler's savepoint has been created in it.
     private IDbContextTransaction? _joined;
+
+    // The "outcome unknown" response in the pending idempotency record. Duplicate requests receive it if the handler commits the transaction prematurely.
     private AnswerToKeep? _unknownOutcome;
+
     private bool _isVerified;
 
     public bool HasCommitted { get; private set; }
 
+    /// <summary>Gets whether the handler runs in a transaction or <c>TransactionScope</c> that the application has started.</summary>
     public bool IsJoined => begun is null;
 
     private DbContext Context => watch.Context;
@@ -74,9 +80,13 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
     public Task KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default) => RunOrFailAsync(async () =>
     {
         await VerifyStillOpenAsync().ConfigureAwait(false);
+
+        // Writing the record throws if it's missing or belongs to a newer request. MarkOutcomeUnknownAsync has already checked that if it was called.
         if (_unknownOutcome is null)
             await WriteRecordAsync(answer, cancellationToken).ConfigureAwait(false);
-        await watch.Tables.CreateResponseStore(watch.Connection).KeepAsync(watch.Local!, answer, cancellationToken).ConfigureAwait(false);
+
+        var responseStore = watch.Tables.CreateResponseStore(watch.Connection);
+        await responseStore.KeepAsync(watch.Local!, answer, cancellationToken).ConfigureAwait(false);
         _unknownOutcome = null;
     });
 
@@ -87,20 +97,10 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         await VerifyStillOpenAsync().ConfigureAwait(false);
         if (_unknownOutcome is not null)
             await PendingResponseRecord.ClearAsync(watch, _unknownOutcome).ConfigureAwait(false);
-        watch.HasHandler = false;
-        try
-        {
-            if (begun is not null)
-                await begun.CommitAsync(CancellationToken.None).ConfigureAwait(false);
-            else if (_joined is not null)
-                await _joined.ReleaseSavepointAsync(Savepoint, CancellationToken.None).ConfigureAwait(false);
-        }
-        catch (DbException failure)
-            when (failure is { IsTransient: false, SqlState: not FailedTransaction } && watch.Connection.State != ConnectionState.Open)
-        {
-            throw new CommitInterruptedException(Name, failure);
-        }
 
+        // The transaction rejects a commit while it has a handler.
+        watch.HasHandler = false;
+        await CommitOrReleaseSavepointAsync().ConfigureAwait(false);
         HasCommitted = true;
         watch.History.LeftUnsaved.Add(unsaved, areDiscarded: watch.Saves.HasUndoneWrites);
     });
@@ -118,6 +118,25 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
             await LeaveJoinedAsync().ConfigureAwait(false);
     }
 
+    private async Task CommitOrReleaseSavepointAsync()
+    {
+        try
+        {
+            if (begun is not null)
+                await begun.CommitAsync(CancellationToken.None).ConfigureAwait(false);
+            else if (_joined is not null)
+                await _joined.ReleaseSavepointAsync(Savepoint, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (DbException failure) when (IsUnclassifiedDisconnect(failure))
+        {
+            throw new CommitInterruptedException(Name, failure);
+        }
+    }
+
+    /// <summary>Determines whether the connection has closed with an error that the driver doesn't classify as transient.</summary>
+    private bool IsUnclassifiedDisconnect(DbException failure) =>
+        failure is { IsTransient: false, SqlState: not FailedTransaction } && watch.Connection.State != ConnectionState.Open;
+
     private async Task DisposeAsync(IDbContextTransaction transaction)
     {
         try
@@ -127,7 +146,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         catch (Exception failure) when (failure is InvalidOperationException || Outages.Find(failure) is not null)
         {
             // The rollback has failed, and EF Core still has the transaction. The database server rolls it back when the connection closes.
-            await Context.Database.UseTransactionAsync(null).ConfigureAwait(false);
+            await Context.Database.UseTransactionAsync(transaction: null).ConfigureAwait(false);
             await Context.Database.CloseConnectionAsync().ConfigureAwait(false);
             await watch.Connection.CloseAsync().ConfigureAwait(false);
         }
@@ -135,7 +154,8 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
 
     private async Task LeaveJoinedAsync()
     {
-        // The rollback undoes the handler's guards and saves. Changes from before the handler were saved before the savepoint.
+        // The rollback undoes the handler's guards and saves. The results aren't needed, because those guards aren't restored, and changes from before the
+        // handler were saved before the savepoint.
         watch.Leases.RemoveAfter(Savepoint);
         watch.Saves.RollBackTo(Savepoint);
         try
@@ -144,7 +164,8 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
 
             // Roll back, because the owner might still commit through the driver. Don't do so after a rejected guard, because on PostgreSQL, that would make
             // the failed transaction usable again.
-            if (_joined is not null && watch.Failure is null or InvalidOperationException)
+            var mayRollBack = watch.Failure is null or InvalidOperationException;
+            if (_joined is not null && mayRollBack)
                 await _joined.RollbackToSavepointAsync(Savepoint).ConfigureAwait(false);
         }
         catch (Exception failure)
@@ -202,7 +223,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         }
     }
 
-    // Npgsql sends its savepoint with the next command. MySql.Data has no methods for savepoints.
+    // Prefer the driver's methods, because Npgsql sends its savepoint with the next command. MySql.Data has no such methods, so it needs SQL.
     private Task SetSavepointAsync(CancellationToken cancellationToken) => watch.Local!.SupportsSavepoints
         ? watch.Local.SaveAsync(Savepoint, cancellationToken)
         : new SqlSession(watch.Connection, watch.Local).ExecuteAsync($"SAVEPOINT {Savepoint}", [], cancellationToken);
@@ -211,6 +232,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         ? watch.Local.ReleaseAsync(Savepoint, CancellationToken.None)
         : new SqlSession(watch.Connection, watch.Local).ExecuteAsync($"RELEASE SAVEPOINT {Savepoint}", [], CancellationToken.None);
 
+    /// <summary>Runs the action unless the transaction has failed. If the action throws, that failure is also rethrown on every later use.</summary>
     private async Task RunOrFailAsync(Func<Task> action)
     {
         watch.ThrowIfFailed();

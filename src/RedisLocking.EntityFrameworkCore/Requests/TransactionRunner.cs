@@ -43,20 +43,16 @@ internal static class TransactionRunner
         watch.Saves.HasUndoneWrites = false;
         watch.IdleLimit = idleLimit ?? watch.IdleLimit;
 
-        // An application can call IFencedWork directly, so this might be the only request in the async flow.
+        // An application can call IFencedWork directly, outside of any request, so create one that makes the watch visible to the async flow.
         var request = new RunningRequest(context.GetType().Name) { DatabaseState = watch };
         try
         {
-            var result = await request.RunAsync(async () =>
-            {
-                await transaction.BeginAsync(cancellationToken).ConfigureAwait(false);
-                return await new NoRetryExecutionStrategy(context).ExecuteAsync(() => work(transaction)).ConfigureAwait(false);
-            }).ConfigureAwait(false);
+            var result = await request.RunAsync(RunWorkAsync).ConfigureAwait(false);
             if (!transaction.HasCommitted && watch.Writes.HasWritten)
                 RunningRequest.Innermost?.WarnOnce(FencingLog.WritesDiscarded, context.GetType().Name);
             return result;
         }
-        catch (Exception failure) when (watch is { HasHandler: true, IsDisconnected: true, Leases.First: { } lease } && Outages.Find(failure) is { } outage)
+        catch (Exception failure) when (FindLeaseIfDisconnectedBeforeCommit(watch) is { } lease && Outages.Find(failure) is { } outage)
         {
             // The commit wasn't sent, so the caller can safely retry the request.
             throw new LockUnavailableException(
@@ -67,10 +63,23 @@ internal static class TransactionRunner
             // A task that the handler hasn't awaited still references the request, and must not keep the context alive.
             request.DatabaseState = null;
             await transaction.EndAsync().ConfigureAwait(false);
-            if (!transaction.HasCommitted || watch.Saves.HasUndoneWrites)
-                await RestoreAsync(watch.History, only: transaction.HasCommitted ? null : trackedBefore).ConfigureAwait(false);
+            if (!transaction.HasCommitted)
+                await RestoreAsync(watch.History, entitiesToKeep: trackedBefore).ConfigureAwait(false);
+            else if (watch.Saves.HasUndoneWrites)
+                await RestoreAsync(watch.History, entitiesToKeep: null).ConfigureAwait(false);
+        }
+
+        async Task<TResult> RunWorkAsync()
+        {
+            await transaction.BeginAsync(cancellationToken).ConfigureAwait(false);
+            var noRetry = new NoRetryExecutionStrategy(context);
+            return await noRetry.ExecuteAsync(() => work(transaction)).ConfigureAwait(false);
         }
     }
+
+    // HasHandler is cleared just before the commit is sent.
+    private static ILockLease? FindLeaseIfDisconnectedBeforeCommit(TransactionWatch watch) =>
+        watch.HasHandler && watch.IsDisconnected ? watch.Leases.First : null;
 
     // A retrying execution strategy can safely retry this call, because the handler hasn't run yet.
     private static async Task<IDbContextTransaction> BeginAsync(DbContext context, LockingTables tables, CancellationToken cancellationToken)
@@ -81,29 +90,35 @@ internal static class TransactionRunner
         }
         catch (Exception failure) when (Outages.Find(failure) is { } outage && outage != failure)
         {
+            // Unwrap the outage, so that the caller gets the driver's exception.
             ExceptionDispatchInfo.Throw(outage);
-            throw;
+            throw; // Unreachable, but the compiler requires it.
         }
     }
 
-    // The caller might still reference the entities from before the handler, so they remain tracked. A failure here must not hide the handler's outcome.
-    private static async Task RestoreAsync(TrackingHistory history, HashSet<object>? only)
+    /// <summary>Reloads the tracked entities after writes were undone, so that they match the database again.</summary>
+    /// <param name="history">The history of the context.</param>
+    /// <param name="entitiesToKeep">
+    /// The entities that remain tracked because the caller might still reference them, or null for all entities. The others are detached.
+    /// </param>
+    private static async Task RestoreAsync(TrackingHistory history, HashSet<object>? entitiesToKeep)
     {
         var context = history.Context;
         try
         {
-            if (only is { Count: 0 })
+            if (entitiesToKeep is { Count: 0 })
             {
                 context.ChangeTracker.Clear();
             }
             else
             {
                 var noRetry = new NoRetryExecutionStrategy(context);
-                await noRetry.ExecuteAsync(() => TrackedEntities.ReloadAsync(history, only, CancellationToken.None)).ConfigureAwait(false);
+                await noRetry.ExecuteAsync(() => TrackedEntities.ReloadAsync(history, entitiesToKeep, CancellationToken.None)).ConfigureAwait(false);
             }
         }
         catch (Exception failure) when (failure is not ObjectDisposedException)
         {
+            // A failed reload must not hide the handler's outcome, so detach the entities instead.
             context.ChangeTracker.Clear();
         }
     }
