@@ -50,7 +50,8 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
         DbCommand command, CommandExecutedEventData eventData, DbDataReader result, CancellationToken cancellationToken = default) =>
         new(ReaderExecuted(command, eventData, result));
 
-    public int NonQueryExecuted(DbCommand command, CommandExecutedEventData eventData, int result) => Wait(AfterAsync(command, eventData.Context), result);
+    public int NonQueryExecuted(DbCommand command, CommandExecutedEventData eventData, int result) =>
+        Wait(AfterAsync(command, eventData.Context), result);
 
     public ValueTask<int> NonQueryExecutedAsync(
         DbCommand command, CommandExecutedEventData eventData, int result, CancellationToken cancellationToken = default) =>

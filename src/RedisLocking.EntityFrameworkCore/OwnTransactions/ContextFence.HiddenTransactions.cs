@@ -29,7 +29,8 @@ internal sealed partial class ContextFence
 
     /// <summary>Commits the hidden transaction of the previous command if its reader is already closed.</summary>
     /// <remarks>With a retrying strategy, EF Core buffers all rows, but reports the end of the reader only after the application has used them.</remarks>
-    public Task EndFinishedCommandAsync() => _hidden?.Reader is { IsClosed: true } ? EndCommandAsync(hasFailed: false) : Task.CompletedTask;
+    public Task EndFinishedCommandAsync() =>
+        _hidden?.Reader is { IsClosed: true } ? EndCommandAsync(hasFailed: false) : Task.CompletedTask;
 
     /// <inheritdoc cref="CommandTransaction.EndAsync"/>
     public async Task EndCommandAsync(bool hasFailed)

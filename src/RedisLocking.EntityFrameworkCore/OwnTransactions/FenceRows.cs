@@ -226,7 +226,8 @@ internal sealed class FenceRows(IRelationalConnection connection)
     }
 
     /// <summary>Runs the statements for each lock, and returns the locks for which they returned no row.</summary>
-    private async Task<List<HeldLock>> FindMissingAsync(SqlSession session, string statements, List<HeldLock> locks, CancellationToken cancellationToken)
+    private async Task<List<HeldLock>> FindMissingAsync(
+        SqlSession session, string statements, List<HeldLock> locks, CancellationToken cancellationToken)
     {
         if (locks.Count == 0)
             return [];

@@ -113,7 +113,8 @@ internal sealed class GuardedTransaction(object identity)
     }
 
     /// <summary>Determines whether both objects represent one database transaction, which multiple contexts can share.</summary>
-    public bool IsSameAs(GuardedTransaction other) => Local is null ? identity.Equals(other.Identity) : Local == other.Local;
+    public bool IsSameAs(GuardedTransaction other) =>
+        Local is null ? identity.Equals(other.Identity) : Local == other.Local;
 
     /// <summary>Makes the commit depend on each of the <see cref="InnerLocks"/> whose token any context has recorded.</summary>
     public void DependOnRecordedInnerLocks() => DependOn(InnerLocks.Where(held => held.WasRecorded));

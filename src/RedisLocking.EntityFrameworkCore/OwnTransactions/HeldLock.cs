@@ -86,7 +86,8 @@ internal sealed class HeldLock
         if (request is not { Lease: { } lease, Policy: { } policy } || !policy.CanGuard())
             return [];
 
-        return lease.Flatten().Select(single => ByLease.GetOrAdd(single, static (single, request) => new HeldLock(single, request), request));
+        return lease.Flatten()
+            .Select(single => ByLease.GetOrAdd(single, static (single, request) => new HeldLock(single, request), request));
     }
 
     /// <summary>Returns the instance for a lease that a request has already worked under.</summary>

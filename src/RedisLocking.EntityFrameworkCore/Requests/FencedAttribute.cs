@@ -90,7 +90,10 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
     {
         var registration = services.GetService<FencingRegistration<TContext>>();
         if (registration is null && !TestHost.IsTestWithoutHost(services))
-            throw new InvalidOperationException($"[Fenced<{Name}>] needs a registration: call builder.AddFence<{Name}>() or services.AddFencing<{Name}>().");
+        {
+            throw new InvalidOperationException(
+                $"[Fenced<{Name}>] needs a registration: call builder.AddFence<{Name}>() or services.AddFencing<{Name}>().");
+        }
 
         return registration;
     }
