@@ -10,6 +10,10 @@ namespace RedisLocking.AspNetCore.Idempotency;
 internal sealed class AnswerStoreCheck(
     IServiceCollection registrations, IServiceProvider services, ILogger<AnswerStoreCheck> logger, TimeProvider? time = null)
 {
+    private const string RedisAssemblyName = "RedisLocking";
+    private const string InMemoryAssemblyName = "RedisLocking.InMemory";
+
+    // A record requires the digest of a request. The marker record has no request, so it uses this constant instead.
     private static readonly byte[] MarkerVersion = [1];
 
     // The store can't delete a record, so an obsolete marker is renewed with a lifetime that makes it expire almost immediately.
@@ -45,7 +49,9 @@ internal sealed class AnswerStoreCheck(
     {
         try
         {
-            if (ProviderServices.FindStore(services) is not { } redis || redis.GetType().Assembly.GetName().Name is not "RedisLocking")
+            // The Redis store is identified by its assembly, because this package doesn't reference it.
+            var redis = ProviderServices.FindStore(services);
+            if (redis is null || GetAssemblyName(redis) is not RedisAssemblyName)
                 return;
 
             var usesExternalStore = !IsBuiltInStore(services.GetRequiredService<IAnswerStore>());
@@ -58,7 +64,9 @@ internal sealed class AnswerStoreCheck(
                 logger.PreviousStoreRemoved();
             }
 
-            var token = new FencingToken((time ?? TimeProvider.System).GetUtcNow().ToUnixTimeMilliseconds());
+            // The current time serves as the fencing token, so that each startup supersedes the marker of the previous one.
+            var now = (time ?? TimeProvider.System).GetUtcNow();
+            var token = new FencingToken(now.ToUnixTimeMilliseconds());
             var keepFor = usesExternalStore ? IdempotencyPolicy.MaxKeepFor : ObsoleteMarkerLifetime;
             await redis.BeginAsync(marker, token, MarkerVersion, keepFor).ConfigureAwait(false);
         }
@@ -68,6 +76,8 @@ internal sealed class AnswerStoreCheck(
         }
     }
 
-    // Only a built-in store is known not to read the other store. A custom store might wrap it.
-    private static bool IsBuiltInStore(IAnswerStore store) => store.GetType().Assembly.GetName().Name is "RedisLocking" or "RedisLocking.InMemory";
+    // A custom store might delegate to another registered store, so only a built-in store proves that the other store is unused.
+    private static bool IsBuiltInStore(IAnswerStore store) => GetAssemblyName(store) is RedisAssemblyName or InMemoryAssemblyName;
+
+    private static string? GetAssemblyName(IAnswerStore store) => store.GetType().Assembly.GetName().Name;
 }

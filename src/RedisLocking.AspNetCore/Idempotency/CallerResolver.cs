@@ -25,14 +25,16 @@ internal sealed class CallerResolver(IOptions<IdempotencyOptions> options)
         if (!user.Identities.Any(static identity => identity.IsAuthenticated))
             return Anonymous;
 
-        // JWT handlers map 'sub' to the name identifier by default. The same ID from two issuers identifies two different callers.
+        // JWT handlers map 'sub' to the name identifier by default, so both claims are checked. The issuer is included, because the same ID from two
+        // issuers identifies two different callers.
         var id = user.FindFirst("sub") ?? user.FindFirst(ClaimTypes.NameIdentifier);
         if (id is not null)
             return $"id {id.Issuer.Length}:{id.Issuer}{id.Value}";
-        return user.Identity?.Name is { Length: > 0 } name
-            ? $"name {name}"
-            : throw new InvalidOperationException(
-                "Cannot scope idempotency keys to the caller because the authenticated user has neither an ID nor a name. "
-                + $"Set {nameof(IdempotencyOptions)}.{nameof(IdempotencyOptions.Caller)}.");
+        if (user.Identity?.Name is { Length: > 0 } name)
+            return $"name {name}";
+
+        throw new InvalidOperationException(
+            "Cannot scope idempotency keys to the caller because the authenticated user has neither an ID nor a name. "
+            + $"Set {nameof(IdempotencyOptions)}.{nameof(IdempotencyOptions.Caller)}.");
     }
 }

@@ -12,15 +12,11 @@ internal static class ContentCodings
     {
         if (response.FindHeader(HeaderNames.ContentEncoding) is not { } coding)
             return response;
-
-        var accepted = request.GetTypedHeaders().AcceptEncoding;
-        var choice = accepted.FirstOrDefault(encoding => encoding.Value.Equals(coding, StringComparison.OrdinalIgnoreCase))
-            ?? accepted.FirstOrDefault(encoding => encoding.Value == "*");
-        if (choice is { Quality: null or > 0 })
+        if (AcceptsCoding(request, coding))
             return response;
 
-        // According to RFC 9110, a request without the header accepts every encoding. Few such clients can decompress, so prefer the decoded
-        // response.
+        // According to RFC 9110, a request without Accept-Encoding accepts every encoding. Few such clients can decompress, so they receive the encoded
+        // response only if it can't be decoded.
         if (Decode(response) is { } decoded)
             return decoded;
 
@@ -56,5 +52,14 @@ internal static class ContentCodings
         }
 
         return response.WithoutHeaders([HeaderNames.ContentEncoding]) with { Body = plain.ToArray() };
+    }
+
+    private static bool AcceptsCoding(HttpRequest request, string coding)
+    {
+        // An entry for the coding takes precedence over the wildcard. A quality of zero, as in "gzip;q=0", means "not acceptable".
+        var accepted = request.GetTypedHeaders().AcceptEncoding;
+        var entry = accepted.FirstOrDefault(encoding => encoding.Value.Equals(coding, StringComparison.OrdinalIgnoreCase));
+        entry ??= accepted.FirstOrDefault(encoding => encoding.Value == "*");
+        return entry is { Quality: null or > 0 };
     }
 }

@@ -10,7 +10,10 @@ internal static class ControllerResults
 {
     public static IResult ToResult(IActionResult result) => new ActionResultAdapter(result);
 
-    /// <summary>Converts a result for use in a controller. A result that wasn't captured is unwrapped, so that the controller's filters see it.</summary>
+    /// <summary>
+    /// Converts a result for use in a controller. A result that <see cref="ToResult"/> created is unwrapped, so that the controller's filters see the
+    /// original.
+    /// </summary>
     public static async Task<ActionResult> ToActionResultAsync(Task<IResult> pending)
     {
         var result = await pending.ConfigureAwait(false);
@@ -19,9 +22,12 @@ internal static class ControllerResults
 
     private sealed record ActionResultAdapter(IActionResult Result) : IResult
     {
-        public Task ExecuteAsync(HttpContext httpContext) =>
-            Result.ExecuteResultAsync(new ActionContext(
-                httpContext, httpContext.GetRouteData(), httpContext.GetEndpoint()?.Metadata.GetMetadata<ActionDescriptor>() ?? new()));
+        public Task ExecuteAsync(HttpContext httpContext)
+        {
+            var routeData = httpContext.GetRouteData();
+            var action = httpContext.GetEndpoint()?.Metadata.GetMetadata<ActionDescriptor>() ?? new ActionDescriptor();
+            return Result.ExecuteResultAsync(new ActionContext(httpContext, routeData, action));
+        }
     }
 
     private sealed class HttpResultAdapter(IResult result) : ActionResult

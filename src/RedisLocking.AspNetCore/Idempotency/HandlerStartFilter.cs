@@ -18,38 +18,36 @@ internal sealed class HandlerStartFilter : IAsyncActionFilter, IAsyncPageFilter,
     public int Order => int.MaxValue;
 
     /// <inheritdoc cref="PendingResponse.BeginHandlerAsync"/>
-    public static ValueTask<bool> BeginAsync(HttpContext context) => PendingResponse.Find(context)?.BeginHandlerAsync() ?? new(true);
+    public static ValueTask<bool> BeginAsync(HttpContext context) => PendingResponse.Find(context)?.BeginHandlerAsync() ?? ValueTask.FromResult(true);
 
     /// <summary>Wraps the endpoint in a delegate that reports the start of the handler, unless a filter or the framework reports it.</summary>
-    public static RequestDelegate Wrap(Endpoint endpoint, RequestDelegate run) => IsStartReportedByFramework(endpoint) ? run : async context =>
+    public static RequestDelegate Wrap(Endpoint endpoint, RequestDelegate run)
     {
-        // Reject an invalid antiforgery token here. The endpoint would also reject it, but only after the AtMostOnce record is written, which can't
-        // be undone.
-        if (PendingResponse.Find(context) is { Policy.AtMostOnce: true } && HasInvalidAntiforgeryToken(context))
-        {
-            context.Response.StatusCode = StatusCodes.Status400BadRequest;
-            return;
-        }
+        if (IsStartReportedByFramework(endpoint))
+            return run;
 
-        var canStart = await BeginAsync(context).ConfigureAwait(false);
-        if (canStart)
-            await run(context).ConfigureAwait(false);
-    };
+        return context => ReportStartAndRunAsync(context, run);
+    }
 
     /// <summary>
     /// Returns whether the endpoint rejected the request because of its headers, before it called the handler. If that's uncertain, the result is
     /// false, because the handler must not run twice. A rejection because of the path or the body can be stored, because a duplicate request would be
     /// rejected too.
     /// </summary>
-    public static bool WasRejectedBeforeHandler(HttpContext context, Endpoint endpoint, StoredResponse response) =>
-        !IsStartReportedByFramework(endpoint) && response switch
+    public static bool WasRejectedBeforeHandler(HttpContext context, Endpoint endpoint, StoredResponse response)
+    {
+        if (IsStartReportedByFramework(endpoint))
+            return false;
+
+        // ASP.NET Core writes no body when it fails to bind the parameters of a handler.
+        var hasEmptyBody = response.Body is { IsEmpty: true };
+        return response.Status switch
         {
-            { Status: StatusCodes.Status400BadRequest } =>
-                HasInvalidAntiforgeryToken(context) || (response.Body is { IsEmpty: true } && IsRequiredHeaderMissing(context.Request, endpoint)),
-            { Status: StatusCodes.Status415UnsupportedMediaType, Body.IsEmpty: true } =>
-                context.Request.ContentType is null && endpoint.Metadata.GetMetadata<IAcceptsMetadata>() is not null,
+            StatusCodes.Status400BadRequest => HasInvalidAntiforgeryToken(context) || (hasEmptyBody && IsRequiredHeaderMissing(context.Request, endpoint)),
+            StatusCodes.Status415UnsupportedMediaType => hasEmptyBody && IsRequiredContentTypeMissing(context.Request, endpoint),
             _ => false,
         };
+    }
 
     // This method isn't async, because an async method discards the AsyncLocal values that the action sets for its result.
     public Task OnActionExecutionAsync(ActionExecutingContext context, ActionExecutionDelegate next)
@@ -73,6 +71,21 @@ internal sealed class HandlerStartFilter : IAsyncActionFilter, IAsyncPageFilter,
         PartialResponseGuard.OnHandlerCompleted(context.HttpContext, executed.Exception);
     }
 
+    private static async Task ReportStartAndRunAsync(HttpContext context, RequestDelegate run)
+    {
+        // Reject an invalid antiforgery token here. The endpoint would also reject it, but only after the AtMostOnce record is written, which can't
+        // be undone.
+        if (PendingResponse.Find(context) is { Policy.AtMostOnce: true } && HasInvalidAntiforgeryToken(context))
+        {
+            context.Response.StatusCode = StatusCodes.Status400BadRequest;
+            return;
+        }
+
+        var canStart = await BeginAsync(context).ConfigureAwait(false);
+        if (canStart)
+            await run(context).ConfigureAwait(false);
+    }
+
     private static async Task AwaitAndRunActionAsync(ValueTask<bool> pendingStart, HttpContext context, ActionExecutionDelegate next)
     {
         var canStart = await pendingStart.ConfigureAwait(false);
@@ -91,10 +104,20 @@ internal sealed class HandlerStartFilter : IAsyncActionFilter, IAsyncPageFilter,
 
     private static bool HasInvalidAntiforgeryToken(HttpContext context) => context.Features.Get<IAntiforgeryValidationFeature>() is { IsValid: false };
 
+    private static bool IsRequiredContentTypeMissing(HttpRequest request, Endpoint endpoint) =>
+        request.ContentType is null && endpoint.Metadata.GetMetadata<IAcceptsMetadata>() is not null;
+
     private static bool IsRequiredHeaderMissing(HttpRequest request, Endpoint endpoint) =>
-        endpoint.Metadata.GetOrderedMetadata<IParameterBindingMetadata>().Any(parameter =>
-            parameter is { IsOptional: false, ParameterInfo.ParameterType.IsArray: false }
-            && parameter.ParameterInfo.GetCustomAttributes(inherit: true)
-                .OfType<IFromHeaderMetadata>()
-                .Any(header => !request.Headers.ContainsKey(header.Name ?? parameter.Name)));
+        endpoint.Metadata.GetOrderedMetadata<IParameterBindingMetadata>().Any(parameter => RequiresMissingHeader(parameter, request));
+
+    private static bool RequiresMissingHeader(IParameterBindingMetadata parameter, HttpRequest request)
+    {
+        // An array parameter is bound to an empty array if its header is missing.
+        if (parameter.IsOptional || parameter.ParameterInfo.ParameterType.IsArray)
+            return false;
+
+        return parameter.ParameterInfo.GetCustomAttributes(inherit: true)
+            .OfType<IFromHeaderMetadata>()
+            .Any(header => !request.Headers.ContainsKey(header.Name ?? parameter.Name));
+    }
 }

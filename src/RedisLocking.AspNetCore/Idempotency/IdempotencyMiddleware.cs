@@ -43,14 +43,15 @@ internal sealed class IdempotencyMiddleware(
         GuardedEndpoint.ThrowIfFenceIsBypassed(endpoint);
         var mayHaveKey = idempotent.Key is not null || context.Request.Headers.ContainsKey(KeyHeader.Name);
         if (mayHaveKey)
-            idempotent.MissingHeaderWarning?.TrySet();
+            _ = idempotent.MissingHeaderWarning?.TrySet(); // Suppresses the warning, which applies only if no request has ever had a key.
         if (!IdempotentEndpoint.IsUnsafeMethod(context.Request.Method) || IdempotentEndpoint.IsErrorPage(context))
-            return RunWithoutKeyAsync(context);
+            return RunWithoutIdempotencyAsync(context);
 
-        return mayHaveKey || idempotent.Policy.RequireKey ? InvokeIdempotentAsync(context, idempotent) : RunWithMissingKeyAsync(context, idempotent);
+        var mustReadKey = mayHaveKey || idempotent.Policy.RequireKey;
+        return mustReadKey ? InvokeIdempotentAsync(context, idempotent) : RunAndWarnOfMissingKeyAsync(context, idempotent);
     }
 
-    private Task RunWithoutKeyAsync(HttpContext context)
+    private Task RunWithoutIdempotencyAsync(HttpContext context)
     {
         context.Features.Set(IdempotencyFeature.WithoutKey);
         return next(context);
@@ -68,7 +69,7 @@ internal sealed class IdempotencyMiddleware(
         IdempotentRequest? request;
         try
         {
-            request = await ReadAsync(context, endpoint).ConfigureAwait(false);
+            request = await ReadRequestAsync(context, endpoint).ConfigureAwait(false);
         }
         catch (Exception failure) when (RequestError.FromException(failure) is { } requestError)
         {
@@ -83,7 +84,8 @@ internal sealed class IdempotencyMiddleware(
         }
         else if (endpoint.Key is not null)
         {
-            await RunWithMissingKeyAsync(context, endpoint).ConfigureAwait(false);
+            // A key template throws if a required key is missing, so this key is optional.
+            await RunAndWarnOfMissingKeyAsync(context, endpoint).ConfigureAwait(false);
         }
         else
         {
@@ -93,9 +95,9 @@ internal sealed class IdempotencyMiddleware(
     }
 
     // Runs a request that lacks its optional key. Its success is logged, because with an incorrect placeholder, no request would ever have a key.
-    private async Task RunWithMissingKeyAsync(HttpContext context, IdempotentEndpoint endpoint)
+    private async Task RunAndWarnOfMissingKeyAsync(HttpContext context, IdempotentEndpoint endpoint)
     {
-        await RunWithoutKeyAsync(context).ConfigureAwait(false);
+        await RunWithoutIdempotencyAsync(context).ConfigureAwait(false);
         if (context.Response.StatusCode >= StatusCodes.Status400BadRequest)
             return;
 
@@ -106,7 +108,10 @@ internal sealed class IdempotencyMiddleware(
         if (endpoint.Key is not { } key || !key.CouldBeIn(context.Request))
             return;
         if (key.MissingKeyWarning.TrySet())
-            logger.SucceededWithoutKey(endpoint.Tags.Route, string.Join(", ", key.Reader.Values.Select(static value => value.Placeholder)));
+        {
+            var placeholders = key.Reader.Values.Select(static value => value.Placeholder);
+            logger.SucceededWithoutKey(endpoint.Tags.Route, string.Join(", ", placeholders));
+        }
     }
 
     private async Task RunOrRespondAsync(HttpContext context, IdempotentEndpoint endpoint, IdempotentRequest request)
@@ -117,13 +122,13 @@ internal sealed class IdempotencyMiddleware(
         Verdict verdict;
         try
         {
-            (lease, verdict) = await BeginAsync(request, endpoint, context.RequestAborted).ConfigureAwait(false);
+            (lease, verdict) = await AcquireAndGetVerdictAsync(request, endpoint, context.RequestAborted).ConfigureAwait(false);
         }
         catch (LockUnavailableException failure) when (policy.WhenUnavailable == WhenUnavailable.Proceed)
         {
             metrics.CountIdempotent(tags, IdempotencyResults.Proceeded);
             logger.ProceedsWithoutRecord(tags.Route, tags.Policy, failure);
-            await RunWithoutKeyAsync(context).ConfigureAwait(false);
+            await RunWithoutIdempotencyAsync(context).ConfigureAwait(false);
             return;
         }
         catch (LockUnavailableException failure)
@@ -150,37 +155,39 @@ internal sealed class IdempotencyMiddleware(
         if (verdict is Verdict.Run { Record: var record })
         {
             var pending = new PendingResponse(responseStore, policy, request, record, lease!);
-            await run.RunAsync(context, GetPipelineWithHandlerStart(endpoint.Endpoint), endpoint, pending, IsInnermost).ConfigureAwait(false);
+            var pipeline = GetPipelineWithHandlerStart(endpoint.Endpoint);
+            await run.RunAsync(context, pipeline, endpoint, pending, IsInnermost).ConfigureAwait(false);
             return;
         }
 
-        // A stored response can be read without the lock. After any other verdict, the client's next request might need the lock.
+        // A replay doesn't wait for the release, because a stored response can be read without the lock. After any other verdict, the client's next
+        // request might need the lock.
         var release = lease is null ? Task.CompletedTask : run.ReleaseAsync(lease, tags);
         if (verdict is not Verdict.Replay)
             await release.ConfigureAwait(false);
         await RespondAsync(context, endpoint, verdict).ConfigureAwait(false);
     }
 
-    // An endpoint that wasn't selected by routing has no guard to report the start of its handler.
+    // The start of the handler is normally reported by the endpoint's guard. An endpoint that wasn't selected by routing has none, so it's wrapped here.
     private RequestDelegate GetPipelineWithHandlerStart(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<GuardedEndpoint>() is null ? HandlerStartFilter.Wrap(endpoint, next) : next;
 
     /// <summary>Acquires the key's lock and records the start of the request. If the lock isn't acquired, only reads the records.</summary>
-    private async Task<(ILockLease? Lease, Verdict Verdict)> BeginAsync(
+    private async Task<(ILockLease? Lease, Verdict Verdict)> AcquireAndGetVerdictAsync(
         IdempotentRequest request, IdempotentEndpoint endpoint, CancellationToken cancellationToken)
     {
         var records = new RequestRecords(responseStore, request, endpoint.Policy.KeepFor);
         var mutex = locks.Mutex(request.Shared.Name, endpoint.Policy.Lock.Lease);
-        var (lease, found) = await records.TryAcquireAsync(mutex, endpoint.Policy.Wait, cancellationToken).ConfigureAwait(false);
+        var (lease, prefetched) = await records.TryAcquireAsync(mutex, endpoint.Policy.Wait, cancellationToken).ConfigureAwait(false);
         if (lease is null)
         {
-            var verdict = await records.FindAsync(found, cancellationToken).ConfigureAwait(false);
+            var verdict = await records.FindAsync(prefetched, cancellationToken).ConfigureAwait(false);
             return (Lease: null, verdict);
         }
 
         try
         {
-            var verdict = await records.BeginAsync(lease.FencingToken, found, cancellationToken).ConfigureAwait(false);
+            var verdict = await records.BeginAsync(lease.FencingToken, prefetched, cancellationToken).ConfigureAwait(false);
             return (lease, verdict);
         }
         catch
@@ -193,25 +200,38 @@ internal sealed class IdempotencyMiddleware(
     /// <summary>Responds to a request without running the endpoint.</summary>
     private Task RespondAsync(HttpContext context, IdempotentEndpoint endpoint, Verdict verdict)
     {
-        var replay = verdict is Verdict.Replay { Response: { Body: not null } stored } ? ContentCodings.AdaptToClient(stored, context.Request) : null;
-        var result = verdict switch
+        switch (verdict)
         {
-            Verdict.Reused => IdempotencyResults.Reused,
-            Verdict.Busy => IdempotencyResults.Conflict,
-            _ when replay is null => IdempotencyResults.Gone,
-            _ => IdempotencyResults.Replayed,
-        };
-        metrics.CountIdempotent(endpoint.Tags, result);
+            case Verdict.Replay replay:
+                return ReplayOrRejectAsync(context, endpoint, replay.Response);
 
-        return verdict switch
+            case Verdict.Reused:
+                metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Reused);
+                return rejections.WriteKeyReusedAsync(context);
+
+            default: // Another request with the same key is running.
+                metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Conflict);
+                return rejections.WriteConflictAsync(context, endpoint.Policy.RetryAfter);
+        }
+    }
+
+    /// <summary>Replays the stored response, or rejects the request if the body wasn't stored or the client doesn't accept its encoding.</summary>
+    private Task ReplayOrRejectAsync(HttpContext context, IdempotentEndpoint endpoint, StoredResponse stored)
+    {
+        var replayable = stored.Body is null ? null : ContentCodings.AdaptToClient(stored, context.Request);
+        if (replayable is not null)
         {
-            _ when replay is not null => ReplayAsync(context, replay),
-            Verdict.Reused => rejections.WriteKeyReusedAsync(context),
-            Verdict.Replay { Response.IsOutcomeUnknown: true } => rejections.WriteOutcomeUnknownAsync(context),
-            Verdict.Replay { Response.Body: null } => rejections.WriteResponseGoneAsync(context),
-            Verdict.Replay => rejections.WriteInvalidAsync(context, UnacceptableEncoding),
-            _ => rejections.WriteConflictAsync(context, endpoint.Policy.RetryAfter),
-        };
+            metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Replayed);
+            return ReplayAsync(context, replayable);
+        }
+
+        metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Gone);
+        if (stored.IsOutcomeUnknown)
+            return rejections.WriteOutcomeUnknownAsync(context);
+        if (stored.Body is null)
+            return rejections.WriteResponseGoneAsync(context);
+
+        return rejections.WriteInvalidAsync(context, UnacceptableEncoding);
     }
 
     private static Task ReplayAsync(HttpContext context, StoredResponse response)
@@ -222,11 +242,14 @@ internal sealed class IdempotencyMiddleware(
     }
 
     /// <summary>Reads the request, or returns null if it has no valid key.</summary>
-    private async ValueTask<IdempotentRequest?> ReadAsync(HttpContext context, IdempotentEndpoint endpoint)
+    private async ValueTask<IdempotentRequest?> ReadRequestAsync(HttpContext context, IdempotentEndpoint endpoint)
     {
-        var key = endpoint.Key is null
-            ? KeyHeader.Find(context.Request)
-            : await endpoint.Key.ReadAsync(context, endpoint.Policy.MaxRequestBytes).ConfigureAwait(false);
+        string? key;
+        if (endpoint.Key is null)
+            key = KeyHeader.Find(context.Request);
+        else
+            key = await endpoint.Key.ReadAsync(context, endpoint.Policy.MaxRequestBytes).ConfigureAwait(false);
+
         if (key is null)
             return null;
 

@@ -158,13 +158,18 @@ public sealed record IdempotencyPolicy
 
     internal LockPolicy Lock { get; private init; } = new();
 
-    // After a double-click, the browser never receives the first response, so the replay must include the sign-in cookie.
+    // A key in a form is scoped to the browser. After a double-click, the browser never receives the first response, so the replay must include the
+    // sign-in cookie, which is excluded by default.
     internal IReadOnlyCollection<string> GetExcludedHeaders(bool isScopedToBrowser) =>
         isScopedToBrowser && ExcludedHeaders == DefaultExcludedHeaders ? [] : ExcludedHeaders;
 
-    internal bool ShouldStore(int status) =>
-        status < StatusCodes.Status500InternalServerError
-        && status is not (StatusCodes.Status408RequestTimeout or StatusCodes.Status409Conflict or TooEarly)
-        && status is not (StatusCodes.Status429TooManyRequests or StatusCodes.Status499ClientClosedRequest)
-        && KeepStatus(status);
+    internal bool ShouldStore(int status) => !IsTransient(status) && KeepStatus(status);
+
+    private static bool IsTransient(int status) =>
+        status is StatusCodes.Status408RequestTimeout
+            or StatusCodes.Status409Conflict
+            or TooEarly
+            or StatusCodes.Status429TooManyRequests
+            or StatusCodes.Status499ClientClosedRequest
+            or >= StatusCodes.Status500InternalServerError;
 }

@@ -92,6 +92,16 @@ internal sealed class IdempotentEndpoints
     private static IdempotencyPolicy? FindInlinePolicy(IReadOnlyList<object> metadata, IdempotentAttribute idempotent) =>
         metadata.OfType<InlineIdempotencyPolicy>().LastOrDefault(inline => inline.Idempotent == idempotent)?.Policy;
 
+    /// <summary>Returns the name under which the endpoint's policy appears in logs and metrics.</summary>
+    private static string GetPolicyTag(Endpoint endpoint, IdempotentAttribute idempotent)
+    {
+        var hasInlinePolicy = FindInlinePolicy(endpoint.Metadata, idempotent) is not null;
+        if (hasInlinePolicy)
+            return "own";
+
+        return idempotent.Policy ?? "default";
+    }
+
     private IdempotentEndpoint Read(Endpoint endpoint, IdempotentAttribute idempotent)
     {
         if (endpoint.IsHubOrGrpc())
@@ -99,9 +109,6 @@ internal sealed class IdempotentEndpoints
 
         try
         {
-            var hasInlinePolicy = FindInlinePolicy(endpoint.Metadata, idempotent) is not null;
-            var configuredName = idempotent.Policy ?? "default";
-            var name = hasInlinePolicy ? "own" : configuredName;
             var policy = GetPolicy(endpoint.Metadata, idempotent, _options.Value);
             if (policy is { AtMostOnce: true, WhenUnavailable: WhenUnavailable.Proceed })
             {
@@ -109,11 +116,13 @@ internal sealed class IdempotentEndpoints
                 throw CreateError(contradiction, innerException: null);
             }
 
+            var tags = new RequestTags(EndpointLocks.GetRawRoute(endpoint), GetPolicyTag(endpoint, idempotent));
             var identity = new Lazy<EndpointIdentity>(() => Identify(endpoint), LazyThreadSafetyMode.PublicationOnly);
-            return new IdempotentEndpoint(endpoint, policy, new RequestTags(EndpointLocks.GetRawRoute(endpoint), name), identity)
+            var warnsOfMissingHeader = idempotent.ExplicitRequireKey is null && RecommendedSetUp.IsRegistered(_services);
+            return new IdempotentEndpoint(endpoint, policy, tags, identity)
             {
                 Key = policy.Key is { } key ? CreateKeyTemplate(key, policy.RequireKey) : null,
-                MissingHeaderWarning = idempotent.ExplicitRequireKey is null && RecommendedSetUp.IsRegistered(_services) ? new() : null,
+                MissingHeaderWarning = warnsOfMissingHeader ? new OnceFlag() : null,
             };
         }
         catch (Exception error) when (error is FormatException or ArgumentException)

@@ -9,6 +9,12 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <summary>Runs the first request with an idempotency key, stores its response, and then sends it.</summary>
 internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics metrics, ILogger<IdempotentRun> logger)
 {
+    /// <summary>Runs the endpoint, stores and sends its response, and releases the key's lock.</summary>
+    /// <param name="context">The request.</param>
+    /// <param name="next">The rest of the pipeline.</param>
+    /// <param name="endpoint">The settings of the endpoint.</param>
+    /// <param name="pending">The state of the response, including the lease on the key.</param>
+    /// <param name="isInnermost">The value of <see cref="IdempotencyMiddleware.IsInnermost"/>.</param>
     public async Task RunAsync(HttpContext context, RequestDelegate next, IdempotentEndpoint endpoint, PendingResponse pending, bool isInnermost)
     {
         var policy = endpoint.Policy;
@@ -17,9 +23,12 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         var lifetime = new RunLifetime(context, lease.Lost);
         if (isInnermost)
             lifetime.CancelOnTimeout();
-        var captured = CapturedResponse.Begin(context, policy.MaxAnswerBytes, lifetime.CancelOnDisconnect);
-        var innerRelease = new PendingRelease(captured);
-        pending.PendingRelease = isInnermost ? innerRelease : null;
+
+        // A streamed or oversized response can't be replayed, so there's no reason to continue it after the client has disconnected.
+        var captured = CapturedResponse.Begin(context, policy.MaxAnswerBytes, onStream: lifetime.CancelOnDisconnect);
+        var endpointLockRelease = new PendingRelease(captured);
+        pending.PendingRelease = isInnermost ? endpointLockRelease : null;
+
         var request = new RunningRequest(tags.Route);
         StoredResponse? response;
         var reply = StoreReply.NotAttempted;
@@ -34,12 +43,12 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         catch
         {
             metrics.CountIdempotent(tags, IdempotencyResults.Executed);
-            await innerRelease.Completion.ConfigureAwait(false);
+            await endpointLockRelease.Completion.ConfigureAwait(false);
             await ReleaseAsync(lease, tags).ConfigureAwait(false);
             throw;
         }
 
-        var delivery = ResponseRules.GetDelivery(pending.State, policy, new RunOutcome(response, reply)
+        var outcome = new RunOutcome(response, reply)
         {
             IsLost = lifetime.IsLost,
             IsAborted = lifetime.IsAborted,
@@ -47,42 +56,17 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
             IsForwarded = captured.IsForwarded,
             IsInnermost = isInnermost,
             HasMessageCommitted = request.CommittedMessage is not null,
-        });
-        metrics.CountIdempotent(tags, delivery.Result);
-        Log(delivery.Problem, pending, tags);
-        if (delivery.IsStoredAfterCommit)
-        {
-            if (endpoint.StoredAfterCommitWarning.TrySet())
-                logger.ResponseOutsideTransaction(tags.Route, request.CommittedMessage!.Name);
-        }
+        };
+        var delivery = ResponseRules.GetDelivery(pending.State, policy, outcome);
+        Report(delivery, endpoint, pending, request);
 
         // Release the key's lock last, so that a retry doesn't conflict with a lock that this request still holds.
-        await innerRelease.Completion.ConfigureAwait(false);
-        var release = ReleaseAsync(lease, tags);
+        await endpointLockRelease.Completion.ConfigureAwait(false);
+        var keyRelease = ReleaseAsync(lease, tags);
         if (delivery.AwaitsRelease)
-            await release.ConfigureAwait(false);
+            await keyRelease.ConfigureAwait(false);
 
-        switch (delivery.Reply)
-        {
-            case ClientResponse.EndpointResponse:
-                await StoredResponse.SendBodyAsync(context, response!.Body!.Value).ConfigureAwait(false);
-                break;
-            case ClientResponse.WithdrawableResponse:
-                WithdrawOnLaterFailure(context.Response, pending, tags);
-                await StoredResponse.SendBodyAsync(context, response!.Body!.Value).ConfigureAwait(false);
-                break;
-            case ClientResponse.Gone:
-                captured.ResetStatusAndHeaders();
-                await rejections.WriteResponseGoneAsync(context).ConfigureAwait(false);
-                break;
-            case ClientResponse.Unavailable:
-                captured.ResetStatusAndHeaders();
-                await rejections.WriteUnavailableAsync(context, policy.RetryAfter).ConfigureAwait(false);
-                break;
-            case ClientResponse.Abort:
-                context.Abort();
-                break;
-        }
+        await SendAsync(context, delivery.Reply, response, endpoint, pending, captured).ConfigureAwait(false);
     }
 
     /// <summary>Releases the lock. A failure is only logged, so that the client still receives its response.</summary>
@@ -99,8 +83,8 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
     }
 
     /// <summary>
-    /// Runs the endpoint and returns its response, without the body if the body is truncated. Returns null if the endpoint was canceled, because many
-    /// results then return normally although their output is incomplete.
+    /// Runs the endpoint and returns its response, without the body if the body is truncated. Returns null if the response is suppressed, or if the
+    /// endpoint was canceled, because many results then return normally although their output is incomplete.
     /// </summary>
     private static async Task<StoredResponse?> RunEndpointAsync(
         HttpContext context, RunningRequest request, RequestDelegate next, PendingResponse pending, CapturedResponse captured, RunLifetime lifetime)
@@ -119,13 +103,17 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
             if (pending.State.IsSuppressed || isLostBeforeCommit)
                 return null;
             if (lifetime.IsAborted)
-                return lifetime is { IsAbortedByTimeout: true, IsLost: false } ? captured.WithoutBody : null;
+            {
+                // A timeout aborts the request while the result is written, after the handler has completed, so the status is still valid.
+                var isStatusValid = lifetime.IsAbortedByTimeout && !lifetime.IsLost;
+                return isStatusValid ? captured.WithoutBody : null;
+            }
 
             var response = await captured.EndAsync().ConfigureAwait(false);
             var isTruncated = TruncationDetector.IsTruncated(response, context.Response.ContentLength, canceledBeforeStart, lifetime.WasCanceled);
             return isTruncated ? captured.WithoutBody : response;
         }
-        catch (Exception stopped) when (stopped is OperationCanceledException or LockLostException && (lifetime.IsLost || lifetime.IsAborted))
+        catch (Exception failure) when ((failure is OperationCanceledException or LockLostException) && (lifetime.IsLost || lifetime.IsAborted))
         {
             return null;
         }
@@ -138,6 +126,35 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
             await lifetime.DisposeAsync().ConfigureAwait(false);
             captured.RestoreFeatures();
             context.Features.Set<IdempotencyFeature>(null); // An error page that re-executes the pipeline must not store a response.
+        }
+    }
+
+    private Task SendAsync(
+        HttpContext context,
+        ClientResponse clientResponse,
+        StoredResponse? response,
+        IdempotentEndpoint endpoint,
+        PendingResponse pending,
+        CapturedResponse captured)
+    {
+        switch (clientResponse)
+        {
+            case ClientResponse.EndpointResponse:
+                return StoredResponse.SendBodyAsync(context, response!.Body!.Value);
+            case ClientResponse.WithdrawableResponse:
+                WithdrawOnLaterFailure(context.Response, pending, endpoint.Tags);
+                return StoredResponse.SendBodyAsync(context, response!.Body!.Value);
+            case ClientResponse.Gone:
+                captured.ResetStatusAndHeaders();
+                return rejections.WriteResponseGoneAsync(context);
+            case ClientResponse.Unavailable:
+                captured.ResetStatusAndHeaders();
+                return rejections.WriteUnavailableAsync(context, endpoint.Policy.RetryAfter);
+            case ClientResponse.Abort:
+                context.Abort();
+                return Task.CompletedTask;
+            default: // The response was already forwarded.
+                return Task.CompletedTask;
         }
     }
 
@@ -161,7 +178,19 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         }
     }
 
-    private void Log(ResponseProblem problem, PendingResponse pending, RequestTags tags)
+    /// <summary>Records the metric and the log messages of a completed request.</summary>
+    private void Report(Delivery delivery, IdempotentEndpoint endpoint, PendingResponse pending, RunningRequest request)
+    {
+        metrics.CountIdempotent(endpoint.Tags, delivery.Result);
+        LogProblem(delivery.Problem, pending, endpoint.Tags);
+        if (!delivery.IsStoredAfterCommit)
+            return;
+
+        if (endpoint.StoredAfterCommitWarning.TrySet())
+            logger.ResponseOutsideTransaction(endpoint.Tags.Route, request.CommittedMessage!.Name);
+    }
+
+    private void LogProblem(ResponseProblem problem, PendingResponse pending, RequestTags tags)
     {
         switch (problem)
         {

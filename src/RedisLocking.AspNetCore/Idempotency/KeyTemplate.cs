@@ -12,7 +12,8 @@ internal sealed class KeyTemplate
     /// <exception cref="FormatException">The template is invalid.</exception>
     public KeyTemplate(string template, EndpointBindings bindings, bool isRequired)
     {
-        Reader = new LockNameReader([template], bindings, new ValueRules(isRequired ? WhenValueIsMissing.Reject : WhenValueIsMissing.Proceed));
+        var whenMissing = isRequired ? WhenValueIsMissing.Reject : WhenValueIsMissing.Proceed;
+        Reader = new LockNameReader([template], bindings, new ValueRules(whenMissing));
         _isRequired = isRequired;
         if (!Reader.Values.Any())
             throw new FormatException($"Its Key '{template}' has no placeholder, so all requests would share one key. Example: {{header:x-requestid}}.");
@@ -20,7 +21,7 @@ internal sealed class KeyTemplate
 
     public LockNameReader Reader { get; }
 
-    /// <summary>Gets a value indicating whether an unreadable form is treated as a form without a key.</summary>
+    /// <summary>Gets a value indicating whether an unreadable form is treated as a form without a key, provided that the key is optional.</summary>
     public bool IgnoresUnreadableForms { get; init; }
 
     public bool IsInForm => Reader.ReadsForm;
@@ -28,8 +29,9 @@ internal sealed class KeyTemplate
     /// <summary>Gets the one-time warning that no request has included the optional key.</summary>
     public OnceFlag MissingKeyWarning { get; } = new();
 
-    private bool ToleratesUnreadableForm => IgnoresUnreadableForms && IsInForm && !_isRequired;
+    private bool HasOptionalFormKey => IsInForm && !_isRequired;
 
+    /// <summary>Returns false if the key is read from a form, but the request has no form.</summary>
     public bool CouldBeIn(HttpRequest request) => !IsInForm || FormBody.IsForm(request);
 
     /// <summary>Returns the key, or null if the request has no key and doesn't require one.</summary>
@@ -45,7 +47,7 @@ internal sealed class KeyTemplate
             var values = await Reader.ReadAsync(context, maxBodyBytes).ConfigureAwait(false);
             names = CreateNames(values);
         }
-        catch (Exception failure) when (failure is InvalidRequestException or BadHttpRequestException && ToleratesUnreadableForm)
+        catch (Exception failure) when ((failure is InvalidRequestException or BadHttpRequestException) && IgnoresUnreadableForms && HasOptionalFormKey)
         {
             return null; // The application can't read the form either, and returns its own error.
         }
@@ -53,7 +55,7 @@ internal sealed class KeyTemplate
         if (names.All is not [var key, ..])
             return null;
 
-        MissingKeyWarning.TrySet();
+        _ = MissingKeyWarning.TrySet(); // Suppresses the warning, because this request shows that the template matches what clients send.
         return key.Value;
     }
 
@@ -67,7 +69,9 @@ internal sealed class KeyTemplate
         }
         catch (LockTemplateValueException)
         {
-            return Reader.FormatNames(values with { ByTemplate = [Array.ConvertAll(values.ByTemplate[0], EscapeBraces)] });
+            // The reader has only one template.
+            var escapedValues = Array.ConvertAll(values.ByTemplate[0], EscapeBraces);
+            return Reader.FormatNames(values with { ByTemplate = [escapedValues] });
         }
 
         static PlaceholderValue EscapeBraces(PlaceholderValue value) =>

@@ -8,10 +8,18 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// </summary>
 internal sealed class PendingRelease(CapturedResponse response)
 {
+    /// <summary>Gets or sets the release that the locking middleware has started. It's awaited before the response is sent.</summary>
     public Task Completion { get; set; } = Task.CompletedTask;
 
+    /// <inheritdoc cref="CapturedResponse.DefersEnd"/>
     private bool DefersEnd => response.DefersEnd;
 
     /// <summary>Returns the request's instance, or null if the release must be awaited immediately.</summary>
-    public static PendingRelease? Find(HttpContext context) => PendingResponse.Find(context)?.PendingRelease is { DefersEnd: true } release ? release : null;
+    public static PendingRelease? Find(HttpContext context)
+    {
+        var release = PendingResponse.Find(context)?.PendingRelease;
+
+        // A client that sees the end of the response early could send its next request before the lock is released.
+        return release is { DefersEnd: true } ? release : null;
+    }
 }

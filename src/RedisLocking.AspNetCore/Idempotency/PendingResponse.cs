@@ -5,6 +5,7 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <summary>Represents the response of a running request. The middleware stores it, and the endpoint can store it earlier together with its data.</summary>
 internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPolicy policy, IdempotentRequest request, RecordAddress record, ILockLease lease)
 {
+    // The response that was written in the fenced transaction, if any.
     private StoredResponse? _transactionResponse;
 
     public IdempotencyPolicy Policy => policy;
@@ -44,9 +45,10 @@ internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPol
 
     /// <summary>Prepares for a fenced transaction. Returns false if the transaction must not begin.</summary>
     /// <remarks>
-    /// <c>AtMostOnce</c> writes its record on another connection. Inside the transaction, that write would deadlock in a single-writer database.
+    /// With <c>AtMostOnce</c>, the start of the handler is recorded now, because the record is written on another connection. Inside the transaction,
+    /// that write would deadlock in a single-writer database.
     /// </remarks>
-    public ValueTask<bool> BeginTransactionAsync() => policy.AtMostOnce ? BeginHandlerAsync() : new(!State.IsSuppressed);
+    public ValueTask<bool> BeginTransactionAsync() => policy.AtMostOnce ? BeginHandlerAsync() : ValueTask.FromResult(!State.IsSuppressed);
 
     /// <summary>Prevents the response from being sent or stored.</summary>
     /// <param name="outage">The store failure, or null if a newer request has started or a lock was lost.</param>
@@ -63,7 +65,7 @@ internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPol
     public ValueTask<bool> StoreAsync(StoredResponse response)
     {
         var isAlreadyStored = _transactionResponse is { } written && written.Serialize().SequenceEqual(response.Serialize());
-        return isAlreadyStored ? new(true) : responseStore.KeepAsync(CreateRecord(response), CancellationToken.None);
+        return isAlreadyStored ? ValueTask.FromResult(true) : responseStore.KeepAsync(CreateRecord(response), CancellationToken.None);
     }
 
     /// <summary>Returns the record that the fenced transaction writes before it commits, or null if the response isn't stored.</summary>
@@ -72,7 +74,8 @@ internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPol
         if (!ResponseRules.ShouldStoreInTransaction(State, policy, response))
             return null;
 
-        _transactionResponse = response.Body?.Length > policy.MaxAnswerBytes ? new StoredResponse(response.Status, [], Body: null) : response;
+        var isTooLarge = response.Body?.Length > policy.MaxAnswerBytes;
+        _transactionResponse = isTooLarge ? new StoredResponse(response.Status, [], Body: null) : response;
         State = State.WriteInTransaction(hasBody: _transactionResponse.Body is not null);
         return CreateRecord(_transactionResponse);
     }
@@ -82,20 +85,7 @@ internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPol
     /// <summary>Stores a response through the endpoint's callback, and returns a result that sends it.</summary>
     public async Task<IResult> StoreWithDataAsync(HttpContext context, IResult result, Func<AnswerToKeep, Task> keep)
     {
-        // The size limit is checked afterward, so that no part of an oversized response is sent.
-        var captured = CapturedResponse.Begin(context, int.MaxValue);
-        StoredResponse response;
-        try
-        {
-            await result.ExecuteAsync(context).ConfigureAwait(false);
-            response = await captured.EndAsync().ConfigureAwait(false);
-            captured.ResetStatusAndHeaders();
-        }
-        finally
-        {
-            captured.RestoreFeatures();
-        }
-
+        var response = await CaptureResultAsync(context, result).ConfigureAwait(false);
         if (response.Body is not { } body || body.Length > policy.MaxAnswerBytes)
         {
             throw new InvalidOperationException(
@@ -112,6 +102,24 @@ internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPol
         }
 
         return new CapturedResult(response, body);
+    }
+
+    /// <summary>Executes the result, and returns what it wrote. The status and headers of the HTTP response are reset afterward.</summary>
+    private static async ValueTask<StoredResponse> CaptureResultAsync(HttpContext context, IResult result)
+    {
+        // The caller checks the size limit, so that no part of an oversized response is sent.
+        var captured = CapturedResponse.Begin(context, maxBytes: int.MaxValue);
+        try
+        {
+            await result.ExecuteAsync(context).ConfigureAwait(false);
+            var response = await captured.EndAsync().ConfigureAwait(false);
+            captured.ResetStatusAndHeaders();
+            return response;
+        }
+        finally
+        {
+            captured.RestoreFeatures();
+        }
     }
 
     private async Task RecordStartAsync()

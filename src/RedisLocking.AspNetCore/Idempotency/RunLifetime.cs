@@ -31,7 +31,8 @@ internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposabl
         context.Features.Set<IHttpRequestLifetimeFeature>(this);
     }
 
-    // Inner middleware, such as the request timeouts middleware, sets its own cancellation token and restores this one before it returns.
+    // Inner middleware, such as the request timeouts middleware, sets its own cancellation token and restores this one before it returns. The setter
+    // therefore remembers whether the replaced token was canceled.
     public CancellationToken RequestAborted
     {
         get;
@@ -57,7 +58,9 @@ internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposabl
     /// </summary>
     public bool IsAbortedByTimeout { get; private set; }
 
-    /// <summary>Gets a value indicating whether the endpoint was canceled for any reason.</summary>
+    /// <summary>
+    /// Gets a value indicating whether this instance has canceled the endpoint. Unlike <see cref="WasCanceled"/>, it ignores inner middleware.
+    /// </summary>
     public bool IsStopped => _stop.IsCancellationRequested;
 
     public void Abort()

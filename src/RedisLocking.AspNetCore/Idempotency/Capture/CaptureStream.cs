@@ -4,6 +4,11 @@ using Microsoft.AspNetCore.Http.Features;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>Buffers a response body in memory. A body that is too large, or an event stream, is forwarded to the client as it's written.</summary>
+/// <param name="response">The response whose body is written.</param>
+/// <param name="inner">The original body, to which data is forwarded.</param>
+/// <param name="head">The status and headers of the captured response, which are started by the first write.</param>
+/// <param name="maxBytes">The maximum size of a buffered body.</param>
+/// <param name="onStream">A callback that is invoked when the response switches to streaming. It can throw to prevent the forwarding.</param>
 internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeature inner, CapturedResponseFeature head, int maxBytes, Action? onStream)
     : Stream
 {
@@ -14,14 +19,14 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
     /// <summary>Gets a value indicating whether part of the response has been forwarded to the client.</summary>
     public bool IsForwarded { get; private set; }
 
-    /// <summary>Gets a value indicating whether the response is streamed to the client instead of buffered.</summary>
+    /// <summary>Gets a value indicating whether the response has switched to streaming. It can be true before any data has been forwarded.</summary>
     public bool IsStream { get; private set; }
 
     /// <summary>
     /// Gets a value indicating whether the client sees the end of the response only after the middleware returns. If a response has no length, the
     /// server sends its end after all middleware has run.
     /// </summary>
-    public bool DefersEnd => !MustForward && !(response.ContentLength > maxBytes);
+    public bool DefersEnd => !MustForward && !IsDeclaredLengthTooLarge;
 
     public ReadOnlyMemory<byte> BufferedBytes => _buffer.GetBuffer().AsMemory(0, (int)_buffer.Length);
 
@@ -40,6 +45,8 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
     }
 
     private bool MustForward => IsStream || _buffer.Length > maxBytes || HasEventStreamContentType;
+
+    private bool IsDeclaredLengthTooLarge => response.ContentLength > maxBytes;
 
     private bool HasEventStreamContentType => response.ContentType?.StartsWith(EventStreamContentType, StringComparison.OrdinalIgnoreCase) is true;
 

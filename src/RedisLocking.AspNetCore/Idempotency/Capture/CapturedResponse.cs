@@ -63,7 +63,8 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
         var body = context.Features.GetRequiredFeature<IHttpResponseBodyFeature>();
         var innerHead = context.Features.GetRequiredFeature<IHttpResponseFeature>();
         var head = new CapturedResponseFeature(innerHead, freezesOnStart);
-        var captured = new CapturedResponse(context, body, innerHead, head, new CaptureStream(context.Response, body, head, maxBytes, onStream));
+        var stream = new CaptureStream(context.Response, body, head, maxBytes, onStream);
+        var captured = new CapturedResponse(context, body, innerHead, head, stream);
         context.Features.Set<IHttpResponseFeature>(head);
         context.Features.Set<IHttpResponseBodyFeature>(captured);
         return captured;
@@ -117,7 +118,7 @@ internal sealed class CapturedResponse : StreamResponseBodyFeature
         if (ConnectionHeaders.Contains(header.Key))
             return false;
 
-        // Outer middleware also sets its headers for a replay.
+        // Outer middleware sets its headers again for a replay, so they aren't stored.
         var isFromOuterMiddleware = _originalHeaders.TryGetValue(header.Key, out var originalValue) && originalValue == header.Value;
         return !isFromOuterMiddleware;
     }

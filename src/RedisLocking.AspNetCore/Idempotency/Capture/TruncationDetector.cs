@@ -25,15 +25,21 @@ internal static class TruncationDetector
         if (format is "JSON" && ContentCodings.Decode(response)?.Body is { } json)
             return json.IsEmpty ? canceled : IsIncompleteJson(json.Span);
 
-        // ASP.NET Core ignores the cancellation token when it writes strings, views, and XML.
+        // ASP.NET Core ignores the cancellation token when it writes strings, views, and XML. Such a body is therefore complete if the cancellation
+        // occurred before it started.
         var ignoresCancellation = format is null or "PLAIN" or "HTML" or "XML";
         return canceled && !(canceledBeforeStart && ignoresCancellation);
     }
 
-    private static string? GetFormat(StoredResponse response) =>
-        MediaTypeHeaderValue.TryParse(response.FindHeader(HeaderNames.ContentType), out var type)
-            ? (type.Suffix.Value ?? type.SubType.Value)?.ToUpperInvariant()
-            : null;
+    /// <summary>Returns the format of the body, such as <c>HTML</c> for <c>text/html</c> and <c>JSON</c> for <c>application/problem+json</c>.</summary>
+    private static string? GetFormat(StoredResponse response)
+    {
+        if (!MediaTypeHeaderValue.TryParse(response.FindHeader(HeaderNames.ContentType), out var type))
+            return null;
+
+        var format = type.Suffix.Value ?? type.SubType.Value;
+        return format?.ToUpperInvariant();
+    }
 
     private static bool IsIncompleteJson(ReadOnlySpan<byte> json)
     {
@@ -43,6 +49,7 @@ internal static class TruncationDetector
         {
             while (reader.Read())
             {
+                // TrySkip fails if the data ends before the current object or array does.
                 if (!reader.TrySkip())
                     return true;
             }

@@ -5,6 +5,8 @@ internal enum ClientResponse : byte
 {
     /// <summary>Nothing is sent, because the response was already forwarded to the client.</summary>
     Nothing,
+
+    /// <summary>The endpoint's response.</summary>
     EndpointResponse,
 
     /// <summary>The endpoint's response. Outer middleware might commit later. If that commit fails, the stored response is withdrawn.</summary>
@@ -24,9 +26,17 @@ internal enum ClientResponse : byte
 internal enum ResponseProblem : byte
 {
     None,
+
+    /// <summary>The idempotency store or the database is unavailable.</summary>
     Outage,
+
+    /// <summary>A newer request with the same key has started, or a lock was lost.</summary>
     Outdated,
+
+    /// <summary>The application aborted the request.</summary>
     Aborted,
+
+    /// <summary>The body of the response is incomplete.</summary>
     Truncated,
 }
 

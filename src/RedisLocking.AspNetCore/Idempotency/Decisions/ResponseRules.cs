@@ -11,7 +11,8 @@ internal static class ResponseRules
         // Only the outcome of the transaction determines whether the work is done.
         { Stage: ResponseStage.Suppressed or ResponseStage.Committing } => false,
 
-        // Middleware can still change the representation of a committed response.
+        // The response was committed with the data. Middleware can still change its representation, so a successful response is stored again, unless
+        // that would replace a complete response with one that has no body.
         { WithData: StoredWithData.FencedResponse } => response is { IsSuccess: true, Body: not null },
         { WithData: StoredWithData.FencedStatus } => response.IsSuccess,
 
@@ -19,7 +20,7 @@ internal static class ResponseRules
         { Stage: ResponseStage.BeforeHandler or ResponseStage.CommittedBeforeHandler } =>
             state.Reason is DiscardReason.None && response.IsSuccess && policy.ShouldStore(response.Status),
 
-        // A failure after the endpoint's own commit must not replace the committed response.
+        // AtMostOnce stores any response, except that a failure after the endpoint's own commit must not replace the committed response.
         _ when policy.AtMostOnce => state.WithData is StoredWithData.None || policy.ShouldStore(response.Status),
         _ => state.Reason is DiscardReason.None && policy.ShouldStore(response.Status),
     };
@@ -39,27 +40,35 @@ internal static class ResponseRules
     {
         var isFinal = outcome.Reply is not StoreReply.NotAttempted;
         var isStoredSeparately = isFinal && state.WithData is StoredWithData.None;
-        var reply = outcome switch
-        {
-            { IsAborted: true } or { IsForwarded: true, IsStopped: true } => ClientResponse.Abort,
-            { IsForwarded: true } => ClientResponse.Nothing,
-            { Response: null } or { Reply: StoreReply.Rejected } => ClientResponse.Unavailable,
-            { Response.Body: null } => isFinal ? ClientResponse.Gone : ClientResponse.Unavailable,
-            { Response.IsSuccess: true, IsInnermost: true } when isStoredSeparately => ClientResponse.WithdrawableResponse,
-            _ => ClientResponse.EndpointResponse,
-        };
-        var (result, problem) = outcome switch
+        var clientResponse = ChooseClientResponse(outcome, isFinal, isStoredSeparately);
+        var (result, problem) = ChooseReport(state, outcome, clientResponse);
+
+        // With AtMostOnce, the work never runs twice, regardless of where the response is stored.
+        var isStoredAfterCommit = isStoredSeparately && outcome.HasMessageCommitted && !policy.AtMostOnce;
+        return new Delivery(clientResponse, result, problem, AwaitsRelease: !isFinal, IsStoredAfterCommit: isStoredAfterCommit);
+    }
+
+    private static ClientResponse ChooseClientResponse(RunOutcome outcome, bool isFinal, bool isStoredSeparately) => outcome switch
+    {
+        { IsAborted: true } or { IsForwarded: true, IsStopped: true } => ClientResponse.Abort,
+        { IsForwarded: true } => ClientResponse.Nothing,
+        { Response: null } or { Reply: StoreReply.Rejected } => ClientResponse.Unavailable,
+
+        // The response wasn't forwarded, so a missing body means that it was truncated. A retry helps only if nothing final was stored.
+        { Response.Body: null } => isFinal ? ClientResponse.Gone : ClientResponse.Unavailable,
+        { Response.IsSuccess: true, IsInnermost: true } when isStoredSeparately => ClientResponse.WithdrawableResponse,
+        _ => ClientResponse.EndpointResponse,
+    };
+
+    /// <summary>Returns the result to report in metrics, and the problem to log.</summary>
+    private static (string Result, ResponseProblem Problem) ChooseReport(ResponseState state, RunOutcome outcome, ClientResponse clientResponse) =>
+        outcome switch
         {
             { Response: null } when state.Reason is DiscardReason.Outage => (IdempotencyResults.Unavailable, ResponseProblem.Outage),
             { Response: null } when outcome.IsLost || state.IsSuppressed => (IdempotencyResults.Lost, ResponseProblem.Outdated),
             { Response: null } => (IdempotencyResults.Executed, ResponseProblem.Aborted),
             { Reply: StoreReply.Rejected } => (IdempotencyResults.Lost, ResponseProblem.Outdated),
-            _ when reply is ClientResponse.Gone or ClientResponse.Unavailable => (IdempotencyResults.Executed, ResponseProblem.Truncated),
+            _ when clientResponse is ClientResponse.Gone or ClientResponse.Unavailable => (IdempotencyResults.Executed, ResponseProblem.Truncated),
             _ => (IdempotencyResults.Executed, ResponseProblem.None),
         };
-
-        // With AtMostOnce, the work never runs twice, regardless of where the response is stored.
-        var isStoredAfterCommit = isStoredSeparately && outcome.HasMessageCommitted && !policy.AtMostOnce;
-        return new Delivery(reply, result, problem, AwaitsRelease: !isFinal, IsStoredAfterCommit: isStoredAfterCommit);
-    }
 }

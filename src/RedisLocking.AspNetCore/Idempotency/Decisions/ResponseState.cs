@@ -70,6 +70,7 @@ internal readonly record struct ResponseState(ResponseStage Stage, DiscardReason
 
     public bool IsCommitted => Stage is ResponseStage.Committed or ResponseStage.CommittedBeforeHandler;
 
+    /// <summary>Gets a value indicating whether the response, or only its status, was written in a fenced transaction.</summary>
     public bool IsInTransaction => WithData is StoredWithData.FencedResponse or StoredWithData.FencedStatus;
 
     private bool IsConsistent
@@ -101,10 +102,12 @@ internal readonly record struct ResponseState(ResponseStage Stage, DiscardReason
         WithData = hasBody ? StoredWithData.FencedResponse : StoredWithData.FencedStatus,
     });
 
-    public ResponseState Commit() => MoveTo(this with
+    public ResponseState Commit()
     {
-        Stage = Stage is ResponseStage.BeforeHandler or ResponseStage.CommittedBeforeHandler ? ResponseStage.CommittedBeforeHandler : ResponseStage.Committed,
-    });
+        var isBeforeHandler = Stage is ResponseStage.BeforeHandler or ResponseStage.CommittedBeforeHandler;
+        var nextStage = isBeforeHandler ? ResponseStage.CommittedBeforeHandler : ResponseStage.Committed;
+        return MoveTo(this with { Stage = nextStage });
+    }
 
     public ResponseState Suppress(DiscardReason reason) => MoveTo(this with { Stage = ResponseStage.Suppressed, Reason = reason });
 

@@ -18,7 +18,7 @@ internal sealed class BufferedBody
     private readonly long _start;
     private readonly int _maxBytes;
     private readonly CancellationToken _requestAborted;
-    private int? _length;
+    private int? _length; // Null until the whole body has been received.
 
     private BufferedBody(Stream stream, int maxBytes, CancellationToken requestAborted)
     {
@@ -50,14 +50,15 @@ internal sealed class BufferedBody
     /// <exception cref="InvalidRequestException">The body exceeds the limit.</exception>
     public async ValueTask<int> ReadAsync(Memory<byte> buffer)
     {
+        // After the whole body has been received, reading no longer depends on the client, so a disconnect doesn't cancel it.
         var cancellationToken = _length is null ? _requestAborted : CancellationToken.None;
-        var read = await _stream.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
-        var total = _stream.Position - _start;
-        if (total > _maxBytes)
+        var bytesRead = await _stream.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+        var totalBytes = _stream.Position - _start;
+        if (totalBytes > _maxBytes)
             throw BodyBytes.CreateTooLargeException(_maxBytes);
-        if (read == 0)
-            _length = (int)total;
-        return read;
+        if (bytesRead == 0)
+            _length = (int)totalBytes;
+        return bytesRead;
     }
 
     /// <summary>Receives the whole body if necessary, and returns its length.</summary>
@@ -69,7 +70,7 @@ internal sealed class BufferedBody
 
         using var block = new RentedBlock();
         while (_length is null)
-            await ReadAsync(block.Bytes).ConfigureAwait(false);
+            _ = await ReadAsync(block.Bytes).ConfigureAwait(false); // Sets the length at the end of the body.
         return _length.Value;
     }
 

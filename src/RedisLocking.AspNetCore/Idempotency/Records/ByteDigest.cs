@@ -18,22 +18,25 @@ internal static class ByteDigest
         digest.AppendData(address);
 
         // A client that rebuilds a multipart form chooses a new boundary, so the boundary is excluded from the digest.
-        var boundary = ContentDigest.FindBoundary(request) is { } name ? Encoding.ASCII.GetBytes("--" + name) : [];
+        var boundaryName = ContentDigest.FindBoundary(request);
+        var boundary = boundaryName is null ? [] : Encoding.ASCII.GetBytes("--" + boundaryName);
+
+        // A boundary can span two blocks, so the end of each block is carried over to the start of the next one.
         using var block = new RentedBlock(reservedBytes: boundary.Length);
-        var pending = 0;
+        var carriedBytes = 0;
         body.Rewind();
         while (true)
         {
-            var read = await body.ReadAsync(block.Bytes.AsMemory(pending)).ConfigureAwait(false);
-            if (read == 0)
+            var bytesRead = await body.ReadAsync(block.Bytes.AsMemory(carriedBytes)).ConfigureAwait(false);
+            if (bytesRead == 0)
                 break;
 
-            var remainder = AppendWithoutBoundaries(digest, block.Bytes.AsSpan(0, pending + read), boundary);
+            var remainder = AppendWithoutBoundaries(digest, block.Bytes.AsSpan(0, carriedBytes + bytesRead), boundary);
             remainder.CopyTo(block.Bytes);
-            pending = remainder.Length;
+            carriedBytes = remainder.Length;
         }
 
-        digest.AppendData(block.Bytes, 0, pending);
+        digest.AppendData(block.Bytes, 0, carriedBytes);
         return [Version, .. digest.GetHashAndReset()];
     }
 

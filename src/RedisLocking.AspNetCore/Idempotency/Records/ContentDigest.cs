@@ -21,39 +21,50 @@ internal sealed class ContentDigest
 {
     private const byte Version = 2;
 
+    // The kinds of the hashed parts. The parts of a JSON body use JSON's punctuation marks instead, and '#' for a number, true, false, or null.
+    private const char RawBodyKind = 'B';
+    private const char PathKind = 'P';
+    private const char QueryNameKind = 'Q';
+    private const char FormFieldNameKind = 'F';
+    private const char MultipartHeadersKind = 'M';
+    private const char FieldValueKind = '=';
+
     private readonly IncrementalHash _hash;
 
     private ContentDigest(IncrementalHash hash) => _hash = hash;
 
     /// <inheritdoc cref="BufferedBody.ReadAsync" path="/exception"/>
-    public static async ValueTask<byte[]> ComputeAsync(HttpRequest request, RecordKey key, BufferedBody body, string tokenField)
+    public static async ValueTask<byte[]> ComputeAsync(HttpRequest request, RecordKey key, BufferedBody body, string antiforgeryField)
     {
         var length = await body.GetLengthAsync().ConfigureAwait(false);
         using var hash = key.CreateDigest();
         var digest = new ContentDigest(hash);
 
         // Parts that were added before a syntax error remain in the hash. Stored digests depend on that.
-        var isParsed = await digest.TryAddBodyAsync(request, body, tokenField).ConfigureAwait(false);
+        var isParsed = await digest.TryAddBodyAsync(request, body, antiforgeryField).ConfigureAwait(false);
         if (!isParsed)
-            await digest.AddAsync('B', body.Rewind(), length).ConfigureAwait(false);
-        digest.Add('P', $"{request.PathBase}{request.Path}");
-        digest.AddPairs('Q', request.QueryString.Value, except: null);
+            await digest.AddAsync(RawBodyKind, body.Rewind(), length).ConfigureAwait(false);
+        digest.Add(PathKind, $"{request.PathBase}{request.Path}");
+        digest.AddPairs(QueryNameKind, request.QueryString.Value, excludedName: null);
         return [Version, .. hash.GetHashAndReset()];
     }
 
     /// <summary>Returns the multipart boundary, or null if the body isn't multipart.</summary>
-    public static string? FindBoundary(HttpRequest request) =>
-        request.ContentType?.StartsWith("multipart/", StringComparison.OrdinalIgnoreCase) is true
-        && MediaTypeHeaderValue.TryParse(request.ContentType, out var type)
-            ? HeaderUtilities.RemoveQuotes(type.Boundary).ToString()
-            : null;
+    public static string? FindBoundary(HttpRequest request)
+    {
+        var isMultipart = request.ContentType?.StartsWith("multipart/", StringComparison.OrdinalIgnoreCase) is true;
+        if (!isMultipart || !MediaTypeHeaderValue.TryParse(request.ContentType, out var type))
+            return null;
 
-    // The endpoint decides how to respond to a malformed body.
+        return HeaderUtilities.RemoveQuotes(type.Boundary).ToString();
+    }
+
+    // A syntax error doesn't fail the request here, because the endpoint decides how to respond to a malformed body.
     private static bool IsSyntaxError(Exception failure) =>
         failure is JsonException or ArgumentException or InvalidOperationException or InvalidDataException or IOException;
 
-    private static bool IsTokenSection(MultipartSection section, string tokenField) =>
-        section.GetContentDispositionHeader()?.Name.Equals(tokenField, StringComparison.Ordinal) is true;
+    private static bool IsAntiforgerySection(MultipartSection section, string antiforgeryField) =>
+        section.GetContentDispositionHeader()?.Name.Equals(antiforgeryField, StringComparison.Ordinal) is true;
 
     /// <summary>Returns the lengths of the sections that precede the first syntax error, and whether the whole body is valid.</summary>
     private static async Task<(List<int> Lengths, bool IsValid)> MeasureSectionsAsync(string boundary, Stream body)
@@ -80,29 +91,30 @@ internal sealed class ContentDigest
         }
     }
 
-    private async ValueTask<bool> TryAddBodyAsync(HttpRequest request, BufferedBody body, string tokenField)
+    private async ValueTask<bool> TryAddBodyAsync(HttpRequest request, BufferedBody body, string antiforgeryField)
     {
         if (FindBoundary(request) is { } boundary)
-            return await TryAddSectionsAsync(boundary, body, tokenField).ConfigureAwait(false);
+            return await TryAddSectionsAsync(boundary, body, antiforgeryField).ConfigureAwait(false);
 
         var isForm = FormBody.IsForm(request);
         if (!isForm && !request.HasJsonContentType())
             return false;
 
         var bytes = await body.ToArrayAsync().ConfigureAwait(false);
-        return isForm ? TryAddForm(bytes, tokenField) : TryAddJson(bytes);
+        return isForm ? TryAddForm(bytes, antiforgeryField) : TryAddJson(bytes);
     }
 
-    private bool TryAddForm(byte[] body, string tokenField)
+    private bool TryAddForm(byte[] body, string antiforgeryField)
     {
         if (!Utf8.IsValid(body))
             return false;
 
-        AddPairs('F', Encoding.UTF8.GetString(body), tokenField);
+        AddPairs(FormFieldNameKind, Encoding.UTF8.GetString(body), excludedName: antiforgeryField);
         return true;
     }
 
-    private void AddPairs(char kind, string? text, string? except)
+    /// <summary>Adds the pairs of a URL-encoded string, such as <c>b=2&amp;a=1</c>, sorted by name.</summary>
+    private void AddPairs(char nameKind, string? text, string? excludedName)
     {
         if (string.IsNullOrEmpty(text))
             return;
@@ -112,17 +124,17 @@ internal sealed class ContentDigest
             pairs.Add((pair.DecodeName().ToString(), pair.DecodeValue().ToString()));
 
         var sortedPairs = pairs
-            .Where(pair => pair.Name != except)
+            .Where(pair => pair.Name != excludedName)
             .OrderBy(static pair => pair.Name, StringComparer.OrdinalIgnoreCase);
         foreach (var (name, value) in sortedPairs)
         {
-            Add(kind, name);
-            Add('=', value);
+            Add(nameKind, name);
+            Add(FieldValueKind, value);
         }
     }
 
     // The length of a section is hashed before its content, so the body is read twice.
-    private async Task<bool> TryAddSectionsAsync(string boundary, BufferedBody body, string tokenField)
+    private async Task<bool> TryAddSectionsAsync(string boundary, BufferedBody body, string antiforgeryField)
     {
         var (lengths, isValid) = await MeasureSectionsAsync(boundary, body.Rewind()).ConfigureAwait(false);
         if (lengths.Count == 0)
@@ -132,11 +144,11 @@ internal sealed class ContentDigest
         foreach (var length in lengths)
         {
             var section = (await reader.ReadNextSectionAsync(CancellationToken.None).ConfigureAwait(false))!;
-            if (IsTokenSection(section, tokenField))
+            if (IsAntiforgerySection(section, antiforgeryField))
                 continue;
 
-            Add('M', string.Join('\n', section.Headers!));
-            await AddAsync('=', section.Body, length).ConfigureAwait(false);
+            Add(MultipartHeadersKind, string.Join('\n', section.Headers!));
+            await AddAsync(FieldValueKind, section.Body, length).ConfigureAwait(false);
         }
 
         return isValid;
@@ -147,9 +159,10 @@ internal sealed class ContentDigest
         if (body.IsEmpty)
             return false;
 
+        var hasByteOrderMark = body.Span.StartsWith(Encoding.UTF8.Preamble);
         try
         {
-            using var json = JsonDocument.Parse(body.Span.StartsWith(Encoding.UTF8.Preamble) ? body[Encoding.UTF8.Preamble.Length..] : body);
+            using var json = JsonDocument.Parse(hasByteOrderMark ? body[Encoding.UTF8.Preamble.Length..] : body);
             AddJson(json.RootElement);
             return true;
         }
@@ -164,19 +177,7 @@ internal sealed class ContentDigest
         switch (json.ValueKind)
         {
             case JsonValueKind.Object:
-                Add('{', []);
-                var sortedMembers = json.EnumerateObject()
-                    .Index()
-                    .OrderBy(static member => member.Item.Name, StringComparer.OrdinalIgnoreCase);
-                foreach (var (index, member) in sortedMembers)
-                {
-                    Add(':', member.Name);
-                    if (member.Name.StartsWith('$'))
-                        Add('$', index.ToString(CultureInfo.InvariantCulture)); // Binders accept "$type" only as the first member.
-                    AddJson(member.Value);
-                }
-
-                Add('}', []);
+                AddJsonObject(json);
                 break;
             case JsonValueKind.Array:
                 Add('[', []);
@@ -193,13 +194,32 @@ internal sealed class ContentDigest
         }
     }
 
+    private void AddJsonObject(JsonElement json)
+    {
+        Add('{', []);
+        var sortedMembers = json.EnumerateObject()
+            .Index()
+            .OrderBy(static member => member.Item.Name, StringComparer.OrdinalIgnoreCase);
+        foreach (var (index, member) in sortedMembers)
+        {
+            Add(':', member.Name);
+
+            // The position of a metadata member is significant, because binders accept "$type" only as the first member.
+            if (member.Name.StartsWith('$'))
+                Add('$', index.ToString(CultureInfo.InvariantCulture));
+            AddJson(member.Value);
+        }
+
+        Add('}', []);
+    }
+
     // A string can contain a whole file in Base64, so it's copied only if it must be unescaped.
     private void AddJsonString(JsonElement json)
     {
-        var raw = JsonMarshal.GetRawUtf8Value(json)[1..^1];
-        var isLiteral = !raw.Contains((byte)'\\') && Utf8.IsValid(raw);
+        var unquoted = JsonMarshal.GetRawUtf8Value(json)[1..^1];
+        var isLiteral = !unquoted.Contains((byte)'\\') && Utf8.IsValid(unquoted);
         if (isLiteral)
-            Add('"', raw);
+            Add('"', unquoted);
         else
             Add('"', json.GetString()!);
     }
@@ -218,16 +238,15 @@ internal sealed class ContentDigest
         using var block = new RentedBlock();
         while (true)
         {
-            var read = await part.ReadAsync(block.Bytes, CancellationToken.None).ConfigureAwait(false);
-            if (read == 0)
+            var bytesRead = await part.ReadAsync(block.Bytes, CancellationToken.None).ConfigureAwait(false);
+            if (bytesRead == 0)
                 return;
 
-            _hash.AppendData(block.Bytes, 0, read);
+            _hash.AppendData(block.Bytes, 0, bytesRead);
         }
     }
 
-    // Each part is preceded by its kind and its length, so that different requests produce different bytes. The kinds are B (raw body), P (path),
-    // Q (query name), F (form field name), M (multipart headers), and = (value). The other punctuation marks identify the parts of a JSON body.
+    // Each part is preceded by its kind and its length, so that different requests produce different bytes.
     private void AddHeader(char kind, int length)
     {
         Span<byte> header = [(byte)kind, 0, 0, 0, 0];

@@ -12,33 +12,30 @@ internal sealed class EndpointIdentity
 {
     private readonly string _application;
     private readonly string _name;
-    private readonly HashSet<string> _twins;
+    private readonly HashSet<string> _twinNames;
 
     /// <param name="application">The name of this application.</param>
     /// <param name="endpoint">The endpoint.</param>
-    /// <param name="all">
+    /// <param name="allEndpoints">
     /// All endpoints of this application. Routing builds separate instances, so the list doesn't contain <paramref name="endpoint"/> itself.
     /// </param>
-    public EndpointIdentity(string application, Endpoint endpoint, IEnumerable<Endpoint> all)
+    public EndpointIdentity(string application, Endpoint endpoint, IEnumerable<Endpoint> allEndpoints)
     {
+        // These endpoints include the other instance of the endpoint itself.
         var route = EndpointLocks.GetRawRoute(endpoint);
-        var twins = all
+        var twinsByDescription = allEndpoints
             .Where(other => EndpointLocks.GetRawRoute(other) == route && HaveCommonHttpMethod(endpoint, other))
             .ToLookup(Describe, StringComparer.Ordinal);
-        _application = application;
-        _name = GetName(endpoint);
-        _twins = [.. twins.SelectMany(static described => described).Select(GetName).Where(name => name != _name)];
-        RecordScope = _twins.Count == 0 ? application : $"{application} {_name}";
-        HasIndistinguishableTwin = twins[Describe(endpoint)].Skip(1).Any();
 
-        // Twins with the same description are distinguished only by their order, and only if they have different handlers.
-        string GetName(Endpoint candidate)
-        {
-            var description = Describe(candidate);
-            var handlers = twins[description].Select(FindHandler).Distinct().ToList();
-            var position = Math.Max(0, handlers.IndexOf(FindHandler(candidate)));
-            return $"{description} {position}";
-        }
+        _application = application;
+        _name = GetName(endpoint, twinsByDescription);
+        _twinNames = twinsByDescription
+            .SelectMany(static group => group)
+            .Select(twin => GetName(twin, twinsByDescription))
+            .Where(name => name != _name)
+            .ToHashSet(StringComparer.Ordinal);
+        RecordScope = _twinNames.Count == 0 ? application : $"{application} {_name}";
+        HasIndistinguishableTwin = twinsByDescription[Describe(endpoint)].Skip(1).Any();
     }
 
     /// <summary>Gets the part of a record name that is specific to this endpoint. If there are no twins, renaming the handler doesn't change it.</summary>
@@ -47,13 +44,22 @@ internal sealed class EndpointIdentity
     /// <summary>Gets a value indicating whether a twin has the same names, hosts, and content types, such as a lambda for another API version.</summary>
     public bool HasIndistinguishableTwin { get; }
 
-    public ResponseOrigin CreateOrigin(string content) => new(_application, _name, content);
+    public ResponseOrigin CreateOrigin(string contentDigest) => new(_application, _name, contentDigest);
 
     /// <summary>
     /// Returns whether a twin produced the stored response. An unknown name is assumed to be this endpoint's name before a deployment, so that a
     /// duplicate request doesn't run again.
     /// </summary>
-    public bool IsTwin(ResponseOrigin origin) => origin.Application != _application || _twins.Contains(origin.Endpoint);
+    public bool IsTwin(ResponseOrigin origin) => origin.Application != _application || _twinNames.Contains(origin.Endpoint);
+
+    // Twins with the same description are distinguished only by their order, and only if they have different handlers.
+    private static string GetName(Endpoint endpoint, ILookup<string, Endpoint> twinsByDescription)
+    {
+        var description = Describe(endpoint);
+        var handlers = twinsByDescription[description].Select(FindHandler).Distinct().ToList();
+        var position = Math.Max(0, handlers.IndexOf(FindHandler(endpoint)));
+        return $"{description} {position}";
+    }
 
     private static string Describe(Endpoint endpoint) => string.Join(' ', [
         endpoint.DisplayName,

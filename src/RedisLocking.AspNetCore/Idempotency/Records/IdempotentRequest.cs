@@ -25,38 +25,48 @@ internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identit
         HttpContext context, IdempotentEndpoint endpoint, string caller, string clientKey, AntiforgeryOptions antiforgery)
     {
         var request = context.Request;
-        if (FormBody.IsForm(request) && !request.Body.CanSeek && IsFormRead(context.Features))
+        ThrowIfFormWasConsumed(context, endpoint);
+        var body = BufferedBody.Create(request, endpoint.Policy.MaxRequestBytes);
+
+        // The length prefixes make the boundaries between the values unambiguous. Record names are derived from these strings, so they must not change.
+        var route = endpoint.Tags.Route;
+        var identity = endpoint.Identity.Value;
+        var keyMaterial = $"{caller.Length}:{caller}{request.Method} {route.Length}:{route}{clientKey}";
+        string? browserCookie = null;
+        if (endpoint.Key is { IsInForm: true })
+        {
+            // The antiforgery cookie identifies the browser.
+            if (antiforgery.Cookie.Name is { } cookieName)
+                browserCookie = request.Cookies[cookieName];
+
+            // A user who goes back and corrects a form resubmits the same hidden field, so the content is part of the key.
+            var formKey = new RecordKey($"form {keyMaterial}");
+            var formDigest = await ContentDigest.ComputeAsync(request, formKey, body, antiforgery.FormFieldName).ConfigureAwait(false);
+            keyMaterial = $"form {Convert.ToBase64String(formDigest)} {browserCookie?.Length}:{browserCookie}{keyMaterial}";
+        }
+
+        var sharedKey = new RecordKey($"endpoint {keyMaterial}");
+        var scopedKey = new RecordKey($"own {identity.RecordScope.Length}:{identity.RecordScope}{keyMaterial}");
+
+        // Both digests use the shared key, so that the digest in an origin remains valid if the endpoint is renamed.
+        var byteDigest = await ByteDigest.ComputeAsync(request, sharedKey, body).ConfigureAwait(false);
+        var contentDigest = await ContentDigest.ComputeAsync(request, sharedKey, body, antiforgery.FormFieldName).ConfigureAwait(false);
+        body.Rewind();
+        return new IdempotentRequest(caller, identity, new RecordAddress(sharedKey, byteDigest), new RecordAddress(scopedKey, contentDigest))
+        {
+            IsScopedToBrowser = !string.IsNullOrEmpty(browserCookie),
+        };
+    }
+
+    private static void ThrowIfFormWasConsumed(HttpContext context, IdempotentEndpoint endpoint)
+    {
+        var isUnbufferedForm = FormBody.IsForm(context.Request) && !context.Request.Body.CanSeek;
+        if (isUnbufferedForm && IsFormRead(context.Features))
         {
             throw new InvalidOperationException(
                 $"The endpoint '{endpoint.Tags.Route}' is [Idempotent], but its form was read too early, so duplicate requests cannot be detected. "
                 + "Call app.UseIdempotency() before app.UseAntiforgery() and other middleware that reads forms.");
         }
-
-        var body = BufferedBody.Create(request, endpoint.Policy.MaxRequestBytes);
-
-        // The length prefixes make the boundaries between the parts unambiguous.
-        var route = endpoint.Tags.Route;
-        var identity = endpoint.Identity.Value;
-        var parts = $"{caller.Length}:{caller}{request.Method} {route.Length}:{route}{clientKey}";
-        var browser = endpoint.Key is { IsInForm: true } && antiforgery.Cookie.Name is { } cookie ? request.Cookies[cookie] : null;
-        if (endpoint.Key is { IsInForm: true })
-        {
-            // A user who goes back and corrects a form resubmits the same hidden field, so the content is part of the key.
-            var form = await ContentDigest.ComputeAsync(request, new RecordKey($"form {parts}"), body, antiforgery.FormFieldName).ConfigureAwait(false);
-            parts = $"form {Convert.ToBase64String(form)} {browser?.Length}:{browser}{parts}";
-        }
-
-        var shared = new RecordKey($"endpoint {parts}");
-        var scopedKey = new RecordKey($"own {identity.RecordScope.Length}:{identity.RecordScope}{parts}");
-
-        // Both digests use the shared key, so that the digest in an origin remains valid if the endpoint is renamed.
-        var bytes = await ByteDigest.ComputeAsync(request, shared, body).ConfigureAwait(false);
-        var content = await ContentDigest.ComputeAsync(request, shared, body, antiforgery.FormFieldName).ConfigureAwait(false);
-        body.Rewind();
-        return new IdempotentRequest(caller, identity, new RecordAddress(shared, bytes), new RecordAddress(scopedKey, content))
-        {
-            IsScopedToBrowser = !string.IsNullOrEmpty(browser),
-        };
     }
 
     // Check the antiforgery feature first, because accessing the form throws if the antiforgery token is invalid.

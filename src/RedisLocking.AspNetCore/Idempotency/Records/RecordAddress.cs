@@ -10,16 +10,22 @@ internal sealed class RecordAddress(RecordKey key, byte[] content)
     /// <summary>Gets the digest of the request's path, query, and body.</summary>
     public byte[] Content => content;
 
-    public AnswerToKeep CreateRecord(StoredResponse response, FencingToken token, TimeSpan keepFor) =>
-        new(Name, token, content, key.Encrypt(response.Serialize()), keepFor);
+    public AnswerToKeep CreateRecord(StoredResponse response, FencingToken token, TimeSpan keepFor)
+    {
+        var encryptedResponse = key.Encrypt(response.Serialize());
+        return new AnswerToKeep(Name, token, content, encryptedResponse, keepFor);
+    }
 
     /// <summary>Returns the stored response, or null if there's no record or the record has no response.</summary>
     /// <exception cref="InvalidDataException">The response has an unknown format, or wasn't encrypted with this key.</exception>
     public StoredResponse? ReadResponse(AnswerRecord? record)
     {
+        if (record?.Answer is not { } encryptedResponse)
+            return null;
+
         try
         {
-            return record?.Answer is { } stored ? StoredResponse.Deserialize(key.Decrypt(stored.Span)) : null;
+            return StoredResponse.Deserialize(key.Decrypt(encryptedResponse.Span));
         }
         catch (CryptographicException failure)
         {

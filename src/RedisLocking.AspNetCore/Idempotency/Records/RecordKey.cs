@@ -20,6 +20,8 @@ internal sealed class RecordKey
     public RecordKey(string keyMaterial)
     {
         _keyMaterial = Encoding.UTF8.GetBytes(keyMaterial);
+
+        // The label is part of the stored format, so it must not change.
         var nameBytes = HKDF.DeriveKey(HashAlgorithmName.SHA256, _keyMaterial, RecordNameSize, info: "place"u8.ToArray());
         RecordName = Convert.ToHexStringLower(nameBytes);
     }
@@ -38,9 +40,11 @@ internal sealed class RecordKey
     {
         var encrypted = new byte[NonceSize + TagSize + plaintext.Length];
         var nonce = encrypted.AsSpan(0, NonceSize);
+        var tag = encrypted.AsSpan(NonceSize, TagSize);
+        var ciphertext = encrypted.AsSpan(NonceSize + TagSize);
         RandomNumberGenerator.Fill(nonce);
         using var cipher = new AesGcm(Secret, TagSize);
-        cipher.Encrypt(nonce, plaintext, encrypted.AsSpan(NonceSize + TagSize), encrypted.AsSpan(NonceSize, TagSize));
+        cipher.Encrypt(nonce, plaintext, ciphertext, tag);
         return encrypted;
     }
 
@@ -50,9 +54,13 @@ internal sealed class RecordKey
     {
         if (encrypted.Length < NonceSize + TagSize)
             throw new CryptographicException("The record is too short.");
-        var plaintext = new byte[encrypted.Length - NonceSize - TagSize];
+
+        var nonce = encrypted[..NonceSize];
+        var tag = encrypted.Slice(NonceSize, TagSize);
+        var ciphertext = encrypted[(NonceSize + TagSize)..];
+        var plaintext = new byte[ciphertext.Length];
         using var cipher = new AesGcm(Secret, TagSize);
-        cipher.Decrypt(encrypted[..NonceSize], encrypted[(NonceSize + TagSize)..], encrypted.Slice(NonceSize, TagSize), plaintext);
+        cipher.Decrypt(nonce, ciphertext, tag, plaintext);
         return plaintext;
     }
 }

@@ -11,7 +11,10 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// </remarks>
 internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentRequest request, TimeSpan keepFor)
 {
-    /// <summary>Attempts to acquire the key's lock. Pass the records in the result to the next call.</summary>
+    /// <summary>
+    /// Attempts to acquire the key's lock. Some stores return both records in the same round trip. Pass those to <see cref="BeginAsync"/> if the lock
+    /// was acquired, or else to <see cref="FindAsync"/>.
+    /// </summary>
     public async ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, TimeSpan wait, CancellationToken cancellationToken)
     {
         if (responseStore is not ILockingResponseStore combinedStore)
@@ -26,75 +29,82 @@ internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentReque
     }
 
     /// <summary>Returns the verdict for a request that didn't acquire the lock. Such a request never runs.</summary>
+    /// <param name="prefetched">The shared record and the endpoint-scoped record, in that order, or null if they must still be read.</param>
+    /// <param name="cancellationToken">A cancellation token that cancels the calls to the store.</param>
     /// <exception cref="InvalidDataException">A stored response can't be read.</exception>
-    public async Task<Verdict> FindAsync(AnswerRecord?[]? records, CancellationToken cancellationToken)
+    public async Task<Verdict> FindAsync(AnswerRecord?[]? prefetched, CancellationToken cancellationToken)
     {
+        var records = prefetched;
         if (records is null)
         {
-            var findShared = FindAsync(request.Shared, cancellationToken);
-            var findScoped = FindAsync(request.Scoped, cancellationToken);
+            var findShared = FindRecordAsync(request.Shared, cancellationToken);
+            var findScoped = FindRecordAsync(request.Scoped, cancellationToken);
             records = await Task.WhenAll(findShared, findScoped).ConfigureAwait(false);
         }
 
-        return Evaluate(records[0], records[1]) switch
-        {
-            null or Verdict.Replay { Response.IsOutcomeUnknown: true } => new Verdict.Busy(),
-            var verdict => verdict,
-        };
+        var verdict = Evaluate(sharedRecord: records[0], scopedRecord: records[1]);
+
+        // The lock holder is still running, so it might yet replace an unknown outcome with its response.
+        return verdict is null or Verdict.Replay { Response.IsOutcomeUnknown: true } ? new Verdict.Busy() : verdict;
     }
 
     /// <summary>Returns the verdict for a request that holds the lock. If the request can run, no previous request can store a response anymore.</summary>
+    /// <param name="token">The fencing token of the request's lease, which is written to the records.</param>
+    /// <param name="prefetched">The shared record and the endpoint-scoped record, in that order, or null if they must still be written.</param>
+    /// <param name="cancellationToken">A cancellation token that cancels the calls to the store.</param>
     /// <exception cref="InvalidDataException">A stored response can't be read.</exception>
-    public async Task<Verdict> BeginAsync(FencingToken token, AnswerRecord?[]? records, CancellationToken cancellationToken)
+    public async Task<Verdict> BeginAsync(FencingToken token, AnswerRecord?[]? prefetched, CancellationToken cancellationToken)
     {
+        var records = prefetched;
         if (records is null)
         {
-            var beginShared = BeginAsync(request.Shared, request.Shared.Content);
-            var beginScoped = BeginAsync(request.Scoped, request.Scoped.Content);
+            var beginShared = BeginRecordAsync(request.Shared, request.Shared.Content);
+            var beginScoped = BeginRecordAsync(request.Scoped, request.Scoped.Content);
             records = await Task.WhenAll(beginShared, beginScoped).ConfigureAwait(false);
         }
 
-        var shared = records[0]!;
+        var sharedRecord = records[0]!;
         var scopedRecord = records[1]!;
-        var verdict = Evaluate(shared, scopedRecord);
-        if (verdict is null && shared.Answer is null && !shared.IsOf(request.Shared.Content))
+        var verdict = Evaluate(sharedRecord, scopedRecord);
+        var isBegunWithOtherBytes = sharedRecord.Answer is null && !sharedRecord.IsOf(request.Shared.Content);
+        if (verdict is null && isBegunWithOtherBytes)
         {
             // A request with different bytes completed without a response, or is paused. The store accepts the new fencing token only together with
-            // that request's digest.
-            shared = await BeginAsync(request.Shared, shared.Request).ConfigureAwait(false);
-            verdict = Evaluate(shared, scopedRecord);
+            // that request's digest, so begin the record again with that digest.
+            sharedRecord = await BeginRecordAsync(request.Shared, sharedRecord.Request).ConfigureAwait(false);
+            verdict = Evaluate(sharedRecord, scopedRecord);
         }
 
         if (verdict is not null)
             return verdict;
 
-        // If the shared record already has a response, it belongs to another endpoint.
-        var usesSharedRecord = shared.Answer is null;
-        var record = usesSharedRecord ? shared : scopedRecord;
+        // If the shared record already has a response, it belongs to another endpoint, so this request uses the endpoint-scoped record.
+        var usesSharedRecord = sharedRecord.Answer is null;
+        var record = usesSharedRecord ? sharedRecord : scopedRecord;
         var address = usesSharedRecord ? request.Shared : request.Scoped;
         var isNewestRequest = record.Token == token && scopedRecord.Token <= token;
         return isNewestRequest ? new Verdict.Run(address) : new Verdict.Busy();
 
-        async Task<AnswerRecord> BeginAsync(RecordAddress recordAddress, ReadOnlyMemory<byte> content) =>
-            await responseStore.BeginAsync(recordAddress.Name, token, content, keepFor, cancellationToken).ConfigureAwait(false);
+        async Task<AnswerRecord> BeginRecordAsync(RecordAddress recordAddress, ReadOnlyMemory<byte> digest) =>
+            await responseStore.BeginAsync(recordAddress.Name, token, digest, keepFor, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Returns the verdict, or null if this endpoint has no stored response and the key wasn't used for a different request.</summary>
-    private Verdict? Evaluate(AnswerRecord? shared, AnswerRecord? scopedRecord)
+    private Verdict? Evaluate(AnswerRecord? sharedRecord, AnswerRecord? scopedRecord)
     {
         var isSameContent = scopedRecord?.IsOf(request.Scoped.Content) ?? true;
         if (request.Scoped.ReadResponse(scopedRecord) is { } scopedResponse)
             return isSameContent ? new Verdict.Replay(scopedResponse) : new Verdict.Reused();
 
-        var isSameBytes = shared?.IsOf(request.Shared.Content) ?? false;
-        if (request.Shared.ReadResponse(shared) is { } response && !IsFromTwin(response))
+        var isSameBytes = sharedRecord?.IsOf(request.Shared.Content) ?? false;
+        if (request.Shared.ReadResponse(sharedRecord) is { } response && !IsFromTwin(response))
         {
             var isSameRequest = isSameBytes || response.Origin?.Content == request.Origin.Content;
             return isSameRequest ? new Verdict.Replay(response) : new Verdict.Reused();
         }
 
         // Each replay renews the endpoint-scoped record, so it can outlive the response. It must not then reject the next use of the key.
-        var isKeyAvailable = isSameContent || (isSameBytes && shared!.Answer is null);
+        var isKeyAvailable = isSameContent || (isSameBytes && sharedRecord!.Answer is null);
         return isKeyAvailable ? null : new Verdict.Reused();
     }
 
@@ -102,6 +112,6 @@ internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentReque
 
     private RecordToBegin CreateRecordToBegin(RecordAddress recordAddress) => new(recordAddress.Name, recordAddress.Content, keepFor);
 
-    private async Task<AnswerRecord?> FindAsync(RecordAddress recordAddress, CancellationToken cancellationToken) =>
+    private async Task<AnswerRecord?> FindRecordAsync(RecordAddress recordAddress, CancellationToken cancellationToken) =>
         await responseStore.FindAsync(recordAddress.Name, cancellationToken).ConfigureAwait(false);
 }

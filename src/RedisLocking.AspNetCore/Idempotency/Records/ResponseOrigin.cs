@@ -11,9 +11,14 @@ internal sealed record ResponseOrigin(string Application, string Endpoint, strin
     /// <summary>Encodes the origin as the name of a header without a value, because versions that don't support origins skip such a header.</summary>
     public string ToHeaderName() => $"{Prefix}{Uri.EscapeDataString(Application)} {Uri.EscapeDataString(Endpoint)} {Content}";
 
-    /// <summary>Decodes an origin, or returns null for an ordinary header.</summary>
-    public static ResponseOrigin? FromHeaderName(string name) =>
-        name.StartsWith(Prefix, StringComparison.Ordinal) && name.Split(' ') is [_, var application, var endpoint, var content]
-            ? new(Uri.UnescapeDataString(application), Uri.UnescapeDataString(endpoint), content)
-            : null;
+    /// <summary>Decodes a name of the form <c>:origin Application Endpoint Digest</c>, or returns null for an ordinary header.</summary>
+    public static ResponseOrigin? FromHeaderName(string name)
+    {
+        if (!name.StartsWith(Prefix, StringComparison.Ordinal))
+            return null;
+        if (name.Split(' ') is not [_, var application, var endpoint, var digest])
+            return null;
+
+        return new ResponseOrigin(Uri.UnescapeDataString(application), Uri.UnescapeDataString(endpoint), digest);
+    }
 }

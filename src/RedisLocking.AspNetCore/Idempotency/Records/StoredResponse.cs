@@ -42,9 +42,15 @@ internal sealed record StoredResponse(int Status, IReadOnlyList<KeyValuePair<str
     }
 
     /// <summary>Returns the response without the specified headers.</summary>
-    public StoredResponse WithoutHeaders(IReadOnlyCollection<string> excludedHeaders) => excludedHeaders.Any(name => FindHeader(name) is not null)
-        ? this with { Headers = [.. Headers.Where(header => !excludedHeaders.Contains(header.Key, StringComparer.OrdinalIgnoreCase))] }
-        : this;
+    public StoredResponse WithoutHeaders(IReadOnlyCollection<string> excludedHeaders)
+    {
+        var hasExcludedHeader = excludedHeaders.Any(name => FindHeader(name) is not null);
+        if (!hasExcludedHeader)
+            return this;
+
+        var remainingHeaders = Headers.Where(header => !excludedHeaders.Contains(header.Key, StringComparer.OrdinalIgnoreCase));
+        return this with { Headers = [.. remainingHeaders] };
+    }
 
     public ReadOnlySpan<byte> Serialize()
     {
@@ -53,16 +59,10 @@ internal sealed record StoredResponse(int Status, IReadOnlyList<KeyValuePair<str
         {
             writer.Write(Version);
             writer.Write((ushort)Status);
-            var headers = Origin is null ? Headers : [.. Headers, new(Origin.ToHeaderName(), StringValues.Empty)];
-            writer.Write7BitEncodedInt(headers.Count);
-            foreach (var (name, values) in headers)
-            {
-                writer.Write(name);
-                writer.Write7BitEncodedInt(values.Count);
-                foreach (var value in values)
-                    writer.Write(value ?? "");
-            }
 
+            // The origin is stored as an additional, last header.
+            var headers = Origin is null ? Headers : [.. Headers, new(Origin.ToHeaderName(), StringValues.Empty)];
+            WriteHeaders(writer, headers);
             writer.Write(Body is not null);
         }
 
@@ -84,22 +84,14 @@ internal sealed record StoredResponse(int Status, IReadOnlyList<KeyValuePair<str
                 throw new InvalidDataException($"The stored response has format version {version}, but this process reads only version {Version}.");
 
             var status = reader.ReadUInt16();
-            var headerCount = reader.Read7BitEncodedInt();
-            var headers = new KeyValuePair<string, StringValues>[headerCount];
-            for (var index = 0; index < headers.Length; index++)
-            {
-                var name = reader.ReadString();
-                var valueCount = reader.Read7BitEncodedInt();
-                var values = new string[valueCount];
-                for (var valueIndex = 0; valueIndex < values.Length; valueIndex++)
-                    values[valueIndex] = reader.ReadString();
-                headers[index] = new(name, values);
-            }
-
+            var headers = ReadHeaders(reader);
             var origin = headers is [.., var last] ? ResponseOrigin.FromHeaderName(last.Key) : null;
+            if (origin is not null)
+                headers = headers[..^1];
+
             var hasBody = reader.ReadBoolean();
             var body = hasBody ? bytes.AsMemory((int)stream.Position) : default(ReadOnlyMemory<byte>?);
-            return new StoredResponse(status, origin is null ? headers : headers[..^1], body) { Origin = origin };
+            return new StoredResponse(status, headers, body) { Origin = origin };
         }
         catch (EndOfStreamException exception)
         {
@@ -124,5 +116,34 @@ internal sealed record StoredResponse(int Status, IReadOnlyList<KeyValuePair<str
             return;
         response.ContentLength = body.Length;
         await response.Body.WriteAsync(body, CancellationToken.None).ConfigureAwait(false);
+    }
+
+    private static void WriteHeaders(BinaryWriter writer, IReadOnlyList<KeyValuePair<string, StringValues>> headers)
+    {
+        writer.Write7BitEncodedInt(headers.Count);
+        foreach (var (name, values) in headers)
+        {
+            writer.Write(name);
+            writer.Write7BitEncodedInt(values.Count);
+            foreach (var value in values)
+                writer.Write(value ?? "");
+        }
+    }
+
+    private static KeyValuePair<string, StringValues>[] ReadHeaders(BinaryReader reader)
+    {
+        var headerCount = reader.Read7BitEncodedInt();
+        var headers = new KeyValuePair<string, StringValues>[headerCount];
+        for (var index = 0; index < headers.Length; index++)
+        {
+            var name = reader.ReadString();
+            var valueCount = reader.Read7BitEncodedInt();
+            var values = new string[valueCount];
+            for (var valueIndex = 0; valueIndex < values.Length; valueIndex++)
+                values[valueIndex] = reader.ReadString();
+            headers[index] = new(name, values);
+        }
+
+        return headers;
     }
 }
