@@ -32,10 +32,8 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
         ];
         foreach (var description in context.Results)
         {
-            var action = description.ActionDescriptor;
-            var described = new Endpoint(requestDelegate: null, new([.. action.EndpointMetadata, action]), displayName: null);
-            var metadata = EffectiveLock.AddRequestClassLock(described).Metadata;
-            if (EffectiveLock.Find(metadata) is { } locked && AppliesTo(description.HttpMethod, locked))
+            var metadata = GetEndpointMetadata(description);
+            if (EffectiveLock.Find(metadata) is { } locked && LocksMethod(locked, description.HttpMethod))
                 AddProblems(description, lockStatusCodes);
 
             var mayBeUnsafeMethod = description.HttpMethod is not { } method || IdempotentEndpoint.IsUnsafeMethod(method);
@@ -52,8 +50,18 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
         // Everything is done in OnProvidersExecuting.
     }
 
-    private static bool AppliesTo(string? method, LockedAttribute locked) =>
-        method is null || locked.Methods?.Contains(method, StringComparer.OrdinalIgnoreCase) is not false;
+    /// <summary>Returns the metadata of the described endpoint, including a lock that is declared on its request class.</summary>
+    private static EndpointMetadataCollection GetEndpointMetadata(ApiDescription description)
+    {
+        var action = description.ActionDescriptor;
+        var metadata = new EndpointMetadataCollection([.. action.EndpointMetadata, action]);
+        var endpoint = new Endpoint(requestDelegate: null, metadata, displayName: null);
+        return EffectiveLock.AddRequestClassLock(endpoint).Metadata;
+    }
+
+    // A description without an HTTP method represents all methods, and so does an attribute without a list of methods.
+    private static bool LocksMethod(LockedAttribute locked, string? method) =>
+        method is null || locked.Methods is null || locked.Methods.Contains(method, StringComparer.OrdinalIgnoreCase);
 
     private static void AddProblems(ApiDescription description, int[] statusCodes)
     {
@@ -67,13 +75,19 @@ internal sealed class LockedApiDescriptions(IOptions<LockingOptions> options, IO
         }
     }
 
+    private static IEnumerable<string> GetKeyHeaderNames(IdempotencyPolicy policy)
+    {
+        if (policy.Key is null)
+            return [KeyHeader.Name];
+
+        return LockTemplate.Parse(policy.Key).Placeholders
+            .Where(static placeholder => placeholder.Source is "header")
+            .Select(static placeholder => placeholder.Path);
+    }
+
     private static void AddKeyHeaders(ApiDescription description, IdempotencyPolicy policy)
     {
-        var headers = policy.Key is { } key
-            ? LockTemplate.Parse(key).Placeholders
-                .Where(static placeholder => placeholder.Source is "header")
-                .Select(static placeholder => placeholder.Path)
-            : [KeyHeader.Name];
+        var headers = GetKeyHeaderNames(policy);
         var parameters = description.ParameterDescriptions;
         var describedNames = parameters.Select(static parameter => parameter.Name);
         var missingHeaders = headers.Except(describedNames, StringComparer.OrdinalIgnoreCase).ToList();

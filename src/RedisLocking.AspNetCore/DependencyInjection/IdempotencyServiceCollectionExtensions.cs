@@ -20,16 +20,20 @@ public static class IdempotencyServiceCollectionExtensions
     [OverloadResolutionPriority(-1)]
     [SuppressMessage("ApiDesign", "RS0027", Justification = "The other overload does the same.")]
     public static IServiceCollection AddIdempotency(this IServiceCollection services, Action<IdempotencyOptions>? configure = null) =>
-        Add(services, configure);
+        AddIdempotencyCore(services, configure);
 
-    // FastEndpoints also has an AddIdempotency method. Within this class, the compiler chooses this overload because of its priority. It then prefers
-    // the FastEndpoints method, if that's in scope, because this overload has a params parameter.
+    // This overload avoids an ambiguous call in applications that use FastEndpoints, which also has an AddIdempotency method. Within this class, the
+    // compiler chooses this overload because of its priority. It then prefers the FastEndpoints method, if that's in scope, because this overload has
+    // a params parameter.
     /// <inheritdoc cref="AddIdempotency(IServiceCollection, Action{IdempotencyOptions}?)"/>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public static IServiceCollection AddIdempotency(this IServiceCollection services, params Action<IdempotencyOptions>?[]? configure) =>
-        Add(services, configure is null ? null : Delegate.Combine(configure) as Action<IdempotencyOptions>);
+    public static IServiceCollection AddIdempotency(this IServiceCollection services, params Action<IdempotencyOptions>?[]? configure)
+    {
+        var combinedCallback = configure is null ? null : Delegate.Combine(configure) as Action<IdempotencyOptions>;
+        return AddIdempotencyCore(services, combinedCallback);
+    }
 
-    private static IServiceCollection Add(IServiceCollection services, Action<IdempotencyOptions>? configure)
+    private static IServiceCollection AddIdempotencyCore(IServiceCollection services, Action<IdempotencyOptions>? configure)
     {
         ArgumentNullException.ThrowIfNull(services);
         var options = services.AddLocking().AddOptions<IdempotencyOptions>().ValidateOnStart();

@@ -52,9 +52,15 @@ public static class LockingServiceCollectionExtensions
         var options = services.AddOptions<LockingOptions>().ValidateOnStart();
         if (configure is not null)
             options.Configure(configure);
-        if (services.Any(service => service.ServiceType == typeof(RequestLocker)))
-            return services;
 
+        var isAlreadyRegistered = services.Any(service => service.ServiceType == typeof(RequestLocker));
+        if (!isAlreadyRegistered)
+            AddLockingServices(services);
+        return services;
+    }
+
+    private static void AddLockingServices(IServiceCollection services)
+    {
         services.AddSingleton<IValidateOptions<LockingOptions>, LockingOptionsValidator>();
         services.AddSingleton<IConfigureOptions<LockPolicies>, SharedPolicies>();
         services.AddMetrics();
@@ -76,6 +82,5 @@ public static class LockingServiceCollectionExtensions
         EndpointGuards.Add(services);
         ProblemPageFallback.Add(services);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IApiDescriptionProvider, LockedApiDescriptions>());
-        return services;
     }
 }

@@ -25,8 +25,8 @@ internal static class RecommendedEndpoints
         services.AddSingleton(new LockedServiceMethods(services));
 
         // The defaults come first, so that the application can change them.
-        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<IdempotencyOptions>>(
-            new ConfigureOptions<IdempotencyOptions>(static options => options.DefaultPolicy = DefaultIdempotencyPolicy)));
+        var applyDefaults = new ConfigureOptions<IdempotencyOptions>(static options => options.DefaultPolicy = DefaultIdempotencyPolicy);
+        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<IdempotencyOptions>>(applyDefaults));
         services.AddSingleton<IStartupFilter, LockExceptionHandler>();
         AddExceptionHandlerFirst(services);
     }

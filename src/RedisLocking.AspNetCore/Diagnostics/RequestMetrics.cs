@@ -35,6 +35,7 @@ internal sealed class RequestMetrics
 
     public TimeSpan GetElapsedTime(long timestamp) => _time.GetElapsedTime(timestamp);
 
+    /// <summary>Counts a request to a locked endpoint, and records how long it has waited since the timestamp <paramref name="startedAt"/>.</summary>
     public void RecordAttempt(RequestTags tags, string result, long startedAt)
     {
         Count(tags, result);
@@ -42,7 +43,7 @@ internal sealed class RequestMetrics
             _waits.Record(_time.GetElapsedTime(startedAt).TotalSeconds, tags.RouteTag, tags.PolicyTag, RequestTags.CreateResultTag(result));
     }
 
-    /// <summary>Counts a request without recording a wait time.</summary>
+    /// <summary>Counts a request to a locked endpoint without recording a wait time. The result is one of the <see cref="RequestResults"/> values.</summary>
     public void Count(RequestTags tags, string result)
     {
         if (_requests.Enabled)
@@ -56,6 +57,7 @@ internal sealed class RequestMetrics
             _idempotent.Add(1, tags.RouteTag, tags.PolicyTag, RequestTags.CreateResultTag(result));
     }
 
+    /// <summary>Records how long a request has held its lock since the timestamp <paramref name="acquiredAt"/>.</summary>
     public void RecordRelease(RequestTags tags, long acquiredAt)
     {
         if (_holds.Enabled)

@@ -19,7 +19,7 @@ internal sealed class FencingTokenMiddleware(RequestDelegate next, IFencingToken
             return;
         }
 
-        // A hash or an escaped name contains no slash, so it never equals a path.
+        // The library's clients send a hashed or escaped lock name as the resource. It contains no slash, so it can't collide with a path.
         var resource = resources.Count == 1 ? resources[0]! : (context.Request.PathBase + context.Request.Path).ToUriComponent();
         var isAccepted = await store.TryAdvanceAsync(resource, token, context.RequestAborted).ConfigureAwait(false);
         if (!isAccepted)

@@ -21,14 +21,15 @@ internal sealed class LockingHealthCheck(ILockProvider locks, TimeSpan degradedA
             if (lease is null)
                 return new HealthCheckResult(context.Registration.FailureStatus, $"The health check's lock was not free within {Wait.TotalSeconds} s.");
 
-            var acquire = time.GetElapsedTime(startedAt);
+            var acquireDuration = time.GetElapsedTime(startedAt);
             var isReleased = await lease.ReleaseAsync().ConfigureAwait(false);
-            var elapsed = time.GetElapsedTime(startedAt);
-            var (status, description) = isReleased ? Evaluate(elapsed) : (context.Registration.FailureStatus, "A lock was lost as soon as it was acquired.");
+            var totalDuration = time.GetElapsedTime(startedAt);
+            var (status, description) = Evaluate(isReleased, totalDuration, context.Registration.FailureStatus);
+
             var warning = await ProviderFeatures.From(locks).GetWarningAsync(cancellationToken).ConfigureAwait(false);
             if (warning is not null)
                 description += $" Warning: {warning}";
-            return new HealthCheckResult(status, description, data: CreateData(acquire, release: elapsed - acquire));
+            return new HealthCheckResult(status, description, data: CreateData(acquireDuration, releaseDuration: totalDuration - acquireDuration));
         }
         catch (LockUnavailableException failure)
         {
@@ -36,14 +37,19 @@ internal sealed class LockingHealthCheck(ILockProvider locks, TimeSpan degradedA
         }
     }
 
-    private (HealthStatus Status, string Description) Evaluate(TimeSpan elapsed) =>
-        elapsed <= degradedAbove
-            ? (HealthStatus.Healthy, "A lock was acquired and released.")
-            : (HealthStatus.Degraded, $"Acquiring and releasing a lock took longer than {degradedAbove.TotalMilliseconds} ms.");
-
-    private static Dictionary<string, object> CreateData(TimeSpan acquire, TimeSpan release) => new(StringComparer.Ordinal)
+    private (HealthStatus Status, string Description) Evaluate(bool isReleased, TimeSpan totalDuration, HealthStatus failureStatus)
     {
-        ["acquireMilliseconds"] = acquire.TotalMilliseconds,
-        ["releaseMilliseconds"] = release.TotalMilliseconds,
+        if (!isReleased)
+            return (failureStatus, "A lock was lost as soon as it was acquired.");
+        if (totalDuration > degradedAbove)
+            return (HealthStatus.Degraded, $"Acquiring and releasing a lock took longer than {degradedAbove.TotalMilliseconds} ms.");
+
+        return (HealthStatus.Healthy, "A lock was acquired and released.");
+    }
+
+    private static Dictionary<string, object> CreateData(TimeSpan acquireDuration, TimeSpan releaseDuration) => new(StringComparer.Ordinal)
+    {
+        ["acquireMilliseconds"] = acquireDuration.TotalMilliseconds,
+        ["releaseMilliseconds"] = releaseDuration.TotalMilliseconds,
     };
 }

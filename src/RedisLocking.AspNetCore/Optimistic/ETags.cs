@@ -23,8 +23,11 @@ internal static class ETags
             return null;
         if (tag.Equals(EntityTagHeaderValue.Any))
             return Expected.Present;
+
         var isNumber = long.TryParse(tag.Tag.AsSpan().Trim('"'), NumberStyles.None, CultureInfo.InvariantCulture, out var version);
         var isVersion = !tag.IsWeak && isNumber && version is > 0 and <= StoreLimits.MaxNumber;
+
+        // In practice, no entry reaches the maximum version, so expecting that version makes the precondition fail.
         return Expected.Version(isVersion ? version : StoreLimits.MaxNumber);
     }
 }

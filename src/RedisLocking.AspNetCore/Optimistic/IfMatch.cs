@@ -32,8 +32,8 @@ public sealed class IfMatch
         var header = context.Request.Headers.IfMatch;
         if (header.Count == 0)
             return new(new IfMatch(isGiven: false, Expected.Any));
-        return ETags.ParseIfMatch(header) is { } expected
-            ? new(new IfMatch(isGiven: true, expected))
-            : throw new UnreadableIfMatchException();
+
+        var expected = ETags.ParseIfMatch(header) ?? throw new UnreadableIfMatchException();
+        return new(new IfMatch(isGiven: true, expected));
     }
 }

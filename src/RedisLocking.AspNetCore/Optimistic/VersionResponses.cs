@@ -8,6 +8,7 @@ namespace RedisLocking.AspNetCore.Optimistic;
 /// <summary>Writes the responses for version conflicts, invalid preconditions, and store outages.</summary>
 internal static class VersionResponses
 {
+    // ASP.NET Core has no default problem type for status code 428.
     private const string PreconditionRequired = "https://tools.ietf.org/html/rfc6585#section-3";
 
     public static Task WriteMissingVersionAsync(HttpContext context) => WriteProblemAsync(

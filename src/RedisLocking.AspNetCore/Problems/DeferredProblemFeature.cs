@@ -8,7 +8,8 @@ namespace RedisLocking.AspNetCore.Problems;
 /// <summary>Tracks a problem whose page is left to the application's status code pages. <see cref="ProblemPageFallback"/> adds it to a request.</summary>
 internal sealed class DeferredProblemFeature(HttpContext context)
 {
-    // [Idempotent] and [Fenced] replace this feature while they buffer the response, and run its callbacks before the error page is executed.
+    // [Idempotent] and [Fenced] replace the response feature while they buffer the response, and run its callbacks before the error page is executed.
+    // The callback must run after the error page, so it's registered with the original feature.
     private readonly IHttpResponseFeature _serverResponse = context.Features.GetRequiredFeature<IHttpResponseFeature>();
 
     /// <summary>Gets the problem, or null if the request has none.</summary>
@@ -22,7 +23,8 @@ internal sealed class DeferredProblemFeature(HttpContext context)
         _serverResponse.OnStarting(static state => ((DeferredProblemFeature)state).RestoreStatusCode(), this);
     }
 
-    // The re-executed request has the original method. If it doesn't match the error page, another endpoint might respond with 404.
+    // The request that is re-executed for the error page has the original HTTP method. If the page doesn't accept that method, another endpoint might
+    // respond with 404, which must not replace the status code of the problem.
     private Task RestoreStatusCode()
     {
         var isReExecuted = context.Features.Get<IStatusCodeReExecuteFeature>() is not null;

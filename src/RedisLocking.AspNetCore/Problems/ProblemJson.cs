@@ -26,12 +26,13 @@ internal sealed partial class ProblemJson : JsonSerializerContext
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonTypeInfo<ProblemDetails>?> MetadataCache = [];
 
     /// <summary>Returns metadata that uses the application's JSON options, or null if the application can already serialize problem details.</summary>
-    public static JsonTypeInfo<ProblemDetails>? FindMissingMetadata(HttpContext context) =>
-        context.RequestServices.GetService<IOptions<JsonOptions>>()?.Value.SerializerOptions is { } options
-            ? MetadataCache.GetValue(options, FindMissingMetadata)
-            : null;
+    public static JsonTypeInfo<ProblemDetails>? FindMissingMetadata(HttpContext context)
+    {
+        var options = context.RequestServices.GetService<IOptions<JsonOptions>>()?.Value.SerializerOptions;
+        return options is null ? null : MetadataCache.GetValue(options, CreateMetadataIfMissing);
+    }
 
-    private static JsonTypeInfo<ProblemDetails>? FindMissingMetadata(JsonSerializerOptions options)
+    private static JsonTypeInfo<ProblemDetails>? CreateMetadataIfMissing(JsonSerializerOptions options)
     {
         if (options.TryGetTypeInfo(typeof(ProblemDetails), out _))
             return null;

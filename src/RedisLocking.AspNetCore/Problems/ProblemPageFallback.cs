@@ -39,7 +39,7 @@ internal sealed class ProblemPageFallback : IStartupFilter
 
         if (deferred.Problem is { } problem && IsEmptyError(context.Response))
         {
-            // Routing adds this header with 405, and it describes the error page.
+            // If the error page rejected the HTTP method, routing has added this header. It describes the error page instead of the requested endpoint.
             context.Response.Headers.Remove(HeaderNames.Allow);
             await ProblemPage.WriteBuiltInAsync(context, problem).ConfigureAwait(false);
         }

@@ -12,7 +12,8 @@ internal static class ProblemResponse
     /// <param name="grpcStatus">The status for a gRPC client.</param>
     public static Task WriteAsync(HttpContext context, ProblemDetails problem, GrpcStatusCode grpcStatus)
     {
-        var result = TypedResults.Problem(problem);
+        // Creating the result also fills in the problem's missing title and type, which the other formats need too.
+        var problemResult = TypedResults.Problem(problem);
         if (GrpcResponse.IsGrpcRequest(context.Request))
         {
             GrpcResponse.Write(context, grpcStatus, problem.Detail ?? problem.Title ?? "");
@@ -22,9 +23,10 @@ internal static class ProblemResponse
         if (ProblemPage.PrefersHtml(context.Request))
             return ProblemPage.WriteAsync(context, problem);
 
+        if (ProblemJson.FindMissingMetadata(context) is { } fallbackMetadata)
+            return TypedResults.Json(problem, fallbackMetadata, "application/problem+json", problem.Status).ExecuteAsync(context);
+
         // The problem details go through the application's IProblemDetailsService, if there is one.
-        return ProblemJson.FindMissingMetadata(context) is { } metadata
-            ? TypedResults.Json(problem, metadata, "application/problem+json", problem.Status).ExecuteAsync(context)
-            : result.ExecuteAsync(context);
+        return problemResult.ExecuteAsync(context);
     }
 }

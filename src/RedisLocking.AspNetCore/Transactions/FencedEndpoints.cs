@@ -45,24 +45,33 @@ internal sealed class FencedEndpoints(IServiceProvider services, EndpointLocks l
                 work.CheckAnswerStore(services, responseStore);
             return null;
         }
-        catch (InvalidOperationException missing)
+        catch (InvalidOperationException setupError)
         {
-            return $"The endpoint '{endpoint.DisplayName}' cannot have its transaction. {missing.Message}";
+            return $"The endpoint '{endpoint.DisplayName}' cannot have its transaction. {setupError.Message}";
         }
     }
 
-    // An endpoint that disables the lock of its group needs no lock itself. The requests that it sends can still guard its transaction.
-    private static string? FindViolatedRule(Endpoint endpoint, LockPolicy? locked, IdempotencyPolicy? idempotent) => endpoint switch
+    private static string? FindViolatedRule(Endpoint endpoint, LockPolicy? lockPolicy, IdempotencyPolicy? idempotencyPolicy)
     {
-        _ when endpoint.IsHubOrGrpc() =>
-            "it is [Fenced], but the status of a SignalR hub or a gRPC method does not indicate whether to commit; send a fenced request from it",
-        _ when endpoint.Metadata.GetOrderedMetadata<IFencedWork>().Distinct().Count() > 1 => FencingRules.MultipleDatabasesError,
-        _ when !endpoint.Metadata.Any(static item => item is LockedAttribute or IdempotentAttribute) =>
-            "it is [Fenced], but nothing could guard its transaction; add [Locked] or [Idempotent]",
-        _ when locked?.WhenUnavailable == WhenUnavailable.Proceed || idempotent?.WhenUnavailable == WhenUnavailable.Proceed => FencingRules.ProceedPolicyError,
-        _ when locked?.CanGuard() is false && idempotent is null => FencingRules.MultipleHoldersError,
-        _ => null,
-    };
+        if (endpoint.IsHubOrGrpc())
+            return "it is [Fenced], but the status of a SignalR hub or a gRPC method does not indicate whether to commit; send a fenced request from it";
+
+        var databaseCount = endpoint.Metadata.GetOrderedMetadata<IFencedWork>().Distinct().Count();
+        if (databaseCount > 1)
+            return FencingRules.MultipleDatabasesError;
+
+        // An attribute is enough even if the endpoint disables it, because the requests that the endpoint sends can still guard its transaction.
+        var hasGuardAttribute = endpoint.Metadata.Any(static item => item is LockedAttribute or IdempotentAttribute);
+        if (!hasGuardAttribute)
+            return "it is [Fenced], but nothing could guard its transaction; add [Locked] or [Idempotent]";
+
+        var proceedsDuringOutage = lockPolicy?.WhenUnavailable == WhenUnavailable.Proceed || idempotencyPolicy?.WhenUnavailable == WhenUnavailable.Proceed;
+        if (proceedsDuringOutage)
+            return FencingRules.ProceedPolicyError;
+
+        var allowsMultipleHolders = lockPolicy is not null && !lockPolicy.CanGuard();
+        return allowsMultipleHolders && idempotencyPolicy is null ? FencingRules.MultipleHoldersError : null;
+    }
 }
 
 /// <summary>Represents an endpoint whose requests run in a transaction.</summary>

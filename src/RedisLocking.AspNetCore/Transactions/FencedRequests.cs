@@ -23,10 +23,16 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         // The request's lease includes the legacy lock names, so it also guards against instances of previous versions.
         var lease = (feature as RunningRequest)?.Lease ?? feature?.Lease;
         var mayBeLocked = lease is not null || feature is RunningRequest { MayGetLease: true };
-        var needsTransaction = mayBeLocked || (IdempotentEndpoint.IsUnsafeMethod(context.Request.Method) && !IdempotentEndpoint.IsErrorPage(context));
+        var mayChangeState = IdempotentEndpoint.IsUnsafeMethod(context.Request.Method);
+        var needsTransaction = mayBeLocked || (mayChangeState && !IdempotentEndpoint.IsErrorPage(context));
         return needsTransaction ? RunFencedAsync(context, endpoint, lease, PendingResponse.Find(context)) : endpoint.Run(context);
     }
 
+    /// <summary>Runs the endpoint in its transaction, and sends the response after the transaction has completed.</summary>
+    /// <param name="context">The request.</param>
+    /// <param name="endpoint">The endpoint.</param>
+    /// <param name="lease">The lease on the endpoint's lock, or null if the request has none yet.</param>
+    /// <param name="pending">The response to store for the request's idempotency key, or null if the request has no key.</param>
     private async Task RunFencedAsync(HttpContext context, FencedEndpoint endpoint, ILockLease? lease, PendingResponse? pending)
     {
         if (pending is not null)
@@ -36,7 +42,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
                 return;
         }
 
-        // If the request has a lease, the locking middleware has already entered a RunningRequest for it.
+        // A RunningRequest makes the request visible to the code that it calls. For a request with a lease, the locking middleware has already created one.
         var request = lease is null ? new RunningRequest(endpoint.Route, logger) { IsFenced = true } : null;
         using var abort = new AbortDetector(context);
         StoredResponse response;
@@ -65,27 +71,28 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
 
         await StoredResponse.SendBodyAsync(context, response.Body!.Value).ConfigureAwait(false);
 
-        Task<StoredResponse> RunAndCommitAsync() => CaptureAsync(context, endpoint, lease, pending, abort);
+        Task<StoredResponse> RunAndCommitAsync() => RunInTransactionAsync(context, endpoint, lease, pending, abort);
     }
 
-    private static async Task<StoredResponse> CaptureAsync(
+    /// <summary>Runs the endpoint with a buffered response, and commits the transaction if the endpoint succeeds. Returns the unsent response.</summary>
+    private static async Task<StoredResponse> RunInTransactionAsync(
         HttpContext context, FencedEndpoint endpoint, ILockLease? lease, PendingResponse? pending, AbortDetector abort)
     {
         if (context.WebSockets.IsWebSocketRequest)
-            RejectStream();
+            ThrowStreamingNotSupported();
 
         // If a lock guards the transaction, the idempotency key's lease needs no fence row, because storing the response checks that lease's token.
         var isGuardedByLock = lease is not null && endpoint.Lock!.Policy.CanGuard();
         var guardLease = isGuardedByLock ? lease : pending?.Lease;
-        var otherLease = isGuardedByLock ? pending?.Lease : lease;
+        var additionalLease = isGuardedByLock ? pending?.Lease : lease;
         var run = new FencedRun(endpoint.Work, context.RequestServices);
 
         // The status code determines whether to commit. A filter that swallows an exception must therefore not be able to set a success status on a partial
         // response.
-        var captured = CapturedResponse.Begin(context, MaxResponseMiB * 1024 * 1024, RejectStream, freezesOnStart: true);
+        var captured = CapturedResponse.Begin(context, MaxResponseMiB * 1024 * 1024, ThrowStreamingNotSupported, freezesOnStart: true);
         try
         {
-            return await run.RunAsync(guardLease, otherLease, RespondAndCommitAsync, context.RequestAborted).ConfigureAwait(false);
+            return await run.RunAsync(guardLease, additionalLease, RespondAndCommitAsync, context.RequestAborted).ConfigureAwait(false);
         }
         catch
         {
@@ -104,15 +111,18 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
             await endpoint.Run(context).ConfigureAwait(false);
             var response = await captured.EndAsync().ConfigureAwait(false);
 
-            // A client disconnect doesn't roll back a handler that has succeeded. It also never cancels the cancellation token of an idempotent request.
-            var commitCancellation = pending is not null || context.HasTimedOut() ? context.RequestAborted : CancellationToken.None;
+            // A client disconnect must not roll back a handler that has succeeded, so RequestAborted is observed only if it has another cause. That's
+            // the case after a timeout, and always for an idempotent request, for which RunLifetime hides a disconnect.
+            var observesRequestAborted = pending is not null || context.HasTimedOut();
+            var commitCancellation = observesRequestAborted ? context.RequestAborted : CancellationToken.None;
             if (abort.IsAborted || commitCancellation.IsCancellationRequested)
                 throw new OperationCanceledException(commitCancellation);
             ThrowIfTruncated(context, response);
             if (!response.IsSuccess)
                 return response;
 
-            if (HandlerFailureFilter.TryConsumeFailure(context))
+            var hasHandlerThrown = HandlerFailureFilter.TryConsumeFailure(context);
+            if (hasHandlerThrown)
             {
                 pending?.Discard();
                 return response;
@@ -124,12 +134,13 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
             return response;
         }
 
-        void RejectStream() => throw new InvalidOperationException(
+        void ThrowStreamingNotSupported() => throw new InvalidOperationException(
             $"The endpoint '{endpoint.Route}' is [Fenced], so its response is buffered until the commit. "
             + $"The response cannot be a stream, or larger than {MaxResponseMiB} MiB. Send it from another endpoint.");
     }
 
-    // Many results return normally when they are canceled. A result that enumerates lazily might have done only part of the work by then.
+    // Many results return normally when they are canceled. A result that enumerates lazily might have done only part of the work by then, so a
+    // truncated response must prevent the commit.
     private static void ThrowIfTruncated(HttpContext context, StoredResponse response)
     {
         var isRequestAborted = context.RequestAborted.IsCancellationRequested;

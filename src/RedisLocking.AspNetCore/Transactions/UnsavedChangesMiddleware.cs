@@ -5,8 +5,8 @@ using RedisLocking.Core.Attributes.Transactions;
 namespace RedisLocking.AspNetCore.Transactions;
 
 /// <summary>
-/// Releases the locks that are still waiting for a save after all middleware has run. The scope is disposed only after the response is sent, so the client's
-/// next request could otherwise find them held.
+/// Releases the locks whose release was deferred until a <c>SaveChanges</c> call that never came. Disposing the request's scope would also release them,
+/// but only after the response is sent, so the client's next request could find them held.
 /// </summary>
 internal static class UnsavedChangesMiddleware
 {
@@ -19,7 +19,8 @@ internal static class UnsavedChangesMiddleware
         finally
         {
             // Read the feature directly, because HttpContext.RequestServices would create a scope for a request that has none.
-            if (ApplicationTransactions.From(context.Features.Get<IServiceProvidersFeature>()?.RequestServices) is { } transactions)
+            var requestServices = context.Features.Get<IServiceProvidersFeature>()?.RequestServices;
+            if (ApplicationTransactions.From(requestServices) is { } transactions)
                 await transactions.ReleaseUnsavedAsync().ConfigureAwait(false);
         }
     };
