@@ -37,7 +37,7 @@ public sealed class RedisLockOptions : IRedisOptions
     /// client that fails to authenticate is replaced, so the password can change while the application runs. It overrides a password in the
     /// connection string.
     /// </summary>
-    /// <value>The path of a file that exists at startup. The default is null. It has no effect on a connection that is passed in.</value>
+    /// <value>The file must exist at startup. The default is null. It has no effect on a connection that is passed in.</value>
     /// <remarks>
     /// The line ending and byte order mark are ignored, and the user name in the connection string still applies. If the file is missing or empty at
     /// startup, the application fails to start. Later, only the current connection attempt fails.

@@ -112,7 +112,7 @@ public sealed class ChangedCommandTests : IAsyncLifetime
     {
         _repository.Change(FencingFile);
 
-        (await _repository.SelectAsync("HEAD --part Requests")).ShouldBe(["Samples.Tests", "SetUp.Tests"]);
+        (await _repository.SelectAsync("HEAD --part Requests")).ShouldBe(["SetUp.Tests", "Samples.Tests:Accounts,Documents,Registrations"]);
         (await _repository.SelectAsync("HEAD --part Locks")).ShouldBeEmpty();
     }
 
