@@ -64,6 +64,7 @@ internal static class LockService
         if (metricsPort is { } port)
             app.UseMetrics(port);
         UsePipeline(app);
+        MapEndpoints(app);
         LogSettings(app, unknownNames, warnings);
         return app;
     }
@@ -72,6 +73,17 @@ internal static class LockService
     {
         services.AddSingleton(TimeProvider.System);
         services.AddSingleton<IExternalScopeProvider, RedactingScopeProvider>();
+        AddServiceOptions(services);
+        AddApiKeyServices(services);
+        AddRequestServices(services);
+        AddMonitoringServices(services);
+        services.AddLimits();
+        AddReadinessServices(services);
+        AddHttpServices(services);
+    }
+
+    private static void AddServiceOptions(IServiceCollection services)
+    {
         services.AddOptions<AccessOptions>()
             .Configure<IConfiguration>((access, configuration) => access.Read(configuration.GetSection(ServiceOptions.Section)))
             .ValidateOnStart();
@@ -80,7 +92,10 @@ internal static class LockService
         services.AddSingleton<IValidateOptions<ServiceOptions>, ServiceOptionsValidator>();
         services.AddOptions<HostOptions>()
             .Configure<IOptions<ServiceOptions>>((host, service) => host.ShutdownTimeout = service.Value.DrainDelay + ShutdownGracePeriod);
+    }
 
+    private static void AddApiKeyServices(IServiceCollection services)
+    {
         services.AddSingleton<ApiKeyRing>();
         services.AddSingleton<CrossOriginGuard>();
         services.AddHostedService<ApiKeysFile>();
@@ -92,7 +107,10 @@ internal static class LockService
         foreach (var scope in Scopes.All)
             authorization.AddPolicy(scope, policy => policy.RequireClaim(CallerClaims.Scope, scope));
         authorization.AddPolicy(JobEndpoints.LockOrRead, policy => policy.RequireClaim(CallerClaims.Scope, Scopes.Lock, Scopes.Read));
+    }
 
+    private static void AddRequestServices(IServiceCollection services)
+    {
         services.AddSingleton<UnreadInput>();
         services.AddSingleton<NameNotices>();
         services.AddSingleton<LockCursorProtector>();
@@ -108,6 +126,10 @@ internal static class LockService
         services.AddSingleton<IdempotentAcquireHandler>();
         services.AddLockObserver<RecordCompactor>();
         services.AddHostedService(provider => provider.GetRequiredService<RecordCompactor>());
+    }
+
+    private static void AddMonitoringServices(IServiceCollection services)
+    {
         services.AddLockObserver<EventFeed>();
         services.AddLockObserver<EventHistory>();
         services.AddLockObserver<ContentionTable>();
@@ -119,16 +141,16 @@ internal static class LockService
         services.AddSingleton<LockOverview>();
         services.AddSingleton<WaitCache>();
         services.AddHostedService<LockPoller>();
-        services.AddLimits();
+    }
 
+    private static void AddReadinessServices(IServiceCollection services)
+    {
         services.AddSingleton<Draining>();
         services.AddHostedService(provider => provider.GetRequiredService<Draining>());
         services.AddSingleton<StoreHealth>();
         services.AddHealthChecks()
             .AddCheck<StoreHealth>("store", tags: [StatusEndpoints.ReadyTag])
             .AddCheck<DrainingHealthCheck>("draining", tags: [StatusEndpoints.ReadyTag]);
-
-        AddHttpServices(services);
     }
 
     private static void AddHttpServices(IServiceCollection services)
@@ -145,20 +167,27 @@ internal static class LockService
             foreach (var resolver in resolvers)
                 json.SerializerOptions.TypeInfoResolverChain.Insert(0, resolver);
         });
-        services.AddProblemDetails(problems => problems.CustomizeProblemDetails = problem =>
-        {
-            // Responses that the framework creates get the problem type that corresponds to their status code.
-            var hasServiceType = problem.ProblemDetails.Type is { } type && type.StartsWith(ProblemCodes.GetTypeUri(""), StringComparison.Ordinal);
-            if (!hasServiceType)
-                problem.ProblemDetails.Type = ProblemCodes.GetTypeUri(ProblemCodes.FromStatus(problem.HttpContext.Response.StatusCode));
-            problem.ProblemDetails.Detail ??= AccessDetail.Find(problem.HttpContext);
-            problem.ProblemDetails.Detail ??= ProblemCodes.GetDefaultDetail(problem.HttpContext.Response.StatusCode);
-        });
+        services.AddProblemDetails(problems => problems.CustomizeProblemDetails = CompleteProblemDetails);
         services.AddExceptionHandler<ServiceExceptionHandler>();
         services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true);
         services.AddOpenApi(options => ServiceDocument.Describe(options)); // With a method group, the generator would omit the XML comments.
     }
 
+    /// <summary>Gives the error responses that the framework creates the problem type and the detail that correspond to their status code.</summary>
+    private static void CompleteProblemDetails(ProblemDetailsContext context)
+    {
+        var problem = context.ProblemDetails;
+        var status = context.HttpContext.Response.StatusCode;
+        var serviceTypePrefix = ProblemCodes.GetTypeUri("");
+        var hasServiceType = problem.Type is { } type && type.StartsWith(serviceTypePrefix, StringComparison.Ordinal);
+        if (!hasServiceType)
+            problem.Type = ProblemCodes.GetTypeUri(ProblemCodes.FromStatus(status));
+        problem.Detail ??= AccessDetail.Find(context.HttpContext);
+        problem.Detail ??= ProblemCodes.GetDefaultDetail(status);
+    }
+
+    /// <summary>Registers the telemetry services, and configures the web server to listen on the metrics port.</summary>
+    /// <returns>The metrics port, or null if there is none.</returns>
     private static int? AddTelemetry(WebApplicationBuilder builder)
     {
         builder.Services.AddSingleton<ServiceMetrics>();
@@ -192,7 +221,11 @@ internal static class LockService
         app.UseAuthorization();
         app.Use(app.Services.GetRequiredService<CrossOriginGuard>().InvokeAsync);
         app.Use(app.Services.GetRequiredService<UnreadInput>().InvokeAsync);
+    }
 
+    private static void MapEndpoints(WebApplication app)
+    {
+        // By default, a route reads no query parameters. A route that does overrides this empty list.
         var api = app.MapGroup("/v1").WithMetadata(new QueryNames());
         api.MapLocks();
         api.MapLeases();

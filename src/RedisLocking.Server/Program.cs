@@ -27,11 +27,12 @@ internal static class Program
         try
         {
             var app = LockService.Create(args);
-            var background = app.Services.GetServices<IHostedService>().OfType<BackgroundService>().ToList();
+            var backgroundServices = app.Services.GetServices<IHostedService>().OfType<BackgroundService>().ToList();
             await app.RunAsync();
 
             // RunAsync also returns normally if a background service fails. Without this exit code, the process might not be restarted.
-            return background.Exists(service => service.ExecuteTask is { IsFaulted: true }) ? InternalErrorExitCode : 0;
+            var hasFailed = backgroundServices.Exists(service => service.ExecuteTask is { IsFaulted: true });
+            return hasFailed ? InternalErrorExitCode : 0;
         }
         catch (OptionsValidationException exception)
         {

@@ -63,6 +63,11 @@ internal static class ServiceSettings
     public static OptionsValidationException CreateException(IEnumerable<string> errors) =>
         new(ServiceOptions.Section, typeof(ServiceOptions), [.. errors.Select(UseSectionNames).Distinct(StringComparer.Ordinal)]);
 
-    private static string UseSectionNames(string error) =>
-        SectionNames.Aggregate(error, (text, name) => text.Replace(name.Options, name.Section, StringComparison.Ordinal));
+    // For example, "RedisLockOptions.KeyPrefix" becomes "Redis:KeyPrefix".
+    private static string UseSectionNames(string error)
+    {
+        foreach (var (options, section) in SectionNames)
+            error = error.Replace(options, section, StringComparison.Ordinal);
+        return error;
+    }
 }

@@ -18,7 +18,8 @@ internal static class StoreServices
     private const string StoreSection = "Store";
     private const string ConnectionStringKey = $"{Section}:{nameof(RedisLockOptions.ConnectionString)}";
 
-    // A write might wait for a memory check that is in progress, for its own check, and for the preceding writes.
+    // The number of operation deadlines for which a write can wait for the memory limit to admit it: one for a memory check that is in progress, one
+    // for its own check, and one for the preceding writes.
     private const int DeadlinesForAdmission = 3;
 
     public static void AddStore(this IHostApplicationBuilder builder)
@@ -39,44 +40,59 @@ internal static class StoreServices
         services.AddSingleton(new StoreKind(isRedis));
         if (isRedis)
         {
-            services.AddRedisLocking(redis);
-            services.PostConfigure<RedisLockOptions>(locks =>
-            {
-                locks.ConnectionString = GetConnectionString(builder.Configuration);
-                locks.PasswordFile = passwordFile;
-            });
-            services.AddSingleton(provider => StartupConnector.Track(provider, ActivatorUtilities.CreateInstance<StoreConnection>(provider)));
-            StartupConnector.Add<StoreConnection>(services, key: null);
-            services.AddSingleton<RedisMemory>();
-            services.AddSingleton<RedisMonitor>();
-            services.AddHostedService(provider => provider.GetRequiredService<RedisMonitor>());
-            services.AddSingleton<RedisReplicas>();
-            services.AddSingleton<IReplicas>(provider => provider.GetRequiredService<RedisReplicas>());
-            services.AddHostedService(provider => provider.GetRequiredService<RedisReplicas>());
-            services.AddSingleton<IIdempotencyRecords, RedisIdempotencyRecords>();
-            services.AddRedisOptimisticStore(builder.Configuration.GetSection(StoreSection));
-            services.PostConfigure<RedisStoreOptions>(values =>
-            {
-                // The password for the lock server must not be sent to a different server.
-                var defaultPasswordFile = values.ConnectionString is null ? passwordFile : null;
-                values.PasswordFile = Normalize(values.PasswordFile) ?? defaultPasswordFile;
-                values.ConnectionString ??= GetConnectionString(builder.Configuration);
-            });
-            services.AddSingleton<IValidateOptions<RedisStoreOptions>, StorePrefixValidator>();
+            AddRedisLockServices(services, builder.Configuration, passwordFile);
+            AddRedisValueServices(services, builder.Configuration, passwordFile);
         }
         else
         {
-            services.AddInMemoryLocking();
-            services.AddInMemoryOptimisticStore();
-            services.AddSingleton<IReplicas, NoReplicas>();
-            services.AddSingleton<IIdempotencyRecords, InMemoryIdempotencyRecords>();
+            AddInMemoryServices(services);
         }
     }
 
-    private static void AddReserve(this IServiceCollection services, string text, bool isRedis)
+    private static void AddRedisLockServices(IServiceCollection services, IConfiguration configuration, string? passwordFile)
     {
-        var limit = MemoryLimit.Parse(text)
-            ?? throw ServiceSettings.CreateException([$"{MemoryLimit.Name} must be {MemoryLimit.ExpectedFormat}; it is '{text}'."]);
+        services.AddRedisLocking(configuration.GetSection(Section));
+        services.PostConfigure<RedisLockOptions>(locks =>
+        {
+            locks.ConnectionString = GetConnectionString(configuration);
+            locks.PasswordFile = passwordFile;
+        });
+        services.AddSingleton(provider => StartupConnector.Track(provider, ActivatorUtilities.CreateInstance<StoreConnection>(provider)));
+        StartupConnector.Add<StoreConnection>(services, key: null);
+        services.AddSingleton<RedisMemory>();
+        services.AddSingleton<RedisMonitor>();
+        services.AddHostedService(provider => provider.GetRequiredService<RedisMonitor>());
+        services.AddSingleton<RedisReplicas>();
+        services.AddSingleton<IReplicas>(provider => provider.GetRequiredService<RedisReplicas>());
+        services.AddHostedService(provider => provider.GetRequiredService<RedisReplicas>());
+        services.AddSingleton<IIdempotencyRecords, RedisIdempotencyRecords>();
+    }
+
+    private static void AddRedisValueServices(IServiceCollection services, IConfiguration configuration, string? lockPasswordFile)
+    {
+        services.AddRedisOptimisticStore(configuration.GetSection(StoreSection));
+        services.PostConfigure<RedisStoreOptions>(values =>
+        {
+            // The password for the lock server must not be sent to a different server.
+            var defaultPasswordFile = values.ConnectionString is null ? lockPasswordFile : null;
+            values.PasswordFile = Normalize(values.PasswordFile) ?? defaultPasswordFile;
+            values.ConnectionString ??= GetConnectionString(configuration);
+        });
+        services.AddSingleton<IValidateOptions<RedisStoreOptions>, StorePrefixValidator>();
+    }
+
+    private static void AddInMemoryServices(IServiceCollection services)
+    {
+        services.AddInMemoryLocking();
+        services.AddInMemoryOptimisticStore();
+        services.AddSingleton<IReplicas, NoReplicas>();
+        services.AddSingleton<IIdempotencyRecords, InMemoryIdempotencyRecords>();
+    }
+
+    private static void AddReserve(this IServiceCollection services, string limitText, bool isRedis)
+    {
+        var limit = MemoryLimit.Parse(limitText)
+            ?? throw ServiceSettings.CreateException([$"{MemoryLimit.Name} must be {MemoryLimit.ExpectedFormat}; it is '{limitText}'."]);
         if (!isRedis)
             throw ServiceSettings.CreateException([$"{MemoryLimit.Name} is set, but {ConnectionStringKey} is not. It limits only the memory of Redis."]);
         services.AddSingleton(limit);

@@ -9,7 +9,7 @@ namespace RedisLocking.Server.ApiDescription;
 /// <summary>Adds the path parameters, headers and descriptions that ASP.NET Core can't infer to the OpenAPI operations.</summary>
 internal static class OperationDetails
 {
-    /// <summary>The description of each parameter. A parameter name has the same meaning in all operations.</summary>
+    /// <summary>The description of each parameter. Except for <c>lease</c>, a parameter name has the same meaning in all operations.</summary>
     private static readonly FrozenDictionary<string, string> ParameterDescriptions = new Dictionary<string, string>(StringComparer.Ordinal)
     {
         ["name"] = "A name of 1 to 1,024 bytes of UTF-8, percent-encoded. A '/' doesn't need to be encoded. Names are compared byte by byte.",
@@ -38,6 +38,8 @@ internal static class OperationDetails
     public static Task Add(OpenApiOperation operation, OpenApiOperationTransformerContext context, CancellationToken cancellationToken)
     {
         var metadata = context.Description.ActionDescriptor.EndpointMetadata;
+
+        // Remove the catch-all markers, so that "v1/locks/{**name}" becomes "v1/locks/{name}".
         var path = context.Description.RelativePath?.Replace("*", "", StringComparison.Ordinal).TrimEnd('/') ?? "";
         AddParameters(operation, path, metadata.OfType<RequestHeader>());
         foreach (var (status, response) in operation.Responses ?? [])
@@ -49,6 +51,8 @@ internal static class OperationDetails
     {
         operation.Parameters ??= [];
         var pathParameter = FindTrailingParameter(path);
+
+        // The endpoints read the trailing parameter from the raw path, so ASP.NET Core might not have detected it.
         if (pathParameter is not null && operation.Parameters.All(parameter => parameter.Name != pathParameter))
         {
             var schema = new OpenApiSchema { Type = JsonSchemaType.String, MinLength = 1 };
@@ -58,6 +62,7 @@ internal static class OperationDetails
 
         foreach (var parameter in operation.Parameters.OfType<OpenApiParameter>())
         {
+            // In a path, "lease" is a lease handle. In a query, it's a lease ID.
             var isLeaseId = parameter is { Name: "lease", In: ParameterLocation.Query };
             parameter.Description ??= isLeaseId ? LeaseIdDescription : ParameterDescriptions.GetValueOrDefault(parameter.Name ?? "");
         }
@@ -71,6 +76,6 @@ internal static class OperationDetails
         }
     }
 
-    // Returns the parameter in the last path segment. ASP.NET Core can miss it, because endpoints read it from the raw path.
+    // Returns the parameter in the last path segment, such as "name" for "v1/locks/{name}", or null if that segment is a literal.
     private static string? FindTrailingParameter(string path) => path.EndsWith('}') ? path[(path.LastIndexOf('{') + 1)..^1] : null;
 }

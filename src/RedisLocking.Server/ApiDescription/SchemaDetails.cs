@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
@@ -26,14 +27,7 @@ internal static class SchemaDetails
         if (context.JsonPropertyInfo is { AttributeProvider: { } property })
             DescribeProperty(schema, property);
         if (context.JsonPropertyInfo is null)
-        {
-            // A property that is omitted when it's null can't be required.
-            foreach (var jsonProperty in context.JsonTypeInfo.Properties)
-            {
-                if (IsOmittedWhenNull(jsonProperty.AttributeProvider))
-                    schema.Required?.Remove(jsonProperty.Name);
-            }
-        }
+            MakeOmittablePropertiesOptional(schema, context.JsonTypeInfo);
 
         if (type == typeof(ProblemDetails))
             DescribeProblem(schema);
@@ -43,8 +37,17 @@ internal static class SchemaDetails
             schema.Required?.Add("op"); // The serializer always writes it.
         }
 
-
         return Task.CompletedTask;
+    }
+
+    // A property that is omitted when it's null can't be required.
+    private static void MakeOmittablePropertiesOptional(OpenApiSchema schema, JsonTypeInfo type)
+    {
+        foreach (var property in type.Properties)
+        {
+            if (IsOmittedWhenNull(property.AttributeProvider))
+                schema.Required?.Remove(property.Name);
+        }
     }
 
     private static OpenApiSchema? FindInlineSchema(Type type)
@@ -65,7 +68,8 @@ internal static class SchemaDetails
             return new OpenApiSchema { Type = JsonSchemaType.Integer, Format = "int64", Minimum = "1", Description = description };
         }
 
-        return type == typeof(StoredJson) || type == typeof(JsonElement) ? new OpenApiSchema { Description = "Any JSON." } : null;
+        var isArbitraryJson = type == typeof(StoredJson) || type == typeof(JsonElement);
+        return isArbitraryJson ? new OpenApiSchema { Description = "Any JSON." } : null;
     }
 
     private static void ApplyInlineSchema(OpenApiSchema schema, OpenApiSchema inlineSchema, bool isNullable)

@@ -70,35 +70,32 @@ internal static class ServiceDocument
     // ASP.NET Core doesn't describe health check endpoints.
     private static void AddProbes(OpenApiDocument document)
     {
-        Add("/healthz", "isAlive", "Reports whether the process is alive.", "The process is alive.", failure: null);
-        Add(
+        AddProbe(document, "/healthz", "isAlive", "Reports whether the process is alive.", successText: "The process is alive.", failureText: null);
+        AddProbe(
+            document,
             "/readyz",
             "isReady",
             "Reports whether this service instance is ready to receive requests.",
-            "Redis can renew a lease in time.",
-            "Redis can't renew a lease in time, or the service is shutting down.");
+            successText: "Redis can renew a lease in time.",
+            failureText: "Redis can't renew a lease in time, or the service is shutting down.");
+    }
 
-        void Add(string path, string id, string summary, string success, string? failure)
+    private static void AddProbe(OpenApiDocument document, string path, string operationId, string summary, string successText, string? failureText)
+    {
+        var mediaType = new OpenApiMediaType { Schema = new OpenApiSchema { Type = JsonSchemaType.String } };
+        var content = new Dictionary<string, OpenApiMediaType>(StringComparer.Ordinal) { ["text/plain"] = mediaType };
+        var responses = new OpenApiResponses { ["200"] = new OpenApiResponse { Description = successText, Content = content } };
+        if (failureText is not null)
+            responses["503"] = new OpenApiResponse { Description = failureText };
+
+        var operation = new OpenApiOperation
         {
-            var mediaType = new OpenApiMediaType { Schema = new OpenApiSchema { Type = JsonSchemaType.String } };
-            var text = new Dictionary<string, OpenApiMediaType>(StringComparer.Ordinal) { ["text/plain"] = mediaType };
-            var responses = new OpenApiResponses { ["200"] = new OpenApiResponse { Description = success, Content = text } };
-            if (failure is not null)
-                responses["503"] = new OpenApiResponse { Description = failure };
-            document.Paths[path] = new OpenApiPathItem
-            {
-                Operations = new()
-                {
-                    [HttpMethod.Get] = new OpenApiOperation
-                    {
-                        OperationId = id,
-                        Summary = summary,
-                        Responses = responses,
-                        Security = [],
-                        Tags = new HashSet<OpenApiTagReference> { new("Probes", document) },
-                    },
-                },
-            };
-        }
+            OperationId = operationId,
+            Summary = summary,
+            Responses = responses,
+            Security = [], // A probe requires no API key.
+            Tags = new HashSet<OpenApiTagReference> { new("Probes", document) },
+        };
+        document.Paths[path] = new OpenApiPathItem { Operations = new() { [HttpMethod.Get] = operation } };
     }
 }

@@ -9,9 +9,9 @@ internal static class AccessDetail
     /// <summary>Returns the reason why access was denied, or null if the response isn't related to the API key.</summary>
     public static string? Find(HttpContext context) => context.Response.StatusCode switch
     {
-        StatusCodes.Status401Unauthorized => ApiKeyHandler.HasKey(context.Request)
-            ? "The API key is unknown. It might have been mistyped, replaced or removed."
-            : ProblemCodes.GetDefaultDetail(StatusCodes.Status401Unauthorized),
+        StatusCodes.Status401Unauthorized when ApiKeyHandler.HasKey(context.Request) =>
+            "The API key is unknown. It might have been mistyped, replaced or removed.",
+        StatusCodes.Status401Unauthorized => ProblemCodes.GetDefaultDetail(StatusCodes.Status401Unauthorized),
         StatusCodes.Status403Forbidden when FindRequiredScope(context) is { } scope =>
             $"This operation requires an API key with the scope {scope}. The key '{context.User.Identity?.Name}' has {GetCallerScopes(context)}.",
         _ => null,
@@ -19,6 +19,7 @@ internal static class AccessDetail
 
     private static string GetCallerScopes(HttpContext context) => string.Join(", ", context.User.FindAll(CallerClaims.Scope).Select(claim => claim.Value));
 
+    // An authorization policy is named after the scope that it requires.
     private static string? FindRequiredScope(HttpContext context) => context.GetEndpoint()?.Metadata.GetOrderedMetadata<IAuthorizeData>()
         .Select(data => data.Policy)
         .OfType<string>()

@@ -8,6 +8,7 @@ namespace RedisLocking.Server.ApiKeys;
 internal sealed class ApiKey
 {
     private const string HashPrefix = "sha256:";
+    private const int HashDigitCount = 2 * SHA256.HashSizeInBytes;
 
     private readonly byte[] _hash;
 
@@ -35,9 +36,17 @@ internal sealed class ApiKey
     public bool Matches(ReadOnlySpan<byte> digest) => CryptographicOperations.FixedTimeEquals(_hash, digest);
 
     /// <summary>Returns the configuration errors of the keys. If there are any, none of the keys is accepted.</summary>
-    public static IEnumerable<string> FindErrors(IReadOnlyList<ApiKeyOptions> keys) => keys
-        .SelectMany((key, index) => FindErrors(key).Select(error => $"API key {index + 1} ({key.Name ?? "without a name"}): {error}"))
-        .Concat(FindDuplicateNames(keys));
+    public static IEnumerable<string> FindErrors(IReadOnlyList<ApiKeyOptions> keys)
+    {
+        foreach (var (index, key) in keys.Index())
+        {
+            foreach (var error in FindErrors(key))
+                yield return $"API key {index + 1} ({key.Name ?? "without a name"}): {error}";
+        }
+
+        foreach (var error in FindDuplicateNames(keys))
+            yield return error;
+    }
 
     /// <summary>Returns warnings for settings that are valid but probably unintended.</summary>
     public static IEnumerable<string> FindWarnings(IEnumerable<ApiKeyOptions> keys) => keys.SelectMany(FindWarnings);
@@ -84,10 +93,11 @@ internal sealed class ApiKey
             yield return "Prefixes has an empty element. Remove Prefixes to allow all names.";
     }
 
+    /// <summary>Parses <c>sha256:</c> followed by 64 hexadecimal digits.</summary>
     private static bool TryReadHash(string? text, [NotNullWhen(true)] out byte[]? hash)
     {
         hash = null;
-        if (text is null || !text.StartsWith(HashPrefix, StringComparison.Ordinal) || text.Length != HashPrefix.Length + (2 * SHA256.HashSizeInBytes))
+        if (text is null || !text.StartsWith(HashPrefix, StringComparison.Ordinal) || text.Length != HashPrefix.Length + HashDigitCount)
             return false;
         var bytes = new byte[SHA256.HashSizeInBytes];
         var status = Convert.FromHexString(text.AsSpan(HashPrefix.Length), bytes, out _, out _);

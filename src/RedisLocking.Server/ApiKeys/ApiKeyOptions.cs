@@ -40,6 +40,8 @@ internal sealed class ApiKeyOptions
             Hash = key[nameof(Hash)],
             Scopes = ReadList(nameof(Scopes)),
             Prefixes = ReadList(nameof(Prefixes)),
+
+            // A list with elements has only child sections. An empty list has a value, the empty string.
             HasEmptyPrefixList = key[nameof(Prefixes)] is not null,
         };
     }

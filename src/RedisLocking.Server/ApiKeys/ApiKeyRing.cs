@@ -20,7 +20,7 @@ internal sealed class ApiKeyRing
         _accepted = _options.ApiKeys;
         _keys = [.. _accepted.Select(key => new ApiKey(key))];
         if (_options.ApiKeysFile is { Length: > 0 } file)
-            TryReplace(KeysFile.Read(file));
+            _ = TryReplace(KeysFile.Read(file)); // A failure is available in Error.
 
         var hasNoKeys = _keys.Length == 0 && _error is null;
         AllowsAnonymous = _options.AllowAnonymous || (hasNoKeys && environment.IsDevelopment());
@@ -38,17 +38,18 @@ internal sealed class ApiKeyRing
     /// <summary>Gets warnings for key settings that are valid but probably unintended.</summary>
     public IEnumerable<string> Warnings => ApiKey.FindWarnings(_accepted);
 
-    /// <summary>Replaces the keys from the file if the file has changed and the new keys are valid.</summary>
+    /// <summary>Replaces the keys from the file if the file has changed and the new keys are valid. Updates <see cref="Error"/>.</summary>
     /// <returns><see langword="true"/> if the keys were replaced.</returns>
     public bool TryReplace(KeysFile file)
     {
-        IReadOnlyList<ApiKeyOptions> all = [.. _options.ApiKeys, .. file.Keys];
-        _error = file.Error ?? ApiKey.FindErrors(all).Concat(FindRemovedRestrictions(file.Keys)).FirstOrDefault();
+        IReadOnlyList<ApiKeyOptions> newKeys = [.. _options.ApiKeys, .. file.Keys];
+        var keyErrors = ApiKey.FindErrors(newKeys).Concat(FindRemovedRestrictions(file.Keys));
+        _error = file.Error ?? keyErrors.FirstOrDefault();
         if (_error is not null || file.Text == _fileText)
             return false;
         _fileText = file.Text;
-        _accepted = all;
-        _keys = [.. all.Select(key => new ApiKey(key))];
+        _accepted = newKeys;
+        _keys = [.. newKeys.Select(key => new ApiKey(key))];
         return true;
     }
 
@@ -70,10 +71,16 @@ internal sealed class ApiKeyRing
     }
 
     /// <summary>Returns an error for each key that would become unrestricted because its last prefix was removed.</summary>
-    private IEnumerable<string> FindRemovedRestrictions(IEnumerable<ApiKeyOptions> keys) => keys
-        .Where(key => key.HasEmptyPrefixList && _keys.Any(previous => previous.Name == key.Name && previous.IsRestricted))
-        .Select(
-            key =>
-                $"API key '{key.Name}' had Prefixes, and now has an empty list, which would allow all names. If this is intended, remove Prefixes. "
-                + "Otherwise, remove the key.");
+    private IEnumerable<string> FindRemovedRestrictions(IEnumerable<ApiKeyOptions> keys)
+    {
+        foreach (var key in keys)
+        {
+            var wasRestricted = _keys.Any(previous => previous.Name == key.Name && previous.IsRestricted);
+            if (wasRestricted && key.HasEmptyPrefixList)
+            {
+                yield return $"API key '{key.Name}' had Prefixes, and now has an empty list, which would allow all names. "
+                    + "If this is intended, remove Prefixes. Otherwise, remove the key.";
+            }
+        }
+    }
 }

@@ -11,15 +11,19 @@ internal static class CallerClaims
     private const string Scheme = ApiKeyHandler.SchemeName;
 
     /// <summary>The principal of every caller when the service allows anonymous access.</summary>
-    public static readonly ClaimsPrincipal Anonymous = CreatePrincipal("anonymous", [Scopes.Admin], []);
+    public static readonly ClaimsPrincipal Anonymous = CreatePrincipal("anonymous", [Scopes.Admin], prefixes: []);
 
-    public static ClaimsPrincipal CreatePrincipal(string name, IEnumerable<string> scopes, IEnumerable<string> prefixes) => new(new ClaimsIdentity(
+    public static ClaimsPrincipal CreatePrincipal(string name, IEnumerable<string> scopes, IEnumerable<string> prefixes)
+    {
+        var effectiveScopes = scopes.SelectMany(Scopes.Expand).Distinct(StringComparer.Ordinal);
+        Claim[] claims =
         [
             new Claim(ClaimTypes.Name, name),
-            .. scopes.SelectMany(Scopes.Expand).Distinct(StringComparer.Ordinal).Select(scope => new Claim(Scope, scope)),
+            .. effectiveScopes.Select(scope => new Claim(Scope, scope)),
             .. prefixes.Select(prefix => new Claim(Prefix, prefix)),
-        ],
-        Scheme));
+        ];
+        return new ClaimsPrincipal(new ClaimsIdentity(claims, Scheme));
+    }
 
     /// <summary>Determines whether the caller is restricted to names with certain prefixes.</summary>
     public static bool IsRestricted(this ClaimsPrincipal caller) => caller.HasClaim(claim => claim.Type == Prefix);

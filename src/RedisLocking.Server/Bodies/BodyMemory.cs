@@ -15,8 +15,9 @@ internal sealed class BodyMemory : IDisposable
 
     private const int MinLimit = 8 * 1024 * 1024;
     private const int MaxLimit = 1024 * 1024 * 1024;
+    private const int MaxInitialCapacity = int.MaxValue / 2;
 
-    // A value is in memory multiple times: as received, as validated, and as sent to Redis.
+    // A budget is only a small fraction of the heap, because a value is in memory multiple times: as received, as validated, and as sent to Redis.
     private const int HeapDivisor = 16;
 
     // The queue can be larger than the budget, because only a small part of a queued body is in the web server's buffers.
@@ -35,14 +36,14 @@ internal sealed class BodyMemory : IDisposable
     public BodyMemory(long limit, TimeProvider time, SlowClients slowClients)
     {
         var budget = Math.Clamp(limit, MinLimit, MaxLimit);
-        _bodies = new MemoryBudget(budget, QueueSizeFactor * budget, time, slowClients);
+        _bodies = new MemoryBudget(budget, queueBytes: QueueSizeFactor * budget, time, slowClients);
 
         // A request that waits to read a value has no body, so the queue is unlimited.
-        _responses = new MemoryBudget(budget, long.MaxValue, time, slowClients);
-        _streams = new MemoryBudget(budget, long.MaxValue, time, slowClients);
+        _responses = new MemoryBudget(budget, queueBytes: long.MaxValue, time, slowClients);
+        _streams = new MemoryBudget(budget, queueBytes: long.MaxValue, time, slowClients);
 
-        // Elections must not depend on the clients of versioned values, or on their Redis server.
-        _leaders = new MemoryBudget(MinLimit, long.MaxValue, time, slowClients);
+        // The values of leaders have a separate budget, so that elections don't depend on the clients of versioned values, or on their Redis server.
+        _leaders = new MemoryBudget(MinLimit, queueBytes: long.MaxValue, time, slowClients);
     }
 
     /// <summary>Releases the memory of the request's body before the request completes. Call it when the parsed body is counted elsewhere.</summary>
@@ -57,12 +58,16 @@ internal sealed class BodyMemory : IDisposable
         if (length > SmallBodySize)
             reservation = await StartUploadAsync(context, length.Value);
 
-        using var body = new MemoryStream((int)Math.Min(length ?? SmallBodySize, int.MaxValue / 2));
-        var buffer = new byte[Math.Min(length ?? SmallBodySize, SmallBodySize)];
-        int read;
-        while ((read = await context.Request.Body.ReadAsync(buffer, context.RequestAborted)) > 0)
+        var expectedLength = length ?? SmallBodySize;
+        using var body = new MemoryStream((int)Math.Min(expectedLength, MaxInitialCapacity));
+        var buffer = new byte[Math.Min(expectedLength, SmallBodySize)];
+        while (true)
         {
-            body.Write(buffer, 0, read);
+            var bytesRead = await context.Request.Body.ReadAsync(buffer, context.RequestAborted);
+            if (bytesRead == 0)
+                break;
+
+            body.Write(buffer, 0, bytesRead);
             if (reservation is null && body.Length > SmallBodySize)
             {
                 // The request has no Content-Length, so reserve the maximum size of its body.
@@ -111,6 +116,7 @@ internal sealed class BodyMemory : IDisposable
         _leaders.Dispose();
     }
 
+    /// <summary>Reserves the memory for a body and starts timing its transfer. Stores the reservation for <see cref="ReleaseBody"/>.</summary>
     private async ValueTask<MemoryReservation> StartUploadAsync(HttpContext context, long bytes)
     {
         var reservation = await ReserveBodyAsync(context, bytes);

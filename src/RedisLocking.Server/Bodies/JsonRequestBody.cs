@@ -30,6 +30,8 @@ internal static class JsonRequestBody
         {
             if (JsonSyntax.FindError(text.Span) is { } syntaxError)
                 throw ProblemException.BadRequest($"The body is {syntaxError}.");
+
+            // The path of the root is "$", which wouldn't help to find the error.
             var location = exception.Path is { Length: > 1 } path ? $" The error is at {path}." : "";
             throw ProblemException.BadRequest($"The body must be {expectedFormat}.{location}");
         }

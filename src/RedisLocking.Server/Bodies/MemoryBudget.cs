@@ -18,6 +18,7 @@ internal sealed class MemoryBudget : IDisposable
     /// <summary>How long a request can be queued. It exceeds <see cref="MaxTransferTime"/>, so the request outlasts the current slow clients.</summary>
     public static readonly TimeSpan MaxQueueTime = TimeSpan.FromSeconds(10);
 
+    // The limiter counts permits as 32-bit integers, so each permit represents a unit of this many bytes.
     private const int BytesPerUnit = 1024;
 
     // The default deadline of a Redis call. A request that is queued behind pending calls is rejected when its own call would have timed out.
@@ -30,6 +31,8 @@ internal sealed class MemoryBudget : IDisposable
     private readonly SlowClients _slowClients;
     private readonly ITimer _slowClientCheck;
     private readonly ConcurrentDictionary<MemoryReservation, bool> _reservations = [];
+
+    // The number of disposed reservations whose memory is still in use because Redis hasn't replied to their calls.
     private int _awaitingRedisCount;
     private int _queuedCount;
 
@@ -56,7 +59,7 @@ internal sealed class MemoryBudget : IDisposable
     /// <exception cref="ProblemException">The queue is full, the request was queued for too long, or Redis is unavailable.</exception>
     public async ValueTask<MemoryReservation> ReserveAsync(HttpContext context, long bytes)
     {
-        var lease = await WaitAsync(bytes, context.RequestAborted);
+        var lease = await AcquireOrRejectAsync(bytes, context.RequestAborted);
         if (!lease.IsAcquired)
             throw CreateExhaustedException();
         var calls = CallMeter.Current;
@@ -88,6 +91,7 @@ internal sealed class MemoryBudget : IDisposable
         StatusCodes.Status429TooManyRequests, ProblemCodes.TooManyRequests,
         "This service instance has no memory available for the request or its response. Nothing was changed. Try again later.");
 
+    /// <summary>Acquires the memory without a time limit. The result isn't acquired if the queue is full.</summary>
     private async Task<RateLimitLease> AcquireAsync(long bytes, CancellationToken cancellationToken)
     {
         var units = (int)Math.Clamp(bytes / BytesPerUnit, 1, _units);
@@ -106,7 +110,9 @@ internal sealed class MemoryBudget : IDisposable
         }
     }
 
-    private async ValueTask<RateLimitLease> WaitAsync(long bytes, CancellationToken cancellationToken)
+    /// <summary>Acquires the memory, and periodically checks whether the queued request must be rejected.</summary>
+    /// <exception cref="ProblemException">The request was queued for too long, or Redis is unavailable.</exception>
+    private async ValueTask<RateLimitLease> AcquireOrRejectAsync(long bytes, CancellationToken cancellationToken)
     {
         using var queueCancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var queuedAt = _time.GetTimestamp();
@@ -114,7 +120,8 @@ internal sealed class MemoryBudget : IDisposable
         ProblemException? rejection = null;
         while (!waiting.IsCompleted && rejection is null)
         {
-            await ((Task)waiting).WaitAsync(RejectionCheckInterval, _time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Task completionOrTimeout = waiting.WaitAsync(RejectionCheckInterval, _time, CancellationToken.None);
+            await completionOrTimeout.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             rejection = waiting.IsCompleted ? null : FindRejection(queuedAt);
         }
 
@@ -131,6 +138,7 @@ internal sealed class MemoryBudget : IDisposable
 
     private ProblemException? FindRejection(long queuedAt)
     {
+        // If the memory is in use by calls that Redis hasn't replied to, report the outage instead of a lack of memory.
         if (Volatile.Read(ref _awaitingRedisCount) > 0)
             return ProblemException.NotSent();
         return _time.GetElapsedTime(queuedAt) >= MaxQueueTime ? CreateExhaustedException() : null;
@@ -148,7 +156,7 @@ internal sealed class MemoryBudget : IDisposable
             if (calls is null)
                 lease.Dispose();
             else
-                _ = ReleaseAsync(lease, calls);
+                _ = ReleaseAfterRepliesAsync(lease, calls); // The request doesn't wait for the replies.
         }
     }
 
@@ -160,7 +168,7 @@ internal sealed class MemoryBudget : IDisposable
             reservation.DisconnectIfSlow(MaxTransferTime);
     }
 
-    private async Task ReleaseAsync(RateLimitLease lease, CallMeter calls)
+    private async Task ReleaseAfterRepliesAsync(RateLimitLease lease, CallMeter calls)
     {
         var releasing = calls.ReleaseAfterRepliesAsync(lease);
         if (releasing.IsCompleted)

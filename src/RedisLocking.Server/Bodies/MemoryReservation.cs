@@ -7,7 +7,7 @@ namespace RedisLocking.Server.Bodies;
 internal sealed class MemoryReservation(TimeProvider time, Action disconnect, Action<MemoryReservation> release) : IDisposable
 {
     private readonly Lock _gate = new();
-    private long? _transferStartedAt;
+    private long? _transferStartedAt; // Null while the request isn't waiting for its client.
     private bool _isDisposed;
 
     /// <summary>Records that the request is now reading from or writing to its client.</summary>
@@ -30,7 +30,9 @@ internal sealed class MemoryReservation(TimeProvider time, Action disconnect, Ac
         // The lock prevents the request from completing. After it completes, the connection could be serving another request.
         lock (_gate)
         {
-            if (_isDisposed || _transferStartedAt is not { } startedAt || time.GetElapsedTime(startedAt) < maxTransferTime)
+            if (_isDisposed || _transferStartedAt is not { } startedAt)
+                return;
+            if (time.GetElapsedTime(startedAt) < maxTransferTime)
                 return;
             _transferStartedAt = null;
             disconnect();

@@ -23,6 +23,7 @@ internal readonly record struct StoredJson(ReadOnlyMemory<byte> Bytes)
         ThrowIfUnreadable(body.Span, "The value");
         try
         {
+            // The document isn't used. Parsing it detects duplicate properties, which the previous checks don't.
             using var document = JsonDocument.Parse(body, NoDuplicates);
         }
         catch (JsonException)
@@ -54,7 +55,7 @@ internal readonly record struct StoredJson(ReadOnlyMemory<byte> Bytes)
                 // GetString throws if an escape sequence is half of a surrogate pair.
                 var isString = reader.TokenType is JsonTokenType.String or JsonTokenType.PropertyName;
                 if (isString && reader.ValueIsEscaped)
-                    reader.GetString();
+                    _ = reader.GetString();
             }
         }
         catch (Exception exception) when (exception is JsonException or InvalidOperationException)

@@ -65,14 +65,20 @@ internal static class ChangeEndpoints
             throw ProblemException.BadRequest("after is missing. Specify the ID of the last change that you received, or a revision.");
 
         await memory.ReserveResponseAsync(context, MaxPageBytes);
-        var page = await HistoryProblems.RunAsync(
-            () => ((IRangeHistory)store.History).ReadRangeChangesAsync(range, position.Value, last ?? StoreLimits.MaxNumber, size, context.RequestAborted));
+        var history = (IRangeHistory)store.History;
+        var lastRevision = last ?? StoreLimits.MaxNumber;
+        var page = await HistoryProblems.RunAsync(() => history.ReadRangeChangesAsync(range, position.Value, lastRevision, size, context.RequestAborted));
+        return TypedResults.Ok(CreatePageResponse(context, page));
+    }
+
+    private static ChangePageAnswer CreatePageResponse(HttpContext context, ChangePage page)
+    {
         var endPosition = ChangeId.Format(page.Position!.Value);
         var visibleChanges = page.Changes
             .Where(change => context.User.CanAccessValue(change.Key))
             .Select(ChangeAnswer.From);
         var next = page.HasMore ? endPosition : null;
-        return TypedResults.Ok(new ChangePageAnswer([.. visibleChanges], next, endPosition));
+        return new ChangePageAnswer([.. visibleChanges], next, endPosition);
     }
 
     private static async Task<IResult> EnableAsync(HttpContext context, IVersionedStore store)

@@ -4,12 +4,16 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Changes;
 
-/// <summary>Formats and parses the position of a change: <c>revision-number</c>, or only <c>revision</c> for the end of a revision.</summary>
+/// <summary>Formats and parses the position of a change, such as <c>42-3</c> for change number 3 of revision 42, or <c>42</c> for the end of it.</summary>
 internal static class ChangeId
 {
-    public static string Format(ChangePosition position) => position.Number == int.MaxValue
-        ? string.Create(CultureInfo.InvariantCulture, $"{position.Revision}")
-        : string.Create(CultureInfo.InvariantCulture, $"{position.Revision}-{position.Number}");
+    public static string Format(ChangePosition position)
+    {
+        var isEndOfRevision = position.Number == int.MaxValue;
+        return isEndOfRevision
+            ? string.Create(CultureInfo.InvariantCulture, $"{position.Revision}")
+            : string.Create(CultureInfo.InvariantCulture, $"{position.Revision}-{position.Number}");
+    }
 
     /// <exception cref="ProblemException">The text isn't a valid position.</exception>
     public static ChangePosition Parse(string text, string parameterName)

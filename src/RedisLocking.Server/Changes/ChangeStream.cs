@@ -63,13 +63,15 @@ internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, Wai
             }
 
             // Advance the client's position. If its values rarely change, it would otherwise reconnect with a position that was compacted.
-            if (page.Changes is not [.., var last] || !isAllowed(last.Key))
+            var isLastChangeSent = page.Changes is [.., var last] && isAllowed(last.Key);
+            if (!isLastChangeSent)
                 yield return ServerSentEvents.FormatId(ChangeId.Format(page.Position!.Value));
         }
 
         if (compacted is not null)
             yield return ServerSentEvents.FormatEvent("compacted", new CompactedAnswer(compacted.OldestRevision), ChangesJson.Default.CompactedAnswer);
 
+        // An iterator can't yield inside a try block with a catch clause, so this function catches the exception and stores it for the final event.
         async ValueTask<bool> TryMoveNextAsync()
         {
             try

@@ -22,6 +22,7 @@ internal sealed class MeteredWatch(HttpContext context, IRangeHistory history, K
                     var bytes = page.Changes.Sum(change => change.Key.Length + (change.Entry?.Value.Length ?? 0));
                     if (bytes > BodyMemory.SmallBodySize)
                     {
+                        // A reservation already exists if this is the first page after the watch was restarted.
                         reservation ??= await TryReserveAsync(bytes, cancellationToken);
                         if (reservation is null)
                             break;
@@ -34,7 +35,7 @@ internal sealed class MeteredWatch(HttpContext context, IRangeHistory history, K
                     reservation = null;
                 }
 
-                // Drop the page while waiting for memory, and then read it again.
+                // No memory was available for the last page, so it was dropped. Wait for enough memory for any page, and restart the watch to read it again.
                 reservation = await memory.ReserveMessageAsync(context, ChangeEndpoints.MaxPageBytes, cancellationToken);
             }
         }
@@ -44,6 +45,7 @@ internal sealed class MeteredWatch(HttpContext context, IRangeHistory history, K
         }
     }
 
+    /// <summary>Reserves the memory for a page, or returns null if it isn't available within <see cref="MaxWaitWithPage"/>.</summary>
     private async Task<MemoryReservation?> TryReserveAsync(int bytes, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(MaxWaitWithPage, time);

@@ -9,12 +9,23 @@ internal static class ListenAddresses
     /// <summary>Returns the configured addresses, if any. As in ASP.NET Core, endpoints take precedence over URLs, and URLs over ports.</summary>
     public static string[] Read(IConfiguration configuration)
     {
-        string[] Split(string key) => configuration[key]?.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) ?? [];
-        var endpoints = configuration.GetSection(Endpoints).GetChildren().Select(endpoint => endpoint["Url"]).OfType<string>().ToArray();
+        var endpoints = configuration.GetSection(Endpoints).GetChildren()
+            .Select(endpoint => endpoint["Url"])
+            .OfType<string>()
+            .ToArray();
         if (endpoints.Length > 0)
             return endpoints;
-        if (Split("urls") is { Length: > 0 } urls)
+
+        var urls = ReadList(configuration, "urls");
+        if (urls.Length > 0)
             return urls;
-        return [.. Split("http_ports").Select(port => $"http://*:{port}"), .. Split("https_ports").Select(port => $"https://*:{port}")];
+
+        var httpUrls = ReadList(configuration, "http_ports").Select(port => $"http://*:{port}");
+        var httpsUrls = ReadList(configuration, "https_ports").Select(port => $"https://*:{port}");
+        return [.. httpUrls, .. httpsUrls];
     }
+
+    // Reads a semicolon-separated setting, such as "8080;8081".
+    private static string[] ReadList(IConfiguration configuration, string key) =>
+        configuration[key]?.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) ?? [];
 }

@@ -18,23 +18,35 @@ internal static class ContentionEndpoints
         HttpContext context, ContentionTable contention, LockSurvey survey, LockIndex index, string? prefix = null)
     {
         await survey.RefreshAsync(context.RequestAborted);
-        var waiters = index.WaiterCounts;
-        bool Includes(string name) => (prefix is null || name.StartsWith(prefix, StringComparison.Ordinal)) && context.User.CanAccess(name);
-
-        // Locks with current waiters come first, even if none of these waits has completed yet.
+        var waiterCounts = index.WaiterCounts;
         var (since, contended) = contention.GetTopContended(MaxLocks, Includes);
-        var withWaiters = waiters
+        var withWaiters = waiterCounts
             .Where(pair => Includes(pair.Key))
             .OrderByDescending(pair => pair.Value)
             .Take(MaxLocks)
-            .Select(pair => contended.FirstOrDefault(entry => entry.Name == pair.Key)
-                ?? new LockContention(pair.Key, Acquisitions: 0, Rejections: 0, P50: 0, P99: 0));
-        var locks =
-            from entry in withWaiters.Union(contended).Take(MaxLocks)
-            let waiterCount = waiters.GetValueOrDefault(entry.Name)
-            select new ContendedAnswer(entry.Name, entry.Acquisitions, entry.Rejections, entry.P50, entry.P99, waiterCount);
+            .Select(pair => GetStatistics(contended, pair.Key));
+
+        // Locks with current waiters come first, even if none of these waits has completed yet.
+        var orderedLocks = withWaiters.Union(contended).Take(MaxLocks);
+        var locks = orderedLocks.Select(statistics => CreateResponse(statistics, waiterCounts.GetValueOrDefault(statistics.Name)));
         return TypedResults.Ok(new ContentionAnswer(since, [.. locks]));
+
+        bool Includes(string name)
+        {
+            var hasPrefix = prefix is null || name.StartsWith(prefix, StringComparison.Ordinal);
+            return hasPrefix && context.User.CanAccess(name);
+        }
     }
+
+    // Returns zeros for a lock that isn't in the list.
+    private static LockContention GetStatistics(IReadOnlyList<LockContention> contended, string name)
+    {
+        var statistics = contended.FirstOrDefault(candidate => candidate.Name == name);
+        return statistics ?? new LockContention(name, Acquisitions: 0, Rejections: 0, P50: 0, P99: 0);
+    }
+
+    private static ContendedAnswer CreateResponse(LockContention statistics, int waiterCount) =>
+        new(statistics.Name, statistics.Acquisitions, statistics.Rejections, statistics.P50, statistics.P99, waiterCount);
 }
 
 /// <summary>The locks with the longest waits.</summary>

@@ -40,35 +40,41 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
     /// <summary>Returns the locks with waits or failed acquisitions, ordered by descending total wait.</summary>
     /// <param name="maxCount">The maximum number of locks to return.</param>
     /// <param name="includes">Selects locks by name.</param>
+    /// <returns>The start of the measured time, and the locks.</returns>
     public (DateTimeOffset Since, IReadOnlyList<LockContention> Locks) GetTopContended(int maxCount, Func<string, bool> includes)
     {
         lock (_gate)
         {
             Rotate_NeedsGate();
-            var all = new Dictionary<string, Counts>(StringComparer.Ordinal);
-            foreach (var (name, counts) in _previous.Concat(_current).Where(pair => includes(pair.Key)))
-            {
-                if (!all.TryGetValue(name, out var sum))
-                {
-                    sum = new Counts();
-                    all.Add(name, sum);
-                }
-
-                sum.Add(counts);
-            }
-
-            var locks = all
+            var locks = SumPeriods_NeedsGate(includes)
                 .Where(pair => pair.Value.Waited > 0 || pair.Value.Rejections > 0)
                 .OrderByDescending(pair => pair.Value.Waited)
                 .ThenByDescending(pair => pair.Value.Rejections)
                 .ThenBy(pair => pair.Key, StringComparer.Ordinal)
                 .Take(maxCount)
-                .Select(pair => new LockContention(
-                    pair.Key, pair.Value.Acquisitions, pair.Value.Rejections, pair.Value.Waits.GetQuantile(0.5), pair.Value.Waits.GetQuantile(0.99)));
+                .Select(pair => pair.Value.ToContention(pair.Key));
             return (_previousStart, [.. locks]);
         }
     }
 
+    private Dictionary<string, Counts> SumPeriods_NeedsGate(Func<string, bool> includes)
+    {
+        var sumsByName = new Dictionary<string, Counts>(StringComparer.Ordinal);
+        foreach (var (name, counts) in _previous.Concat(_current).Where(pair => includes(pair.Key)))
+        {
+            if (!sumsByName.TryGetValue(name, out var sum))
+            {
+                sum = new Counts();
+                sumsByName.Add(name, sum);
+            }
+
+            sum.Add(counts);
+        }
+
+        return sumsByName;
+    }
+
+    /// <summary>Starts a new period if the current one has elapsed. The current period becomes the previous one, unless it's too old to report.</summary>
     private void Rotate_NeedsGate()
     {
         var now = time.GetUtcNow();
@@ -109,6 +115,8 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
             Waited += other.Waited;
             Waits.Add(other.Waits);
         }
+
+        public LockContention ToContention(string name) => new(name, Acquisitions, Rejections, P50: Waits.GetQuantile(0.5), P99: Waits.GetQuantile(0.99));
     }
 }
 

@@ -7,6 +7,7 @@ namespace RedisLocking.Server.Contention;
 internal sealed class WaitHistogram
 {
     private const double FirstBucketSeconds = 0.0001;
+    private const double BucketsPerDoubling = 2;
     private const int BucketCount = 48;
 
     private readonly int[] _counts = new int[BucketCount];
@@ -14,7 +15,7 @@ internal sealed class WaitHistogram
 
     public void Add(double seconds)
     {
-        var bucket = seconds <= FirstBucketSeconds ? 0 : (int)Math.Ceiling(2 * Math.Log2(seconds / FirstBucketSeconds));
+        var bucket = seconds <= FirstBucketSeconds ? 0 : (int)Math.Ceiling(BucketsPerDoubling * Math.Log2(seconds / FirstBucketSeconds));
         _counts[Math.Min(bucket, BucketCount - 1)]++;
         _count++;
     }
@@ -29,12 +30,15 @@ internal sealed class WaitHistogram
     /// <summary>Returns the duration, in seconds, that the given fraction of all durations doesn't exceed. Returns 0 if there are none.</summary>
     public double GetQuantile(double fraction)
     {
+        if (_count == 0)
+            return 0;
+
         var remaining = (int)Math.Ceiling(fraction * _count);
-        for (var bucket = 0; bucket < BucketCount && _count > 0; bucket++)
+        for (var bucket = 0; bucket < BucketCount; bucket++)
         {
             remaining -= _counts[bucket];
             if (remaining <= 0)
-                return bucket == 0 ? 0 : FirstBucketSeconds * Math.Pow(2, bucket / 2.0);
+                return bucket == 0 ? 0 : FirstBucketSeconds * Math.Pow(2, bucket / BucketsPerDoubling);
         }
 
         return 0;

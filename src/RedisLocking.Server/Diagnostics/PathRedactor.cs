@@ -6,11 +6,14 @@ internal static class PathRedactor
     // The API version is omitted, because a path that matches no route can also contain a handle.
     private const string LeasesSegment = "/leases/";
 
-    /// <summary>Returns the path with an asterisk in place of the handle, or null if the path contains no handle.</summary>
+    /// <summary>Replaces the handle and the rest of the path with an asterisk, as in <c>/v1/leases/*</c>. Returns null if there is no handle.</summary>
     public static string? TryRedact(string? path)
     {
+        if (path is null)
+            return null;
+
         // Routes are case-insensitive.
-        var index = path?.IndexOf(LeasesSegment, StringComparison.OrdinalIgnoreCase) ?? -1;
-        return index < 0 ? null : path![..(index + LeasesSegment.Length)] + "*";
+        var index = path.IndexOf(LeasesSegment, StringComparison.OrdinalIgnoreCase);
+        return index < 0 ? null : path[..(index + LeasesSegment.Length)] + "*";
     }
 }

@@ -28,6 +28,7 @@ internal sealed class ThrottledLogger(ILogger inner, TimeProvider time) : ILogge
             _counts[eventId.Id] = count;
         }
 
+        // The first message with this event ID starts an interval, which elapses in the background.
         if (count == 1)
             _ = ResetAfterIntervalAsync(eventId.Id, logLevel);
         if (count <= MaxMessages)

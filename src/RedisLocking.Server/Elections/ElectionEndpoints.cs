@@ -62,6 +62,8 @@ internal static class ElectionEndpoints
         context.Response.Headers.Vary = "Accept";
         if (ServerSentEvents.IsRequested(context.Request))
             return await stream.ServeAsync(context, requested.Name);
+
+        // The reservation is released when the request completes.
         await memory.ReserveLeaderAsync(context);
         var leader = await locks.Election(requested.Name).GetLeaderAsync(context.RequestAborted);
         return leader is null ? ServiceProblems.NoLeader() : TypedResults.Ok(LeaderAnswer.From(requested.Name, leader));
@@ -75,7 +77,8 @@ internal static class ElectionEndpoints
         if (detachedLease is not IDetachedLeadership leadership)
             throw ProblemException.BadRequest("The lease does not belong to an election. Only a leader has a value.");
         var request = await JsonRequestBody.ReadRequiredAsync(context, ElectionsJson.Default.ProclaimRequest, "a JSON object with a value, which is a string");
-        var isProclaimed = await leadership.ProclaimAsync(CampaignRequest.ValidateValue(request.Value), context.RequestAborted);
+        var value = CampaignRequest.ValidateValue(request.Value);
+        var isProclaimed = await leadership.ProclaimAsync(value, context.RequestAborted);
         return isProclaimed ? TypedResults.NoContent() : events.ReportAndReturnGone(detachedLease);
     }
 }

@@ -38,6 +38,7 @@ internal static class EventEndpoints
 
     private static byte[] CreateMessage(LockEvent lockEvent)
     {
+        // The name of the server-sent event is the JSON name of the type, such as handed-off.
         var type = JsonSerializer.Serialize(lockEvent.Type, EventsJson.Default.LockEventType).Trim('"');
         return ServerSentEvents.FormatEvent(type, lockEvent, EventsJson.Default.LockEvent);
     }

@@ -12,6 +12,7 @@ internal sealed class EventFeed : ILockObserver
     /// <summary>The maximum number of subscribers for one service instance.</summary>
     public const int MaxListeners = 1_000;
 
+    // The dictionary is used as a concurrent set, so its values have no meaning.
     private readonly ConcurrentDictionary<Channel<LockEvent>, byte> _listeners = new();
     private int _count;
 
@@ -21,7 +22,8 @@ internal sealed class EventFeed : ILockObserver
     {
         foreach (var (listener, _) in _listeners)
         {
-            if (!listener.Writer.TryWrite(lockEvent))
+            var isQueued = listener.Writer.TryWrite(lockEvent);
+            if (!isQueued)
                 listener.Writer.TryComplete();
         }
     }

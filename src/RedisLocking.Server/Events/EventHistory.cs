@@ -21,28 +21,14 @@ internal sealed class EventHistory : ILockObserver
             return;
         lock (_gate)
         {
-            if (_byName.TryGetValue(lockEvent.Name, out var node))
-            {
-                _byAge.Remove(node);
-            }
-            else
-            {
-                node = new LinkedListNode<LockHistory>(new LockHistory(lockEvent.Name, []));
-                _byName.Add(lockEvent.Name, node);
-            }
-
-            _byAge.AddLast(node);
-            node.Value.Events.Enqueue(lockEvent);
-            if (node.Value.Events.Count > MaxEventsPerLock)
-                node.Value.Events.Dequeue();
+            var history = MarkAsMostRecent_NeedsGate(lockEvent.Name);
+            history.Events.Enqueue(lockEvent);
+            if (history.Events.Count > MaxEventsPerLock)
+                history.Events.Dequeue();
             else
                 _count++;
-            if (_count <= MaxEvents)
-                return;
-            var leastRecent = _byAge.First!.Value;
-            _count -= leastRecent.Events.Count;
-            _byName.Remove(leastRecent.Name);
-            _byAge.RemoveFirst();
+            if (_count > MaxEvents)
+                EvictLeastRecent_NeedsGate();
         }
     }
 
@@ -51,6 +37,31 @@ internal sealed class EventHistory : ILockObserver
     {
         lock (_gate)
             return _byName.TryGetValue(name, out var node) ? [.. node.Value.Events.Reverse()] : [];
+    }
+
+    /// <summary>Moves the history of a lock to the end of the eviction order and returns it. Creates the history if the lock has none.</summary>
+    private LockHistory MarkAsMostRecent_NeedsGate(string name)
+    {
+        if (_byName.TryGetValue(name, out var node))
+        {
+            _byAge.Remove(node);
+        }
+        else
+        {
+            node = new LinkedListNode<LockHistory>(new LockHistory(name, []));
+            _byName.Add(name, node);
+        }
+
+        _byAge.AddLast(node);
+        return node.Value;
+    }
+
+    private void EvictLeastRecent_NeedsGate()
+    {
+        var leastRecent = _byAge.First!.Value;
+        _count -= leastRecent.Events.Count;
+        _byName.Remove(leastRecent.Name);
+        _byAge.RemoveFirst();
     }
 
     private sealed record LockHistory(string Name, Queue<LockEvent> Events);

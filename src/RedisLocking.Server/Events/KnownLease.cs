@@ -2,7 +2,7 @@ namespace RedisLocking.Server.Events;
 
 /// <summary>Represents a lease that this service instance considers held.</summary>
 /// <param name="id">The ID of the lease.</param>
-/// <param name="acquisition">The acquisition event, from a message or a poll.</param>
+/// <param name="acquisition">The acquisition event, from the message of a service instance or from a poll of the store.</param>
 internal sealed class KnownLease(string id, LockEvent acquisition)
 {
     public string Id => id;
@@ -24,6 +24,8 @@ internal sealed class KnownLease(string id, LockEvent acquisition)
     /// <summary>Gets a value indicating whether the lease was acquired through the service, so that an instance will report its release.</summary>
     public bool IsFromService { get; init; } = acquisition.Token is not null;
 
-    /// <summary>Determines whether the lease might have expired. <see cref="Expires"/> is late by the latency of the store's reply.</summary>
+    /// <summary>
+    /// Determines whether the lease might have expired. <see cref="Expires"/> is late by the latency of the store's reply, so the check allows a margin.
+    /// </summary>
     public bool MayHaveExpiredAt(DateTimeOffset now) => Expires - LeaseEventMerger.MaxMessageDelay <= now;
 }

@@ -10,7 +10,9 @@ internal sealed class KnownLeaseIndex(LockMetrics metrics)
 {
     private readonly Dictionary<string, KnownLease> _byId = new(StringComparer.Ordinal);
     private readonly Dictionary<string, List<KnownLease>> _byName = new(StringComparer.Ordinal);
-    private Dictionary<string, int> _unknownByKind = [];
+
+    // For each lock type, the amount that AdjustMetric last added to the metric for leases that aren't in this index.
+    private Dictionary<string, int> _adjustmentsByKind = [];
 
     public int Count => _byId.Count;
 
@@ -56,20 +58,22 @@ internal sealed class KnownLeaseIndex(LockMetrics metrics)
     /// <summary>Adjusts the metric for locks whose holders a poll has counted but not fully listed. It replaces the previous adjustment.</summary>
     public void AdjustMetric(IEnumerable<LockInfo> locks)
     {
-        var unknown = new Dictionary<string, int>(StringComparer.Ordinal);
+        var adjustments = new Dictionary<string, int>(StringComparer.Ordinal);
         foreach (var info in locks)
         {
+            // If at least one listed holder has a detached lease, assume that the unlisted holders have the same kind of lease.
             if (info.Holders.FirstOrDefault(holder => LeaseKind.IsDetached(holder.LeaseId)) is not { } detached)
                 continue;
             var kind = LeaseKind.GetTagValue(detached.LeaseId);
-            var held = info.HolderCount - info.Holders.Count(holder => !LeaseKind.IsDetached(holder.LeaseId));
-            var known = GetByName(info.Name.Value).Count(lease => LeaseKind.IsDetached(lease.Id));
-            unknown[kind] = unknown.GetValueOrDefault(kind) + held - known;
+            var nonDetachedCount = info.Holders.Count(holder => !LeaseKind.IsDetached(holder.LeaseId));
+            var indexedCount = GetByName(info.Name.Value).Count(lease => LeaseKind.IsDetached(lease.Id));
+            var unindexedCount = info.HolderCount - nonDetachedCount - indexedCount;
+            adjustments[kind] = adjustments.GetValueOrDefault(kind) + unindexedCount;
         }
 
-        foreach (var kind in unknown.Keys.Union(_unknownByKind.Keys, StringComparer.Ordinal))
-            metrics.ChangeHeldCount(kind, unknown.GetValueOrDefault(kind) - _unknownByKind.GetValueOrDefault(kind));
-        _unknownByKind = unknown;
+        foreach (var kind in adjustments.Keys.Union(_adjustmentsByKind.Keys, StringComparer.Ordinal))
+            metrics.ChangeHeldCount(kind, adjustments.GetValueOrDefault(kind) - _adjustmentsByKind.GetValueOrDefault(kind));
+        _adjustmentsByKind = adjustments;
     }
 
     private void ChangeHeldCount(KnownLease lease, int change)

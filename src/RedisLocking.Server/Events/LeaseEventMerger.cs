@@ -41,7 +41,8 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector lost
             switch (lockEvent.Type)
             {
                 case LockEventType.Granted or LockEventType.HandedOff when lockEvent.LeaseId is { } id:
-                    if (!_endTimesByLeaseId.Contains(id) && leases.Find(id) is null)
+                    var isNewLease = !_endTimesByLeaseId.Contains(id) && leases.Find(id) is null;
+                    if (isNewLease)
                         StartLease(lockEvent, id, GetExpiration(lockEvent));
                     break;
 
@@ -73,23 +74,24 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector lost
         lock (_gate)
         {
             Rotate(now);
-            var seen = locks
+            var listedHolders = locks
                 .SelectMany(info => info.Holders.Select(holder => (info, holder)))
                 .DistinctBy(pair => pair.holder.LeaseId, StringComparer.Ordinal)
                 .ToList();
-            var heldIds = seen.Select(pair => pair.holder.LeaseId).ToHashSet(StringComparer.Ordinal);
+            var heldIds = listedHolders.Select(pair => pair.holder.LeaseId).ToHashSet(StringComparer.Ordinal);
 
-            // If a lock has more holders than the poll lists, it is unknown which of its leases still exist.
+            // If a lock has more holders than the poll lists, it's unknown which of its leases still exist, so none of them counts as missing.
             var truncated = locks
                 .Where(info => info.HolderCount > info.Holders.Count)
                 .DistinctBy(info => info.Name)
                 .ToDictionary(info => info.Name.Value, StringComparer.Ordinal);
             var missing = leases.All
-                .Where(known => known.DiscoveredAt < startedAt && !heldIds.Contains(known.Id) && !truncated.ContainsKey(known.Name))
+                .Where(known => known.DiscoveredAt < startedAt)
+                .Where(known => !heldIds.Contains(known.Id) && !truncated.ContainsKey(known.Name))
                 .ToList();
             foreach (var known in missing)
                 EndUnreported(known, now);
-            foreach (var (info, holder) in seen)
+            foreach (var (info, holder) in listedHolders)
                 ApplyHolder(info, holder, now);
             leases.AdjustMetric(truncated.Values);
             _hasPolled = true;
@@ -132,7 +134,8 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector lost
         }
         else
         {
-            // The first poll can find leases from the instances before a deployment. A crash of their holders must still count as a loss.
+            // The first poll can find leases that service instances acquired before a deployment. Treat every lease that it finds as such a lease,
+            // so that a crash of its holder still counts as a loss.
             Track(new KnownLease(holder.LeaseId, acquisition) { Expires = now + holder.ExpiresIn, IsFromService = true });
         }
     }
@@ -153,11 +156,17 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector lost
         foreach (var other in previousLeases)
             EndUnreported(other, acquisition.At);
 
+        var reportedEvent = IsHandoff(acquisition) ? acquisition with { Type = LockEventType.HandedOff } : acquisition;
+        Track(lease);
+        publish(reportedEvent);
+    }
+
+    /// <summary>Determines whether a previous lease of the lock ended while the caller was waiting.</summary>
+    private bool IsHandoff(LockEvent acquisition)
+    {
         var waitedSince = acquisition.At - TimeSpan.FromSeconds(acquisition.Waited ?? 0);
         var mayHaveWaited = acquisition.Waited is null or > 0;
-        var isHandedOff = mayHaveWaited && _lastEndTimesByName.TryFind(acquisition.Name, out var ended) && ended >= waitedSince;
-        Track(lease);
-        publish(isHandedOff ? acquisition with { Type = LockEventType.HandedOff } : acquisition);
+        return mayHaveWaited && _lastEndTimesByName.TryFind(acquisition.Name, out var endedAt) && endedAt >= waitedSince;
     }
 
     private void Track(KnownLease lease)
@@ -176,11 +185,15 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector lost
         publish(new LockEvent(type, known.Name, now, known.Form, known.Id, known.Owner, known.Token));
     }
 
-    // Skip leases with a greater fencing token, because the next holder might have been reported already.
+    /// <summary>Marks the leases of a force-released lock as ended.</summary>
     private void EndForced(LockEvent forced)
     {
-        foreach (var known in leases.GetByName(forced.Name).Where(known => !(known.Token > forced.Token)))
+        foreach (var known in leases.GetByName(forced.Name))
         {
+            // The next holder might have been reported already. If either fencing token is unknown, the comparison is false.
+            var isAcquiredLater = known.Token > forced.Token;
+            if (isAcquiredLater)
+                continue;
             MarkEnded(known.Id, known.Name, forced.At);
             lost.RecordMissing(known);
         }

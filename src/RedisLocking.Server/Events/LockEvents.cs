@@ -12,10 +12,10 @@ internal sealed class LockEvents
 
     public LockEvents(IReplicas replicas, IEnumerable<ILockObserver> observers, LossDetector lost, LockMetrics metrics)
     {
-        ILockObserver[] all = [.. observers];
+        ILockObserver[] observerArray = [.. observers];
         _leases = new LeaseEventMerger(new KnownLeaseIndex(metrics), lost, lockEvent =>
         {
-            foreach (var observer in all)
+            foreach (var observer in observerArray)
                 observer.Observe(lockEvent);
         });
         _replicas = replicas;

@@ -51,7 +51,7 @@ internal sealed class LossDetector(TimeProvider time)
         }
     }
 
-    /// <summary>Records that a lock was force-released. The next holder might have been reported already.</summary>
+    /// <summary>Records that a lock was force-released. This also applies to existing suspects, because the next holder might be reported first.</summary>
     public void RecordForcedRelease(string name)
     {
         lock (_gate)
@@ -85,7 +85,8 @@ internal sealed class LossDetector(TimeProvider time)
         var now = time.GetUtcNow();
         lock (_gate)
         {
-            foreach (var (id, suspect) in _suspects.Where(pair => now - pair.Value.Since >= GracePeriod).ToList())
+            var dueSuspects = _suspects.Where(pair => now - pair.Value.Since >= GracePeriod).ToList();
+            foreach (var (id, suspect) in dueSuspects)
             {
                 _suspects.Remove(id);
                 var isForced = _forced.TryFind(suspect.Name, out var forcedAt) && forcedAt >= suspect.Since - GracePeriod;
@@ -113,6 +114,7 @@ internal sealed class LossDetector(TimeProvider time)
         return suspect.IsEarly ? LockResults.Refused : LockResults.Expired;
     }
 
+    /// <summary>Starts the grace period of a missing lease, or updates its existing suspect. Ignores a lease whose outcome is final.</summary>
     private void Add(string id, Suspect suspect)
     {
         lock (_gate)
@@ -120,14 +122,22 @@ internal sealed class LossDetector(TimeProvider time)
             var outcome = _outcomes.Find(id);
             if (outcome is LeaseOutcome.Released or LeaseOutcome.Lost)
                 return;
+            if (outcome == LeaseOutcome.EndedEarly)
+                suspect = suspect with { IsEarly = true };
+
             if (_suspects.TryGetValue(id, out var existing))
                 _suspects[id] = existing with { IsLostUnlessReleased = existing.IsLostUnlessReleased || suspect.IsLostUnlessReleased };
             else if (_suspects.Count < MaxSuspects)
-                _suspects.Add(id, outcome == LeaseOutcome.EndedEarly ? suspect with { IsEarly = true } : suspect);
+                _suspects.Add(id, suspect);
         }
     }
 
-    /// <summary>Represents a missing lease during its grace period. <c>IsEarly</c> indicates that it disappeared before it could have expired.</summary>
+    /// <summary>Represents a missing lease during its grace period.</summary>
+    /// <param name="Name">The lock.</param>
+    /// <param name="Owner">The owner label, or null if there is none.</param>
+    /// <param name="Since">The start of the grace period.</param>
+    /// <param name="IsEarly">Whether the lease disappeared before it could have expired.</param>
+    /// <param name="IsLostUnlessReleased">Whether the lease counts as lost if no release message arrives, even without a forced release.</param>
     private sealed record Suspect(string Name, string? Owner, DateTimeOffset Since, bool IsEarly, bool IsLostUnlessReleased);
 }
 

@@ -5,8 +5,8 @@ using System.Security.Cryptography;
 namespace RedisLocking.Server.Events;
 
 /// <summary>
-/// Stores a value for each recent lease, in two generations. The key is a 64-bit hash of the lease ID, so the cache uses at most 5 MB. This type isn't
-/// thread-safe.
+/// Stores a value for each recent lease, in two generations. When the current generation is full, it replaces the previous one. The key is a 64-bit
+/// hash of the lease ID, so the cache uses at most 5 MB. This type isn't thread-safe.
 /// </summary>
 internal sealed class RecentLeaseCache<T>
     where T : struct
@@ -31,7 +31,9 @@ internal sealed class RecentLeaseCache<T>
     public T? Find(string leaseId)
     {
         var key = GetKey(leaseId);
-        return _current.TryGetValue(key, out var value) || _previous.TryGetValue(key, out value) ? value : null;
+        if (_current.TryGetValue(key, out var value) || _previous.TryGetValue(key, out value))
+            return value;
+        return null;
     }
 
     /// <summary>Removes and returns the value of a lease, or returns null if there is none.</summary>

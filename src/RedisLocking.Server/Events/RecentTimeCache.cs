@@ -18,7 +18,8 @@ internal sealed class RecentTimeCache(TimeSpan retention)
 
     public bool TryFind(string name, [NotNullWhen(true)] out DateTimeOffset? time)
     {
-        time = _current.TryGetValue(name, out var found) || _previous.TryGetValue(name, out found) ? found : null;
+        var exists = _current.TryGetValue(name, out var found) || _previous.TryGetValue(name, out found);
+        time = exists ? found : null;
         return time is not null;
     }
 

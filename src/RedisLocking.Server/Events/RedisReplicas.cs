@@ -52,7 +52,7 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
 
     public void Publish(LockEvent lockEvent) => _unsent.Writer.TryWrite(lockEvent);
 
-    // All requests have completed by now. Without their release messages, other instances could count those leases as lost.
+    // All requests have completed by now, so send the remaining events. Without the release messages, other instances could count those leases as lost.
     public override async Task StopAsync(CancellationToken cancellationToken)
     {
         var isFirstStop = _unsent.Writer.TryComplete();
@@ -63,6 +63,7 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        // Yield, so that connecting to Redis doesn't delay the startup of the host.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         while (!stoppingToken.IsCancellationRequested)
         {
@@ -94,6 +95,7 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
         }
     }
 
+    /// <summary>Sends batches until the queue is completed. A message is the <see cref="ReplicaId"/> followed by a JSON array of events.</summary>
     private async Task SendAsync(CancellationToken stoppingToken)
     {
         var batch = new List<LockEvent>();
@@ -128,6 +130,7 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
         }
     }
 
+    // Logs only the first failure since a message was last sent.
     private void RecordFailure(string failure)
     {
         if (!_hasFailed)

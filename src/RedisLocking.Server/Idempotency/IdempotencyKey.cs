@@ -24,6 +24,7 @@ internal sealed class IdempotencyKey
     public string StorageKey => _record.RecordName;
 
     /// <summary>Returns the idempotency key of the request, or null if it has none.</summary>
+    /// <exception cref="ProblemException">The header is invalid.</exception>
     public static IdempotencyKey? FromRequest(HttpContext context)
     {
         if (!context.Request.Headers.ContainsKey(Header))
@@ -37,15 +38,21 @@ internal sealed class IdempotencyKey
     /// Returns the key of the request scoped to one action, so that a client can send the same header with every request. Returns null if there is no valid
     /// key.
     /// </summary>
-    public static IdempotencyKey? FromRequest(HttpContext context, string action) =>
-        Find(context) is { } key ? new IdempotencyKey(GetCallerName(context), $"{key}\n{action}") : null;
+    public static IdempotencyKey? FromRequest(HttpContext context, string action)
+    {
+        if (Find(context) is not { } key)
+            return null;
+
+        // A key can't contain a line break, which therefore separates it from the action.
+        return new IdempotencyKey(GetCallerName(context), $"{key}\n{action}");
+    }
 
     /// <summary>Creates a key that doesn't depend on the header. All requests of a caller for the same action have the same key.</summary>
     public static IdempotencyKey ForAction(HttpContext context, string action) => new(GetCallerName(context), $"\n{action}");
 
     private static string GetCallerName(HttpContext context) => context.User.Identity?.Name ?? "";
 
-    // A key can't contain a line break, which therefore separates it from the action. The header value "" is treated as two characters, not as empty.
+    // Returns null if the header is missing or invalid. The header value "" is treated as a key of two characters, not as an empty quoted string.
     private static string? Find(HttpContext context) => context.Request.Headers[Header] == TwoQuotes ? TwoQuotes : KeyHeader.Find(context.Request);
 
     public byte[] Encrypt(ReadOnlySpan<byte> plaintext) => _record.Encrypt(plaintext);

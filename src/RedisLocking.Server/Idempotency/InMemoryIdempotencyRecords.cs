@@ -75,8 +75,10 @@ internal sealed class InMemoryIdempotencyRecords(TimeProvider time) : IIdempoten
         lock (_gate)
         {
             var now = time.GetUtcNow();
-            if (_records.GetValueOrDefault(GetMarkKey(key)).ExpiresAt < now + ttl)
-                _records[GetMarkKey(key)] = ([], now + ttl);
+            var markKey = GetMarkKey(key);
+            var expiresAt = now + ttl;
+            if (!_records.TryGetValue(markKey, out var existing) || existing.ExpiresAt < expiresAt)
+                _records[markKey] = ([], expiresAt);
             RemoveExpired_NeedsGate(now);
         }
 
@@ -91,11 +93,14 @@ internal sealed class InMemoryIdempotencyRecords(TimeProvider time) : IIdempoten
 
     private static string GetMarkKey(string key) => "mark:" + key;
 
-    private bool BelongsToAnotherRequest_NeedsGate(RecordEntry entry) =>
-        _records.TryGetValue(entry.Key, out var existing)
-            && existing.ExpiresAt > time.GetUtcNow()
-            && existing.Value != entry.StartValue
-            && existing.Value != entry.Outcome;
+    private bool BelongsToAnotherRequest_NeedsGate(RecordEntry entry)
+    {
+        if (!_records.TryGetValue(entry.Key, out var existing) || existing.ExpiresAt <= time.GetUtcNow())
+            return false;
+
+        // A request's records are identified by array instance.
+        return !ReferenceEquals(existing.Value, entry.StartValue) && !ReferenceEquals(existing.Value, entry.Outcome);
+    }
 
     /// <summary>Removes expired records whenever the count has doubled since the last cleanup.</summary>
     private void RemoveExpired_NeedsGate(DateTimeOffset now)

@@ -23,7 +23,7 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
     // The number of sets at each level in each of the 16 hash slots. Together, they store about 60 million marks in Redis's compact encoding.
     private static readonly int[] SetsPerLevel = [1, 32, 1024, 32768];
 
-    // This is longer than a packet of an abandoned call can remain in the network.
+    // How long a withdrawal key blocks a late write of the same request. This is longer than a packet of an abandoned call can remain in the network.
     private static readonly TimeSpan WithdrawalTtl = TimeSpan.FromMinutes(10);
 
     public async Task<byte[]?> BeginAsync(RecordEntry entry, TimeSpan ttl, CancellationToken cancellationToken)
@@ -31,7 +31,7 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
         var isRecorded = false;
         try
         {
-            var existing = (byte[]?)await RunAsync(WriteScript, entry, [entry.StartValue, entry.StartValue, ToMilliseconds(ttl)], cancellationToken);
+            var existing = (byte[]?)await WriteAsync(entry, entry.StartValue, ttl, cancellationToken);
             isRecorded = existing is null;
             return existing;
         }
@@ -49,7 +49,7 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
     public Task FinishAsync(RecordEntry entry, byte[] outcome, TimeSpan ttl)
     {
         entry.Outcome = outcome;
-        return RunAsync(WriteScript, entry, [entry.StartValue, outcome, ToMilliseconds(ttl)], CancellationToken.None);
+        return WriteAsync(entry, outcome, ttl, CancellationToken.None);
     }
 
     public Task RemoveAsync(RecordEntry entry) => WithdrawAsync(entry, entry.Outcome ?? entry.StartValue);
@@ -74,27 +74,37 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
     /// <summary>
     /// Returns the sets and the mark of a key. A mark has 64 bits and is compared with a few hundred others, so about one in 10^16 requests collides.
     /// </summary>
+    /// <remarks>The hash of the key selects a hash slot, and one set at each level. For example, set 0x1f of level 2 is <c>marks1:{a}:2:1f</c>.</remarks>
     private (RedisKey[] Sets, byte[] Mark) GetMark(string key)
     {
         var digest = SHA256.HashData(Encoding.UTF8.GetBytes(key));
         var slot = digest[0] % MarkSlotCount;
-        var number = BinaryPrimitives.ReadUInt16BigEndian(digest.AsSpan(1));
+        var setSelector = BinaryPrimitives.ReadUInt16BigEndian(digest.AsSpan(1));
         var prefix = $"{connection.KeyPrefix}:service:marks1:{{{slot:x}}}";
-        RedisKey[] sets = [.. SetsPerLevel.Select((setCount, level) => (RedisKey)$"{prefix}:{level:x}:{number % setCount:x}")];
+        RedisKey[] sets = [.. SetsPerLevel.Select((setCount, level) => (RedisKey)$"{prefix}:{level:x}:{setSelector % setCount:x}")];
         return (sets, digest[^MarkSizeInBytes..]);
     }
 
+    /// <summary>
+    /// Removes the record if it contains the start value or <paramref name="otherValueToRemove"/>. If a previous call might still arrive, also creates a
+    /// withdrawal key, which makes Redis ignore that write.
+    /// </summary>
     private Task<RedisResult> WithdrawAsync(RecordEntry entry, byte[] otherValueToRemove)
     {
         var withdrawalTtl = entry.MayArriveLate ? ToMilliseconds(WithdrawalTtl) : 0;
         return RunAsync(WithdrawScript, entry, [entry.StartValue, otherValueToRemove, withdrawalTtl], CancellationToken.None);
     }
 
+    private Task<RedisResult> WriteAsync(RecordEntry entry, byte[] value, TimeSpan ttl, CancellationToken cancellationToken) =>
+        RunAsync(WriteScript, entry, [entry.StartValue, value, ToMilliseconds(ttl)], cancellationToken);
+
+    /// <summary>Runs a script on the record and the withdrawal key of a request, and updates <see cref="RecordEntry.MayArriveLate"/>.</summary>
     private async Task<RedisResult> RunAsync(RedisScript script, RecordEntry entry, RedisValue[] arguments, CancellationToken cancellationToken)
     {
         // The record's key has no hash tag. Using it as the tag of the withdrawal key puts both in the same hash slot.
         var recordKey = GetRecordKey(entry.Key);
-        var call = connection.Scripts.CreateCall(script, recordKey, $"{connection.KeyPrefix}:service:withdrawn:{{{recordKey}}}:{entry.Id:N}");
+        var withdrawalKey = $"{connection.KeyPrefix}:service:withdrawn:{{{recordKey}}}:{entry.Id:N}";
+        var call = connection.Scripts.CreateCall(script, recordKey, withdrawalKey);
         try
         {
             return await call.RunAsync(arguments, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);

@@ -81,7 +81,8 @@ internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey 
     {
         try
         {
-            return key.Decrypt(stored) is { Length: > 0 } text ? JsonSerializer.Deserialize(text, json) : null;
+            var plaintext = key.Decrypt(stored);
+            return plaintext.Length > 0 ? JsonSerializer.Deserialize(plaintext, json) : null;
         }
         catch (Exception failure) when (failure is CryptographicException or JsonException)
         {

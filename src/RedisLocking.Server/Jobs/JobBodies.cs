@@ -12,6 +12,7 @@ internal partial record OccurrenceBody
 {
     public const string ExpectedFormat = "a time in ISO 8601 with its offset, such as \"2030-01-31T03:00:00Z\"";
 
+    // Accepts times such as "2030-01-31T03:00:00Z", "2030-01-31 03:00+01:00" and "2030-01-31T03:00:00.000+01".
     // An offset is required, because the time would otherwise depend on the time zone of the service instance.
     private static readonly string[] Formats =
     [
@@ -28,7 +29,8 @@ internal partial record OccurrenceBody
     /// <exception cref="ProblemException">The occurrence isn't a valid time with an offset.</exception>
     public DateTimeOffset ReadOccurrence()
     {
-        var text = ExtraDecimals().Replace(Occurrence?.Trim().ToUpperInvariant() ?? "", "");
+        var normalized = Occurrence?.Trim().ToUpperInvariant() ?? "";
+        var text = ExtraDecimals().Replace(normalized, replacement: "");
         return DateTimeOffset.TryParseExact(text, Formats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
             ? time
             : throw ProblemException.BadRequest($"occurrence must be {ExpectedFormat}.");

@@ -88,7 +88,8 @@ internal static class JobEndpoints
     {
         var detachedLease = FindMutex(context, locks, lease);
         var body = await JsonRequestBody.ReadRequiredAsync(context, JobsJson.Default.CancelJobBody, "a JSON object with attempt, an integer");
-        await JobRecords.From(locks).CancelAsync(JobLease.From(detachedLease), RequirePositive("attempt", body.Attempt), CancellationToken.None);
+        var attempt = RequirePositive("attempt", body.Attempt);
+        await JobRecords.From(locks).CancelAsync(JobLease.From(detachedLease), attempt, CancellationToken.None);
         return TypedResults.NoContent();
     }
 
@@ -110,6 +111,7 @@ internal static class JobEndpoints
         }
     }
 
+    /// <summary>Checks the memory limit for a new job record. Returns null if there is no limit, or if the record already exists.</summary>
     private static async Task<IDisposable?> AdmitIfNewAsync(HttpContext context, IJobRecords records, LockName name)
     {
         var reserve = context.RequestServices.GetService<LockReserve>();
@@ -122,6 +124,8 @@ internal static class JobEndpoints
         return await reserve.AdmitAsync(new MemoryGrowth(MemoryGrowth.EstimateForKey(name.Value)), context.RequestAborted);
     }
 
+    /// <summary>Returns the lease that a handle refers to.</summary>
+    /// <exception cref="ProblemException">The handle is invalid, the caller can't access the lock, or the lock isn't a single mutex.</exception>
     private static IDetachedLease FindMutex(HttpContext context, ILockProvider locks, string lease)
     {
         var detachedLease = LeaseEndpoints.Find(locks, lease, "The path does not contain the handle of a lease.");
@@ -136,8 +140,10 @@ internal static class JobEndpoints
 
     private static JobScheduler? ReadScheduler(string? application, string? schedule)
     {
+        if (application is null && schedule is not null)
+            throw ProblemException.BadRequest("schedule requires application.");
         if (application is null)
-            return schedule is null ? null : throw ProblemException.BadRequest("schedule requires application.");
+            return null;
         try
         {
             return new JobScheduler(application) { Schedule = schedule };

@@ -35,8 +35,11 @@ internal static class JsonSyntax
         catch (JsonException exception)
         {
             var line = (int)(exception.LineNumber ?? 0);
+            var lineOffset = GetOffset(text, line, bytePositionInLine: 0);
             var errorOffset = GetOffset(text, line, (int)(exception.BytePositionInLine ?? 0));
-            var character = Encoding.UTF8.GetCharCount(text[GetOffset(text, line, 0)..errorOffset]) + 1;
+
+            // The exception has a zero-based position in bytes, but an editor shows a one-based position in characters.
+            var character = Encoding.UTF8.GetCharCount(text[lineOffset..errorOffset]) + 1;
             var reason = reader.CurrentDepth >= MaxNesting
                 ? $"there are more than {MaxNesting} levels"
                 : Explain(text[errorOffset..], text[..errorOffset], isLenient);
@@ -47,12 +50,15 @@ internal static class JsonSyntax
     private static string? FindEncodingError(ReadOnlySpan<byte> text)
     {
         var hasUtf16Mark = text.StartsWith((ReadOnlySpan<byte>)[0xFF, 0xFE]) || text.StartsWith((ReadOnlySpan<byte>)[0xFE, 0xFF]);
-        var startsWithZeroByte = text[..Math.Min(2, text.Length)].Contains((byte)0);
-        if (hasUtf16Mark || startsWithZeroByte)
+
+        // JSON starts with an ASCII character. In UTF-16, one of its two bytes is zero.
+        var firstCharacterHasZeroByte = text[..Math.Min(2, text.Length)].Contains((byte)0);
+        if (hasUtf16Mark || firstCharacterHasZeroByte)
             return "UTF-16, and JSON must be UTF-8";
         if (Utf8.IsValid(text))
             return null;
 
+        // Decode up to the first invalid byte to find its position.
         var line = 1;
         var column = 1;
         while (Rune.DecodeFromUtf8(text, out var rune, out var length) == System.Buffers.OperationStatus.Done)
@@ -74,6 +80,7 @@ internal static class JsonSyntax
             CultureInfo.InvariantCulture, $"not UTF-8 at line {line}, character {column}. JSON must be UTF-8, and not Latin-1 or Windows-1252");
     }
 
+    /// <summary>Describes the error that is located between the text <paramref name="before"/> it and the <paramref name="rest"/>.</summary>
     private static string Explain(ReadOnlySpan<byte> rest, ReadOnlySpan<byte> before, bool allowsComments)
     {
         if (Rune.DecodeFromUtf8(rest, out var found, out _) != System.Buffers.OperationStatus.Done)
@@ -89,7 +96,7 @@ internal static class JsonSyntax
         };
     }
 
-    private static int GetOffset(ReadOnlySpan<byte> text, int line, int column)
+    private static int GetOffset(ReadOnlySpan<byte> text, int line, int bytePositionInLine)
     {
         var offset = 0;
         for (var skippedLines = 0; skippedLines < line; skippedLines++)
@@ -100,6 +107,6 @@ internal static class JsonSyntax
             offset += lineEnd + 1;
         }
 
-        return Math.Min(offset + column, text.Length);
+        return Math.Min(offset + bytePositionInLine, text.Length);
     }
 }

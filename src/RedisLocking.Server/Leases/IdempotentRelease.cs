@@ -10,8 +10,9 @@ namespace RedisLocking.Server.Leases;
 /// </summary>
 internal sealed class IdempotentRelease(IIdempotencyRecords records, Cleanups cleanups, LockEvents events, TimeProvider time)
 {
-    /// <summary>Releases the lease, even if the client disconnects. If the store is unavailable, the release is retried in the background.</summary>
+    /// <summary>Releases the lease, even if the client disconnects.</summary>
     /// <returns><see langword="true"/> if the lease was held when this request, or the first one with the same key, arrived.</returns>
+    /// <exception cref="LockUnavailableException">The store is unavailable. The release is retried in the background.</exception>
     public async Task<bool> ReleaseAsync(HttpContext context, LeaseHandle handle, IDetachedLease lease)
     {
         var key = IdempotencyKey.FromRequest(context, lease.LeaseId);
@@ -22,6 +23,7 @@ internal sealed class IdempotentRelease(IIdempotencyRecords records, Cleanups cl
             if (wasHeld || record is null)
                 return wasHeld;
 
+            // The lease isn't held. If the key has a mark or a record, a previous request with that key found the lease held and released it.
             var ifUnavailable = $"The lease of lock '{lease.Name}' is no longer valid, and it's unknown whether a previous request released it.";
             var isMarked = await record.IsMarkedAsync(ifUnavailable, context.RequestAborted);
             if (isMarked)
@@ -51,6 +53,8 @@ internal sealed class IdempotentRelease(IIdempotencyRecords records, Cleanups cl
 
         // Ignore failures, because the release is more important than the mark. The record is for older instances that don't read marks.
         await Task.WhenAll(record.TryMarkAsync(CancellationToken.None), record.TryBeginAsync(RecordTimes.Overlap, CancellationToken.None));
+
+        // The lease was held when the request arrived, so the request succeeds even if the lease has expired since the check.
         await lease.ReleaseAsync(CancellationToken.None);
         return true;
     }

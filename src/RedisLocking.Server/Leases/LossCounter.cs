@@ -46,8 +46,10 @@ internal sealed class LossCounter(
         var key = $"lost:{Convert.ToHexStringLower(hash, 0, KeyHashSizeInBytes)}";
         try
         {
-            // The record arbitrates between instances that detect the loss concurrently. The mark stops instances that detect it later.
-            var existing = await records.BeginAsync(new RecordEntry(key, Guid.NewGuid().ToByteArray()), RecordTimes.Overlap, cancellationToken);
+            // A short-lived idempotency record arbitrates between instances that detect the loss concurrently. A mark, which is smaller and is
+            // retained longer, stops instances that detect it later.
+            var entry = new RecordEntry(key, startValue: Guid.NewGuid().ToByteArray());
+            var existing = await records.BeginAsync(entry, RecordTimes.Overlap, cancellationToken);
             if (existing is not null)
                 return false;
 

@@ -6,7 +6,10 @@ namespace RedisLocking.Server.Limits;
 /// </summary>
 internal sealed class IdleMemoryTrimmer(TimeProvider time) : BackgroundService
 {
+    // The service is idle if it allocates less than this in one interval.
     private const long IdleThresholdBytes = 8 * 1024 * 1024;
+
+    // A burst has occurred if the service has allocated at least this much since the last forced collection.
     private const long BurstThresholdBytes = 16 * 1024 * 1024;
 
     // Collect for more than a minute, because a collection trims only the pooled buffers that have been unused for a minute.
@@ -28,7 +31,9 @@ internal sealed class IdleMemoryTrimmer(TimeProvider time) : BackgroundService
             allocatedSinceCollection += allocatedInInterval;
             if (allocatedSinceCollection >= BurstThresholdBytes)
                 remainingCollections = CollectionsAfterBurst;
-            if (remainingCollections == 0 || allocatedInInterval >= IdleThresholdBytes)
+
+            var isIdle = allocatedInInterval < IdleThresholdBytes;
+            if (remainingCollections == 0 || !isIdle)
                 continue;
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
             remainingCollections--;

@@ -14,7 +14,7 @@ internal static class LimitServices
     /// <summary>The default maximum body size. 16 KB is about twenty times the size of an acquire request.</summary>
     public const long MaxBodySize = BodyMemory.SmallBodySize;
 
-    /// <summary>The maximum size that Kestrel reads ahead. With its default of 1 MB, the body of a queued request would be in memory.</summary>
+    /// <summary>The maximum size that Kestrel reads ahead. It's small so that the body of a queued request remains in the socket.</summary>
     public const long MaxBufferSize = 64 * 1024;
 
     /// <summary>
@@ -48,7 +48,7 @@ internal static class LimitServices
         services.AddOptions<RateLimiterOptions>().Configure<IOptions<ServiceOptions>>((limiter, service) =>
         {
             var perSecond = service.Value.RequestsPerSecond;
-            limiter.GlobalLimiter = PartitionedRateLimiter.Create<HttpContext, (string? Key, IPAddress? Address)>(context => GetPartition(context, perSecond));
+            limiter.GlobalLimiter = PartitionedRateLimiter.Create<HttpContext, PartitionKey>(context => GetPartition(context, perSecond));
         });
     }
 
@@ -56,15 +56,16 @@ internal static class LimitServices
     /// Returns the rate limit partition of a request. Each API key has a separate limit. Unauthenticated callers share a much lower limit for each IP
     /// address, because they're denied anyway.
     /// </summary>
-    private static RateLimitPartition<(string? Key, IPAddress? Address)> GetPartition(HttpContext context, int perSecond)
+    private static RateLimitPartition<PartitionKey> GetPartition(HttpContext context, int perSecond)
     {
-        if (context.User.Identity is { IsAuthenticated: true, Name: { } key })
-            return RateLimitPartition.GetTokenBucketLimiter<(string?, IPAddress?)>((key, null), _ => CreateBucketOptions(perSecond));
+        if (context.User.Identity is { IsAuthenticated: true, Name: { } keyName })
+            return RateLimitPartition.GetTokenBucketLimiter(new PartitionKey(keyName, Address: null), _ => CreateBucketOptions(perSecond));
         if (context.Request.Path.Equals(SignInPath, StringComparison.OrdinalIgnoreCase))
-            return RateLimitPartition.GetNoLimiter<(string?, IPAddress?)>((null, null));
-        var address = context.Connection.RemoteIpAddress;
-        return RateLimitPartition.GetTokenBucketLimiter<(string?, IPAddress?)>(
-            (null, address), _ => CreateBucketOptions(Math.Max(MinUnauthenticatedRate, perSecond / UnauthenticatedRateDivisor)));
+            return RateLimitPartition.GetNoLimiter(new PartitionKey(ApiKeyName: null, Address: null));
+
+        var addressKey = new PartitionKey(ApiKeyName: null, context.Connection.RemoteIpAddress);
+        var unauthenticatedRate = Math.Max(MinUnauthenticatedRate, perSecond / UnauthenticatedRateDivisor);
+        return RateLimitPartition.GetTokenBucketLimiter(addressKey, _ => CreateBucketOptions(unauthenticatedRate));
     }
 
     private static TokenBucketRateLimiterOptions CreateBucketOptions(int perSecond) => new()
@@ -73,4 +74,7 @@ internal static class LimitServices
         TokensPerPeriod = Math.Max(1, perSecond / ReplenishmentsPerSecond),
         ReplenishmentPeriod = ReplenishmentPeriod,
     };
+
+    /// <summary>Identifies the callers that share a rate limit: by their API key if they're authenticated, and otherwise by their address.</summary>
+    private readonly record struct PartitionKey(string? ApiKeyName, IPAddress? Address);
 }

@@ -12,7 +12,7 @@ internal sealed class WaiterLimit(int maxCount, long maxBytes) : IDisposable
     /// <summary>The heap that a request retains for its connection, its pipeline and its queue entry. A waiter for a mutex was measured at 19 KB.</summary>
     public const int BytesPerRequest = 20 * 1024;
 
-    // With the chart's default heap of 384 MB, this admits the default of 10,000 waiters and leaves room for the budgets of BodyMemory.
+    // With the Helm chart's default heap of 384 MB, this admits the default of 10,000 waiters and leaves room for the budgets of BodyMemory.
     private const double HeapFraction = 0.6;
 
     private readonly CancellationTokenSource _closing = new();
@@ -50,7 +50,7 @@ internal sealed class WaiterLimit(int maxCount, long maxBytes) : IDisposable
     {
         Interlocked.Increment(ref _rejectedCount);
 
-        // An idle connection also retains memory, which no limit would count.
+        // Close the connection, because an idle connection also retains memory, which no limit would count.
         if (HttpProtocol.IsHttp11(context.Request.Protocol))
             context.Response.Headers.Connection = "close";
         return ServiceProblems.TooManyWaiters(context, maxCount);
@@ -64,7 +64,10 @@ internal sealed class WaiterLimit(int maxCount, long maxBytes) : IDisposable
     private static long EstimateBytes(HttpRequest request)
     {
         // The URL is retained three times: as received, decoded, and as route or query values.
-        var characters = 3L * ((request.Path.Value?.Length ?? 0) + (request.QueryString.Value?.Length ?? 0));
+        const long urlCopies = 3;
+        var pathLength = request.Path.Value?.Length ?? 0;
+        var queryLength = request.QueryString.Value?.Length ?? 0;
+        var characters = urlCopies * (pathLength + queryLength);
         foreach (var (name, values) in request.Headers)
             characters += name.Length + values.Sum(value => value?.Length ?? 0);
         return BytesPerRequest + (characters * sizeof(char));
