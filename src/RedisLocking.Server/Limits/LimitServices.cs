@@ -28,8 +28,6 @@ internal static class LimitServices
 
     private const int ReplenishmentsPerSecond = 10;
 
-    private static readonly TimeSpan ReplenishmentPeriod = TimeSpan.FromSeconds(1) / ReplenishmentsPerSecond;
-
     public static void AddLimits(this IServiceCollection services)
     {
         services.AddSingleton<WaiterLimit>();
@@ -68,12 +66,18 @@ internal static class LimitServices
         return RateLimitPartition.GetTokenBucketLimiter(addressKey, _ => CreateBucketOptions(unauthenticatedRate));
     }
 
-    private static TokenBucketRateLimiterOptions CreateBucketOptions(int perSecond) => new()
+    /// <summary>Creates the options of a token bucket that sustains the specified rate, and allows a burst of one second.</summary>
+    internal static TokenBucketRateLimiterOptions CreateBucketOptions(int perSecond)
     {
-        TokenLimit = perSecond,
-        TokensPerPeriod = Math.Max(1, perSecond / ReplenishmentsPerSecond),
-        ReplenishmentPeriod = ReplenishmentPeriod,
-    };
+        // The number of tokens is rounded, so the period is derived from it.
+        var tokensPerPeriod = Math.Max(1, perSecond / ReplenishmentsPerSecond);
+        return new TokenBucketRateLimiterOptions
+        {
+            TokenLimit = perSecond,
+            TokensPerPeriod = tokensPerPeriod,
+            ReplenishmentPeriod = TimeSpan.FromSeconds(tokensPerPeriod) / perSecond,
+        };
+    }
 
     /// <summary>Identifies the callers that share a rate limit: by their API key if they're authenticated, and otherwise by their address.</summary>
     private readonly record struct PartitionKey(string? ApiKeyName, IPAddress? Address);

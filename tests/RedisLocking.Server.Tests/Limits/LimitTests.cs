@@ -53,6 +53,20 @@ public sealed class LimitTests
             async () => (await service.Http.GetAsync("/v1/locks/a")).Status == HttpStatusCode.NotFound, "requests are accepted again");
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(9)]
+    [InlineData(19)]
+    [InlineData(10_000)]
+    public void Token_bucket_is_replenished_at_the_configured_rate(int perSecond)
+    {
+        var bucket = LimitServices.CreateBucketOptions(perSecond);
+
+        var rate = bucket.TokensPerPeriod / bucket.ReplenishmentPeriod.TotalSeconds;
+
+        rate.ShouldBe(perSecond, tolerance: 0.01);
+    }
+
     [Fact]
     public async Task Sign_in_endpoint_returns_401_while_anonymous_callers_are_rate_limited()
     {
