@@ -66,7 +66,7 @@ public sealed class LockDeadlockException : LockConflictException
         return FormatMessage(introduction, allWaits);
     }
 
-    // Each wait is paired with the previous one in the cycle, which waits for the lock that this caller holds.
+    // Each wait is paired with the previous wait in the cycle, because a caller holds the lock that the previous caller waits for.
     private static string FormatMessage(string introduction, IEnumerable<(LockWait Previous, LockWait Wait)> steps)
     {
         var text = new StringBuilder(introduction);

@@ -11,10 +11,14 @@ namespace RedisLocking;
 public sealed class LeaseHandleJsonConverter : JsonConverter<LeaseHandle>
 {
     /// <inheritdoc/>
-    public override LeaseHandle Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        reader.TokenType == JsonTokenType.String && LeaseHandle.TryParse(reader.GetString(), provider: null, out var handle)
-            ? handle
-            : throw new JsonException("A lease handle must be a string of letters, digits, '-' and '_'.");
+    public override LeaseHandle Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+    {
+        var text = reader.TokenType == JsonTokenType.String ? reader.GetString() : null;
+        if (!LeaseHandle.TryParse(text, provider: null, out var handle))
+            throw new JsonException("A lease handle must be a string of letters, digits, '-' and '_'.");
+
+        return handle;
+    }
 
     /// <inheritdoc/>
     public override void Write(Utf8JsonWriter writer, LeaseHandle value, JsonSerializerOptions options) => writer.WriteStringValue(value.Value);

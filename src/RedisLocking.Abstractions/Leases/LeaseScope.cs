@@ -1,7 +1,9 @@
 namespace RedisLocking.Leases;
 
 /// <summary>Records that an async flow runs under a lease. Child flows share this object, so they can detect when the scope is disposed.</summary>
-internal sealed class LeaseScope(Func<(ILockLease? Lease, IReadOnlyList<ILockLease> Parts)> current, LeaseScope? parent) : IDisposable
+/// <param name="getCurrent">Returns the flow's current lease, which is null while it has none, and the parts of that lease.</param>
+/// <param name="parent">The enclosing scope, or null if there is none.</param>
+internal sealed class LeaseScope(Func<(ILockLease? Lease, IReadOnlyList<ILockLease> Parts)> getCurrent, LeaseScope? parent) : IDisposable
 {
     private volatile bool _isDisposed;
 
@@ -22,7 +24,7 @@ internal sealed class LeaseScope(Func<(ILockLease? Lease, IReadOnlyList<ILockLea
         }
     }
 
-    private (ILockLease? Lease, IReadOnlyList<ILockLease> Parts) Current => _isDisposed ? (null, []) : current();
+    private (ILockLease? Lease, IReadOnlyList<ILockLease> Parts) Current => _isDisposed ? (null, []) : getCurrent();
 
     public ILockLease? Find(LockName name)
     {

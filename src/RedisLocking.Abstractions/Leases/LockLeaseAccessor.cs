@@ -20,9 +20,9 @@ public sealed class LockLeaseAccessor : ILockLeaseAccessor
     public ILockLease? Find(LockName name)
     {
         ArgumentNullException.ThrowIfNull(name);
-        for (var held = FindInnermost(); held is not null; held = held.Parent)
+        for (var scope = FindInnermost(); scope is not null; scope = scope.Parent)
         {
-            if (held.Find(name) is { } lease)
+            if (scope.Find(name) is { } lease)
                 return lease;
         }
 
@@ -38,9 +38,9 @@ public sealed class LockLeaseAccessor : ILockLeaseAccessor
     {
         get
         {
-            for (var held = FindInnermost(); held is not null; held = held.Parent)
+            for (var scope = FindInnermost(); scope is not null; scope = scope.Parent)
             {
-                foreach (var lease in held.Leases)
+                foreach (var lease in scope.Leases)
                     yield return lease;
             }
         }
@@ -74,10 +74,10 @@ public sealed class LockLeaseAccessor : ILockLeaseAccessor
     // An async flow can outlive its scope, so skip the scopes that have no lease and use the enclosing one.
     private static LeaseScope? FindInnermost()
     {
-        var held = CurrentScope.Value;
-        while (held is { Lease: null })
-            held = held.Parent;
-        return held;
+        var scope = CurrentScope.Value;
+        while (scope is { Lease: null })
+            scope = scope.Parent;
+        return scope;
     }
 
     internal static void Leave(LeaseScope scope)

@@ -38,6 +38,7 @@ public static class ReadWriteLeaseExtensions
         if (lease is IReadWriteLease readWriteLease)
             return readWriteLease;
 
+        // A shared lease (LeaseOptions.ShareHeld) has exactly one part, which is the lease of the outer call.
         var isShared = lease.Parts is [_];
         if (isShared)
         {

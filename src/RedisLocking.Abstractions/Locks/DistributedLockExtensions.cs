@@ -53,7 +53,7 @@ public static class DistributedLockExtensions
     /// <inheritdoc cref="RunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)"/>
     public static Task RunAsync(
         this IDistributedLock distributedLock, TimeSpan wait, Func<ILockLease, CancellationToken, Task> body, CancellationToken cancellationToken = default) =>
-        distributedLock.RunAsync(wait, WithoutResult(body), cancellationToken);
+        distributedLock.RunAsync(wait, WrapToReturnTrue(body), cancellationToken);
 
     /// <summary>Runs <paramref name="body"/> under the lock if the lock is available, releases it, and returns the body's result.</summary>
     /// <returns>The result of the body.</returns>
@@ -97,7 +97,7 @@ public static class DistributedLockExtensions
         this IDistributedLock distributedLock, TimeSpan wait, Func<ILockLease, CancellationToken, Task> body, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(distributedLock);
-        var work = WithoutResult(body);
+        var work = WrapToReturnTrue(body);
 
         var lease = await distributedLock.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
         if (lease is null)
@@ -106,7 +106,8 @@ public static class DistributedLockExtensions
         return await RunUnderLeaseAsync(lease, work, cancellationToken).ConfigureAwait(false);
     }
 
-    private static Func<ILockLease, CancellationToken, Task<bool>> WithoutResult(Func<ILockLease, CancellationToken, Task> body)
+    // Lets a body without a result use the generic implementation. TryRunAsync returns this result to indicate that the body ran.
+    private static Func<ILockLease, CancellationToken, Task<bool>> WrapToReturnTrue(Func<ILockLease, CancellationToken, Task> body)
     {
         ArgumentNullException.ThrowIfNull(body);
         return async (lease, cancellationToken) =>
@@ -121,13 +122,14 @@ public static class DistributedLockExtensions
     {
         try
         {
-            var lost = GetLostToken(lease);
-            using var linked = cancellationToken.CanBeCanceled ? CancellationTokenSource.CreateLinkedTokenSource(lost, cancellationToken) : null;
+            var lostToken = GetLostToken(lease);
+            using var linkedSource = cancellationToken.CanBeCanceled ? CancellationTokenSource.CreateLinkedTokenSource(lostToken, cancellationToken) : null;
+            var bodyToken = linkedSource?.Token ?? lostToken;
             TResult result;
             try
             {
                 using (LeaseAccessor.Enter(lease, lease.Parts))
-                    result = await body(lease, linked?.Token ?? lost).ConfigureAwait(false);
+                    result = await body(lease, bodyToken).ConfigureAwait(false);
             }
             catch (OperationCanceledException cancellation) when (GetLostToken(lease).IsCancellationRequested && !cancellationToken.IsCancellationRequested)
             {
@@ -165,6 +167,7 @@ public static class DistributedLockExtensions
 
     private static async Task ReleaseOrThrowIfLostAsync(ILockLease lease)
     {
+        // The caller disposes the lease, which sends the release without waiting for the reply.
         if (lease is IBackgroundReleasable { ReleasesInBackground: true })
             return;
         try

@@ -30,7 +30,8 @@ public readonly ref struct LockNameInterpolatedStringHandler
     {
         ArgumentNullException.ThrowIfNull(value);
         _name.Append(value);
-        _state.NeedsSeparator &= !NameValue.HasSeparator(value);
+        if (NameValue.HasSeparator(value))
+            _state.NeedsSeparator = false;
     }
 
     /// <summary>Formats a value with the invariant culture, escapes it, and adds it.</summary>
@@ -56,10 +57,13 @@ public readonly ref struct LockNameInterpolatedStringHandler
         _state.NeedsSeparator = true;
     }
 
+    // The builder is null in a default instance.
     internal string ToNameText() => _name?.ToString() ?? "";
 
+    // The handler is a readonly struct, so its mutable state must be in a separate object.
     private sealed class State
     {
+        /// <summary>Gets or sets a value indicating whether a value has been added that no separator follows yet.</summary>
         public bool NeedsSeparator { get; set; }
     }
 }

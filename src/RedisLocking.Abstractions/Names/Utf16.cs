@@ -8,14 +8,15 @@ internal static class Utf16
     {
         for (var index = 0; index < text.Length; index++)
         {
-            var skipped = text[index..].IndexOfAnyInRange('\uD800', '\uDFFF');
-            if (skipped < 0)
+            var surrogateOffset = text[index..].IndexOfAnyInRange('\uD800', '\uDFFF');
+            if (surrogateOffset < 0)
                 return -1;
 
-            index += skipped;
+            index += surrogateOffset;
             var isPair = index + 1 < text.Length && char.IsSurrogatePair(text[index], text[index + 1]);
             if (!isPair)
                 return index;
+            // Skip the low surrogate of the pair.
             index++;
         }
 

@@ -6,26 +6,36 @@ namespace RedisLocking.Optimistic;
 /// <summary>Validates keys and names.</summary>
 internal static class EntryKey
 {
-    /// <summary>The maximum number of characters of a key, name or operand that a message quotes.</summary>
+    /// <summary>The length to which a message truncates a key, name or operand, if it truncates it.</summary>
     public const int MaxQuotedLength = 64;
 
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>Returns the key if it is valid.</summary>
+    /// <param name="key">The key or name to validate.</param>
+    /// <param name="description">What the error message calls the value, such as <c>group name</c>.</param>
+    /// <param name="paramName">The parameter name that the exception reports.</param>
     /// <exception cref="ArgumentException">The key is empty or too long, or contains an unpaired surrogate.</exception>
     public static string Validate(string key, string description = "key", string paramName = "key")
     {
         ArgumentNullException.ThrowIfNull(key, paramName);
         if (key.Length == 0)
             throw new ArgumentException($"A {description} must not be empty. It must be 1 to 1,024 bytes of UTF-8.", paramName);
+        var byteCount = CountBytes(key, description, paramName);
+        if (byteCount > StoreLimits.MaxKeyBytes)
+        {
+            var message = $"A {description} must be 1 to 1,024 bytes of UTF-8; this one has {byteCount}: '{Printable.Escape(key, MaxQuotedLength)}'.";
+            throw new ArgumentException(message, paramName);
+        }
+
+        return key;
+    }
+
+    private static int CountBytes(string key, string description, string paramName)
+    {
         try
         {
-            var bytes = StrictUtf8.GetByteCount(key);
-            if (bytes <= StoreLimits.MaxKeyBytes)
-                return key;
-
-            var message = $"A {description} must be 1 to 1,024 bytes of UTF-8; this one has {bytes}: '{Printable.Escape(key, MaxQuotedLength)}'.";
-            throw new ArgumentException(message, paramName);
+            return StrictUtf8.GetByteCount(key);
         }
         catch (EncoderFallbackException exception)
         {

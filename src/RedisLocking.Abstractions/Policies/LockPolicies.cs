@@ -126,11 +126,11 @@ public sealed class LockPolicies
     }
 
     // The policy validates the range, but the error message must refer to the attribute property that the user set.
-    private static LockPolicy ApplyOverride(string property, string allowed, TimeSpan value, Func<LockPolicy> change)
+    private static LockPolicy ApplyOverride(string property, string allowed, TimeSpan value, Func<LockPolicy> createPolicy)
     {
         try
         {
-            return change();
+            return createPolicy();
         }
         catch (ArgumentOutOfRangeException outOfRange)
         {

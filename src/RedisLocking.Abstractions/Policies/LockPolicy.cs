@@ -135,6 +135,7 @@ public sealed record LockPolicy
     /// </summary>
     public LeaseOptions Lease { get; private init; } = new();
 
+    /// <summary>Gets a flag that records whether <see cref="WhenValueIsMissing"/> was set explicitly.</summary>
     internal SettingFlag MissingValueFlag { get; private init; }
 
     private void ThrowIfModeConflictsWithPermits()

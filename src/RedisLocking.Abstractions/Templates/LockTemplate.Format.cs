@@ -14,7 +14,7 @@ public sealed partial class LockTemplate
     private const char ReversedByteOrderMark = '\uFFFE';
 
     // The length of the prefix that precedes the hash of a long name. It occupies at most 600 bytes, which leaves room for the hash.
-    private const int PrefixLength = 200;
+    private const int HashPrefixLength = 200;
 
     private const int StackBufferLength = 256;
 
@@ -48,13 +48,15 @@ public sealed partial class LockTemplate
     /// <exception cref="ArgumentException">The number of values differs from the number of placeholders.</exception>
     public LockName FormatAnyValue(params ReadOnlySpan<string?> values)
     {
-        var modified = ApplyModifiers(values, static (placeholder, value) => placeholder.Apply(IsValidUnicode(value) ? value : ReplaceInvalidUnicode(value)));
+        var modified = ApplyModifiers(values, RepairUnicodeAndApplyModifiers);
         var text = JoinTruncated(modified);
         if (FitsInLockName(text))
             return new LockName(text);
 
+        var wouldSplitSurrogatePair = char.IsHighSurrogate(text[HashPrefixLength - 1]);
+        var prefixLength = wouldSplitSurrogatePair ? HashPrefixLength - 1 : HashPrefixLength;
+
         // An escaped value never contains two consecutive percent signs, so a shorter value can't produce this name.
-        var prefixLength = char.IsHighSurrogate(text[PrefixLength - 1]) ? PrefixLength - 1 : PrefixLength;
         return new LockName($"{text.AsSpan(0, prefixLength)}%%{HashFullName(modified)}");
     }
 
@@ -62,8 +64,15 @@ public sealed partial class LockTemplate
 
     private static bool IsValidUnicode(string value) => Utf16.IndexOfLoneSurrogate(value) < 0 && !value.Contains(ReversedByteOrderMark);
 
+    // Encoding as UTF-8 replaces each unpaired surrogate with U+FFFD.
     private static string ReplaceInvalidUnicode(string value) =>
         Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(value)).Replace(ReversedByteOrderMark, '\uFFFD');
+
+    private static string RepairUnicodeAndApplyModifiers(LockPlaceholder placeholder, string value)
+    {
+        var validValue = IsValidUnicode(value) ? value : ReplaceInvalidUnicode(value);
+        return placeholder.Apply(validValue);
+    }
 
     private static string ApplyModifiersAndValidate(LockPlaceholder placeholder, string value)
     {

@@ -32,6 +32,7 @@ internal static class Normalization
                 continue;
 
             runLength = IsCombining(value, index) ? runLength + 1 : 0;
+            // When a run becomes long, count all of its marks so far. After that, count each further mark.
             if (runLength == MaxShortRunLength + 1)
                 total += runLength;
             else if (runLength > MaxShortRunLength)

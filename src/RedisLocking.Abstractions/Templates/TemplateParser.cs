@@ -9,7 +9,7 @@ internal sealed class TemplateParser
     private const int MaxQuotedLength = 256;
 
     private readonly string _text;
-    private readonly StringBuilder _literal = new();
+    private readonly StringBuilder _currentLiteral = new();
     private readonly List<string> _literals = [];
     private readonly List<LockPlaceholder> _placeholders = [];
     private int _position;
@@ -55,7 +55,7 @@ internal sealed class TemplateParser
         var character = _text[_position];
         if (character is not ('{' or '}'))
         {
-            _literal.Append(character);
+            _currentLiteral.Append(character);
             _position++;
             return null;
         }
@@ -63,7 +63,7 @@ internal sealed class TemplateParser
         var isEscapedBrace = _position + 1 < _text.Length && _text[_position + 1] == character;
         if (isEscapedBrace)
         {
-            _literal.Append(character);
+            _currentLiteral.Append(character);
             _position += 2;
             return null;
         }
@@ -75,43 +75,45 @@ internal sealed class TemplateParser
 
     private string? ReadPlaceholder()
     {
-        var open = _position;
-        var nextBraceOffset = _text.AsSpan(open + 1).IndexOfAny('{', '}');
-        var close = open + 1 + nextBraceOffset;
-        if (nextBraceOffset < 0 || _text[close] == '{')
-            return $"has a '{{' at index {open} that is not closed; write '{{{{' for a literal brace.";
+        var openIndex = _position;
+        var nextBraceOffset = _text.AsSpan(openIndex + 1).IndexOfAny('{', '}');
+        var closeIndex = openIndex + 1 + nextBraceOffset;
+        if (nextBraceOffset < 0 || _text[closeIndex] == '{')
+            return $"has a '{{' at index {openIndex} that is not closed; write '{{{{' for a literal brace.";
 
         EndLiteral();
         if (_placeholders.Count > 0 && !NameValue.HasSeparator(_literals[^1]))
         {
-            return $"has no separator before the placeholder at index {open}, so different values could produce the same name; "
+            return $"has no separator before the placeholder at index {openIndex}, so different values could produce the same name; "
                 + $"put one of {NameValue.SeparatorDisplayList} between {_placeholders[^1]} and it.";
         }
 
-        _position = close + 1;
-        return AddPlaceholder(open, _text[open..(close + 1)]);
+        _position = closeIndex + 1;
+        return AddPlaceholder(openIndex, _text[openIndex..(closeIndex + 1)]);
     }
 
-    private string? AddPlaceholder(int open, string text)
+    // Parses text such as "{body:email|trim|lower}" into the source "body", the path "email", and the modifiers "trim" and "lower".
+    private string? AddPlaceholder(int openIndex, string text)
     {
         var parts = text[1..^1].Split('|');
-        var colon = parts[0].IndexOf(':', StringComparison.Ordinal);
-        var source = colon < 0 ? null : parts[0][..colon];
-        var path = colon < 0 ? parts[0] : parts[0][(colon + 1)..];
+        var sourceAndPath = parts[0];
+        var colonIndex = sourceAndPath.IndexOf(':', StringComparison.Ordinal);
+        var source = colonIndex < 0 ? null : sourceAndPath[..colonIndex];
+        var path = colonIndex < 0 ? sourceAndPath : sourceAndPath[(colonIndex + 1)..];
         var hasSurroundingWhiteSpace = path.AsSpan().Trim().Length < path.Length;
         if (path.Length == 0 || hasSurroundingWhiteSpace)
-            return $"has the placeholder {text} at index {open}, which names no value; use {{path}} or {{source:path|modifier}}, without spaces.";
+            return $"has the placeholder {text} at index {openIndex}, which names no value; use {{path}} or {{source:path|modifier}}, without spaces.";
 
         var isValidSource = source is null || (source.Length > 0 && source.All(char.IsAsciiLetterOrDigit));
         if (!isValidSource)
-            return $"has the placeholder {text} at index {open}, whose source is not made of letters and digits; use {{source:path|modifier}}.";
+            return $"has the placeholder {text} at index {openIndex}, whose source is not made of letters and digits; use {{source:path|modifier}}.";
 
         string[] modifiers = [.. parts.Skip(1)];
         var functions = new Func<string, string>[modifiers.Length];
         for (var index = 0; index < modifiers.Length; index++)
         {
             if (ValueModifiers.Find(modifiers[index]) is not { } function)
-                return $"has the unknown modifier '{modifiers[index]}' in {text} at index {open}; the modifiers are {ValueModifiers.DisplayNames}.";
+                return $"has the unknown modifier '{modifiers[index]}' in {text} at index {openIndex}; the modifiers are {ValueModifiers.DisplayNames}.";
             functions[index] = function;
         }
 
@@ -121,7 +123,7 @@ internal sealed class TemplateParser
 
     private void EndLiteral()
     {
-        _literals.Add(_literal.ToString());
-        _literal.Clear();
+        _literals.Add(_currentLiteral.ToString());
+        _currentLiteral.Clear();
     }
 }

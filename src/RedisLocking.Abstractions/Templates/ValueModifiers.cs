@@ -23,9 +23,11 @@ internal static class ValueModifiers
     {
         // Normalize again after the change of case: an H with a macron below is two characters in NFC, but its lower-case
         // letter is one.
-        var lower = Normalization.Compose(Normalization.Compose(value).ToLowerInvariant());
+        var composed = Normalization.Compose(value);
+        var lower = Normalization.Compose(composed.ToLowerInvariant());
 
-        // StringComparison.OrdinalIgnoreCase compares upper-case letters, and σ and ς have the same one.
+        // Convert through upper case, so that letters that StringComparison.OrdinalIgnoreCase treats as equal, such as σ and ς, produce the
+        // same name.
         return Normalization.Compose(lower.ToUpperInvariant().ToLowerInvariant());
     }
 

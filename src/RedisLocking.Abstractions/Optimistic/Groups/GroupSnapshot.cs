@@ -5,14 +5,14 @@ namespace RedisLocking.Optimistic;
 /// <summary>Represents the version of a group and some of its members, read atomically.</summary>
 public sealed class GroupSnapshot
 {
-    private readonly Dictionary<string, StoredEntry?> _members;
+    private readonly Dictionary<string, StoredEntry?> _entriesByMember;
     private readonly JsonSerializerOptions _options;
 
     internal GroupSnapshot(long version, IReadOnlyList<StoredEntry?> entries, IReadOnlyList<string> members, JsonSerializerOptions options)
     {
         Version = version;
         _options = options;
-        _members = members.Zip(entries).ToDictionary(pair => pair.First, pair => pair.Second, StringComparer.Ordinal);
+        _entriesByMember = members.Zip(entries).ToDictionary(pair => pair.First, pair => pair.Second, StringComparer.Ordinal);
     }
 
     /// <summary>Gets the version of the group, or 0 if it has no members.</summary>
@@ -24,12 +24,12 @@ public sealed class GroupSnapshot
     public Entry<T>? Member<T>(string member)
     {
         ArgumentNullException.ThrowIfNull(member);
-        if (!_members.TryGetValue(member, out var entry))
+        if (!_entriesByMember.TryGetValue(member, out var entry))
         {
             throw new ArgumentException(
                 $"'{member}' is not part of this snapshot, because it was not read. Pass it to VersionGroup.ReadAsync.", nameof(member));
         }
 
-        return entry is null ? null : JsonValues.Read<T>(entry, _options);
+        return JsonValues.ReadOrNull<T>(entry, _options);
     }
 }

@@ -40,7 +40,11 @@ public sealed class VersionGroup
     public string Name { get; }
 
     /// <summary>Returns the key of a member, in the format <c>{name}:member</c>.</summary>
-    public string Key(string member) => EntryKey.Validate($"{{{Name}}}:{EntryKey.Validate(member, "member", nameof(member))}");
+    public string Key(string member)
+    {
+        EntryKey.Validate(member, "member", nameof(member));
+        return EntryKey.Validate($"{{{Name}}}:{member}");
+    }
 
     /// <summary>Atomically reads members and the version of the group.</summary>
     /// <param name="members">The member names, as passed to <see cref="Key"/>.</param>
@@ -49,7 +53,8 @@ public sealed class VersionGroup
     public async ValueTask<GroupSnapshot> ReadAsync(IReadOnlyList<string> members, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(members);
-        var request = new TransactionRequest([], [Operation.GetGroup(Name), .. members.Select(member => Operation.Get(Key(member)))], []);
+        var memberReads = members.Select(member => Operation.Get(Key(member)));
+        var request = new TransactionRequest(comparisons: [], then: [Operation.GetGroup(Name), .. memberReads], otherwise: []);
         var reply = await _store.ExecuteAsync(request, cancellationToken).ConfigureAwait(false);
         StoredEntry?[] entries = [.. reply.Replies.Skip(1).Select(result => result.Entry)];
         return new GroupSnapshot(reply.Replies[0].GroupVersion, entries, members, _store.SerializerOptions);
@@ -80,32 +85,22 @@ public sealed class VersionGroup
     {
         ArgumentNullException.ThrowIfNull(changes);
         var expected = Expected.Version(expectedVersion);
-        if (changes.FirstOrDefault(change => EntryNames.FindGroup(change.Key) != Name) is { } nonMember)
-        {
-            throw new ArgumentException(
-                $"'{Printable.Escape(nonMember.Key)}' is not a member of the group '{Printable.Escape(Name)}'. "
-                + $"The key of a member must start with '{{{Printable.Escape(Name)}}}'.",
-                nameof(changes));
-        }
+        ThrowIfNotMembers(changes);
 
-        var prepared = changes.Select(change => change.Prepare(_store.SerializerOptions)).ToList();
-        var entryComparisons = changes.Zip(prepared, (change, item) => item.Expected.ToComparison(change.Key)).OfType<Comparison>();
+        var batch = new ChangeBatch(changes, _store.SerializerOptions);
         var request = new TransactionRequest(
-            [Compare.Group(Name).Equal(expectedVersion), .. entryComparisons],
-            [.. prepared.Select(item => item.Operation), Operation.GetGroup(Name)],
-            [Operation.GetGroup(Name), .. changes.Select(change => Operation.Get(change.Key))]);
+            [Compare.Group(Name).Equal(expectedVersion), .. batch.GetComparisons()],
+            then: [.. batch.GetWrites(), Operation.GetGroup(Name)],
+            otherwise: [Operation.GetGroup(Name), .. batch.GetReads()]);
         var reply = await _store.ExecuteAsync(request, cancellationToken).ConfigureAwait(false);
         if (reply.Succeeded)
         {
-            for (var index = 0; index < changes.Count; index++)
-                changes[index].SetVersion(reply.Replies[index], _store.SerializerOptions);
+            batch.SetVersions(reply.Replies);
             return reply.Replies[^1].GroupVersion;
         }
 
-        var entryConflicts = changes
-            .Select((change, index) => new VersionConflict(change.Key, prepared[index].Expected, reply.Replies[index + 1].Entry))
-            .Where(conflict => !conflict.Expected.IsMetBy(conflict.Current));
         var group = reply.Replies[0];
+        var entryConflicts = batch.FindConflicts([.. reply.Replies.Skip(1)]);
         if (group.GroupVersion == expectedVersion)
             throw new VersionConflictException([.. entryConflicts]);
 
@@ -124,6 +119,18 @@ public sealed class VersionGroup
         }
 
         return name;
+    }
+
+    private void ThrowIfNotMembers(IReadOnlyList<EntryChange> changes)
+    {
+        var nonMember = changes.FirstOrDefault(change => EntryNames.FindGroup(change.Key) != Name);
+        if (nonMember is not null)
+        {
+            throw new ArgumentException(
+                $"'{Printable.Escape(nonMember.Key)}' is not a member of the group '{Printable.Escape(Name)}'. "
+                + $"The key of a member must start with '{{{Printable.Escape(Name)}}}'.",
+                nameof(changes));
+        }
     }
 
     // A group has only a version, so the entry has no value.

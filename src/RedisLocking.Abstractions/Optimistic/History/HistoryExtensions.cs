@@ -89,14 +89,16 @@ public static class HistoryExtensions
     {
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(range);
+        var lastRevision = last ?? StoreLimits.MaxNumber;
         var position = after;
         ChangePage page;
         do
         {
-            var reading = store.History is IRangeHistory rangeHistory
-                ? rangeHistory.ReadRangeChangesAsync(range, position, last ?? StoreLimits.MaxNumber, PageSize, cancellationToken)
-                : store.History.ReadChangesAsync(position, last ?? StoreLimits.MaxNumber, PageSize, cancellationToken);
-            page = await reading.ConfigureAwait(false);
+            var readTask = store.History is IRangeHistory rangeHistory
+                ? rangeHistory.ReadRangeChangesAsync(range, position, lastRevision, PageSize, cancellationToken)
+                : store.History.ReadChangesAsync(position, lastRevision, PageSize, cancellationToken);
+            page = await readTask.ConfigureAwait(false);
+            // Only a range history is required to report where a page ends. Without that position, continue after the last change.
             if (page.Position is { } pageEnd)
                 position = pageEnd;
             else if (page.Changes is [.., var lastChange])
@@ -167,7 +169,7 @@ public static class HistoryExtensions
     {
         try
         {
-            return new(change.Key, change.Position, change.Entry is null ? null : JsonValues.Read<T>(change.Entry, store.SerializerOptions));
+            return new(change.Key, change.Position, JsonValues.ReadOrNull<T>(change.Entry, store.SerializerOptions));
         }
         catch (JsonException exception)
         {
@@ -178,6 +180,7 @@ public static class HistoryExtensions
     private static long ToRevision(DateTimeOffset time) =>
         Math.Clamp((time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond, 0, StoreLimits.MaxNumber);
 
+    // If isTime is true, the revision is a time in Unix microseconds, and entries that had expired by that time are absent.
     private static async ValueTask<IReadOnlyList<Entry<T>?>> ReadAsOfAsync<T>(
         IVersionedStore store, IReadOnlyList<string> keys, long revision, bool isTime, CancellationToken cancellationToken)
     {
@@ -190,8 +193,8 @@ public static class HistoryExtensions
             EntryKey.Validate(key, paramName: nameof(keys));
         if (keys.Count == 0)
             return [];
-        var reading = isTime ? store.History.ReadAtTimeAsync(keys, revision, cancellationToken) : store.History.ReadAsync(keys, revision, cancellationToken);
-        var entries = await reading.ConfigureAwait(false);
-        return [.. entries.Select(entry => entry is null ? null : JsonValues.Read<T>(entry, store.SerializerOptions))];
+        var readTask = isTime ? store.History.ReadAtTimeAsync(keys, revision, cancellationToken) : store.History.ReadAsync(keys, revision, cancellationToken);
+        var entries = await readTask.ConfigureAwait(false);
+        return [.. entries.Select(entry => JsonValues.ReadOrNull<T>(entry, store.SerializerOptions))];
     }
 }

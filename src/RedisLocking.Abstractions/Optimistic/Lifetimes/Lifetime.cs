@@ -47,8 +47,9 @@ public sealed class Lifetime
     public static Lifetime Of(ILockLease lease)
     {
         ArgumentNullException.ThrowIfNull(lease);
-        if (lease.Parts is [var shared])
-            return Of(shared);
+        // A lease with exactly one part, such as a shared lease (LeaseOptions.ShareHeld), only wraps that part.
+        if (lease.Parts is [var wrappedLease])
+            return Of(wrappedLease);
         return lease.Parts.Count == 0
             ? new Lifetime { Lease = lease }
             : throw new ArgumentException(

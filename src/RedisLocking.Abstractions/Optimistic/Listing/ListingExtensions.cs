@@ -26,11 +26,10 @@ public static class ListingExtensions
         ArgumentNullException.ThrowIfNull(store);
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
         var reply = await store.ReadRangeAsync(new RangeRequest(range, after, limit), cancellationToken).ConfigureAwait(false);
-        return new EntryPage<T>(
-            [.. reply.Entries.Select(entry => JsonValues.Read<T>(entry, store.SerializerOptions))],
-            reply.Count,
-            reply.HasMore && reply.Entries.Count > 0 ? reply.Entries[^1].Key : null,
-            reply.Revision);
+        var entries = reply.Entries.Select(entry => JsonValues.Read<T>(entry, store.SerializerOptions));
+        var hasNextPage = reply.HasMore && reply.Entries.Count > 0;
+        var next = hasNextPage ? reply.Entries[^1].Key : null;
+        return new EntryPage<T>([.. entries], reply.Count, next, reply.Revision);
     }
 
     /// <summary>

@@ -7,12 +7,14 @@ namespace RedisLocking.Optimistic;
 /// the next block while the others wait. A request for more numbers than remain in the block goes directly to the underlying sequence, and
 /// the rest of the block remains available for smaller requests.
 /// </summary>
-internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
+internal sealed class BlockSequence(ISequence sequence, int blockSize) : ISequence
 {
     private readonly Lock _gate = new();
     private SequenceRange _block;
-    private int _taken;
-    private int _epoch;
+    private int _takenCount;
+
+    // Incremented whenever the sequence is changed, so that a fetch that started before the change doesn't store its outdated block.
+    private int _discardCount;
 
     // The fetch in progress, whose result is true if it got a block. All waiting callers are resumed together. If they were resumed one at
     // a time, the last one might find the block empty again.
@@ -24,25 +26,25 @@ internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
 
     public ValueTask<SequenceRange> NextAsync(int count = 1, CancellationToken cancellationToken = default)
     {
-        if (count >= size)
+        if (count >= blockSize)
             return sequence.NextAsync(count, cancellationToken);
         SequenceSteps.ThrowIfMoreThanRange(Options, Name, count);
         cancellationToken.ThrowIfCancellationRequested();
         lock (_gate)
         {
-            if (count <= _block.Count - _taken)
+            if (count <= _block.Count - _takenCount)
                 return new(Take_NeedsGate(count));
         }
 
-        return WaitAsync(count, cancellationToken);
+        return FetchOrWaitForBlockAsync(count, cancellationToken);
     }
 
     public ValueTask<long> PeekAsync(CancellationToken cancellationToken = default)
     {
         lock (_gate)
         {
-            if (_taken < _block.Count)
-                return new(_block[_taken]);
+            if (_takenCount < _block.Count)
+                return new(_block[_takenCount]);
         }
 
         return sequence.PeekAsync(cancellationToken);
@@ -65,14 +67,14 @@ internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
     {
         lock (_gate)
         {
-            var isLastTaken = numbers.Count > 0
+            var wereIssuedLast = numbers.Count > 0
                 && !_block.Cycles
-                && _taken >= numbers.Count
-                && _block[_taken - numbers.Count] == numbers.First
-                && _block[_taken - 1] == numbers.Last;
-            if (isLastTaken)
+                && _takenCount >= numbers.Count
+                && _block[_takenCount - numbers.Count] == numbers.First
+                && _block[_takenCount - 1] == numbers.Last;
+            if (wereIssuedLast)
             {
-                _taken -= numbers.Count;
+                _takenCount -= numbers.Count;
                 return new(true);
             }
         }
@@ -86,37 +88,43 @@ internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
         DiscardBlock();
     }
 
-    private async ValueTask<SequenceRange> WaitAsync(int count, CancellationToken cancellationToken)
+    /// <summary>
+    /// Takes the numbers from the next block. If the block has too few numbers left, or the sequence can't supply a whole block, requests
+    /// them directly from the underlying sequence.
+    /// </summary>
+    private async ValueTask<SequenceRange> FetchOrWaitForBlockAsync(int count, CancellationToken cancellationToken)
     {
         while (true)
         {
-            TaskCompletionSource<bool>? ownFetch = null;
+            TaskCompletionSource<bool>? startedFetch = null;
             Task<bool> fetch;
-            int epoch;
+            int discardCount;
             lock (_gate)
             {
-                var remaining = _block.Count - _taken;
+                var remaining = _block.Count - _takenCount;
                 if (count <= remaining)
                     return Take_NeedsGate(count);
+                // Leave the rest of the block for smaller requests.
                 if (remaining > 0)
                     break;
                 if (_fetch is null)
                 {
-                    ownFetch = new(TaskCreationOptions.RunContinuationsAsynchronously);
-                    _fetch = ownFetch;
+                    startedFetch = new(TaskCreationOptions.RunContinuationsAsynchronously);
+                    _fetch = startedFetch;
                 }
 
                 fetch = _fetch.Task;
-                epoch = _epoch;
+                discardCount = _discardCount;
             }
 
-            if (ownFetch is not null)
+            if (startedFetch is not null)
             {
-                var fetched = await FetchAsync(ownFetch, count, epoch).ConfigureAwait(false);
+                var fetched = await FetchAsync(startedFetch, count, discardCount).ConfigureAwait(false);
                 if (fetched is { } numbers)
                     return numbers;
             }
 
+            // If this caller's own fetch failed, this await also reports that failure.
             var hasNewBlock = await fetch.WaitAsync(cancellationToken).ConfigureAwait(false);
             if (!hasNewBlock)
                 break;
@@ -129,18 +137,18 @@ internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
     /// Fetches a block and returns its first numbers. If no block can be fetched, passes the reason to the waiting callers and returns
     /// null. The fetch can't be canceled, because other callers also wait for it.
     /// </summary>
-    private async ValueTask<SequenceRange?> FetchAsync(TaskCompletionSource<bool> fetch, int count, int epoch)
+    private async ValueTask<SequenceRange?> FetchAsync(TaskCompletionSource<bool> fetch, int count, int discardCount)
     {
         try
         {
-            var block = await sequence.NextAsync(size).ConfigureAwait(false);
+            var block = await sequence.NextAsync(blockSize).ConfigureAwait(false);
             lock (_gate)
             {
                 // If the sequence was set after this block was requested, the rest of the block becomes a gap.
-                if (epoch == _epoch)
+                if (discardCount == _discardCount)
                 {
                     _block = block;
-                    _taken = count;
+                    _takenCount = count;
                 }
 
                 _fetch = null;
@@ -172,18 +180,18 @@ internal sealed class BlockSequence(ISequence sequence, int size) : ISequence
 
     private SequenceRange Take_NeedsGate(int count)
     {
-        var part = _block.Slice(_taken, count);
-        _taken += count;
-        return part;
+        var numbers = _block.Slice(_takenCount, count);
+        _takenCount += count;
+        return numbers;
     }
 
     private void DiscardBlock()
     {
         lock (_gate)
         {
-            _epoch++;
+            _discardCount++;
             _block = default;
-            _taken = 0;
+            _takenCount = 0;
         }
     }
 }

@@ -53,6 +53,6 @@ public readonly record struct SequenceRange
     /// <summary>Gets a value indicating whether the sequence cycles. The value is false for a default instance.</summary>
     internal bool Cycles => _options is { Cycle: true };
 
-    /// <summary>Gets a part of the range.</summary>
+    /// <summary>Returns <paramref name="count"/> consecutive numbers, starting at <paramref name="index"/>.</summary>
     internal SequenceRange Slice(int index, int count) => new(this[index], count, _options);
 }

@@ -19,15 +19,16 @@ internal sealed class StmCache(TimeProvider time)
     // An older entry has probably changed, and a body shouldn't see a value that has been outdated for a long time.
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
 
-    // The number of entries after which a new generation starts. The two generations use at most 8 MB per store.
+    // To bound its size, the cache has a current and a previous generation. After this many writes, the current generation replaces the
+    // previous one, whose entries are evicted. The two generations use at most 8 MB per store.
     private const int GenerationSize = 2048;
-    private const int MaxValueBytes = 2048;
+    private const int MaxCachedValueBytes = 2048;
 
     private static readonly ConditionalWeakTable<IVersionedStore, StmCache> Caches = [];
 
     private ConcurrentDictionary<StmKey, CachedEntry> _currentGeneration = new();
     private ConcurrentDictionary<StmKey, CachedEntry> _previousGeneration = new();
-    private int _count;
+    private int _setCount;
 
     /// <summary>Gets the commits in progress.</summary>
     public StmCommits Commits { get; } = new();
@@ -45,15 +46,15 @@ internal sealed class StmCache(TimeProvider time)
     /// <summary>Stores the state that was seen at a revision.</summary>
     public void Set(StmKey key, StmState state, long revision)
     {
-        if (state.Entry?.Value.Length > MaxValueBytes)
+        if (state.Entry?.Value.Length > MaxCachedValueBytes)
         {
             Remove(key);
             return;
         }
 
         _currentGeneration[key] = new CachedEntry(state, revision, time.GetTimestamp());
-        var count = Interlocked.Increment(ref _count);
-        if (count % GenerationSize == 0)
+        var setCount = Interlocked.Increment(ref _setCount);
+        if (setCount % GenerationSize == 0)
         {
             _previousGeneration = _currentGeneration;
             _currentGeneration = new();
@@ -76,7 +77,7 @@ internal sealed class StmCache(TimeProvider time)
     /// <summary>Represents a cached state, with the revision and the timestamp at which it was read.</summary>
     internal sealed record CachedEntry(StmState State, long Revision, long Timestamp)
     {
-        /// <summary>Gets the first revision at which the item had this state.</summary>
+        /// <summary>Gets the first revision at which the item is known to have had this state.</summary>
         public long FirstRevision => State.ModifyRevision > 0 ? State.ModifyRevision : Revision;
     }
 }

@@ -8,7 +8,7 @@ namespace RedisLocking.Optimistic;
 internal sealed class StmCommits
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<StmKey, Commit> _writing = [];
+    private readonly Dictionary<StmKey, Commit> _commitsByWrittenKey = [];
 
     /// <summary>
     /// Returns a task that completes when the commit that is writing the entry completes, or a completed task if there is no such commit.
@@ -16,20 +16,20 @@ internal sealed class StmCommits
     public Task WaitForWriterAsync(StmKey key)
     {
         lock (_gate)
-            return _writing.TryGetValue(key, out var commit) ? commit.Completion : Task.CompletedTask;
+            return _commitsByWrittenKey.TryGetValue(key, out var commit) ? commit.Completion : Task.CompletedTask;
     }
 
     /// <summary>Starts a commit. Returns null if a commit in progress writes one of these entries.</summary>
-    /// <param name="read">The entries that the commit depends on.</param>
-    /// <param name="written">The entries that it writes.</param>
-    /// <param name="conflictingCommit">A task that completes when the conflicting commit completes.</param>
-    public Commit? TryBegin(IReadOnlyCollection<StmKey> read, IReadOnlyCollection<StmKey> written, out Task conflictingCommit)
+    /// <param name="readKeys">The entries that the commit depends on.</param>
+    /// <param name="writtenKeys">The entries that it writes.</param>
+    /// <param name="conflictingCommit">If the result is null, receives a task that completes when the conflicting commit completes.</param>
+    public Commit? TryBegin(IReadOnlyCollection<StmKey> readKeys, IReadOnlyCollection<StmKey> writtenKeys, out Task conflictingCommit)
     {
         lock (_gate)
         {
-            foreach (var key in read.Concat(written))
+            foreach (var key in readKeys.Concat(writtenKeys))
             {
-                if (_writing.TryGetValue(key, out var writer))
+                if (_commitsByWrittenKey.TryGetValue(key, out var writer))
                 {
                     conflictingCommit = writer.Completion;
                     return null;
@@ -37,15 +37,15 @@ internal sealed class StmCommits
             }
 
             conflictingCommit = Task.CompletedTask;
-            var commit = new Commit(this, written);
-            foreach (var key in written)
-                _writing[key] = commit;
+            var commit = new Commit(this, writtenKeys);
+            foreach (var key in writtenKeys)
+                _commitsByWrittenKey[key] = commit;
             return commit;
         }
     }
 
     /// <summary>Represents a commit in progress. Dispose it when the commit has completed.</summary>
-    internal sealed class Commit(StmCommits commits, IReadOnlyCollection<StmKey> written) : IDisposable
+    internal sealed class Commit(StmCommits commits, IReadOnlyCollection<StmKey> writtenKeys) : IDisposable
     {
         private TaskCompletionSource? _completion;
 
@@ -63,8 +63,8 @@ internal sealed class StmCommits
         {
             lock (commits._gate)
             {
-                foreach (var key in written)
-                    commits._writing.Remove(key);
+                foreach (var key in writtenKeys)
+                    commits._commitsByWrittenKey.Remove(key);
             }
 
             _completion?.SetResult();

@@ -6,11 +6,13 @@ namespace RedisLocking.Optimistic;
 /// </summary>
 internal static class StmLeaseConditions
 {
+    /// <summary>Creates a transaction, and nests it in a transaction that compares the leases, if there are any.</summary>
     public static TransactionRequest WrapRequest(
         IReadOnlyList<ILockLease> leases, IReadOnlyList<Comparison> comparisons, IReadOnlyList<Operation> then, IReadOnlyList<Operation> otherwise)
     {
         if (leases.Count == 0)
             return new TransactionRequest(comparisons, then, otherwise);
+        // A transaction can't be empty, so a body that only requires leases has no inner transaction.
         var isEmpty = comparisons.Count == 0 && then.Count == 0;
         var leaseComparisons = leases.Select(LeaseComparison.IsHeld).ToList();
         Operation[] inner = isEmpty ? [] : [Operation.Nested(new TransactionRequest(comparisons, then, otherwise))];
@@ -25,6 +27,7 @@ internal static class StmLeaseConditions
             return reply;
         if (reply.Succeeded)
             return reply.Replies.Count == 0 ? reply : reply.Replies[0].Transaction!;
+        // The reply doesn't identify the lease that failed. If no lease has detected its loss yet, report the first one.
         foreach (var lease in leases)
             lease.ThrowIfLost();
         var name = leases[0].Name;

@@ -11,26 +11,26 @@ internal sealed partial class StmReads
     public async ValueTask<bool> CommitAsync(
         IReadOnlyDictionary<StmKey, StmWrite> writes, IReadOnlyList<ILockLease> leases, CancellationToken cancellationToken)
     {
-        // All reads were consistent at one revision. A transaction that writes nothing can be regarded as having run at
-        // that revision.
+        // A read-only transaction needs no request if its reads are confirmed and belong to one revision, because it can be regarded as
+        // having run at that revision.
         var isReadOnly = writes.Count == 0 && leases.Count == 0;
         var mightBeInconsistent = _isolation == StmIsolation.RepeatableReads && _spansRevisions && _readByBody.Count > 1;
         var mustValidateReads = IsUnconfirmed || mightBeInconsistent;
         if (isReadOnly && !mustValidateReads)
             return true;
 
-        StmKey[] read = [.. _readByBody];
+        StmKey[] readKeys = [.. _readByBody];
         if (!UsesSnapshot)
-            return await WriteOrRestartAsync(read, writes, leases, cancellationToken).ConfigureAwait(false);
+            return await TryWriteWithoutSnapshotAsync(readKeys, writes, leases, cancellationToken).ConfigureAwait(false);
 
         // A read-only body bypasses the local conflict check, because the store's reply gives its next attempt a complete snapshot.
         if (isReadOnly)
-            return await WriteAsync(read, writes, leases, cancellationToken).ConfigureAwait(false);
+            return await TryWriteAsync(readKeys, writes, leases, cancellationToken).ConfigureAwait(false);
 
-        StmKey[] written = [.. writes.Keys];
+        StmKey[] writtenKeys = [.. writes.Keys];
         while (true)
         {
-            using var commit = _cache.Commits.TryBegin(read, written, out var conflictingCommit);
+            using var commit = _cache.Commits.TryBegin(readKeys, writtenKeys, out var conflictingCommit);
             if (commit is null)
             {
                 await conflictingCommit.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -39,11 +39,11 @@ internal sealed partial class StmReads
 
             // A commit that ran before this one has cached its entries. Checking the cache here avoids a conflict between
             // two transactions of this process.
-            _changed.UnionWith(read.Where(HasNewerVersionInCache));
+            _changed.UnionWith(readKeys.Where(HasNewerVersionInCache));
             HasLocalConflict = _changed.Count > 0;
             if (HasLocalConflict)
                 return false;
-            return await WriteAsync(read, writes, leases, cancellationToken).ConfigureAwait(false);
+            return await TryWriteAsync(readKeys, writes, leases, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -51,12 +51,12 @@ internal sealed partial class StmReads
     /// Commits at a level that doesn't maintain a snapshot. A value can still contain the version that was read, and if that version is
     /// outdated, this method returns false so that the body runs again.
     /// </summary>
-    private async ValueTask<bool> WriteOrRestartAsync(
-        StmKey[] read, IReadOnlyDictionary<StmKey, StmWrite> writes, IReadOnlyList<ILockLease> leases, CancellationToken cancellationToken)
+    private async ValueTask<bool> TryWriteWithoutSnapshotAsync(
+        StmKey[] readKeys, IReadOnlyDictionary<StmKey, StmWrite> writes, IReadOnlyList<ILockLease> leases, CancellationToken cancellationToken)
     {
         try
         {
-            return await WriteAsync(read, writes, leases, cancellationToken).ConfigureAwait(false);
+            return await TryWriteAsync(readKeys, writes, leases, cancellationToken).ConfigureAwait(false);
         }
         catch (VersionConflictException conflict) when (conflict.Conflicts.All(ExpectsKnownVersion))
         {
@@ -65,48 +65,69 @@ internal sealed partial class StmReads
         }
     }
 
-    private async ValueTask<bool> WriteAsync(
-        StmKey[] read, IReadOnlyDictionary<StmKey, StmWrite> writes, IReadOnlyList<ILockLease> leases, CancellationToken cancellationToken)
+    private async ValueTask<bool> TryWriteAsync(
+        StmKey[] readKeys, IReadOnlyDictionary<StmKey, StmWrite> writes, IReadOnlyList<ILockLease> leases, CancellationToken cancellationToken)
     {
-        var checksBlindWrites = _isolation == StmIsolation.SerializableSnapshot && _firstRevision is not null;
+        // A blind write is a write of a key that the body hasn't read. It conflicts if the key has changed since the body's first read.
+        var checksBlindWrites = _isolation == StmIsolation.SerializableSnapshot && _firstReadRevision is not null;
         StmKey[] blindWrites = checksBlindWrites ? [.. writes.Keys.Where(key => !_readByBody.Contains(key))] : [];
-        StmLimits.ThrowIfTooManyChecks(read.Length + blindWrites.Length + leases.Count);
+        StmLimits.ThrowIfTooManyChecks(readKeys.Length + blindWrites.Length + leases.Count);
+
         var request = StmLeaseConditions.WrapRequest(
             leases,
-            [.. read.Select(CompareUnchanged), .. blindWrites.Select(key => Compare.ModifyRevision(key.Name).Less(_firstRevision!.Value + 1))],
-            [.. writes.Values.Select(write => write.Operation)],
-            [.. read.Concat(blindWrites).Select(key => key.ReadOperation)]);
+            comparisons: [.. readKeys.Select(CreateUnchangedComparison), .. blindWrites.Select(CreateBlindWriteComparison)],
+            then: [.. writes.Values.Select(write => write.Operation)],
+            otherwise: [.. readKeys.Concat(blindWrites).Select(key => key.ReadOperation)]);
         var outerReply = await TryExecuteAsync(request, cancellationToken).ConfigureAwait(false);
         if (outerReply is null)
             return false;
+
         var reply = StmLeaseConditions.UnwrapReply(leases, outerReply);
         if (reply.Succeeded)
         {
-            foreach (var ((key, write), operationReply) in writes.Zip(reply.Replies))
-            {
-                UpdateCache(key, write.GetStateAfterCommit(key, operationReply));
-                _cache.RemoveContainingGroup(key.Name);
-                if (operationReply.Entry is { } entry)
-                    write.OnWritten?.Invoke(entry);
-            }
-
-            // The writes might have changed the groups, and the reply doesn't contain their new versions.
-            foreach (var key in read.Where(key => key.Kind != OperationKind.GetGroup && !writes.ContainsKey(key)))
-                UpdateCache(key, _known[key]);
+            OnCommitted(readKeys, writes, reply);
             return true;
         }
 
-        foreach (var (key, result) in blindWrites.Zip(reply.Replies.Skip(read.Length)))
+        OnRejected(readKeys, blindWrites, reply);
+        _isReadOnlyConflict = writes.Count == 0 && leases.Count == 0;
+        return false;
+    }
+
+    private Comparison CreateBlindWriteComparison(StmKey key) => Compare.ModifyRevision(key.Name).Less(_firstReadRevision!.Value + 1);
+
+    /// <summary>Updates the cache, and sets the new versions in the values that were written.</summary>
+    private void OnCommitted(StmKey[] readKeys, IReadOnlyDictionary<StmKey, StmWrite> writes, TransactionReply reply)
+    {
+        foreach (var ((key, write), operationReply) in writes.Zip(reply.Replies))
         {
-            if (result.Entry?.ModifyRevision > _firstRevision)
+            UpdateCache(key, write.GetStateAfterCommit(key, operationReply));
+            _cache.RemoveContainingGroup(key.Name);
+            if (operationReply.Entry is { } entry)
+                write.OnWritten?.Invoke(entry);
+        }
+
+        // The commit has confirmed the keys that were only read, so cache them at its revision. Skip groups, because the writes might have
+        // changed them and the reply doesn't contain their new versions.
+        foreach (var key in readKeys.Where(key => key.Kind != OperationKind.GetGroup && !writes.ContainsKey(key)))
+            UpdateCache(key, _known[key]);
+    }
+
+    /// <summary>Records the keys that have changed, and replaces the known states with the current states from the reply.</summary>
+    private void OnRejected(StmKey[] readKeys, StmKey[] blindWrites, TransactionReply reply)
+    {
+        foreach (var (key, result) in blindWrites.Zip(reply.Replies.Skip(readKeys.Length)))
+        {
+            if (result.Entry?.ModifyRevision > _firstReadRevision)
                 _changed.Add(key);
         }
 
-        AddKnown(read.Concat(blindWrites), reply);
-        foreach (var staleKey in _known.Keys.Except(read.Concat(blindWrites)).ToList())
+        AddKnown(readKeys.Concat(blindWrites), reply);
+
+        // The other known states belong to an older revision than the reply, so the next attempt must not start with them.
+        var staleKeys = _known.Keys.Except(readKeys.Concat(blindWrites)).ToList();
+        foreach (var staleKey in staleKeys)
             _known.Remove(staleKey);
-        _isReadOnlyConflict = writes.Count == 0 && leases.Count == 0;
-        return false;
     }
 
     private bool ExpectsKnownVersion(VersionConflict conflict) =>

@@ -15,7 +15,7 @@ internal sealed partial class StmReads
         if (_known.Count + unknown.Count > StoreLimits.MaxOperations)
             RemoveUnusedKeys(keys);
         if (_canUseCache)
-            unknown = await ReadCachedAsync(unknown, cancellationToken).ConfigureAwait(false);
+            unknown = await AddFromCacheAsync(unknown, cancellationToken).ConfigureAwait(false);
         if (unknown.Count == 0)
             return;
 
@@ -26,7 +26,8 @@ internal sealed partial class StmReads
         }
 
         // A sequence has no revision, so there is no way to determine whether it has changed since the snapshot.
-        var canSkipValidation = _known.Count > MaxEagerlyValidatedKeys && !IsUnconfirmed && unknown[0].Kind != OperationKind.Next;
+        var isSequence = unknown[0].Kind == OperationKind.Next;
+        var canSkipValidation = _known.Count > MaxEagerlyValidatedKeys && !IsUnconfirmed && !isSequence;
         if (canSkipValidation)
         {
             var isAdded = await TryAddToSnapshotAsync(unknown, cancellationToken).ConfigureAwait(false);
@@ -46,30 +47,32 @@ internal sealed partial class StmReads
     }
 
     /// <summary>Adds the keys that are available from the cache, and returns the others.</summary>
-    private async ValueTask<List<StmKey>> ReadCachedAsync(List<StmKey> keys, CancellationToken cancellationToken)
+    private async ValueTask<List<StmKey>> AddFromCacheAsync(List<StmKey> keys, CancellationToken cancellationToken)
     {
         var uncached = new List<StmKey>();
         foreach (var key in keys)
         {
             // An entry that is being written will probably have changed, so wait for the result.
             await _cache.Commits.WaitForWriterAsync(key).WaitAsync(cancellationToken).ConfigureAwait(false);
-            if (!TryReadCached(key))
+            if (!TryAddFromCache(key))
                 uncached.Add(key);
         }
 
         return uncached;
     }
 
-    private bool TryReadCached(StmKey key)
+    private bool TryAddFromCache(StmKey key)
     {
         if (!_cache.TryGet(key, out var cached) || cached.State.RequestedRange != key.Range)
             return false;
-        var lastChange = Math.Max(_lastChange, cached.FirstRevision);
-        var revision = _known.Count == 0 ? cached.Revision : Math.Min(_revision, cached.Revision);
-        if (lastChange > revision)
+        // The cached states form a snapshot only if there is a revision at which all of them were current.
+        var validFrom = Math.Max(_cachedValidFrom, cached.FirstRevision);
+        var validUntil = _known.Count == 0 ? cached.Revision : Math.Min(_revision, cached.Revision);
+        if (validFrom > validUntil)
             return false;
-        _lastChange = lastChange;
-        _revision = revision;
+
+        _cachedValidFrom = validFrom;
+        _revision = validUntil;
         HasUsedCache = true;
         IsUnconfirmed = true;
         _known[key] = cached.State;
@@ -110,7 +113,8 @@ internal sealed partial class StmReads
     // A sequence is returned only if no entry or group is known.
     private StmKey FindNewestKey() => _known.MaxBy(pair => pair.Key.Kind == OperationKind.Next ? -1 : pair.Value.ModifyRevision).Key;
 
-    // A missing entry has no modify revision. Any transaction after the snapshot might have deleted it.
+    // A missing entry has no modify revision, and any later transaction might have deleted it. It's therefore known to be unchanged only
+    // if the store is still at the snapshot's revision.
     private bool IsUnchangedSinceSnapshot(StmState state, long currentRevision) =>
         state.Version == 0 ? currentRevision == _revision : state.ModifyRevision <= _revision;
 
@@ -119,8 +123,9 @@ internal sealed partial class StmReads
     private async ValueTask AdvanceSnapshotAsync(List<StmKey> keys, CancellationToken cancellationToken)
     {
         StmKey[] allKeys = [.. _known.Keys, .. keys];
-        var request = new TransactionRequest([.. _known.Keys.Select(CompareUnchanged)], GetReadOperations(keys), GetReadOperations(allKeys));
+        var request = new TransactionRequest([.. _known.Keys.Select(CreateUnchangedComparison)], GetReadOperations(keys), GetReadOperations(allKeys));
         var reply = await TryExecuteAsync(request, cancellationToken).ConfigureAwait(false);
+        // If a known entry has changed, the reply contains all keys instead of only the new ones.
         if (reply is not null)
             AddKnown(reply.Succeeded ? keys : allKeys, reply);
 

@@ -19,12 +19,20 @@ internal sealed partial class StmReads
     private readonly IVersionedStore _store;
     private readonly StmIsolation _isolation;
     private readonly StmCache _cache;
+
+    // The states that this attempt has, whether from the store, the cache or the previous attempt. The body might not have read all of them.
     private readonly Dictionary<StmKey, StmState> _known;
     private readonly HashSet<StmKey> _readByBody = [];
     private readonly HashSet<StmKey> _changed = [];
+
+    // The revision of the last reply. Before the first reply, this is the last revision at which the known states were all seen to be current.
     private long _revision;
-    private long? _firstRevision;
-    private long _lastChange;
+
+    // The revision at the body's first read, or null if it hasn't read anything yet.
+    private long? _firstReadRevision;
+
+    // The first revision at which all states that were taken from the cache are known to have been current.
+    private long _cachedValidFrom;
     private bool _canUseCache;
 
     // Whether the known entries might belong to different revisions, which happens only below the snapshot levels.
@@ -91,14 +99,15 @@ internal sealed partial class StmReads
             return;
         }
 
-        StmLimits.ThrowIfTooManyReads(_readByBody.Count + keys.Count(key => !_readByBody.Contains(key)));
+        var newKeyCount = keys.Count(key => !_readByBody.Contains(key));
+        StmLimits.ThrowIfTooManyReads(_readByBody.Count + newKeyCount);
         if (UsesSnapshot)
             await ReadAtOneRevisionAsync(keys, cancellationToken).ConfigureAwait(false);
         else if (GetUnknown(keys) is { Count: > 0 } unknown)
             await FetchAsync(unknown, cancellationToken).ConfigureAwait(false);
 
         _readByBody.UnionWith(keys);
-        _firstRevision ??= _revision;
+        _firstReadRevision ??= _revision;
     }
 
     private void ThrowIfStale()
@@ -118,7 +127,7 @@ internal sealed partial class StmReads
 
     private static Operation[] GetReadOperations(IEnumerable<StmKey> keys) => [.. keys.Select(key => key.ReadOperation)];
 
-    private Comparison CompareUnchanged(StmKey key) => key.CreateUnchangedComparison(_known[key]);
+    private Comparison CreateUnchangedComparison(StmKey key) => key.CreateUnchangedComparison(_known[key]);
 
     // All entries in the reply are at the reply's revision.
     private void AddKnown(IEnumerable<StmKey> keys, TransactionReply reply)

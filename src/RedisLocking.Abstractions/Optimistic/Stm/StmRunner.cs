@@ -10,7 +10,7 @@ internal sealed class StmRunner(IVersionedStore store, StmOptions options)
 
     private static readonly Dictionary<StmKey, StmWrite> NoWrites = [];
 
-    private readonly Dictionary<StmKey, int> _conflicts = [];
+    private readonly Dictionary<StmKey, int> _conflictCounts = [];
 
     public async Task<TResult> RunAsync<TResult>(Func<StmTransaction, Task<TResult>> body, CancellationToken cancellationToken)
     {
@@ -23,9 +23,10 @@ internal sealed class StmRunner(IVersionedStore store, StmOptions options)
             var reads = new StmReads(store, cache, options.Isolation, snapshot);
             var transaction = new StmTransaction(reads, store.SerializerOptions, cancellationToken);
             var outcome = await RunAttemptAsync(body, transaction, reads, cancellationToken).ConfigureAwait(false);
-            if (outcome.Committed)
+            if (outcome.IsCommitted)
                 return outcome.Result!;
 
+            // After a local conflict, the cache has newer entries than this attempt, so the next attempt starts with the cache.
             snapshot = reads.HasLocalConflict ? null : reads.Snapshot;
 
             // A run with cached entries only replaced a read, so it doesn't count as an attempt. The next run starts with the entries that
@@ -34,10 +35,10 @@ internal sealed class StmRunner(IVersionedStore store, StmOptions options)
                 continue;
 
             foreach (var key in reads.Changed)
-                _conflicts[key] = _conflicts.GetValueOrDefault(key) + 1;
+                _conflictCounts[key] = _conflictCounts.GetValueOrDefault(key) + 1;
             if (attempt == options.MaxAttempts)
             {
-                var hottest = _conflicts.MaxBy(pair => pair.Value);
+                var hottest = _conflictCounts.MaxBy(pair => pair.Value);
                 throw new StmConflictException(attempt, hottest.Key.Name, hottest.Value);
             }
 
@@ -46,7 +47,7 @@ internal sealed class StmRunner(IVersionedStore store, StmOptions options)
         }
     }
 
-    private static async Task<(bool Committed, TResult? Result)> RunAttemptAsync<TResult>(
+    private static async Task<AttemptOutcome<TResult>> RunAttemptAsync<TResult>(
         Func<StmTransaction, Task<TResult>> body, StmTransaction transaction, StmReads reads, CancellationToken cancellationToken)
     {
         TResult result;
@@ -57,7 +58,7 @@ internal sealed class StmRunner(IVersionedStore store, StmOptions options)
         catch (Exception) when (reads.IsStale)
         {
             // The body has read an outdated entry, so it runs again regardless of the exception that it threw.
-            return default;
+            return AttemptOutcome<TResult>.NotCommitted;
         }
         catch (Exception failure) when (reads.IsUnconfirmed && failure is not StoreUnavailableException and not OperationCanceledException)
         {
@@ -65,7 +66,7 @@ internal sealed class StmRunner(IVersionedStore store, StmOptions options)
             var areEntriesCurrent = await reads.CommitAsync(NoWrites, leases: [], cancellationToken).ConfigureAwait(false);
             if (areEntriesCurrent)
                 throw;
-            return default;
+            return AttemptOutcome<TResult>.NotCommitted;
         }
         finally
         {
@@ -73,10 +74,10 @@ internal sealed class StmRunner(IVersionedStore store, StmOptions options)
         }
 
         if (reads.IsStale)
-            return default;
+            return AttemptOutcome<TResult>.NotCommitted;
 
         var committed = await reads.CommitAsync(transaction.Writes, transaction.Leases, cancellationToken).ConfigureAwait(false);
-        return committed ? (true, result) : default;
+        return committed ? new AttemptOutcome<TResult>(IsCommitted: true, result) : AttemptOutcome<TResult>.NotCommitted;
     }
 
     private async Task DelayBeforeRetryAsync(int attempt, CancellationToken cancellationToken)
@@ -90,5 +91,10 @@ internal sealed class StmRunner(IVersionedStore store, StmOptions options)
         var maxDelayMilliseconds = Math.Min(options.MaxPause.TotalMilliseconds, backoffMilliseconds);
         var delay = TimeSpan.FromMilliseconds(Random.Shared.NextDouble() * maxDelayMilliseconds);
         await Task.Delay(delay, store.TimeProvider, cancellationToken).ConfigureAwait(false);
+    }
+
+    private readonly record struct AttemptOutcome<TResult>(bool IsCommitted, TResult? Result)
+    {
+        public static AttemptOutcome<TResult> NotCommitted => default;
     }
 }

@@ -21,7 +21,7 @@ public sealed class StmTransaction
     private readonly SemaphoreSlim _readSemaphore = new(1);
     private readonly OrderedDictionary<StmKey, StmWrite> _writes = [];
     private readonly List<ILockLease> _leases = [];
-    private bool _ended;
+    private bool _hasEnded;
 
     internal StmTransaction(StmReads reads, JsonSerializerOptions options, CancellationToken cancellationToken)
     {
@@ -56,7 +56,7 @@ public sealed class StmTransaction
     public async ValueTask<Entry<T>?> GetEntryAsync<T>(string key)
     {
         var entries = await ReadEntriesAsync([StmKey.Entry(key)]).ConfigureAwait(false);
-        return entries[0] is { } entry ? JsonValues.Read<T>(entry, _options) : null;
+        return JsonValues.ReadOrNull<T>(entries[0], _options);
     }
 
     /// <summary>Gets the values of multiple entries in one call, as <see cref="GetAsync{T}"/> does for a single entry.</summary>
@@ -90,8 +90,11 @@ public sealed class StmTransaction
     /// <exception cref="OperationCanceledException">
     /// An entry that this attempt has read has changed. The body runs again, even if it catches this exception.
     /// </exception>
-    public async ValueTask<long> GetGroupVersionAsync(string name) =>
-        await ReadAsync(StmKey.Group(VersionGroup.ValidateName(name)), static state => state.Version).ConfigureAwait(false);
+    public async ValueTask<long> GetGroupVersionAsync(string name)
+    {
+        var key = StmKey.Group(VersionGroup.ValidateName(name));
+        return await ReadAsync(key, static state => state.Version).ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Allocates the next numbers of a sequence when the attempt commits. The body can use them in keys and values. If the body throws, no
@@ -108,21 +111,10 @@ public sealed class StmTransaction
     public async ValueTask<SequenceRange> NextAsync(string sequence, int count = 1, SequenceOptions? range = null)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
-        var key = StmKey.Sequence(Operation.Next(sequence, count, range).Key, range);
-        return await ReadAsync(key, state =>
-        {
-            var effectiveRange = state.Range!;
-            var allocated = _writes.GetValueOrDefault(key)?.Operation.Count ?? 0;
-            if ((long)allocated + count > int.MaxValue)
-                throw SequenceSteps.CreateExhaustedException(effectiveRange, sequence, state.Version, int.MaxValue);
+        _ = Operation.Next(sequence, count, range); // Throws if the name is invalid or the count exceeds a cycling range.
 
-            var total = allocated + count;
-            if (SequenceSteps.Advance(effectiveRange, state.Version, total) is null)
-                throw SequenceSteps.CreateExhaustedException(effectiveRange, sequence, state.Version, total);
-
-            _writes[key] = new StmWrite(Operation.Next(sequence, total, effectiveRange));
-            return new SequenceRange(SequenceSteps.Wrap(effectiveRange, state.Version + allocated), count, effectiveRange);
-        }).ConfigureAwait(false);
+        var key = StmKey.Sequence(sequence, range);
+        return await ReadAsync(key, state => AllocateNumbers(key, state, count)).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -160,10 +152,10 @@ public sealed class StmTransaction
     }
 
     /// <summary>Deletes an entry, if it exists, when the attempt commits.</summary>
-    public void Delete(string key) => Write(key, new StmWrite(Operation.Delete(key)));
+    public void Delete(string key) => AddPendingWrite(key, new StmWrite(Operation.Delete(key)));
 
     /// <summary>Marks the attempt as completed, so that later calls throw.</summary>
-    internal void End() => _ended = true;
+    internal void End() => _hasEnded = true;
 
     private void PutCore<T>(string key, T value, Lifetime? lifetime)
     {
@@ -175,7 +167,26 @@ public sealed class StmTransaction
             expected = previousWrite.Operation.ExpectedVersion;
         var json = JsonValues.Write(EntryKey.Validate(key), value, _options);
         var put = Operation.Put(key, json, expected, lifetime);
-        Write(key, new StmWrite(put, OnWritten: entry => JsonValues.SetVersion(entry, value, _options)));
+        AddPendingWrite(key, new StmWrite(put, OnWritten: entry => JsonValues.SetVersion(entry, value, _options)));
+    }
+
+    /// <summary>Returns the numbers that follow those that this attempt has already allocated, and adds them to its pending write.</summary>
+    private SequenceRange AllocateNumbers(StmKey key, StmState state, int count)
+    {
+        var range = state.Range!;
+        var nextInStore = state.Version;
+        var allocatedCount = _writes.GetValueOrDefault(key)?.Operation.Count ?? 0;
+        if ((long)allocatedCount + count > int.MaxValue)
+            throw SequenceSteps.CreateExhaustedException(range, key.Name, nextInStore, int.MaxValue);
+
+        var totalCount = allocatedCount + count;
+        var hasEnoughNumbers = SequenceSteps.Advance(range, nextInStore, totalCount) is not null;
+        if (!hasEnoughNumbers)
+            throw SequenceSteps.CreateExhaustedException(range, key.Name, nextInStore, totalCount);
+
+        _writes[key] = new StmWrite(Operation.Next(key.Name, totalCount, range));
+        var first = SequenceSteps.Wrap(range, nextInStore + allocatedCount);
+        return new SequenceRange(first, count, range);
     }
 
     /// <summary>Reads entries in the order of the keys. For a key that this attempt has written, the pending write is returned.</summary>
@@ -193,7 +204,7 @@ public sealed class StmTransaction
     {
         null => _reads.GetState(key).Entry,
         { Operation: { Kind: OperationKind.Put } put } => new StoredEntry(key.Name, put.Value, Version: 0, CreateRevision: 0, ModifyRevision: 0),
-        _ => null,
+        _ => null, // This attempt has deleted the entry.
     };
 
     /// <summary>Reads a group or a sequence. The result is created before the next read starts.</summary>
@@ -218,7 +229,7 @@ public sealed class StmTransaction
         }
     }
 
-    private void Write(string key, StmWrite write)
+    private void AddPendingWrite(string key, StmWrite write)
     {
         ThrowIfEnded();
         var entryKey = StmKey.Entry(key);
@@ -229,7 +240,7 @@ public sealed class StmTransaction
 
     private void ThrowIfEnded()
     {
-        if (_ended)
+        if (_hasEnded)
         {
             throw new InvalidOperationException(
                 "The body of this transaction has already returned. It must await its reads, and must not use the transaction after it returns.");

@@ -11,6 +11,11 @@ internal sealed record StmWrite(Operation Operation, Action<StoredEntry>? OnWrit
     public StmState GetStateAfterCommit(StmKey key, OperationReply reply)
     {
         var state = key.GetState(reply);
-        return state.Range is { } range ? state with { Version = SequenceSteps.Advance(range, state.Version, Operation.Count)!.Value } : state;
+        if (state.Range is not { } sequenceRange)
+            return state;
+
+        // For a sequence, the reply contains the first allocated number, but the state must contain the next one.
+        var nextNumber = SequenceSteps.Advance(sequenceRange, state.Version, Operation.Count)!.Value;
+        return state with { Version = nextNumber };
     }
 }

@@ -76,7 +76,12 @@ public sealed class Comparison
         : this(target, key, @operator, operand, lease: null) => ThrowIfInvalid();
 
     private Comparison(
-        ComparisonTarget target, string key, ComparisonOperator @operator, string operand, ILockLease? lease, Func<JsonSerializerOptions, string>? value = null)
+        ComparisonTarget target,
+        string key,
+        ComparisonOperator @operator,
+        string operand,
+        ILockLease? lease,
+        Func<JsonSerializerOptions, string>? serializeOperand = null)
     {
         ArgumentNullException.ThrowIfNull(operand);
         Target = target;
@@ -84,7 +89,7 @@ public sealed class Comparison
         Operator = @operator;
         Operand = operand;
         Lease = lease;
-        _serializeOperand = value;
+        _serializeOperand = serializeOperand;
     }
 
     /// <summary>Gets the property that is examined.</summary>
@@ -109,8 +114,12 @@ public sealed class Comparison
     internal bool NeedsSerialization => _serializeOperand is not null;
 
     /// <summary>Creates a comparison with a value of an application-defined type.</summary>
-    internal static Comparison FromValue<T>(string key, ComparisonOperator @operator, T value) => new(
-        ComparisonTarget.Json, key, @operator, "", lease: null, options => Encoding.UTF8.GetString(JsonValues.Write(key, value, options)));
+    internal static Comparison FromValue<T>(string key, ComparisonOperator @operator, T value)
+    {
+        return new Comparison(ComparisonTarget.Json, key, @operator, operand: "", lease: null, SerializeOperand);
+
+        string SerializeOperand(JsonSerializerOptions options) => Encoding.UTF8.GetString(JsonValues.Write(key, value, options));
+    }
 
     /// <summary>Returns a comparison that a store can execute, serializing the operand if necessary.</summary>
     internal Comparison Serialize(JsonSerializerOptions options) => _serializeOperand is null ? this : new(Target, Key, Operator, _serializeOperand(options));
@@ -128,43 +137,13 @@ public sealed class Comparison
         {
             case ComparisonTarget.Version or ComparisonTarget.CreateRevision or ComparisonTarget.ModifyRevision:
             case ComparisonTarget.GroupVersion or ComparisonTarget.ChangeCount or ComparisonTarget.NextNumber:
-                if (!long.TryParse(Operand, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number > StoreLimits.MaxNumber)
-                {
-                    throw new ArgumentOutOfRangeException(
-                        "operand", Operand, $"The {Target} of '{Printable.Escape(Key)}' must be compared with an integer from 0 to 2^53 − 1.");
-                }
-
+                ThrowIfInvalidInteger();
                 break;
             case ComparisonTarget.Number:
-                if (!double.TryParse(Operand, NumberStyles.Float, CultureInfo.InvariantCulture, out var real) || !double.IsFinite(real))
-                    throw new ArgumentOutOfRangeException("operand", Operand, $"The value of '{Printable.Escape(Key)}' must be compared with a finite number.");
-
-                // A larger integer was rounded when it was converted to a double, so it would compare equal to adjacent integers.
-                if (Math.Abs(real) > StoreLimits.MaxNumber && Math.Floor(real) == real)
-                {
-                    throw new ArgumentOutOfRangeException(
-                        "operand",
-                        Operand,
-                        $"The value of '{Printable.Escape(Key)}' is compared as a double, which cannot represent integers beyond 2^53 − 1 exactly.");
-                }
-
+                ThrowIfInvalidNumber();
                 break;
             case ComparisonTarget.Json:
-                if (Operator is ComparisonOperator.Greater or ComparisonOperator.Less)
-                {
-                    throw new ArgumentException(
-                        $"The value of '{Printable.Escape(Key)}' is compared as JSON, which supports only Equal and NotEqual.", "operator");
-                }
-
-                if (!JsonValues.IsJson(Operand))
-                {
-                    throw new ArgumentException(
-                        $"The value of '{Printable.Escape(Key)}' is compared as JSON, but the operand is not valid JSON: "
-                        + $"'{Printable.Escape(Operand, EntryKey.MaxQuotedLength)}'.",
-                        "operand");
-                }
-
-                JsonValues.ThrowIfTooLarge(Key, Encoding.UTF8.GetByteCount(Operand));
+                ThrowIfInvalidJson();
                 break;
             case ComparisonTarget.Text:
                 break;
@@ -176,5 +155,48 @@ public sealed class Comparison
             default:
                 throw new ArgumentException($"{Target} is not a valid comparison target.", "target");
         }
+    }
+
+    private void ThrowIfInvalidInteger()
+    {
+        if (!long.TryParse(Operand, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number > StoreLimits.MaxNumber)
+        {
+            throw new ArgumentOutOfRangeException(
+                "operand", Operand, $"The {Target} of '{Printable.Escape(Key)}' must be compared with an integer from 0 to 2^53 − 1.");
+        }
+    }
+
+    private void ThrowIfInvalidNumber()
+    {
+        if (!double.TryParse(Operand, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) || !double.IsFinite(number))
+            throw new ArgumentOutOfRangeException("operand", Operand, $"The value of '{Printable.Escape(Key)}' must be compared with a finite number.");
+
+        // A larger integer was rounded when it was converted to a double, so it would compare equal to adjacent integers.
+        if (Math.Abs(number) > StoreLimits.MaxNumber && Math.Floor(number) == number)
+        {
+            throw new ArgumentOutOfRangeException(
+                "operand",
+                Operand,
+                $"The value of '{Printable.Escape(Key)}' is compared as a double, which cannot represent integers beyond 2^53 − 1 exactly.");
+        }
+    }
+
+    private void ThrowIfInvalidJson()
+    {
+        if (Operator is ComparisonOperator.Greater or ComparisonOperator.Less)
+        {
+            throw new ArgumentException(
+                $"The value of '{Printable.Escape(Key)}' is compared as JSON, which supports only Equal and NotEqual.", "operator");
+        }
+
+        if (!JsonValues.IsJson(Operand))
+        {
+            throw new ArgumentException(
+                $"The value of '{Printable.Escape(Key)}' is compared as JSON, but the operand is not valid JSON: "
+                + $"'{Printable.Escape(Operand, EntryKey.MaxQuotedLength)}'.",
+                "operand");
+        }
+
+        JsonValues.ThrowIfTooLarge(Key, Encoding.UTF8.GetByteCount(Operand));
     }
 }

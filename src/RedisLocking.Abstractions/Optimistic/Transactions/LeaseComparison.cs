@@ -16,8 +16,9 @@ public static class LeaseComparison
     public static Comparison IsHeld(this ILockLease lease)
     {
         ArgumentNullException.ThrowIfNull(lease);
-        if (lease.Parts is [var shared])
-            return shared.IsHeld();
+        // A lease with exactly one part, such as a shared lease (LeaseOptions.ShareHeld), only wraps that part.
+        if (lease.Parts is [var wrappedLease])
+            return wrappedLease.IsHeld();
         return lease.Parts.Count == 0
             ? Comparison.FromLease(lease)
             : throw new ArgumentException(

@@ -9,7 +9,7 @@ public static class Op
     /// <summary>Reads an entry. The result is null if it does not exist.</summary>
     [SuppressMessage("Naming", "CA1716", Justification = "Get is the usual name.")]
     public static Op<Entry<T>?> Get<T>(string key) => new(
-        _ => Operation.Get(key), (reply, options) => reply.Entry is { } entry ? JsonValues.Read<T>(entry, options) : null);
+        _ => Operation.Get(key), (reply, options) => JsonValues.ReadOrNull<T>(reply.Entry, options));
 
     /// <summary>
     /// Writes an entry. If the value's type has a property with <see cref="VersionAttribute"/>, the entry must still have the version in
@@ -42,9 +42,10 @@ public static class Op
     public static Op<SequenceRange> Next(string sequence, int count = 1, SequenceOptions? range = null)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
+        var requestedRange = range ?? SequenceOptions.Unbounded;
         return new(
-            _ => Operation.Next(sequence, count, range),
-            (reply, _) => new SequenceRange(reply.NextNumber, count, reply.Range ?? range ?? SequenceOptions.Unbounded));
+            createOperation: _ => Operation.Next(sequence, count, range),
+            readResult: (reply, _) => new SequenceRange(reply.NextNumber, count, reply.Range ?? requestedRange));
     }
 
     /// <summary>Executes a nested transaction as part of the same atomic step. It sees the writes of the preceding operations.</summary>
@@ -58,9 +59,17 @@ public static class Op
         return new(parts);
     }
 
-    private static Op<Entry<T>> CreatePut<T>(string key, T value, Lifetime? lifetime) => new(
-        options => Operation.Put(key, JsonValues.Write(key, value, options), JsonValues.GetExpected(value, options)?.ExactVersion, lifetime),
-        (reply, options) => JsonValues.ToEntry(reply.Entry!, value, options));
+    private static Op<Entry<T>> CreatePut<T>(string key, T value, Lifetime? lifetime)
+    {
+        return new(CreateOperation, (reply, options) => JsonValues.ToEntry(reply.Entry!, value, options));
+
+        Operation CreateOperation(JsonSerializerOptions options)
+        {
+            var json = JsonValues.Write(key, value, options);
+            var expectedVersion = JsonValues.GetExpected(value, options)?.ExactVersion;
+            return Operation.Put(key, json, expectedVersion, lifetime);
+        }
+    }
 }
 
 /// <summary>Represents an operation with any type of result. <see cref="Op"/> creates it.</summary>
@@ -73,8 +82,8 @@ public interface IOp
     /// <summary>Converts this to an operation that a store can execute.</summary>
     internal Operation ToOperation(JsonSerializerOptions options);
 
-    /// <summary>Adds the result of this operation, and of nested ones.</summary>
-    internal void Read(OperationReply reply, JsonSerializerOptions options, Dictionary<IOp, object?> results);
+    /// <summary>Adds the results of this operation and of its nested operations to <paramref name="results"/>.</summary>
+    internal void AddResults(OperationReply reply, JsonSerializerOptions options, Dictionary<IOp, object?> results);
 }
 
 /// <summary>Represents an operation with a result of type <typeparamref name="TResult"/>. <see cref="Op"/> creates it.</summary>
@@ -101,9 +110,9 @@ public sealed class Op<TResult> : IOp
 
     Operation IOp.ToOperation(JsonSerializerOptions options) => _createOperation(options);
 
-    void IOp.Read(OperationReply reply, JsonSerializerOptions options, Dictionary<IOp, object?> results)
+    void IOp.AddResults(OperationReply reply, JsonSerializerOptions options, Dictionary<IOp, object?> results)
     {
-        object? result = _nested is null ? _readResult!(reply, options) : _nested.Read(reply.Transaction!, options, results);
+        object? result = _nested is null ? _readResult!(reply, options) : _nested.CreateResult(reply.Transaction!, options, results);
         results.Add(this, result);
     }
 }

@@ -29,11 +29,15 @@ internal sealed class TransactionParts
             [.. Else.Select(op => op.ToOperation(options))]);
     }
 
-    public TransactionResult Read(TransactionReply reply, JsonSerializerOptions options, Dictionary<IOp, object?> results)
+    /// <summary>Converts a reply to a result.</summary>
+    /// <param name="reply">The reply of the store.</param>
+    /// <param name="options">The options for deserializing values.</param>
+    /// <param name="results">Receives the result of each executed operation. Nested transactions share the dictionary of the outermost one.</param>
+    public TransactionResult CreateResult(TransactionReply reply, JsonSerializerOptions options, Dictionary<IOp, object?> results)
     {
         var executed = reply.Succeeded ? Then : Else;
         for (var index = 0; index < executed.Count; index++)
-            executed[index].Read(reply.Replies[index], options, results);
+            executed[index].AddResults(reply.Replies[index], options, results);
         return new TransactionResult(reply.Succeeded, reply.Revision, results);
     }
 

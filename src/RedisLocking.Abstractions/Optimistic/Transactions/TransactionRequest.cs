@@ -19,26 +19,17 @@ public sealed class TransactionRequest
         ArgumentNullException.ThrowIfNull(comparisons);
         ArgumentNullException.ThrowIfNull(then);
         ArgumentNullException.ThrowIfNull(otherwise);
-        for (var index = 0; index < comparisons.Count; index++)
-        {
-            if (comparisons[index].NeedsSerialization)
-            {
-                throw new ArgumentException(
-                    $"'{Printable.Escape(comparisons[index].Key)}' is compared with a value of an application-defined type. "
-                    + "Use store.Txn(), which converts it to JSON.",
-                    nameof(comparisons));
-            }
-        }
+        ThrowIfNotSerialized(comparisons);
 
         Comparisons = comparisons;
         Then = then;
         Else = otherwise;
-        var thenSize = Measure(then);
-        var elseSize = Measure(otherwise);
-        OperationCount = Math.Max(thenSize.Operations, elseSize.Operations);
-        ComparisonCount = comparisons.Count + thenSize.Comparisons + elseSize.Comparisons;
-        Depth = 1 + Math.Max(thenSize.Depth, elseSize.Depth);
-        Writes = thenSize.Writes || elseSize.Writes;
+        var thenBranch = Summarize(then);
+        var elseBranch = Summarize(otherwise);
+        OperationCount = Math.Max(thenBranch.OperationCount, elseBranch.OperationCount);
+        ComparisonCount = comparisons.Count + thenBranch.ComparisonCount + elseBranch.ComparisonCount;
+        Depth = 1 + Math.Max(thenBranch.Depth, elseBranch.Depth);
+        Writes = thenBranch.Writes || elseBranch.Writes;
         FirstKey = FindFirstKey(comparisons, then, otherwise)
             ?? throw new ArgumentException("A transaction needs at least one comparison or operation.", nameof(then));
         ThrowIfAbove(OperationCount, StoreLimits.MaxOperations, "operations");
@@ -70,7 +61,21 @@ public sealed class TransactionRequest
     /// <summary>Gets the first key, which identifies the transaction in errors and logs.</summary>
     public string FirstKey { get; }
 
-    private static (int Operations, int Comparisons, int Depth, bool Writes) Measure(IReadOnlyList<Operation> operations)
+    private static void ThrowIfNotSerialized(IReadOnlyList<Comparison> comparisons)
+    {
+        for (var index = 0; index < comparisons.Count; index++)
+        {
+            if (comparisons[index].NeedsSerialization)
+            {
+                throw new ArgumentException(
+                    $"'{Printable.Escape(comparisons[index].Key)}' is compared with a value of an application-defined type. "
+                    + "Use store.Txn(), which converts it to JSON.",
+                    nameof(comparisons));
+            }
+        }
+    }
+
+    private static BranchSummary Summarize(IReadOnlyList<Operation> operations)
     {
         var count = operations.Count;
         var comparisons = 0;
@@ -79,7 +84,8 @@ public sealed class TransactionRequest
         for (var index = 0; index < operations.Count; index++)
         {
             var operation = operations[index];
-            writes |= operation.Kind is OperationKind.Put or OperationKind.Delete || operation.Count > 0;
+            var allocatesNumbers = operation.Count > 0;
+            writes |= allocatesNumbers || operation.Kind is OperationKind.Put or OperationKind.Delete;
             if (operation.Transaction is not { } nested)
                 continue;
             count += nested.OperationCount;
@@ -88,7 +94,7 @@ public sealed class TransactionRequest
             writes |= nested.Writes;
         }
 
-        return (count, comparisons, depth, writes);
+        return new BranchSummary(count, comparisons, depth, writes);
     }
 
     private static string? FindFirstKey(IReadOnlyList<Comparison> comparisons, IReadOnlyList<Operation> then, IReadOnlyList<Operation> otherwise)
@@ -110,4 +116,7 @@ public sealed class TransactionRequest
                 string.Create(CultureInfo.InvariantCulture, $"The transaction has {count} {unit}; at most {max} are allowed."), nameof(Then));
         }
     }
+
+    /// <summary>Describes the operations of one branch, including its nested transactions.</summary>
+    private readonly record struct BranchSummary(int OperationCount, int ComparisonCount, int Depth, bool Writes);
 }

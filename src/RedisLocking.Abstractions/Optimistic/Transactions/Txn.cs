@@ -106,6 +106,6 @@ public sealed class TxnElse
     {
         _parts.ThrowIfDuplicated();
         var reply = await _store.ExecuteAsync(_parts.ToRequest(_store.SerializerOptions), cancellationToken).ConfigureAwait(false);
-        return _parts.Read(reply, _store.SerializerOptions, []);
+        return _parts.CreateResult(reply, _store.SerializerOptions, results: []);
     }
 }

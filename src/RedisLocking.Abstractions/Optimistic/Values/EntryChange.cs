@@ -36,6 +36,7 @@ public sealed class EntryChange
     /// <summary>Deletes the entry if it has the expected state.</summary>
     public static EntryChange Delete(string key, Expected expected) => new(key, _ => (expected, Operation.Delete(key)));
 
+    /// <summary>Serializes the value, and returns the expected state together with the put or delete operation.</summary>
     internal (Expected Expected, Operation Operation) Prepare(JsonSerializerOptions options) => _prepare(options);
 
     /// <summary>Sets the new version in the value after it was written, if the value has a settable version.</summary>
@@ -45,8 +46,8 @@ public sealed class EntryChange
             _setVersion?.Invoke(entry, options);
     }
 
-    private static EntryChange Put<T>(string key, T value, Func<JsonSerializerOptions, Expected> expected) => new(
+    private static EntryChange Put<T>(string key, T value, Func<JsonSerializerOptions, Expected> getExpected) => new(
         key,
-        options => (expected(options), Operation.Put(key, JsonValues.Write(key, value, options))),
-        (entry, options) => JsonValues.SetVersion(entry, value, options));
+        prepare: options => (getExpected(options), Operation.Put(key, JsonValues.Write(key, value, options))),
+        setVersion: (entry, options) => JsonValues.SetVersion(entry, value, options));
 }

@@ -9,10 +9,11 @@ namespace RedisLocking.Optimistic;
 /// </summary>
 public readonly record struct Expected
 {
+    // An expectation is encoded as a number. Zero or more is an exact version, and these negative values represent the other states.
     private const long PresentValue = -1;
     private const long AnyValue = -2;
 
-    // Stored as an offset, so that the default value is Any.
+    // The encoded value is stored as its distance from AnyValue, so that default(Expected) is Any.
     private readonly long _offset;
 
     private Expected(long encodedValue) => _offset = encodedValue - AnyValue;

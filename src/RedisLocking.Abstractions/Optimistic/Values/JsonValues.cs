@@ -14,8 +14,10 @@ internal static class JsonValues
     {
         var type = GetTypeInfo<T>(options);
         var resolver = VersionPropertyResolver.GetOrCreate(type);
-        var bytes = resolver.Find(value)?.JsonName is { } versionName
-            ? WriteWithoutVersion(value, type, versionName, isDeclared: resolver.DeclaredJsonName is not null)
+        var versionName = resolver.Find(value)?.JsonName;
+        var isOnDeclaredType = resolver.DeclaredJsonName is not null;
+        var bytes = versionName is not null
+            ? WriteWithoutVersion(value, type, versionName, isOnDeclaredType)
             : JsonSerializer.SerializeToUtf8Bytes(value, type);
         ThrowIfTooLarge(key, bytes.Length);
         return bytes;
@@ -26,7 +28,7 @@ internal static class JsonValues
         var type = GetTypeInfo<T>(options);
         try
         {
-            return CreateEntry(entry, Read(entry, type, options));
+            return CreateEntry(entry, DeserializeWithVersion(entry, type, options));
         }
         catch (JsonException exception)
         {
@@ -38,6 +40,9 @@ internal static class JsonValues
                 exception);
         }
     }
+
+    /// <summary>Deserializes an entry, or returns null if it doesn't exist.</summary>
+    public static Entry<T>? ReadOrNull<T>(StoredEntry? entry, JsonSerializerOptions options) => entry is null ? null : Read<T>(entry, options);
 
     /// <summary>Returns the entry after a write. It contains the same object, or a copy if the object's version can't be set.</summary>
     public static Entry<T> ToEntry<T>(StoredEntry entry, T value, JsonSerializerOptions options)
@@ -53,7 +58,7 @@ internal static class JsonValues
             return CreateEntry(entry, (T)boxed);
         }
 
-        // Deserializing as object, an interface or a base class might not restore the runtime type.
+        // Deserializing as object, an interface or a base class might not restore the runtime type, so copy the value instead.
         if (property.HasSetter && boxed.GetType() != typeof(T))
             return CreateEntry(entry, (T)property.CopyWithVersion(boxed, entry.Version));
         return Read<T>(entry, options);
@@ -93,7 +98,7 @@ internal static class JsonValues
         }
     }
 
-    private static T Read<T>(StoredEntry entry, JsonTypeInfo<T> type, JsonSerializerOptions options)
+    private static T DeserializeWithVersion<T>(StoredEntry entry, JsonTypeInfo<T> type, JsonSerializerOptions options)
     {
         var resolver = VersionPropertyResolver.GetOrCreate(type);
         var value = Deserialize(entry, type, resolver.DeclaredJsonName, options);
@@ -118,14 +123,14 @@ internal static class JsonValues
         return JsonSerializer.Deserialize(entry.Value.Span, type)!;
     }
 
-    private static byte[] WriteWithoutVersion<T>(T value, JsonTypeInfo<T> type, string versionName, bool isDeclared)
+    private static byte[] WriteWithoutVersion<T>(T value, JsonTypeInfo<T> type, string versionName, bool isOnDeclaredType)
     {
         if (JsonSerializer.SerializeToNode(value, type) is not JsonObject json)
             return JsonSerializer.SerializeToUtf8Bytes(value, type);
 
         // A read can add only the declared type's property back to the JSON. A derived type might require its property, so
         // that one is stored as a constant, which keeps the content independent of the version.
-        if (isDeclared)
+        if (isOnDeclaredType)
             json.Remove(versionName);
         else if (json.ContainsKey(versionName))
             json[versionName] = 0;

@@ -22,20 +22,20 @@ internal sealed class VersionPropertyResolver
 
     private readonly ConditionalWeakTable<Type, VersionProperty?> _byRuntimeType = [];
     private readonly JsonTypeInfo _contract;
-    private readonly JsonPropertyInfo? _declared;
+    private readonly JsonPropertyInfo? _declaredProperty;
 
     private VersionPropertyResolver(JsonTypeInfo contract)
     {
         _contract = contract;
         var marked = contract.Properties.Where(property => property.Get is not null && HasVersionAttribute(property.AttributeProvider)).ToList();
         ThrowIfMultiple(contract.Type, marked.Count);
-        _declared = marked.SingleOrDefault();
-        if (_declared is not null)
-            ThrowIfNotInt64(GetDisplayName(contract.Type, _declared), _declared.PropertyType);
+        _declaredProperty = marked.SingleOrDefault();
+        if (_declaredProperty is not null)
+            ThrowIfNotInt64(GetDisplayName(contract.Type, _declaredProperty), _declaredProperty.PropertyType);
     }
 
     /// <summary>Gets the JSON name of the version property if it's part of the declared type's contract; otherwise, null.</summary>
-    public string? DeclaredJsonName => _declared?.Name;
+    public string? DeclaredJsonName => _declaredProperty?.Name;
 
     /// <exception cref="InvalidOperationException">The declared type uses the attribute incorrectly.</exception>
     public static VersionPropertyResolver GetOrCreate(JsonTypeInfo contract) => Resolvers.GetOrAdd(contract, static contract => new(contract));
@@ -46,18 +46,19 @@ internal sealed class VersionPropertyResolver
         value is null ? null : _byRuntimeType.GetOrAdd(value.GetType(), static (type, resolver) => resolver.Resolve(type), this);
 
     private VersionProperty? Resolve(Type runtimeType) =>
-        _declared is null ? ResolveFromRuntimeType(runtimeType) : ResolveFromContract(_declared, runtimeType);
+        _declaredProperty is null ? ResolveFromRuntimeType(runtimeType) : ResolveFromContract(_declaredProperty, runtimeType);
 
     private VersionProperty ResolveFromContract(JsonPropertyInfo declared, Type runtimeType)
     {
         var name = GetDisplayName(runtimeType, declared);
         var setMethod = declared.AttributeProvider is PropertyInfo property ? FindSetMethod(runtimeType, property) : null;
         var isMutable = setMethod is not null && !IsInitOnly(setMethod);
+        // Use the contract's setter for a mutable property. Otherwise, prefer the set or init accessor that reflection found.
         var setter = declared.Set;
         if (!isMutable || setter is null)
             setter = CreateSetter(setMethod) ?? setter;
 
-        // The contract of a base type doesn't show whether a derived type has a constructor parameter for the version.
+        // The contract of a base type doesn't show whether a derived type has a constructor parameter for the version, so assume that it has.
         var canUseConstructor = declared.AssociatedParameter is not null || runtimeType != _contract.Type;
         if (setter is null && !canUseConstructor)
             throw VersionProperty.CreateNoSetterException(name);
@@ -91,10 +92,11 @@ internal sealed class VersionPropertyResolver
         var serializesRuntimeType = contract.Type == typeof(object) || contract.PolymorphismOptions is not null;
         if (serializesRuntimeType && contract.Options.TryGetTypeInfo(runtimeType, out var runtimeContract))
             contract = runtimeContract;
-        return contract.Properties.FirstOrDefault(candidate => candidate.Get is not null && GetMemberName(candidate) == property.Name)?.Name;
+        var jsonProperty = contract.Properties.FirstOrDefault(candidate => candidate.Get is not null && GetMemberName(candidate) == property.Name);
+        return jsonProperty?.Name;
     }
 
-    // An override can repeat the attribute of the property that it overrides.
+    // An override can repeat the attribute of the property that it overrides, so each name is counted once.
     private static List<PropertyInfo> FindMarked(IEnumerable<PropertyInfo> properties) =>
         [.. properties.Where(HasVersionAttribute).DistinctBy(property => property.Name, StringComparer.Ordinal)];
 

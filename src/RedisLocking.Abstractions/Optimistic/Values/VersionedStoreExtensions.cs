@@ -11,7 +11,7 @@ public static class VersionedStoreExtensions
     {
         ArgumentNullException.ThrowIfNull(store);
         var entry = await GetStoredAsync(store, key, cancellationToken).ConfigureAwait(false);
-        return entry is null ? null : JsonValues.Read<T>(entry, store.SerializerOptions);
+        return JsonValues.ReadOrNull<T>(entry, store.SerializerOptions);
     }
 
     /// <summary>
@@ -28,7 +28,7 @@ public static class VersionedStoreExtensions
         var entry = await GetStoredAsync(store, key, cancellationToken).ConfigureAwait(false);
         if (!expected.IsMetBy(entry))
             throw new VersionConflictException([new VersionConflict(key, expected, entry)]);
-        return entry is null ? null : JsonValues.Read<T>(entry, store.SerializerOptions);
+        return JsonValues.ReadOrNull<T>(entry, store.SerializerOptions);
     }
 
     /// <summary>Gets the value of an entry. Returns the type's default if there is none.</summary>
@@ -50,7 +50,7 @@ public static class VersionedStoreExtensions
         if (gets.Count == 0)
             return [];
         var reply = await store.ExecuteAsync(new TransactionRequest([], gets, []), cancellationToken).ConfigureAwait(false);
-        return [.. reply.Replies.Select(result => result.Entry is { } entry ? JsonValues.Read<T>(entry, store.SerializerOptions) : null)];
+        return [.. reply.Replies.Select(result => JsonValues.ReadOrNull<T>(result.Entry, store.SerializerOptions))];
     }
 
     /// <summary>
@@ -119,23 +119,14 @@ public static class VersionedStoreExtensions
         if (changes.Count == 0)
             return [];
 
-        var prepared = changes.Select(change => change.Prepare(store.SerializerOptions)).ToList();
-        var request = new TransactionRequest(
-            [.. changes.Zip(prepared, (change, item) => item.Expected.ToComparison(change.Key)).OfType<Comparison>()],
-            [.. prepared.Select(item => item.Operation)],
-            [.. changes.Select(change => Operation.Get(change.Key))]);
+        var batch = new ChangeBatch(changes, store.SerializerOptions);
+        var request = new TransactionRequest([.. batch.GetComparisons()], then: [.. batch.GetWrites()], otherwise: [.. batch.GetReads()]);
         var reply = await store.ExecuteAsync(request, cancellationToken).ConfigureAwait(false);
-        if (reply.Succeeded)
-        {
-            for (var index = 0; index < changes.Count; index++)
-                changes[index].SetVersion(reply.Replies[index], store.SerializerOptions);
-            return [.. reply.Replies.Select(result => result.Entry?.Version ?? 0)];
-        }
+        if (!reply.Succeeded)
+            throw new VersionConflictException([.. batch.FindConflicts(reply.Replies)]);
 
-        var conflicts = changes
-            .Select((change, index) => new VersionConflict(change.Key, prepared[index].Expected, reply.Replies[index].Entry))
-            .Where(conflict => !conflict.Expected.IsMetBy(conflict.Current));
-        throw new VersionConflictException([.. conflicts]);
+        batch.SetVersions(reply.Replies);
+        return [.. reply.Replies.Select(result => result.Entry?.Version ?? 0)];
     }
 
     private static async ValueTask<StoredEntry?> GetStoredAsync(IVersionedStore store, string key, CancellationToken cancellationToken)
@@ -145,6 +136,8 @@ public static class VersionedStoreExtensions
         return reply.Replies[0].Entry;
     }
 
+    /// <summary>Executes a put or a delete if the entry has the expected state.</summary>
+    /// <exception cref="VersionConflictException">The entry is not in the expected state.</exception>
     internal static async ValueTask<OperationReply> ChangeAsync(IVersionedStore store, Operation change, Expected expected, CancellationToken cancellationToken)
     {
         var request = expected.ToComparison(change.Key) is { } comparison

@@ -12,7 +12,7 @@ internal sealed class NameHasher : IDisposable
     // The size of an escaped character is 3 bytes, and the size of any other code point is at most 4.
     private const int MaxBytesPerRune = 4;
 
-    // Only ASCII characters are escaped.
+    // The bytes that represent each ASCII character in a name, indexed by its code. No other characters are escaped.
     private static readonly byte[][] EscapedAscii =
         [.. Enumerable.Range(0, 128).Select(static code => Encoding.ASCII.GetBytes(NameValue.Escape(char.ConvertFromUtf32(code))))];
 
