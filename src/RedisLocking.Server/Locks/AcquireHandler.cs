@@ -11,8 +11,8 @@ namespace RedisLocking.Server.Locks;
 
 /// <summary>Handles acquire and campaign requests, and returns the lease handle to the client.</summary>
 internal sealed class AcquireHandler(
-    ILockProvider locks, IdempotentAcquireHandler idempotent, UnusedLeaseReleaser unused, WaiterLimit waiting, WaitingRequests requests, LockEvents events,
-    NameNotices nameNotices, TimeProvider time)
+    ILockProvider locks, IdempotentAcquireHandler idempotentHandler, UnusedLeaseReleaser unusedLeases, WaiterLimit waiterLimit, WaitingRequests waitingRequests,
+    LockEvents events, NameNotices nameNotices, TimeProvider time)
 {
     public const string Description =
         "Renew the lease every third of its TTL. A `410` response to a retry means that the lease of the first request is no longer valid.";
@@ -28,21 +28,22 @@ internal sealed class AcquireHandler(
     {
         nameNotices.AddNotices(context, name);
         var key = IdempotencyKey.FromRequest(context);
-        if (parameters.Wait == TimeSpan.Zero)
+        if (!parameters.HasWait)
             return await ServeAdmittedAsync(context, name, parameters, key);
 
         // The limit is checked first, so that a rejected request writes nothing to Redis.
-        using var admission = waiting.TryEnter(context, parameters.RetainedBytes);
+        using var admission = waiterLimit.TryEnter(context, parameters.RetainedBytes);
         if (admission is null)
         {
             if (key is null)
-                return waiting.Reject(context);
+                return waiterLimit.Reject(context);
 
             // A retry needs no wait, and must not get 429 if the first request has acquired the lock.
-            var replay = await idempotent.TryReplayAsync(key, name, parameters, context);
-            return replay ?? waiting.Reject(context);
+            var replay = await idempotentHandler.TryReplayAsync(key, name, parameters, context);
+            return replay ?? waiterLimit.Reject(context);
         }
 
+        // The waiter limit now counts the strings of the body, so the request doesn't need its body reservation during the wait.
         BodyMemory.ReleaseBody(context);
         return await ServeAdmittedAsync(context, name, parameters, key);
     }
@@ -50,67 +51,67 @@ internal sealed class AcquireHandler(
     private async Task<IResult> ServeAdmittedAsync(HttpContext context, LockName name, AcquireParameters parameters, IdempotencyKey? key)
     {
         if (key is not null)
-            return await idempotent.ServeAsync(key, name, parameters, context, () => AcquireAsync(context, name, parameters, isIdempotent: true));
-        var (_, result) = await AcquireAsync(context, name, parameters, isIdempotent: false);
-        return result;
+            return await idempotentHandler.ServeAsync(key, name, parameters, context, () => AcquireAsync(context, name, parameters, isIdempotent: true));
+
+        var result = await AcquireAsync(context, name, parameters, isIdempotent: false);
+        return result.Response;
     }
 
-    private async Task<(LeaseAnswer? Lease, IResult Response)> AcquireAsync(
-        HttpContext context, LockName name, AcquireParameters parameters, bool isIdempotent)
+    private async Task<AcquireResult> AcquireAsync(HttpContext context, LockName name, AcquireParameters parameters, bool isIdempotent)
     {
+        if (!parameters.HasWait)
+        {
+            var immediateHandle = await parameters.TryAcquireAsync(locks, name, context.RequestAborted);
+            return await CompleteAttemptAsync(context, name, parameters, immediateHandle, waitedSeconds: 0, isIdempotent);
+        }
+
         var startedAt = time.GetTimestamp();
-        var (handle, rejection) = await TryAcquireAsync(context, name, parameters);
-        var waited = time.GetElapsedTime(startedAt).TotalSeconds;
-        var reportedWait = parameters.Wait == TimeSpan.Zero ? 0 : waited;
-        if (rejection is not null)
-            return (null, rejection);
+        LeaseHandle? handle;
+        try
+        {
+            using var registration = waitingRequests.Add(name, parameters.Form);
+            using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiterLimit.Closing);
+            handle = await parameters.TryAcquireAsync(locks, name, cancellation.Token);
+        }
+        catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
+        {
+            return AcquireResult.NotAcquired(ServiceProblems.ShuttingDown(context));
+        }
+        catch (OperationCanceledException)
+        {
+            // Thousands of waiters can disconnect together. Rethrowing through the whole pipeline for each of them would delay other requests.
+            return AcquireResult.NotAcquired(TypedResults.StatusCode(StatusCodes.Status499ClientClosedRequest));
+        }
+
+        var waitedSeconds = time.GetElapsedTime(startedAt).TotalSeconds;
+        return await CompleteAttemptAsync(context, name, parameters, handle, waitedSeconds, isIdempotent);
+    }
+
+    /// <summary>Reports the event for an attempt and creates its response. <paramref name="handle"/> is null if another caller holds the lock.</summary>
+    private async ValueTask<AcquireResult> CompleteAttemptAsync(
+        HttpContext context, LockName name, AcquireParameters parameters, LeaseHandle? handle, double waitedSeconds, bool isIdempotent)
+    {
         if (handle is null)
         {
             events.Report(
-                new LockEvent(LockEventType.Refused, name.Value, time.GetUtcNow(), parameters.Form, Owner: parameters.Options.Owner, Waited: reportedWait));
-            return (null, parameters.Form == LockForm.Election ? ServiceProblems.LeaderExists(context) : ServiceProblems.Conflict(context));
+                new LockEvent(LockEventType.Refused, name.Value, time.GetUtcNow(), parameters.Form, Owner: parameters.Options.Owner, Waited: waitedSeconds));
+            var conflict = parameters.Form == LockForm.Election ? ServiceProblems.LeaderExists(context) : ServiceProblems.Conflict(context);
+            return AcquireResult.NotAcquired(conflict);
         }
 
         var detached = locks.Attach(handle);
         events.Report(new LockEvent(
             LockEventType.Granted, name.Value, time.GetUtcNow(), parameters.Form, detached.LeaseId, detached.Owner, detached.FencingToken,
-            reportedWait, detached.Ttl.TotalSeconds));
+            waitedSeconds, detached.Ttl.TotalSeconds));
 
         // A client that has disconnected can't release the lock. With an idempotency key, it can still retry and receive the lease.
         if (context.RequestAborted.IsCancellationRequested && !isIdempotent)
         {
-            await unused.ReleaseAsync(handle);
+            await unusedLeases.ReleaseAsync(handle);
             throw new OperationCanceledException(context.RequestAborted);
         }
 
         var lease = new LeaseAnswer(handle, name.Value, detached.Owner, detached.FencingToken, detached.Ttl.TotalSeconds) { Value = parameters.Value };
-        return (lease, LeaseResponses.Created(context, lease));
-    }
-
-    /// <summary>Returns the lease handle, or the response for a canceled wait. Both are null if another caller holds the lock.</summary>
-    private async Task<(LeaseHandle? Handle, IResult? Rejection)> TryAcquireAsync(HttpContext context, LockName name, AcquireParameters parameters)
-    {
-        if (parameters.Wait == TimeSpan.Zero)
-        {
-            var immediateHandle = await parameters.TryAcquireAsync(locks, name, context.RequestAborted);
-            return (immediateHandle, null);
-        }
-
-        try
-        {
-            using var entry = requests.Add(name, parameters.Form);
-            using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiting.Closing);
-            var handle = await parameters.TryAcquireAsync(locks, name, cancellation.Token);
-            return (handle, null);
-        }
-        catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
-        {
-            return (null, ServiceProblems.ShuttingDown(context));
-        }
-        catch (OperationCanceledException)
-        {
-            // Thousands of waiters can disconnect together. Rethrowing through the whole pipeline for each of them would delay other requests.
-            return (null, TypedResults.StatusCode(StatusCodes.Status499ClientClosedRequest));
-        }
+        return new AcquireResult(lease, LeaseResponses.Created(context, lease));
     }
 }

@@ -5,10 +5,17 @@ using RedisLocking.Server.Problems;
 namespace RedisLocking.Server.Locks;
 
 /// <summary>Represents a validated acquire or campaign request.</summary>
+/// <param name="Form">The lock type and mode.</param>
+/// <param name="Permits">The maximum number of holders of a semaphore, or 0 for other locks.</param>
+/// <param name="Wait">How long to wait while another caller holds the lock.</param>
+/// <param name="Options">The options of the lease.</param>
 internal sealed record AcquireParameters(LockForm Form, int Permits, TimeSpan Wait, LeaseOptions Options)
 {
     /// <summary>Gets the value that the leader of an election publishes, or null for other locks.</summary>
     public string? Value { get; init; }
+
+    /// <summary>Gets a value indicating whether the request waits if another caller holds the lock.</summary>
+    public bool HasWait => Wait != TimeSpan.Zero;
 
     /// <summary>Gets the memory that the strings of the body retain during the wait.</summary>
     public long RetainedBytes => sizeof(char) * ((long)(Value?.Length ?? 0) + (Options.Owner?.Length ?? 0));
@@ -60,9 +67,9 @@ internal sealed record AcquireParameters(LockForm Form, int Permits, TimeSpan Wa
         return await leadership.DetachAsync(cancellationToken: CancellationToken.None);
     }
 
-    private static LockForm GetForm(AcquireRequest request) => request.Permits is null ? GetForm(request.Mode) : LockForm.Semaphore;
+    private static LockForm GetForm(AcquireRequest request) => request.Permits is null ? ParseMode(request.Mode) : LockForm.Semaphore;
 
-    private static LockForm GetForm(string? mode) => mode?.Trim().ToUpperInvariant() switch
+    private static LockForm ParseMode(string? mode) => mode?.Trim().ToUpperInvariant() switch
     {
         null or "EXCLUSIVE" => LockForm.Mutex,
         "READ" => LockForm.Read,
@@ -73,7 +80,9 @@ internal sealed record AcquireParameters(LockForm Form, int Permits, TimeSpan Wa
     private static TimeSpan ParseTtl(string text)
     {
         var ttl = ParseDuration("ttl", text);
-        return ttl >= LeaseOptions.MinTtl && ttl <= LeaseOptions.MaxTtl ? ttl : throw ProblemException.BadRequest("ttl must be from 100ms to 24h.");
+        if (ttl < LeaseOptions.MinTtl || ttl > LeaseOptions.MaxTtl)
+            throw ProblemException.BadRequest("ttl must be from 100ms to 24h.");
+        return ttl;
     }
 
     private static TimeSpan? ParseMinHold(string? text)
@@ -104,6 +113,7 @@ internal sealed record AcquireParameters(LockForm Form, int Permits, TimeSpan Wa
     {
         try
         {
+            // The setter of LeaseOptions.Owner validates the label.
             return new LeaseOptions { Owner = owner }.Owner;
         }
         catch (ArgumentException)

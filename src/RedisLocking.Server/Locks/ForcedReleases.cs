@@ -16,7 +16,8 @@ internal sealed class ForcedReleases(
     /// <summary>How long a response is replayed. Proxies retry immediately, whereas an operator takes longer to force-release the next holder.</summary>
     private static readonly TimeSpan ReplayWindow = TimeSpan.FromSeconds(10);
 
-    private const int MaxOwners = 3;
+    /// <summary>The maximum number of owner labels in the event for a forced release.</summary>
+    private const int MaxOwnerLabels = 3;
 
     /// <summary>Force-releases a lock.</summary>
     /// <param name="context">The request.</param>
@@ -25,6 +26,7 @@ internal sealed class ForcedReleases(
     /// <returns>The result, or null if the lock has no holder or the given lease doesn't hold it.</returns>
     public async Task<ForcedAnswer?> ForceReleaseAsync(HttpContext context, LockName name, string? leaseId)
     {
+        // The length prefix ensures that the name can't be confused with the lease ID.
         var key = IdempotencyKey.ForAction(context, $"force {name.Value.Length}:{name.Value}{leaseId}");
         var record = new RequestRecord(records, key, name, startValue: []);
         var (isDuplicate, previous) = await record.BeginAsync(
@@ -47,20 +49,26 @@ internal sealed class ForcedReleases(
             if (forced is null)
                 return null;
             response = new ForcedAnswer(name.Value, forced.FencingToken, HolderAnswer.From(forced.Holders));
-            var callerName = context.User.Identity?.Name ?? "";
-            var ownerLabels = FormatOwners(forced.Holders);
-            logger.Forced(callerName, name, forced.Holders.Count);
-            events.Report(
-                new LockEvent(LockEventType.Forced, name.Value, time.GetUtcNow(), Owner: ownerLabels, Token: forced.FencingToken) { By = callerName });
+            ReportForcedRelease(context, name, forced);
             return response;
         }
         finally
         {
+            // A failure to record the response is ignored, because the lock is already released and the start record still rejects a retry.
             if (response is null)
                 await record.RemoveAsync(cleanups, ReplayWindow);
             else
-                await record.TryFinishAsync(response, LocksJson.Default.ForcedAnswer, ReplayWindow);
+                _ = await record.TryFinishAsync(response, LocksJson.Default.ForcedAnswer, ReplayWindow);
         }
+    }
+
+    private void ReportForcedRelease(HttpContext context, LockName name, ForcedRelease forced)
+    {
+        var callerName = context.User.Identity?.Name ?? "";
+        var ownerLabels = FormatOwners(forced.Holders);
+        logger.Forced(callerName, name, forced.Holders.Count);
+        events.Report(
+            new LockEvent(LockEventType.Forced, name.Value, time.GetUtcNow(), Owner: ownerLabels, Token: forced.FencingToken) { By = callerName });
     }
 
     /// <summary>Joins the first distinct owner labels of the holders. Returns null if none of them has a label.</summary>
@@ -70,7 +78,7 @@ internal sealed class ForcedReleases(
             .Select(holder => holder.Owner)
             .OfType<string>()
             .Distinct(StringComparer.Ordinal)
-            .Take(MaxOwners);
+            .Take(MaxOwnerLabels);
         var text = string.Join(", ", labels);
         return text.Length == 0 ? null : text;
     }

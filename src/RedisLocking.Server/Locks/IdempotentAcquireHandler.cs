@@ -11,8 +11,8 @@ namespace RedisLocking.Server.Locks;
 
 /// <summary>
 /// Processes an acquire request once, no matter how often it's sent with the same idempotency key. The start is recorded if no record exists. If the lock
-/// is acquired, the response replaces that record. After any other outcome, the record is removed, and a retry is treated as a new request. A key with a
-/// mark never acquires a lock, because its lease is no longer valid or its request was withdrawn.
+/// is acquired, the response replaces that record. After any other outcome, the record is removed, and a retry is treated as a new request. A <em>mark</em>
+/// is a small entry that indicates that a key's lease is no longer valid, or that its request was withdrawn. A key with a mark never acquires a lock.
 /// </summary>
 /// <remarks>
 /// If the service instance crashes during the request, the start record remains for as long as the request could have taken, and the unused lease expires.
@@ -20,7 +20,7 @@ namespace RedisLocking.Server.Locks;
 /// would wait for its own lock.
 /// </remarks>
 internal sealed class IdempotentAcquireHandler(
-    IIdempotencyRecords records, RecordCompactor compactor, ILockProvider locks, UnusedLeaseReleaser unused, Cleanups cleanups)
+    IIdempotencyRecords records, RecordCompactor compactor, ILockProvider locks, UnusedLeaseReleaser unusedLeases, Cleanups cleanups)
 {
     /// <summary>The maximum time that a request takes in addition to its wait.</summary>
     private static readonly TimeSpan ProcessingAllowance = TimeSpan.FromSeconds(30);
@@ -35,14 +35,15 @@ internal sealed class IdempotentAcquireHandler(
     /// <param name="context">The request.</param>
     /// <param name="acquire">Acquires the lock.</param>
     public async Task<IResult> ServeAsync(
-        IdempotencyKey key, LockName name, AcquireParameters parameters, HttpContext context, Func<Task<(LeaseAnswer? Lease, IResult Response)>> acquire)
+        IdempotencyKey key, LockName name, AcquireParameters parameters, HttpContext context, Func<Task<AcquireResult>> acquire)
     {
-        var wait = parameters.Wait;
+        var maxRequestDuration = parameters.Wait + ProcessingAllowance;
         var fingerprint = GetFingerprint(name, parameters.GetFingerprintText());
         var json = IdempotencyJson.Default.Record;
-        var record = new RequestRecord(records, key, name, JsonSerializer.SerializeToUtf8Bytes(new Record(fingerprint, Granted: null), json));
+        var startValue = JsonSerializer.SerializeToUtf8Bytes(new Record(fingerprint, Granted: null), json);
+        var record = new RequestRecord(records, key, name, startValue);
         var ifUnavailable = $"Lock '{name}' was not requested, because the {IdempotencyKey.Header} could not be recorded.";
-        var (isDuplicate, previous) = await record.BeginAsync(json, wait + ProcessingAllowance, ifUnavailable, context.RequestAborted);
+        var (isDuplicate, previous) = await record.BeginAsync(json, maxRequestDuration, ifUnavailable, context.RequestAborted);
         if (previous is not null)
             return await ReplayAsync(record, previous, fingerprint, ifUnavailable, context);
         if (isDuplicate)
@@ -59,38 +60,18 @@ internal sealed class IdempotentAcquireHandler(
             if (isMarked)
                 return ServiceProblems.RequestFinished();
 
-            var (lease, response) = await acquire();
-            acquired = lease;
+            var result = await acquire();
+            acquired = result.Lease;
             if (acquired is null)
-                return response;
+                return result.Response;
 
-            var ttl = Max(RecordTimes.Retention, TimeSpan.FromSeconds(acquired.ExpiresIn));
-            var failure = await record.TryFinishAsync(new Record(fingerprint, acquired), json, ttl);
-            if (failure is not null)
-            {
-                var isRecorded = await KeepIfRecordedAsync(record, acquired, ttl);
-                if (!isRecorded)
-                    throw new LockUnavailableException(name, $"Lock '{name}' was acquired, but the outcome of the request could not be recorded.", failure);
-                return response;
-            }
-
-            var wasWithdrawn = false;
-            if (wait != TimeSpan.Zero)
-                wasWithdrawn = await WasWithdrawnAsync(record);
-            if (!wasWithdrawn)
-            {
-                compactor.Watch(acquired.Lease!, record.Outcome, ttl);
-                return response;
-            }
-
-            await unused.ReleaseAsync(acquired.Lease!);
-            await record.RemoveAsync(cleanups, ttl);
-            return ServiceProblems.RequestFinished();
+            var isHeld = await RecordAcquisitionAsync(record, name, parameters, fingerprint, acquired);
+            return isHeld ? result.Response : ServiceProblems.RequestFinished();
         }
         finally
         {
             if (acquired is null)
-                await record.RemoveAsync(cleanups, wait + ProcessingAllowance);
+                await record.RemoveAsync(cleanups, maxRequestDuration);
         }
     }
 
@@ -132,8 +113,37 @@ internal sealed class IdempotentAcquireHandler(
             return ServiceProblems.InProgress(context);
         if (!context.User.CanAccess(acquired.Name))
             return ServiceProblems.NameNotAllowed();
-        await unused.ReleaseOrThrowAsync(acquired.Lease!);
+        await unusedLeases.ReleaseOrThrowAsync(acquired.Lease!);
         return TypedResults.NoContent();
+    }
+
+    /// <summary>Replaces the start record with the acquired lease, so that a retry receives it.</summary>
+    /// <returns><see langword="false"/> if the request was withdrawn during its wait. The lease is then released.</returns>
+    /// <exception cref="LockUnavailableException">The lease couldn't be recorded.</exception>
+    private async Task<bool> RecordAcquisitionAsync(RequestRecord record, LockName name, AcquireParameters parameters, string fingerprint, LeaseAnswer acquired)
+    {
+        var ttl = Max(RecordTimes.Retention, TimeSpan.FromSeconds(acquired.ExpiresIn));
+        var failure = await record.TryFinishAsync(new Record(fingerprint, acquired), IdempotencyJson.Default.Record, ttl);
+        if (failure is not null)
+        {
+            var isKept = await ReleaseUnlessRecordedAsync(record, acquired, ttl);
+            if (!isKept)
+                throw new LockUnavailableException(name, $"Lock '{name}' was acquired, but the outcome of the request could not be recorded.", failure);
+            return true;
+        }
+
+        var wasWithdrawn = false;
+        if (parameters.HasWait)
+            wasWithdrawn = await WasWithdrawnAsync(record);
+        if (wasWithdrawn)
+        {
+            await unusedLeases.ReleaseAsync(acquired.Lease!);
+            await record.RemoveAsync(cleanups, ttl);
+            return false;
+        }
+
+        compactor.Watch(acquired.Lease!, record.Outcome, ttl);
+        return true;
     }
 
     /// <summary>Determines whether the request was withdrawn during its wait, which continues if a proxy keeps the connection open.</summary>
@@ -151,30 +161,23 @@ internal sealed class IdempotentAcquireHandler(
 
     private async Task<IResult> ReplayAsync(RequestRecord record, Record previous, string fingerprint, string ifUnavailable, HttpContext context)
     {
-        // The lease of a withdrawn request might still exist, but it's about to be released.
-        var hasAcquired = previous.Granted is not null && previous.Asked == fingerprint;
-        if (hasAcquired)
-        {
-            var isWithdrawn = await record.IsMarkedAsync(ifUnavailable, context.RequestAborted);
-            if (isWithdrawn)
-                return ServiceProblems.RequestFinished();
-        }
-
-        return await CreateReplayAsync(previous, fingerprint, context);
-    }
-
-    private async Task<IResult> CreateReplayAsync(Record record, string fingerprint, HttpContext context)
-    {
-        if (record.Asked != fingerprint)
+        if (previous.Asked != fingerprint)
         {
             var detail = $"This {IdempotencyKey.Header} was used for a different request: for another lock, or with other options.";
             return ServiceProblems.Create(StatusCodes.Status422UnprocessableEntity, ProblemCodes.IdempotencyMismatch, title: null, detail);
         }
 
-        if (record.Granted is not { Lease: { } lease } acquired)
+        if (previous.Granted is not { } acquired)
             return ServiceProblems.InProgress(context);
 
-        var remaining = await locks.Attach(lease).CheckAsync(context.RequestAborted);
+        // The lease of a withdrawn request might still exist, but it's about to be released, so it must not be replayed.
+        var isMarked = await record.IsMarkedAsync(ifUnavailable, context.RequestAborted);
+        if (isMarked)
+            return ServiceProblems.RequestFinished();
+        if (acquired.Lease is not { } handle)
+            return ServiceProblems.InProgress(context);
+
+        var remaining = await locks.Attach(handle).CheckAsync(context.RequestAborted);
         if (remaining is null)
             return ServiceProblems.LeaseGone();
         return LeaseResponses.Created(context, acquired with { ExpiresIn = remaining.Value.TotalSeconds });
@@ -185,12 +188,12 @@ internal sealed class IdempotentAcquireHandler(
     /// instance might have received the lease from it. Releasing the lease would then result in two holders.
     /// </summary>
     /// <returns><see langword="true"/> if the lease is known to remain held.</returns>
-    private async Task<bool> KeepIfRecordedAsync(RequestRecord record, LeaseAnswer acquired, TimeSpan ttl)
+    private async Task<bool> ReleaseUnlessRecordedAsync(RequestRecord record, LeaseAnswer acquired, TimeSpan ttl)
     {
         var isKept = false;
         var description = $"The check of an unconfirmed acquisition of lock '{acquired.Name}'";
 
-        // The key isn't the handle, because the step can schedule the release of the lease, which would be discarded as a duplicate.
+        // Cleanups ignores a step whose key is already pending. A release uses the handle as its key, and this step can schedule one, so it needs another key.
         await cleanups.RunForLeaseAsync(key: record, description, TimeSpan.FromSeconds(acquired.ExpiresIn), async () =>
         {
             var isRecorded = await record.ConfirmOutcomeAsync();
@@ -202,7 +205,7 @@ internal sealed class IdempotentAcquireHandler(
             if (isKept)
                 compactor.Watch(acquired.Lease!, record.Outcome, ttl);
             else
-                await unused.ReleaseAsync(acquired.Lease!);
+                await unusedLeases.ReleaseAsync(acquired.Lease!);
         });
         return isKept;
     }

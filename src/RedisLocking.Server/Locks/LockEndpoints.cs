@@ -49,19 +49,19 @@ internal static class LockEndpoints
             .ProducesProblems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound, StatusCodes.Status409Conflict, StatusCodes.Status410Gone);
     }
 
-    private static async Task<IResult> AcquireAsync(HttpContext context, RequestedLock requested, AcquireHandler acquiring, IOptions<ServiceOptions> options)
+    private static async Task<IResult> AcquireAsync(HttpContext context, RequestedLock requested, AcquireHandler handler, IOptions<ServiceOptions> options)
     {
         if (!context.User.CanAccess(requested.Name.Value))
             return ServiceProblems.NameNotAllowed();
         var request = await JsonRequestBody.ReadAsync(context, LocksJson.Default.AcquireRequest, ExpectedBody);
         var parameters = AcquireParameters.From(request ?? AcquireRequest.Default, options.Value.MaxWait);
-        return await acquiring.ServeAsync(context, requested.Name, parameters);
+        return await handler.ServeAsync(context, requested.Name, parameters);
     }
 
-    private static Task<IResult> WithdrawAsync(HttpContext context, IdempotentAcquireHandler acquires)
+    private static Task<IResult> WithdrawAsync(HttpContext context, IdempotentAcquireHandler handler)
     {
         var key = IdempotencyKey.FromRequest(context) ?? throw ProblemException.BadRequest($"Send the {IdempotencyKey.Header} of the request to withdraw.");
-        return acquires.WithdrawAsync(key, context);
+        return handler.WithdrawAsync(key, context);
     }
 
     private static async Task<IResult> ListAsync(
@@ -72,12 +72,14 @@ internal static class LockEndpoints
             throw ProblemException.BadRequest($"size must be from 1 to {ILockAdministration.MaxPageSize}; it is {size}.");
         try
         {
-            var page = await administration.ListAsync(prefix ?? "", cursors.Unprotect(cursor, context.User), size, context.RequestAborted);
+            var storeCursor = cursors.Unprotect(cursor, context.User);
+            var page = await administration.ListAsync(prefix ?? "", storeCursor, size, context.RequestAborted);
             var visible = page.Locks
                 .Where(info => context.User.CanAccess(info.Name.Value))
                 .Select(requests.IncludeLocalWaiters)
                 .Select(LockAnswer.From);
-            return TypedResults.Ok(new LockPageAnswer([.. visible], cursors.Protect(page.Next, context.User)));
+            var nextCursor = cursors.Protect(page.Next, context.User);
+            return TypedResults.Ok(new LockPageAnswer([.. visible], nextCursor));
         }
         catch (ArgumentException)
         {

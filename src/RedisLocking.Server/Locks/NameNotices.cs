@@ -11,7 +11,7 @@ namespace RedisLocking.Server.Locks;
 /// </summary>
 internal sealed class NameNotices(ILogger<NameNotices> logger)
 {
-    /// <summary>The number of names in a generation. Two generations are retained.</summary>
+    /// <summary>The number of names at which the current generation replaces the previous one. This bounds the memory for recent names.</summary>
     private const int GenerationSize = 10_000;
 
     private const int MaxTrackedLength = 200;
@@ -22,22 +22,25 @@ internal sealed class NameNotices(ILogger<NameNotices> logger)
 
     public void AddNotices(HttpContext context, LockName name)
     {
-        var (other, isNew) = Track(name.Value);
+        var (similarName, isNewSpelling) = Track(name.Value);
         if (DescribeInvisibleCharacters(name.Value) is { } invisibleCharacters)
         {
             var notice = $"The name contains {invisibleCharacters}. "
                 + "It refers to a different lock than the name without them, because names are compared byte by byte.";
             Notices.Add(context, notice);
-            if (isNew)
+            if (isNewSpelling)
                 logger.SuspiciousName(name, invisibleCharacters);
         }
 
-        if (other is null || !context.User.CanAccess(other))
-            return;
-        Notices.Add(
-            context, $"The lock {Uri.EscapeDataString(other)} was also requested recently. It is a different lock, because names are compared byte by byte.");
-        if (isNew)
-            logger.SimilarNames(name, new LockName(other));
+        // The notice contains the similar name, so it's omitted if the caller can't access that lock.
+        if (similarName is not null && context.User.CanAccess(similarName))
+        {
+            var notice = $"The lock {Uri.EscapeDataString(similarName)} was also requested recently. "
+                + "It is a different lock, because names are compared byte by byte.";
+            Notices.Add(context, notice);
+            if (isNewSpelling)
+                logger.SimilarNames(name, new LockName(similarName));
+        }
     }
 
     /// <summary>Describes the invisible characters in a name. Returns null if there are none.</summary>
@@ -55,26 +58,28 @@ internal sealed class NameNotices(ILogger<NameNotices> logger)
     private static bool IsInvisible(char character) => char.GetUnicodeCategory(character) is UnicodeCategory.Control or UnicodeCategory.Format;
 
     /// <summary>Records a name. Returns a similar name that was requested recently, if any, and whether this spelling is new.</summary>
-    private (string? Other, bool IsNew) Track(string name)
+    private (string? SimilarName, bool IsNewSpelling) Track(string name)
     {
         if (name.Length > MaxTrackedLength)
-            return (null, false);
+            return (SimilarName: null, IsNewSpelling: false);
         var normalized = Normalize(name);
         lock (_gate)
         {
-            if (!_current.TryGetValue(normalized, out var known))
-                _previous.TryGetValue(normalized, out known);
-            var isNew = known is null || (known.Latest != name && known.Other != name);
-            if (known?.Latest != name)
-                known = new Spellings(name, known?.Latest);
+            if (!_current.TryGetValue(normalized, out var spellings))
+                _previous.TryGetValue(normalized, out spellings);
+
+            var isNewSpelling = spellings is null || !spellings.Contains(name);
+            if (spellings?.Latest != name)
+                spellings = new Spellings(Latest: name, Previous: spellings?.Latest);
+
             if (_current.Count >= GenerationSize)
             {
                 _previous = _current;
                 _current = new(StringComparer.Ordinal);
             }
 
-            _current[normalized] = known;
-            return (known.Other, isNew);
+            _current[normalized] = spellings;
+            return (spellings.Previous, isNewSpelling);
         }
     }
 
@@ -85,5 +90,8 @@ internal sealed class NameNotices(ILogger<NameNotices> logger)
     }
 
     /// <summary>Represents the two most recent spellings of names that look the same.</summary>
-    private sealed record Spellings(string Latest, string? Other);
+    private sealed record Spellings(string Latest, string? Previous)
+    {
+        public bool Contains(string name) => name == Latest || name == Previous;
+    }
 }

@@ -27,14 +27,13 @@ internal static class OverviewEndpoints
         if (size is < 1 or > ILockAdministration.MaxPageSize)
             throw ProblemException.BadRequest($"size must be from 1 to {ILockAdministration.MaxPageSize}; it is {size}.");
         var order = LockOrder.Find(sort) ?? throw ProblemException.BadRequest($"sort must be {LockOrder.ValidValues}.");
-        var filter = new LockFilter(search ?? "", prefix ?? "", [.. context.User.FindAll(CallerClaims.Prefix).Select(claim => claim.Value)]);
-        var (found, locks) = await overview.FindAsync(filter, order, size, context.RequestAborted);
-        return TypedResults.Ok(new OverviewAnswer(
-            [.. locks.Select(info => LockAnswer.From(info with { Queue = [] }))],
-            [.. found.Groups.Select(group => new GroupAnswer(group.Prefix, group.Locks, group.Waiters))],
-            found.Count,
-            found.Waiters,
-            index.ReadAt,
-            index.IsComplete));
+        var allowedPrefixes = context.User.FindAll(CallerClaims.Prefix).Select(claim => claim.Value);
+        var filter = new LockFilter(search ?? "", prefix ?? "", [.. allowedPrefixes]);
+        var (result, firstLocks) = await overview.FindAsync(filter, order, size, context.RequestAborted);
+
+        // Only the response for a single lock includes its queue.
+        var locks = firstLocks.Select(info => LockAnswer.From(info with { Queue = [] }));
+        var groups = result.Groups.Select(group => new GroupAnswer(group.Prefix, group.Locks, group.Waiters));
+        return TypedResults.Ok(new OverviewAnswer([.. locks], [.. groups], result.Count, result.Waiters, index.ReadAt, index.IsComplete));
     }
 }

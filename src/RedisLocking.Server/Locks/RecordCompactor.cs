@@ -6,11 +6,11 @@ using RedisLocking.Server.Stores;
 namespace RedisLocking.Server.Locks;
 
 /// <summary>
-/// Replaces the idempotency record of an acquisition with a mark when its lease is released or lost, because a duplicate request then needs only that fact.
-/// The number of records in the store therefore follows the number of held locks.
+/// Replaces the idempotency record of an acquisition with a mark when its lease is released or lost. A mark is a much smaller entry that indicates only that
+/// the request is finished, which is all that a duplicate request then needs. The number of records therefore follows the number of held locks.
 /// </summary>
 /// <remarks>
-/// The service instance that acquired a lease watches it. It's notified of a release at any instance immediately, and detects any other end with a check
+/// The service instance that acquired a lease watches it. It's notified of a release at any instance immediately, and detects a lost lease with a check
 /// each time the age of the lease doubles. If the instance stops, its records remain for their full TTL, which only costs memory.
 /// </remarks>
 internal sealed class RecordCompactor(IIdempotencyRecords records, ILockProvider locks, TimeProvider time) : BackgroundService, ILockObserver
@@ -23,13 +23,18 @@ internal sealed class RecordCompactor(IIdempotencyRecords records, ILockProvider
     private readonly ConcurrentDictionary<string, WatchedLease> _byLeaseId = new(StringComparer.Ordinal);
 
     /// <summary>Watches the lease of a newly written record until the record expires.</summary>
-    public void Watch(LeaseHandle handle, StoredOutcome outcome, TimeSpan ttl) =>
-        _byLeaseId[locks.Attach(handle).LeaseId] = new WatchedLease(handle, outcome, time.GetTimestamp(), ttl);
+    public void Watch(LeaseHandle handle, StoredOutcome outcome, TimeSpan ttl)
+    {
+        var leaseId = locks.Attach(handle).LeaseId;
+        _byLeaseId[leaseId] = new WatchedLease(handle, outcome, time.GetTimestamp(), ttl);
+    }
 
     public void Observe(LockEvent lockEvent)
     {
         if (lockEvent is not { Type: LockEventType.Released, LeaseId: { } id })
             return;
+
+        // Events are reported while requests are being served, so the store is called in the background.
         if (_byLeaseId.TryRemove(id, out var watched))
             _ = Task.Run(() => CompactIfEndedAsync(id, watched, isReleased: true, CancellationToken.None));
     }
@@ -41,7 +46,10 @@ internal sealed class RecordCompactor(IIdempotencyRecords records, ILockProvider
         {
             var dueLeases = _byLeaseId.Where(pair => GetAge(pair.Value) >= pair.Value.NextCheckAge);
             foreach (var batch in dueLeases.Chunk(MaxConcurrentCalls))
-                await Task.WhenAll(batch.Select(pair => CompactIfEndedAsync(pair.Key, pair.Value, isReleased: false, stoppingToken)));
+            {
+                var checks = batch.Select(pair => CompactIfEndedAsync(pair.Key, pair.Value, isReleased: false, stoppingToken));
+                await Task.WhenAll(checks);
+            }
         }
     }
 
@@ -51,7 +59,8 @@ internal sealed class RecordCompactor(IIdempotencyRecords records, ILockProvider
         watched.NextCheckAge = age > FirstCheckAge ? 2 * age : 2 * FirstCheckAge;
         try
         {
-            if (age >= watched.Ttl)
+            var hasRecordExpired = age >= watched.Ttl;
+            if (hasRecordExpired)
             {
                 _byLeaseId.TryRemove(leaseId, out _);
                 return;
@@ -64,17 +73,21 @@ internal sealed class RecordCompactor(IIdempotencyRecords records, ILockProvider
                     return;
             }
 
-            // Write the mark first, so that a duplicate request always finds the mark or the record.
-            var remaining = watched.Ttl - age;
-            var markTtl = remaining < RecordTimes.Retention ? remaining : RecordTimes.Retention;
-            await records.MarkAsync(watched.Outcome.Key, markTtl, cancellationToken);
-            await records.ShortenAsync(watched.Outcome, RecordTimes.Overlap, cancellationToken);
+            await ReplaceWithMarkAsync(watched.Outcome, remainingTtl: watched.Ttl - age, cancellationToken);
             _byLeaseId.TryRemove(leaseId, out _);
         }
         catch (Exception failure) when (StoreConnection.IsUnavailable(failure) || failure is LockUnavailableException or ObjectDisposedException)
         {
             _byLeaseId[leaseId] = watched; // Retry at the next check.
         }
+    }
+
+    private async Task ReplaceWithMarkAsync(StoredOutcome outcome, TimeSpan remainingTtl, CancellationToken cancellationToken)
+    {
+        // Write the mark first, so that a duplicate request always finds the mark or the record.
+        var markTtl = remainingTtl < RecordTimes.Retention ? remainingTtl : RecordTimes.Retention;
+        await records.MarkAsync(outcome.Key, markTtl, cancellationToken);
+        await records.ShortenAsync(outcome, RecordTimes.Overlap, cancellationToken);
     }
 
     private TimeSpan GetAge(WatchedLease watched) => time.GetElapsedTime(watched.RecordedAt);

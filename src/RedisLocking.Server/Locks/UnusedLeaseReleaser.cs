@@ -37,6 +37,7 @@ internal sealed class UnusedLeaseReleaser(ILockProvider locks, Cleanups cleanups
             var hasMinHold = LeaseHandleFormat.Read(handle) is not [{ MinHold: null }];
             if (hasMinHold)
             {
+                // Releasing through the handle would apply MinHold. Only a lease that this process holds can be released without it.
                 var heldLease = await lease.HoldAsync();
                 await LockLease.ReleaseUnusedAsync(heldLease);
             }

@@ -17,9 +17,9 @@ internal static class WaitEndpoints
             + "`prefix` applies to the lock that a caller waits for.")
         .Produces<WaitsAnswer>().ProducesProblems();
 
-    private static async Task<IResult> ListAsync(HttpContext context, WaitCache survey, string? prefix = null)
+    private static async Task<IResult> ListAsync(HttpContext context, WaitCache cache, string? prefix = null)
     {
-        var waits = await survey.ReadAsync(context.RequestAborted);
+        var waits = await cache.ReadAsync(context.RequestAborted);
         var visible = waits
             .Where(wait => wait.Name.Value.StartsWith(prefix ?? "", StringComparison.Ordinal))
             .Where(wait => context.User.CanAccess(wait.Name.Value))

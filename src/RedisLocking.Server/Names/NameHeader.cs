@@ -40,13 +40,14 @@ internal static class NameHeader
         }
     }
 
-    /// <summary>Returns the segments that remain after slashes are merged and dot segments are resolved.</summary>
+    /// <summary>Returns the segments that remain after slashes are merged and dot segments are resolved. <c>a//b/../c</c> has <c>a</c> and <c>c</c>.</summary>
     private static Stack<string> GetNormalizedSegments(string name)
     {
         var segments = new Stack<string>();
         foreach (var segment in name.Split('/', StringSplitOptions.RemoveEmptyEntries))
         {
-            if (segment == ".." && segments.TryPeek(out var last) && last != "..")
+            var cancelsPreviousSegment = segment == ".." && segments.TryPeek(out var previous) && previous != "..";
+            if (cancelsPreviousSegment)
                 segments.Pop();
             else if (segment != ".")
                 segments.Push(segment);

@@ -4,11 +4,13 @@ using RedisLocking.Server.Problems;
 namespace RedisLocking.Server.Names;
 
 /// <summary>
-/// Reads the name that follows the first two segments of the path. The name is decoded once from the raw path, because routing leaves <c>%2F</c> encoded,
-/// so it can't be distinguished from <c>%252F</c>.
+/// Reads the name that follows the first two segments of the path, such as <c>order/7</c> in <c>/v1/locks/order%2F7</c>. The name is decoded once from the
+/// raw path, because routing leaves <c>%2F</c> encoded, so it can't be distinguished from <c>%252F</c>.
 /// </summary>
 internal static class PathName
 {
+    private const string ApiPrefix = "/v1/";
+
     /// <summary>Reads and validates the name.</summary>
     /// <param name="context">The request.</param>
     /// <param name="description">What the name identifies, for error messages.</param>
@@ -17,12 +19,12 @@ internal static class PathName
     public static T Read<T>(HttpContext context, string description, Func<string, T> factory)
     {
         var path = GetRawPath(context);
-        var start = path.StartsWith("/v1/", StringComparison.OrdinalIgnoreCase) ? path.IndexOf('/', "/v1/".Length) : -1;
-        if (start < 0)
+        var slashBeforeName = path.StartsWith(ApiPrefix, StringComparison.OrdinalIgnoreCase) ? path.IndexOf('/', ApiPrefix.Length) : -1;
+        if (slashBeforeName < 0)
             throw ProblemException.BadRequest($"The path must consist of /v1/, the kind of resource, and the {description}, percent-encoded.");
         try
         {
-            var nameInPath = PercentDecoder.Decode(path.AsSpan(start + 1));
+            var nameInPath = PercentDecoder.Decode(path.AsSpan(slashBeforeName + 1));
             var name = NameHeader.Restore(context.Request, nameInPath);
             return factory(name);
         }
@@ -32,23 +34,24 @@ internal static class PathName
         }
     }
 
-    /// <summary>
-    /// Returns the raw path without the path base and the query. Proxies can send an absolute URL such as <c>http://host/base/v1/locks/NAME?query</c> (RFC
-    /// 9112, section 3.2.2).
-    /// </summary>
+    /// <summary>Returns the raw path without the path base and the query.</summary>
     private static string GetRawPath(HttpContext context)
     {
         var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
-        var end = target.IndexOf('?', StringComparison.Ordinal);
-        var path = end < 0 ? target : target[..end];
-        var schemeEnd = path.StartsWith('/') ? -1 : path.IndexOf("://", StringComparison.Ordinal);
-        if (schemeEnd > 0)
-        {
-            var pathStart = path.IndexOf('/', schemeEnd + "://".Length);
-            path = pathStart > 0 ? path[pathStart..] : "/";
-        }
-
+        var queryStart = target.IndexOf('?', StringComparison.Ordinal);
+        var path = RemoveSchemeAndHost(queryStart < 0 ? target : target[..queryStart]);
         var pathBaseLength = context.Request.PathBase.Value?.Length ?? 0;
         return path[Math.Min(path.Length, pathBaseLength)..];
+    }
+
+    // Proxies can send an absolute URL, such as http://host/base/v1/locks/NAME (RFC 9112, section 3.2.2).
+    private static string RemoveSchemeAndHost(string target)
+    {
+        var schemeEnd = target.StartsWith('/') ? -1 : target.IndexOf("://", StringComparison.Ordinal);
+        if (schemeEnd <= 0)
+            return target;
+
+        var pathStart = target.IndexOf('/', schemeEnd + "://".Length);
+        return pathStart > 0 ? target[pathStart..] : "/";
     }
 }

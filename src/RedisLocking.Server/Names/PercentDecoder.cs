@@ -22,13 +22,7 @@ internal static class PercentDecoder
         for (var percent = text.IndexOf('%'); percent >= 0; percent = text.IndexOf('%'))
         {
             StrictUtf8.GetBytes(text[..percent], bytes);
-            if (text.Length < percent + EscapeLength
-                || !byte.TryParse(text.Slice(percent + 1, 2), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var decodedByte))
-            {
-                throw new ArgumentException("A '%' must be followed by two hexadecimal digits.");
-            }
-
-            bytes.Write([decodedByte]);
+            bytes.Write([ParseEscape(text[percent..])]);
             text = text[(percent + EscapeLength)..];
         }
 
@@ -41,5 +35,13 @@ internal static class PercentDecoder
         {
             throw new ArgumentException("The percent-encoded bytes must be UTF-8.", exception);
         }
+    }
+
+    /// <summary>Returns the byte of the escape sequence at the start of the text, such as 0x2F for <c>%2F</c>.</summary>
+    private static byte ParseEscape(ReadOnlySpan<char> text)
+    {
+        if (text.Length >= EscapeLength && byte.TryParse(text[1..EscapeLength], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var value))
+            return value;
+        throw new ArgumentException("A '%' must be followed by two hexadecimal digits.");
     }
 }

@@ -18,39 +18,53 @@ internal sealed class UnreadInput(TimeProvider time, ILogger<UnreadInput> logger
 
     public Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
-        if (context.GetEndpoint()?.Metadata is not { } metadata || metadata.GetMetadata<QueryNames>() is not { } known)
+        var metadata = context.GetEndpoint()?.Metadata;
+        if (metadata?.GetMetadata<QueryNames>() is not { } knownNames)
             return next(context);
 
         if (context.Request.QueryString.HasValue)
-            CheckQuery(context, known);
-        if (metadata.GetMetadata<IAcceptsMetadata>() is null && HasBody(context))
-        {
-            Notices.Add(context, "This route reads no body, so the body has no effect. The TTL of a lease is set when its lock is acquired.");
-            if (TryStartLogInterval(ref _bodyLoggedAt))
-                logger.UnreadBody(context.User.Identity?.Name ?? "", context.Request.Method);
-        }
+            ReportUnknownQueryParameter(context, knownNames);
+
+        var readsBody = metadata.GetMetadata<IAcceptsMetadata>() is not null;
+        if (!readsBody && HasBody(context))
+            ReportUnreadBody(context);
 
         return next(context);
     }
 
-    // Some clients send {} with every request.
-    private static bool HasBody(HttpContext context) => context.Request.ContentLength is { } length
-        ? length > "{}".Length
-        : context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody is true;
+    // Some clients send {} with every request, so a body of that size doesn't count.
+    private static bool HasBody(HttpContext context)
+    {
+        if (context.Request.ContentLength is { } length)
+            return length > "{}".Length;
+        return context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody is true;
+    }
 
+    /// <summary>Determines whether a message can be logged now. It returns true to at most one caller per <see cref="LogInterval"/>.</summary>
+    /// <param name="loggedAt">The field with the timestamp of the last message of this kind. It's updated if the result is true.</param>
     private bool TryStartLogInterval(ref long loggedAt)
     {
         var last = Interlocked.Read(ref loggedAt);
         var isDue = last == 0 || time.GetElapsedTime(last) >= LogInterval;
         if (!isDue)
             return false;
-        var replaced = Interlocked.CompareExchange(ref loggedAt, Math.Max(time.GetTimestamp(), 1), last);
+
+        var now = Math.Max(time.GetTimestamp(), 1); // 0 means that no message was logged.
+        var replaced = Interlocked.CompareExchange(ref loggedAt, now, last);
         return replaced == last;
     }
 
-    private void CheckQuery(HttpContext context, QueryNames known)
+    private void ReportUnreadBody(HttpContext context)
     {
-        if (context.Request.Query.Keys.FirstOrDefault(name => !known.Contains(name)) is not { } unknown)
+        Notices.Add(context, "This route reads no body, so the body has no effect. The TTL of a lease is set when its lock is acquired.");
+        if (TryStartLogInterval(ref _bodyLoggedAt))
+            logger.UnreadBody(context.User.Identity?.Name ?? "", context.Request.Method);
+    }
+
+    private void ReportUnknownQueryParameter(HttpContext context, QueryNames knownNames)
+    {
+        var unknown = context.Request.Query.Keys.FirstOrDefault(name => !knownNames.Contains(name));
+        if (unknown is null)
             return;
 
         // The name is written to a header and to the log, so only a short alphanumeric name is included.

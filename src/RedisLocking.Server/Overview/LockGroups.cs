@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace RedisLocking.Server.Overview;
 
 /// <summary>Groups locks by the first segment of their names, or by the segment that follows a common prefix.</summary>
-/// <param name="start">The index at which the segment starts.</param>
-internal sealed class LockGroups(int start)
+/// <param name="segmentStart">The index at which the segment starts, which is the length of the common prefix.</param>
+internal sealed class LockGroups(int segmentStart)
 {
     private readonly Dictionary<string, (int Locks, int Waiters)> _groups = new(StringComparer.Ordinal);
 
@@ -25,11 +25,11 @@ internal sealed class LockGroups(int start)
             .Take(maxCount),
     ];
 
-    // A name without a separator forms a separate group.
+    // For "shop:order:7", the prefix is "shop:", or "shop:order:" if the segment starts after "shop:". A name without a separator forms a separate group.
     private ReadOnlySpan<char> GetGroupPrefix(string name)
     {
-        var end = name.AsSpan(start).IndexOfAny(':', '/');
-        return end < 0 ? name : name.AsSpan(0, start + end + 1);
+        var segmentLength = name.AsSpan(segmentStart).IndexOfAny(':', '/');
+        return segmentLength < 0 ? name : name.AsSpan(0, segmentStart + segmentLength + 1);
     }
 
     private static int Compare(LockGroup left, LockGroup right)

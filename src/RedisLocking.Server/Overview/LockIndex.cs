@@ -27,6 +27,9 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
     /// <summary>Gets a value indicating whether a client has used the index recently.</summary>
     public bool IsInUse => time.GetUtcNow().Ticks < Volatile.Read(ref _inUseUntil);
 
+    /// <summary>Gets the number of waiters for each lock that has any.</summary>
+    public IReadOnlyDictionary<string, int> WaiterCounts { get; private set; } = new Dictionary<string, int>(StringComparer.Ordinal);
+
     /// <summary>Records that a client is using the index.</summary>
     public void MarkInUse() => Volatile.Write(ref _inUseUntil, (time.GetUtcNow() + IdleTimeout).Ticks);
 
@@ -36,23 +39,16 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
             return;
         switch (lockEvent.Type)
         {
-            case LockEventType.Granted or LockEventType.HandedOff when _locks.Count < MaxLocks:
-                _locks.AddOrUpdate(
-                    lockEvent.Name,
-                    (_, acquisition) => CreateEntry(acquisition, previous: null),
-                    (_, previous, acquisition) => CreateEntry(acquisition, previous),
-                    lockEvent);
+            case LockEventType.Granted or LockEventType.HandedOff:
+                AddHolder(lockEvent);
                 break;
 
             case LockEventType.Forced:
                 Remove(lockEvent.Name);
                 break;
 
-            case LockEventType.Released or LockEventType.Expired when _locks.TryGetValue(lockEvent.Name, out var held):
-                if (held.HolderCount > 1)
-                    _locks.TryUpdate(lockEvent.Name, held with { HolderCount = held.HolderCount - 1 }, held);
-                else
-                    _locks.TryRemove(KeyValuePair.Create(lockEvent.Name, held));
+            case LockEventType.Released or LockEventType.Expired:
+                RemoveHolder(lockEvent.Name);
                 break;
         }
     }
@@ -62,9 +58,6 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
 
     /// <summary>Removes a lock that has no holders and no waiters in the store.</summary>
     public void Remove(string name) => _locks.TryRemove(name, out _);
-
-    /// <summary>Gets the number of waiters for each lock that has any.</summary>
-    public IReadOnlyDictionary<string, int> WaiterCounts { get; private set; } = new Dictionary<string, int>(StringComparer.Ordinal);
 
     /// <summary>Updates the locks that have waiters, and resets the waiter count of the locks that no longer have any.</summary>
     public void UpdateWaiters(IReadOnlyCollection<LockInfo> locks)
@@ -106,10 +99,12 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
     /// <summary>Finds the locks that match a filter. Returns their count, the first <paramref name="maxCount"/> in the given order, and their groups.</summary>
     public LockSearchResult Find(LockFilter filter, IComparer<IndexedLock> order, int maxCount)
     {
-        // Use a bounded heap whose root is the worst match so far. Sorting all matches would be much slower.
         var count = 0;
         var waiters = 0;
-        var top = new PriorityQueue<IndexedLock, IndexedLock>(Comparer<IndexedLock>.Create((left, right) => order.Compare(right, left)));
+
+        // Use a bounded heap whose root is the worst match so far. Sorting all matches would be much slower.
+        var reverseOrder = Comparer<IndexedLock>.Create((left, right) => order.Compare(right, left));
+        var top = new PriorityQueue<IndexedLock, IndexedLock>(reverseOrder);
         var groups = new LockGroups(filter.Prefix.Length);
         foreach (var (_, entry) in _locks)
         {
@@ -128,11 +123,42 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
         return new LockSearchResult(count, waiters, [.. firstLocks], groups.GetTop(maxCount));
     }
 
+    private void AddHolder(LockEvent lockEvent)
+    {
+        if (_locks.Count >= MaxLocks)
+            return;
+
+        _locks.AddOrUpdate(
+            lockEvent.Name,
+            (_, acquisition) => CreateEntry(acquisition, previous: null),
+            (_, previous, acquisition) => CreateEntry(acquisition, previous),
+            lockEvent);
+    }
+
+    private void RemoveHolder(string name)
+    {
+        if (!_locks.TryGetValue(name, out var entry))
+            return;
+
+        // If the entry has changed concurrently, the update isn't retried, because the next poll corrects it.
+        if (entry.HolderCount > 1)
+            _locks.TryUpdate(name, entry with { HolderCount = entry.HolderCount - 1 }, entry);
+        else
+            _locks.TryRemove(KeyValuePair.Create(name, entry));
+    }
+
     private IndexedLock CreateEntry(LockEvent acquisition, IndexedLock? previous)
     {
-        var since = previous is null || acquisition.IsExclusive ? acquisition.At : previous.Since;
-        var holders = acquisition.IsExclusive ? 1 : (previous?.HolderCount ?? 0) + 1;
-        return new(acquisition.Name, acquisition.Owner ?? "", since, holders, previous?.Waiters ?? 0, time.GetUtcNow());
+        var since = acquisition.At;
+        var holderCount = 1;
+        if (previous is not null && !acquisition.IsExclusive)
+        {
+            // The new holder shares the lock with the previous ones.
+            since = previous.Since;
+            holderCount += previous.HolderCount;
+        }
+
+        return new(acquisition.Name, acquisition.Owner ?? "", since, holderCount, previous?.Waiters ?? 0, time.GetUtcNow());
     }
 }
 

@@ -16,7 +16,7 @@ internal static class LockOrder
     private static readonly FrozenDictionary<string, Comparison<IndexedLock>> Orders = new Dictionary<string, Comparison<IndexedLock>>(StringComparer.Ordinal)
     {
         [Default] = (left, right) => right.Waiters.CompareTo(left.Waiters),
-        ["name"] = (_, _) => 0,
+        ["name"] = (_, _) => 0, // All locks tie, so they're ordered by name.
         ["holder"] = (left, right) => NameOrder.Compare(left.HolderText, right.HolderText),
         ["age"] = (left, right) => left.Since.CompareTo(right.Since),
     }.ToFrozenDictionary(StringComparer.Ordinal);
@@ -25,9 +25,12 @@ internal static class LockOrder
     public static IComparer<IndexedLock>? Find(string text)
     {
         var isReversed = text.StartsWith('-');
-        if (!Orders.TryGetValue(isReversed ? text[1..] : text, out var order))
+        var orderName = isReversed ? text[1..] : text;
+        if (!Orders.TryGetValue(orderName, out var order))
             return null;
-        return Comparer<IndexedLock>.Create(isReversed ? (left, right) => Compare(right, left) : Compare);
+        if (isReversed)
+            return Comparer<IndexedLock>.Create((left, right) => Compare(right, left));
+        return Comparer<IndexedLock>.Create(Compare);
 
         int Compare(IndexedLock left, IndexedLock right)
         {

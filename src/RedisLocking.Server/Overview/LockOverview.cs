@@ -16,15 +16,22 @@ internal sealed class LockOverview(ILockAdministration administration, LockSurve
         {
             var found = index.Find(filter, order, maxCount);
             var locks = await ReadCurrentAsync(found.First, cancellationToken);
-            if (locks.Count == found.First.Count || attempt == MaxAttempts)
-                return (found, [.. locks.OrderBy(info => IndexedLock.From(info, time.GetUtcNow()), order)]);
+            var areAllStillHeld = locks.Count == found.First.Count;
+            if (areAllStillHeld || attempt == MaxAttempts)
+            {
+                // Sort again, because the current state can differ from the index.
+                var sorted = locks.OrderBy(info => IndexedLock.From(info, time.GetUtcNow()), order);
+                return (found, [.. sorted]);
+            }
         }
     }
 
+    /// <summary>Returns the current state of the locks. Those that are free or can't be read are omitted, and removed from the index.</summary>
     private async Task<List<LockInfo>> ReadCurrentAsync(IReadOnlyList<IndexedLock> locks, CancellationToken cancellationToken)
     {
         var reads = locks.Select(entry => administration.FindAsync(entry.Name, cancellationToken).AsTask()).ToList();
-        await ((Task)Task.WhenAll(reads)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task allReads = Task.WhenAll(reads);
+        await allReads.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var haveAllFailed = reads.Count > 0 && reads.TrueForAll(read => !read.IsCompletedSuccessfully);
         if (haveAllFailed)
             await reads[0]; // Rethrows the exception of the first read.

@@ -36,7 +36,7 @@ internal sealed class LockSurvey : IDisposable
         _time = time;
         _logger = logger;
         _fullPoll = new SharedOperation(ReadAllAsync, MinPollInterval, time);
-        _waiterPoll = new SharedOperation(ReadWaitedForAsync, MinWaiterPollInterval, time);
+        _waiterPoll = new SharedOperation(ReadLocksWithWaitersAsync, MinWaiterPollInterval, time);
     }
 
     /// <summary>Polls all locks, unless they were polled recently.</summary>
@@ -72,6 +72,8 @@ internal sealed class LockSurvey : IDisposable
     private async Task ReadAllAsync()
     {
         var startedAt = _time.GetUtcNow();
+
+        // Events are derived from a complete list, so the locks are buffered. Those beyond MaxLocksForEvents go directly to the index.
         var firstLocks = new List<LockInfo>();
         var count = 0;
         await foreach (var info in ReadPagesAsync(_administration.ListAsync))
@@ -83,22 +85,23 @@ internal sealed class LockSurvey : IDisposable
                 continue;
             }
 
-            if (count == MaxLocksForEvents + 1)
+            var isFirstBeyondEventLimit = count == MaxLocksForEvents + 1;
+            if (isFirstBeyondEventLimit)
             {
                 StopReportingEvents(firstLocks);
                 UpdateIndex(firstLocks);
             }
 
-            if (!_index.IsInUse || count > LockIndex.MaxLocks)
+            var doesIndexNeedMore = _index.IsInUse && count <= LockIndex.MaxLocks;
+            if (!doesIndexNeedMore)
                 break;
             _index.Update(info);
         }
 
         if (count <= MaxLocksForEvents)
         {
-            _hasTooManyLocks = false;
-            _events.ApplyPoll(firstLocks, startedAt, _time.GetUtcNow());
-            UpdateIndex(firstLocks); // Update the index last, because the events contain less information about a lock.
+            ReportEvents(firstLocks, startedAt);
+            UpdateIndex(firstLocks); // Update the index last, because the events also update it, but contain less information about a lock.
         }
 
         if (_index.IsInUse)
@@ -107,7 +110,7 @@ internal sealed class LockSurvey : IDisposable
             _index.Clear();
     }
 
-    private async Task ReadWaitedForAsync()
+    private async Task ReadLocksWithWaitersAsync()
     {
         var found = new Dictionary<LockName, LockInfo>(); // A lock can appear on two pages.
         await foreach (var info in ReadPagesAsync(_administration.ListWaitedForAsync))
@@ -132,6 +135,12 @@ internal sealed class LockSurvey : IDisposable
     {
         foreach (var info in locks)
             _index.Update(info);
+    }
+
+    private void ReportEvents(List<LockInfo> allLocks, DateTimeOffset pollStartedAt)
+    {
+        _hasTooManyLocks = false;
+        _events.ApplyPoll(allLocks, pollStartedAt, _time.GetUtcNow());
     }
 
     private void StopReportingEvents(List<LockInfo> firstLocks)

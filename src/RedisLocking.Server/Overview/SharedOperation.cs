@@ -31,11 +31,11 @@ internal sealed class SharedOperation(Func<Task> work, TimeSpan minCooldown, Tim
     {
         var startedAt = time.GetTimestamp();
         await work();
-        var duration = time.GetElapsedTime(startedAt);
+        var cooldown = time.GetElapsedTime(startedAt) * CooldownFactor;
         lock (_gate)
         {
             _completedAt = time.GetTimestamp();
-            _cooldown = duration * CooldownFactor > minCooldown ? duration * CooldownFactor : minCooldown;
+            _cooldown = cooldown > minCooldown ? cooldown : minCooldown;
         }
     }
 }

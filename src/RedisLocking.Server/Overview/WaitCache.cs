@@ -1,6 +1,8 @@
 namespace RedisLocking.Server.Overview;
 
-/// <summary>Reads the waits once for all concurrent clients, because one listing reads up to a thousand locks.</summary>
+/// <summary>
+/// Caches the list of callers that wait for a lock while they hold others. All clients share one read, because it reads up to a thousand locks.
+/// </summary>
 internal sealed class WaitCache
 {
     private static readonly TimeSpan MinReadInterval = TimeSpan.FromMilliseconds(400);

@@ -15,12 +15,12 @@ internal sealed class WaitingRequests(StoreKind store)
 
     private readonly ConcurrentDictionary<(string Name, LockForm Form), int> _counts = [];
 
-    /// <summary>Counts a request until it is disposed.</summary>
+    /// <summary>Counts a request until the returned object is disposed.</summary>
     public IDisposable Add(LockName name, LockForm form)
     {
         var key = (name.Value, form);
         _counts.AddOrUpdate(key, 1, (_, count) => count + 1);
-        return new Entry(this, key);
+        return new Registration(this, key);
     }
 
     /// <summary>Adds the requests of this instance that have no queue entry in Redis to the number of waiters.</summary>
@@ -38,7 +38,11 @@ internal sealed class WaitingRequests(StoreKind store)
         return info with { Waiters = info.Waiters + withoutEntry };
     }
 
-    private int CountWithoutEntry(LockName name, LockForm form, int maxEntries) => Math.Max(0, _counts.GetValueOrDefault((name.Value, form)) - maxEntries);
+    private int CountWithoutEntry(LockName name, LockForm form, int maxEntries)
+    {
+        var requestCount = _counts.GetValueOrDefault((name.Value, form));
+        return Math.Max(0, requestCount - maxEntries);
+    }
 
     private void Remove((string Name, LockForm Form) key)
     {
@@ -55,7 +59,7 @@ internal sealed class WaitingRequests(StoreKind store)
         }
     }
 
-    private sealed class Entry(WaitingRequests requests, (string Name, LockForm Form) key) : IDisposable
+    private sealed class Registration(WaitingRequests requests, (string Name, LockForm Form) key) : IDisposable
     {
         public void Dispose() => requests.Remove(key);
     }

@@ -136,12 +136,14 @@ internal static class ServiceProblems
     /// <summary>Creates the response for a versioned store that didn't respond.</summary>
     /// <param name="context">The request.</param>
     /// <param name="mayHaveHappened">Whether the request might have been applied.</param>
-    public static ProblemHttpResult StoreUnavailable(HttpContext context, bool mayHaveHappened) => CreateRetryable(
-        context, StatusCodes.Status503ServiceUnavailable, ProblemCodes.Unavailable, "The store is unavailable",
-        mayHaveHappened
+    public static ProblemHttpResult StoreUnavailable(HttpContext context, bool mayHaveHappened)
+    {
+        var detail = mayHaveHappened
             ? "The store did not respond. It is unknown whether the request was applied. If it was, it was applied completely and once. "
                 + "Check this before you try again."
-            : "The store did not respond. Nothing was changed. Try again.");
+            : "The store did not respond. Nothing was changed. Try again.";
+        return CreateRetryable(context, StatusCodes.Status503ServiceUnavailable, ProblemCodes.Unavailable, "The store is unavailable", detail);
+    }
 
     public static ProblemHttpResult Create(int status, string code, string? title, string detail, params ReadOnlySpan<(string Name, object? Value)> extensions)
     {

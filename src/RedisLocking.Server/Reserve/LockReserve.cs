@@ -12,11 +12,11 @@ namespace RedisLocking.Server.Reserve;
 /// memory determines the result.
 /// </remarks>
 /// <param name="limit">The limit.</param>
-/// <param name="read">Reads the memory, as <see cref="RedisMemory"/> does.</param>
+/// <param name="readMemory">Reads the memory, as <see cref="RedisMemory"/> does.</param>
 /// <param name="maxWait">The maximum time that a write waits for readings and for other writes.</param>
 /// <param name="time">The clock.</param>
 internal sealed class LockReserve(
-    MemoryLimit limit, Func<CancellationToken, Task<IReadOnlyList<ServerMemory>>> read, TimeSpan maxWait, TimeProvider time) : IDisposable
+    MemoryLimit limit, Func<CancellationToken, Task<IReadOnlyList<ServerMemory>>> readMemory, TimeSpan maxWait, TimeProvider time) : IDisposable
 {
     // The number of service instances that can use their shares of the available memory concurrently.
     private const int ShareCount = 16;
@@ -31,10 +31,13 @@ internal sealed class LockReserve(
     // Writes are admitted one at a time, in order. This semaphore guards the next two fields.
     private readonly SemaphoreSlim _semaphore = new(1, 1);
     private Reading? _lastReading;
+
+    // The size of the admitted writes that the last reading might not include.
     private long _unmeasuredBytes;
 
-    private long _readingCount;
+    // The size of the admitted writes to which Redis hasn't replied yet.
     private long _pendingBytes;
+    private long _readingCount;
     private long _rejectedCount;
 
     /// <summary>Gets the number of writes that were rejected at the limit.</summary>
@@ -45,7 +48,7 @@ internal sealed class LockReserve(
     /// <exception cref="ProblemException">The write doesn't fit, or Redis didn't respond.</exception>
     public async Task<IDisposable?> AdmitAsync(MemoryGrowth growth, CancellationToken cancellationToken)
     {
-        var readingsBefore = Interlocked.Read(ref _readingCount);
+        var readingCountAtArrival = Interlocked.Read(ref _readingCount);
         using var timeout = new CancellationTokenSource(maxWait, time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
@@ -53,7 +56,7 @@ internal sealed class LockReserve(
             await _semaphore.WaitAsync(linked.Token);
             try
             {
-                return await AdmitCoreAsync(growth, readingsBefore, linked.Token);
+                return await AdmitCoreAsync(growth, readingCountAtArrival, linked.Token);
             }
             finally
             {
@@ -68,44 +71,66 @@ internal sealed class LockReserve(
 
     public void Dispose() => _semaphore.Dispose();
 
-    private async Task<IDisposable?> AdmitCoreAsync(MemoryGrowth growth, long readingsBefore, CancellationToken cancellationToken)
+    private async Task<IDisposable?> AdmitCoreAsync(MemoryGrowth growth, long readingCountAtArrival, CancellationToken cancellationToken)
     {
         for (var hasRead = false; ; hasRead = true)
         {
-            // A reading that started after the write arrived is valid for it, no matter how long the reading took.
-            var isNew = _lastReading?.Number > readingsBefore;
-            if (_lastReading is { Servers.Count: > 0 } last && (isNew || time.GetElapsedTime(last.StartedAt) < MaxReadingAge))
+            var isReadAfterArrival = _lastReading?.Number > readingCountAtArrival;
+            if (FindUsableReading(isReadAfterArrival) is { } reading)
             {
-                if (last.Servers.Min(server => GetAvailableBytes(server, growth.IsIndex)) is not { } available)
+                var minAvailable = reading.Servers.Min(server => GetAvailableBytes(server, growth.IsIndex));
+                if (minAvailable is not { } available)
                     return null;
-                var allowance = _unmeasuredBytes == 0 ? available : Math.Min(available / ShareCount, MaxShareBytes);
-                if (_unmeasuredBytes + growth.Bytes <= allowance)
+                if (CanAdmit(growth.Bytes, available))
                     return Admit(growth.Bytes);
-                if (isNew && growth.Bytes > available)
-                    throw Reject();
+                if (isReadAfterArrival && growth.Bytes > available)
+                    throw RecordRejection();
             }
-            else if (isNew)
+            else if (isReadAfterArrival)
             {
+                // No primary replied to the reading.
                 throw ProblemException.NotSent();
             }
 
+            // There's no usable reading, or it can neither admit nor reject this write, so read the memory again.
             if (hasRead)
                 await Task.Delay(RereadDelay, time, cancellationToken);
-            await ReadAsync(cancellationToken);
+            await RefreshReadingAsync(cancellationToken);
         }
     }
 
-    private async Task ReadAsync(CancellationToken cancellationToken)
+    /// <summary>Returns the last reading, or null if there is none, if it includes no server, or if it's too old.</summary>
+    private Reading? FindUsableReading(bool isReadAfterArrival)
     {
-        // The reading might not include the writes that are in flight.
+        if (_lastReading is not { Servers.Count: > 0 } reading)
+            return null;
+
+        // A reading that started after the write arrived is valid for it, no matter how long the reading took.
+        var isRecent = isReadAfterArrival || time.GetElapsedTime(reading.StartedAt) < MaxReadingAge;
+        return isRecent ? reading : null;
+    }
+
+    private bool CanAdmit(long bytes, long availableBytes)
+    {
+        // A single write can use all of the available memory. Multiple writes must fit in this instance's share of it.
+        var isOnlyWrite = _unmeasuredBytes == 0;
+        var allowance = isOnlyWrite ? availableBytes : Math.Min(availableBytes / ShareCount, MaxShareBytes);
+        return _unmeasuredBytes + bytes <= allowance;
+    }
+
+    private async Task RefreshReadingAsync(CancellationToken cancellationToken)
+    {
         var number = Interlocked.Increment(ref _readingCount);
         var startedAt = time.GetTimestamp();
+
+        // The reading might not include the writes that are in flight, so they remain unmeasured.
         var pendingBytes = Interlocked.Read(ref _pendingBytes);
-        var servers = await read(cancellationToken);
+        var servers = await readMemory(cancellationToken);
         _lastReading = new Reading(number, startedAt, servers);
         _unmeasuredBytes = pendingBytes;
     }
 
+    /// <summary>Returns the memory that remains below the limit, or null if the limit in bytes or the usage of the server is unknown.</summary>
     private long? GetAvailableBytes(ServerMemory server, bool isIndex)
     {
         var maxBytes = limit.GetBytes(server);
@@ -120,7 +145,8 @@ internal sealed class LockReserve(
         return new Admission(this, bytes);
     }
 
-    private ProblemException Reject()
+    /// <summary>Counts a rejected write, and returns the exception to throw for it.</summary>
+    private ProblemException RecordRejection()
     {
         Interlocked.Increment(ref _rejectedCount);
         return ProblemException.StoreFull($"Redis has reached {MemoryLimit.Name}, which reserves the rest of its memory for locks.");

@@ -16,6 +16,7 @@ internal sealed partial class MemoryLimit
 
     private const decimal MinBytes = 1_000_000;
 
+    // A percentage if _isPercent is true, and otherwise a number of bytes.
     private readonly decimal _number;
     private readonly bool _isPercent;
 
@@ -31,14 +32,17 @@ internal sealed partial class MemoryLimit
     /// </summary>
     public static MemoryLimit? Parse(string text)
     {
-        if (Syntax().Match(text) is not { Success: true, Groups: var parts })
+        var match = Syntax().Match(text);
+        if (!match.Success)
             return null;
-        var number = decimal.Parse(parts["number"].Value.Replace(',', '.'), CultureInfo.InvariantCulture);
-        if (!parts["unit"].Success)
+
+        var number = decimal.Parse(match.Groups["number"].Value.Replace(',', '.'), CultureInfo.InvariantCulture);
+        var unit = match.Groups["unit"];
+        var isPercent = !unit.Success;
+        if (isPercent)
             return number is >= 1 and <= 99 ? new MemoryLimit(number, isPercent: true) : null;
-        var power = 1 + "kmg".IndexOf(parts["unit"].Value, StringComparison.OrdinalIgnoreCase);
-        var unitBase = parts["binary"].Success ? 1024 : 1000;
-        var bytes = number * (decimal)Math.Pow(unitBase, power);
+
+        var bytes = number * GetUnitBytes(unit.Value, isBinary: match.Groups["binary"].Success);
         return bytes >= MinBytes ? new MemoryLimit(bytes, isPercent: false) : null;
     }
 
@@ -57,7 +61,14 @@ internal sealed partial class MemoryLimit
         return null;
     }
 
-    // At most two digits can follow a comma, because three could be a thousands separator.
+    private static decimal GetUnitBytes(string unit, bool isBinary)
+    {
+        // The units k, m and g are the first, second and third power of the base.
+        var power = 1 + "kmg".IndexOf(unit, StringComparison.OrdinalIgnoreCase);
+        return (decimal)Math.Pow(isBinary ? 1024 : 1000, power);
+    }
+
+    // Matches values such as 75%, 150mb, 1.5Gi and 1,5g. At most two digits can follow a comma, because three could be a thousands separator.
     [GeneratedRegex(
         @"^\s*(?<number>[0-9]{1,9}(\.[0-9]{1,3}|,[0-9]{1,2})?)\s*(%|(?<unit>[kmg])(?<binary>i?b|i)?)\s*$",
         RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant,

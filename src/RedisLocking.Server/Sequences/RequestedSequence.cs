@@ -9,7 +9,7 @@ internal sealed record RequestedSequence(string Name)
 {
     public static ValueTask<RequestedSequence> BindAsync(HttpContext context, ParameterInfo parameter)
     {
-        _ = parameter;
+        _ = parameter; // Unused, but part of the signature that minimal APIs bind with.
         var store = context.RequestServices.GetRequiredService<IVersionedStore>();
 
         // Creating a sequence object validates the name.

@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Http.HttpResults;
 using RedisLocking.Optimistic;
 using RedisLocking.Server.ApiKeys;
 using RedisLocking.Server.Bodies;
@@ -76,13 +77,7 @@ internal static class SequenceEndpoints
         var sequence = store.Sequence(requested.Name, range.ToOptions());
         var body = await JsonRequestBody.ReadRequiredAsync(context, SequencesJson.Default.SetBody, ExpectedSetBody);
         if (body is { Range: { } newRange, Next: null })
-        {
-            sequence = store.Sequence(requested.Name);
-            await sequence.SetRangeAsync(RangeQuery.ToOptions(newRange.Minimum, newRange.Maximum, newRange.Cycle), context.RequestAborted);
-            var nextInRange = await sequence.PeekAsync(context.RequestAborted);
-            return TypedResults.Ok(new SequenceAnswer(requested.Name, nextInRange));
-        }
-
+            return await SetRangeAsync(context, requested, store, newRange);
         if (body is not { Next: { } next, Range: null })
             throw ProblemException.BadRequest($"The body must be {ExpectedSetBody}.");
         try
@@ -94,6 +89,16 @@ internal static class SequenceEndpoints
         {
             throw ProblemException.BadRequest(exception);
         }
+    }
+
+    private static async Task<Ok<SequenceAnswer>> SetRangeAsync(HttpContext context, RequestedSequence requested, IVersionedStore store, RangeBody range)
+    {
+        // The body replaces the stored range, so a range in the query isn't applied.
+        var sequence = store.Sequence(requested.Name);
+        var options = RangeQuery.ToOptions(range.Minimum, range.Maximum, range.Cycle);
+        await sequence.SetRangeAsync(options, context.RequestAborted);
+        var next = await sequence.PeekAsync(context.RequestAborted);
+        return TypedResults.Ok(new SequenceAnswer(requested.Name, next));
     }
 
     private static async Task<IResult> AddAsync(HttpContext context, RequestedSequence requested, [AsParameters] RangeQuery range, IVersionedStore store)

@@ -5,8 +5,8 @@ namespace RedisLocking.Server.Settings;
 /// <summary>Finds settings that look as if they were meant for the service, but that it doesn't read.</summary>
 internal static class SimilarSettings
 {
-    private const string ApplicationPrefix = $"{RedisLockSection.DefaultName}:{nameof(RedisLockOptions.KeyPrefix)}";
-    private const string ServicePrefix = $"Redis:{nameof(RedisLockOptions.KeyPrefix)}";
+    private const string ApplicationPrefixKey = $"{RedisLockSection.DefaultName}:{nameof(RedisLockOptions.KeyPrefix)}";
+    private const string ServicePrefixKey = $"Redis:{nameof(RedisLockOptions.KeyPrefix)}";
 
     private static readonly string[] ServerWords = ["redis", "valkey"];
     private static readonly string[] AddressWords = ["connection", "url", "uri", "host", "address", "endpoint"];
@@ -22,18 +22,18 @@ internal static class SimilarSettings
     public static string? GetPrefixWarning(IConfiguration configuration)
     {
         var defaultPrefix = new RedisLockOptions().KeyPrefix;
-        var applicationPrefix = configuration[ApplicationPrefix];
+        var applicationPrefix = configuration[ApplicationPrefixKey];
         var hasCustomPrefix = !string.IsNullOrEmpty(applicationPrefix) && applicationPrefix != defaultPrefix;
-        if (!hasCustomPrefix || configuration[ServicePrefix] is not null)
+        if (!hasCustomPrefix || configuration[ServicePrefixKey] is not null)
             return null;
 
-        return $"{ApplicationPrefix} is '{applicationPrefix}', but the service doesn't read that setting and uses the prefix '{defaultPrefix}'. "
-            + $"To share locks with the application, set {ServicePrefix} to the same value.";
+        return $"{ApplicationPrefixKey} is '{applicationPrefix}', but the service doesn't read that setting and uses the prefix '{defaultPrefix}'. "
+            + $"To share locks with the application, set {ServicePrefixKey} to the same value.";
     }
 
     private static bool IsSimilarToConnectionString(string key)
     {
-        // Kubernetes creates NAME_SERVICE_HOST for every service in the namespace.
+        // Kubernetes creates NAME_SERVICE_HOST for every service in the namespace, so that variable doesn't show an intent to use Redis.
         if (key.EndsWith("_SERVICE_HOST", StringComparison.Ordinal))
             return false;
 

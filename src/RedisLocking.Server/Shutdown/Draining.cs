@@ -32,9 +32,9 @@ internal sealed class Draining(WaiterLimit waiting, IOptions<ServiceOptions> opt
             return;
         }
 
-        // GOAWAY lets the current requests of the connection finish, including waiters and streams.
+        // In HTTP/2 and later, RequestClose sends GOAWAY, which lets the current requests of the connection finish, including waiters and streams.
         var connection = context.Features.Get<IConnectionLifetimeNotificationFeature>();
-        await using var closing = _draining.Token.UnsafeRegister(static state => (state as IConnectionLifetimeNotificationFeature)?.RequestClose(), connection);
+        await using var registration = _draining.Token.UnsafeRegister(RequestClose, connection);
         await next(context);
     }
 
@@ -61,10 +61,15 @@ internal sealed class Draining(WaiterLimit waiting, IOptions<ServiceOptions> opt
 
     public void Dispose() => _draining.Dispose();
 
-    // A stream always gets the header, because it sends its headers long before shutdown, which is when the service closes it.
+    private static void RequestClose(object? connection) => (connection as IConnectionLifetimeNotificationFeature)?.RequestClose();
+
     private Task CloseAfterResponseAsync(object state)
     {
-        if (state is HttpResponse response && (IsDraining || response.ContentType is ServerSentEvents.ContentType))
+        var response = (HttpResponse)state;
+
+        // An event stream always gets the header, because it sends its headers long before shutdown, which is when the service closes it.
+        var isEventStream = response.ContentType is ServerSentEvents.ContentType;
+        if (IsDraining || isEventStream)
             response.Headers.Connection = "close";
         return Task.CompletedTask;
     }

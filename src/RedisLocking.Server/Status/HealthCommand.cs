@@ -31,7 +31,8 @@ internal static class HealthCommand
             .DefaultIfEmpty(BindingAddress.Parse(DefaultAddress))
             .ToList();
         var address = addresses.Find(address => address.Scheme == Uri.UriSchemeHttp) ?? addresses[0];
-        var host = address.Host is "*" or "+" or "0.0.0.0" or "[::]" ? "localhost" : address.Host;
+        var isWildcard = address.Host is "*" or "+" or "0.0.0.0" or "[::]";
+        var host = isWildcard ? "localhost" : address.Host;
         return new Uri($"{address.Scheme}://{host}:{address.Port}/healthz");
     }
 

@@ -69,9 +69,14 @@ internal sealed class RedisMonitor : BackgroundService
         _servers = await _memory.ReadAsync(stoppingToken);
         var fault = await healthCheck.WaitAsync(stoppingToken);
         _availability = [new(fault is null ? 1 : 0)];
-        if (_limit is null || _servers.Count == 0)
-            return;
-        var warning = _servers.Select(_limit.FindWarning).FirstOrDefault(reason => reason is not null);
+        if (_limit is not null && _servers.Count > 0)
+            UpdateWarning(_limit);
+    }
+
+    /// <summary>Updates <see cref="Warning"/> from the last memory reading, and logs the warning if it has changed.</summary>
+    private void UpdateWarning(MemoryLimit limit)
+    {
+        var warning = _servers.Select(limit.FindWarning).FirstOrDefault(reason => reason is not null);
         if (warning is not null && warning != Warning)
             _logger.MemoryLimitIneffective(warning);
         Warning = warning;

@@ -15,6 +15,7 @@ internal static class StatusEndpoints
     /// <summary>The tag of the health checks that determine whether this service instance is ready for requests.</summary>
     public const string ReadyTag = "ready";
 
+    // The informational version without its build metadata: 1.2.3 for 1.2.3+abcdef.
     private static readonly string Version =
         typeof(StatusEndpoints).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0] ?? "";
 
@@ -24,15 +25,16 @@ internal static class StatusEndpoints
 
     public static void MapProbes(this IEndpointRouteBuilder routes)
     {
-        routes.MapHealthChecks("/healthz", new HealthCheckOptions { Predicate = _ => false }).DisableRateLimiting().DisableHttpMetrics();
-        routes.MapHealthChecks("/readyz", new HealthCheckOptions { Predicate = check => check.Tags.Contains(ReadyTag) }).DisableRateLimiting()
-            .DisableHttpMetrics();
+        // The liveness probe runs no checks, so that an outage of the store doesn't restart the service.
+        var liveness = new HealthCheckOptions { Predicate = _ => false };
+        var readiness = new HealthCheckOptions { Predicate = check => check.Tags.Contains(ReadyTag) };
+        routes.MapHealthChecks("/healthz", liveness).DisableRateLimiting().DisableHttpMetrics();
+        routes.MapHealthChecks("/readyz", readiness).DisableRateLimiting().DisableHttpMetrics();
     }
 
     private static async Task<Ok<ServiceAnswer>> DescribeAsync(
         HttpContext context, StoreKind store, StoreHealth health, ApiKeyRing keys, ILockProvider locks, IHostEnvironment environment)
     {
-        string[] GetClaimValues(string type) => [.. context.User.Claims.Where(claim => claim.Type == type).Select(claim => claim.Value)];
         var isResponding = await health.IsRespondingAsync(context.RequestAborted);
         string? providerWarning = null;
         if (isResponding)
@@ -40,13 +42,21 @@ internal static class StatusEndpoints
 
         var memoryLimitWarning = context.RequestServices.GetService<RedisMonitor>()?.Warning;
         var warnings = $"{providerWarning} {memoryLimitWarning}".Trim();
-        var caller = new CallerAnswer(context.User.Identity?.Name ?? "", GetClaimValues(CallerClaims.Scope), GetClaimValues(CallerClaims.Prefix));
-        return TypedResults.Ok(new ServiceAnswer(Version, store.IsRedis ? "redis" : "memory", Environment.MachineName, caller, environment.IsDevelopment())
+        var storeName = store.IsRedis ? "redis" : "memory";
+        var isAdministrator = context.User.HasClaim(CallerClaims.Scope, Scopes.Admin);
+        return TypedResults.Ok(new ServiceAnswer(Version, storeName, Environment.MachineName, DescribeCaller(context), environment.IsDevelopment())
         {
             StoreAnswers = isResponding,
             StoreWarning = warnings.Length > 0 ? warnings : null,
-            ApiKeysMistake = context.User.HasClaim(CallerClaims.Scope, Scopes.Admin) ? keys.Error : null,
+            ApiKeysMistake = isAdministrator ? keys.Error : null,
         });
+    }
+
+    private static CallerAnswer DescribeCaller(HttpContext context)
+    {
+        return new CallerAnswer(context.User.Identity?.Name ?? "", GetClaimValues(CallerClaims.Scope), GetClaimValues(CallerClaims.Prefix));
+
+        string[] GetClaimValues(string type) => [.. context.User.Claims.Where(claim => claim.Type == type).Select(claim => claim.Value)];
     }
 }
 

@@ -9,7 +9,8 @@ namespace RedisLocking.Server.Status;
 /// </summary>
 internal sealed class StoreHealth(ILockProvider locks, TimeProvider time) : IHealthCheck
 {
-    private static readonly TimeSpan CheckPeriod = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CacheDuration = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
     private static readonly RedisScript Probe = RedisScript.LoadFrom(typeof(StoreHealth).Assembly, "Status/probe.lua");
 
     // Each service instance probes a random hash slot, so that the loss of one cluster shard doesn't make all instances unready.
@@ -29,7 +30,7 @@ internal sealed class StoreHealth(ILockProvider locks, TimeProvider time) : IHea
     {
         try
         {
-            var fault = await FindFaultAsync().WaitAsync(CheckPeriod, time, cancellationToken);
+            var fault = await FindFaultAsync().WaitAsync(ResponseTimeout, time, cancellationToken);
             return fault is null;
         }
         catch (TimeoutException)
@@ -44,7 +45,7 @@ internal sealed class StoreHealth(ILockProvider locks, TimeProvider time) : IHea
         lock (_gate)
         {
             var isRunning = _last is { IsCompleted: false };
-            var isFresh = _last is not null && time.GetElapsedTime(_startedAt) < CheckPeriod;
+            var isFresh = _last is not null && time.GetElapsedTime(_startedAt) < CacheDuration;
             if (isRunning || isFresh)
                 return _last!;
             _startedAt = time.GetTimestamp();
@@ -57,7 +58,7 @@ internal sealed class StoreHealth(ILockProvider locks, TimeProvider time) : IHea
     private async Task<string?> ProbeAsync()
     {
         if (locks is not RedisLockProvider { Scripts: var scripts })
-            return null;
+            return null; // The in-memory store is always available.
         try
         {
             var call = scripts.CreateCall(Probe, scripts.Runner.Keys.ForLock(_name).Lock);

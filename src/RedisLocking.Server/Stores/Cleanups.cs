@@ -30,6 +30,7 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
     /// <param name="step">The step, which must be idempotent.</param>
     public async Task RunForRecordAsync(string description, TimeSpan ttl, Func<Task> step)
     {
+        // Removals of records aren't deduplicated, so each one gets a unique key.
         var succeeded = await TryAsync(step);
         if (!succeeded)
             Schedule(_records, key: new object(), description, ttl, step);
@@ -54,8 +55,8 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
     // All requests have completed by now, and the connections are still open.
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
-        await Task.WhenAll(GetPending()).WaitAsync(ShutdownTimeout, TimeProvider.System, cancellationToken)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var pendingCleanups = Task.WhenAll(GetPending());
+        await pendingCleanups.WaitAsync(ShutdownTimeout, TimeProvider.System, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var remaining = GetPending().Count(cleanup => !cleanup.IsCompleted);
         if (remaining > 0)
             _logger.CleanupsPending(remaining);
@@ -113,14 +114,16 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
         }
 
         _logger.CleanupRetrying(description);
-        _ = RetryAsync(description, ttl, step).ContinueWith(
-            _ =>
-            {
-                lock (_gate)
-                    pending.Remove(key);
-                completion.SetResult();
-            },
-            TaskScheduler.Default);
+
+        // The retries run in the background. Shutdown waits for them through the task in the dictionary.
+        _ = RetryAsync(description, ttl, step).ContinueWith(_ => RemoveFromPending(), TaskScheduler.Default);
+
+        void RemoveFromPending()
+        {
+            lock (_gate)
+                pending.Remove(key);
+            completion.SetResult();
+        }
     }
 
     private async Task RetryAsync(string description, TimeSpan ttl, Func<Task> step)

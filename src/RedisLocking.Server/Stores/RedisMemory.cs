@@ -11,8 +11,10 @@ internal sealed class RedisMemory(StoreConnection connection)
     /// <summary>Returns the memory usage of each primary that replies in time.</summary>
     public async Task<IReadOnlyList<ServerMemory>> ReadAsync(CancellationToken cancellationToken)
     {
+        // If the connection can't be opened, no primary is read, and the empty result reports the failure.
         var (primaries, _) = await connection.TryQueryAsync(() => GetPrimariesAsync(cancellationToken), cancellationToken);
-        var servers = await Task.WhenAll((primaries ?? []).Select(server => ReadAsync(server, cancellationToken)));
+        var reads = (primaries ?? []).Select(server => ReadAsync(server, cancellationToken));
+        var servers = await Task.WhenAll(reads);
         cancellationToken.ThrowIfCancellationRequested();
         return [.. servers.OfType<ServerMemory>()];
     }
@@ -28,8 +30,8 @@ internal sealed class RedisMemory(StoreConnection connection)
         var (info, failure) = await connection.TryQueryAsync(() => server.InfoRawAsync("memory"), cancellationToken);
 
         // If INFO isn't allowed, the server is still available, and is returned with an unknown memory usage.
-        var isUnavailable = failure is not (null or RedisCommandException) && !ServerErrors.IsRejectedCommand(failure.Message);
-        if (isUnavailable)
+        var isInfoDenied = failure is RedisCommandException || (failure is not null && ServerErrors.IsRejectedCommand(failure.Message));
+        if (failure is not null && !isInfoDenied)
             return null;
 
         // Redis excludes its replication and AOF buffers when it compares the usage with maxmemory.

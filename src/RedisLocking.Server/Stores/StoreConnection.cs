@@ -28,8 +28,9 @@ internal sealed class StoreConnection : IHasConnections, IAsyncDisposable
         _connection = RedisConnection.Create(options.Value.ConnectionString!, clock, loggers.CreateLogger(LockLog.Category), options.Value.Credentials);
         Scripts = new ScriptResender(new ScriptRunner(_connection, new KeySpace(KeyPrefix), clock), _deadline);
 
-        // Check the role periodically, because an instance that only subscribes makes no call that would reveal a failover.
-        _roleChecks = time.CreateTimer(_ => _connection.CheckRole(), state: null, RoleCheck.Interval * 2, RoleCheck.Interval * 2);
+        // Check periodically that the server is still the primary, because an instance that only subscribes makes no call that would reveal a failover.
+        var checkInterval = RoleCheck.Interval * 2;
+        _roleChecks = time.CreateTimer(_ => _connection.CheckRole(), state: null, dueTime: checkInterval, period: checkInterval);
     }
 
     /// <summary>Gets the runner for idempotent scripts, which it can resend.</summary>

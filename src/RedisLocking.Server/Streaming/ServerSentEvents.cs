@@ -44,10 +44,11 @@ internal static class ServerSentEvents
     {
         response.ContentType = ContentType;
         response.Headers.CacheControl = "no-cache, no-store";
-        response.Headers["X-Accel-Buffering"] = "no";
+        response.Headers["X-Accel-Buffering"] = "no"; // Otherwise, nginx buffers the events.
+
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var enumerator = messages.GetAsyncEnumerator(stop.Token);
-        var moveNext = Task.FromResult(false);
+        var moveNext = Task.FromResult(false); // A completed placeholder, so that the finally block can await it before the first read.
         try
         {
             await response.Body.WriteAsync(": events follow\n\n"u8.ToArray(), cancellationToken);
@@ -96,6 +97,8 @@ internal static class ServerSentEvents
         {
             var chunk = message.AsMemory(offset, Math.Min(ChunkSize, message.Length - offset));
             var write = response.Body.WriteAsync(chunk, cancellationToken).AsTask();
+
+            // If the write is still blocked after the timeout, disconnect the client, which completes the write.
             await write.WaitAsync(WriteTimeout, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!write.IsCompleted)
                 Disconnect(response.HttpContext);

@@ -11,7 +11,7 @@ internal sealed class Metric
     // OpenTelemetry's default bucket boundaries for histograms without advice.
     private static readonly double[] DefaultBounds = [0, 5, 10, 25, 50, 75, 100, 250, 500, 750, 1000, 2500, 5000, 7500, 10000];
 
-    private static readonly KeyValuePair<string, object?>[] Overflow = [new("otel_metric_overflow", "true")];
+    private static readonly KeyValuePair<string, object?>[] OverflowTags = [new("otel_metric_overflow", "true")];
 
     private readonly Lock _gate = new();
     private readonly Dictionary<int, List<MetricSeries>> _byHash = [];
@@ -32,6 +32,7 @@ internal sealed class Metric
 
     public string Description { get; }
 
+    /// <summary>Gets the upper bounds of the buckets, or null if the metric isn't a histogram.</summary>
     public IReadOnlyList<double>? Bounds { get; }
 
     public string PrometheusType => _type switch
@@ -63,7 +64,8 @@ internal sealed class Metric
     }
 
     /// <summary>
-    /// Removes the series that had no measurement since the last call, so that the last value of a previous primary doesn't keep an alert firing.
+    /// Removes the series that had no measurement since the last call. Otherwise, the last value for a Redis server that is no longer a primary could keep
+    /// an alert firing.
     /// </summary>
     public void RemoveStaleSeries()
     {
@@ -72,11 +74,11 @@ internal sealed class Metric
             var removedCount = _series.RemoveAll(series => !series.IsMeasured && series != _overflow);
             if (removedCount > 0)
             {
-                foreach (var (code, bucket) in _byHash)
+                foreach (var (hash, seriesWithHash) in _byHash)
                 {
-                    bucket.RemoveAll(series => !series.IsMeasured);
-                    if (bucket.Count == 0)
-                        _byHash.Remove(code);
+                    seriesWithHash.RemoveAll(series => !series.IsMeasured);
+                    if (seriesWithHash.Count == 0)
+                        _byHash.Remove(hash);
                 }
             }
 
@@ -95,7 +97,7 @@ internal sealed class Metric
         }
     }
 
-    private MetricSeries GetOrAdd(ReadOnlySpan<KeyValuePair<string, object?>> tags)
+    private static int ComputeHash(ReadOnlySpan<KeyValuePair<string, object?>> tags)
     {
         var hash = new HashCode();
         foreach (var (name, value) in tags)
@@ -104,10 +106,16 @@ internal sealed class Metric
             hash.Add(value);
         }
 
-        var code = hash.ToHashCode();
-        if (!_byHash.TryGetValue(code, out var bucket))
-            bucket = [];
-        foreach (var candidate in bucket)
+        return hash.ToHashCode();
+    }
+
+    // The series are found by hash, because a span can't be a dictionary key, and copying the tags would allocate for every measurement.
+    private MetricSeries GetOrAdd(ReadOnlySpan<KeyValuePair<string, object?>> tags)
+    {
+        var hash = ComputeHash(tags);
+        if (!_byHash.TryGetValue(hash, out var seriesWithHash))
+            seriesWithHash = [];
+        foreach (var candidate in seriesWithHash)
         {
             if (candidate.HasTags(tags))
                 return candidate;
@@ -115,13 +123,13 @@ internal sealed class Metric
 
         if (_series.Count >= MaxSeries)
         {
-            _overflow ??= Add(Overflow);
+            _overflow ??= Add(OverflowTags);
             return _overflow;
         }
 
-        _byHash[code] = bucket;
+        _byHash[hash] = seriesWithHash;
         var added = Add(tags.ToArray());
-        bucket.Add(added);
+        seriesWithHash.Add(added);
         return added;
     }
 

@@ -4,7 +4,7 @@ using System.Numerics;
 
 namespace RedisLocking.Server.Telemetry;
 
-/// <summary>Collects the measurements of the process and of one application.</summary>
+/// <summary>Collects the measurements of the given meters, if the application's meter factory created them or they belong to the runtime.</summary>
 internal sealed class MetricListener : IDisposable
 {
     private readonly Lock _gate = new();

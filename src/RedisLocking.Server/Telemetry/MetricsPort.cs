@@ -14,18 +14,21 @@ internal static class MetricsPort
 {
     public const string Section = "Metrics";
 
-    private const string Port = "Port";
-    private const string Address = "Address";
-    private const string FrameworkDefault = "http://localhost:5000";
+    private const string PortKey = "Port";
+    private const string AddressKey = "Address";
 
-    public static IReadOnlyList<SettingDefinition> Settings { get; } = [new(Port, typeof(int)), new(Address, typeof(string))];
+    // The address on which ASP.NET Core listens if none is configured.
+    private const string DefaultServiceAddress = "http://localhost:5000";
+
+    public static IReadOnlyList<SettingDefinition> Settings { get; } = [new(PortKey, typeof(int)), new(AddressKey, typeof(string))];
 
     /// <summary>Returns the configured port, or null if there is none.</summary>
     /// <exception cref="OptionsValidationException">The value is not a port.</exception>
     public static int? FindPort(IConfiguration configuration)
     {
-        var name = $"{Section}:{Port}";
-        if (configuration[name]?.Trim() is not { Length: > 0 } text)
+        var name = $"{Section}:{PortKey}";
+        var text = configuration[name]?.Trim();
+        if (string.IsNullOrEmpty(text))
             return null;
         if (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port is > 0 and <= IPEndPoint.MaxPort)
             return port;
@@ -36,11 +39,18 @@ internal static class MetricsPort
     /// <exception cref="OptionsValidationException"><c>Metrics:Address</c> is not an address.</exception>
     public static void ListenOn(this WebApplicationBuilder builder, int port)
     {
-        var address = $"http://{FindHost(builder.Configuration) ?? "*"}:{port}";
+        var host = FindHost(builder.Configuration) ?? "*";
+        var metricsAddress = $"http://{host}:{port}";
+
+        // Kestrel ignores the URLs if endpoints are configured, so the port must then be an endpoint too.
         if (builder.Configuration.GetSection(ListenAddresses.Endpoints).Exists())
-            builder.Configuration[$"{ListenAddresses.Endpoints}:Metrics:Url"] = address;
-        else
-            builder.WebHost.UseUrls([.. ListenAddresses.Read(builder.Configuration).DefaultIfEmpty(FrameworkDefault), address]);
+        {
+            builder.Configuration[$"{ListenAddresses.Endpoints}:Metrics:Url"] = metricsAddress;
+            return;
+        }
+
+        var serviceAddresses = ListenAddresses.Read(builder.Configuration).DefaultIfEmpty(DefaultServiceAddress);
+        builder.WebHost.UseUrls([.. serviceAddresses, metricsAddress]);
     }
 
     /// <summary>Handles all requests on the metrics port. Call it first, because metrics need no other middleware.</summary>
@@ -62,10 +72,16 @@ internal static class MetricsPort
             .Where(address => address.Port != port)
             .All(IsSpecificAddress);
 
-    // For any host name other than localhost, Kestrel listens on all addresses.
-    private static bool IsSpecificAddress(BindingAddress address) =>
-        address.IsUnixPipe || address.IsNamedPipe || address.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
-        || (IPAddress.TryParse(address.Host, out var ip) && !ip.Equals(IPAddress.Any) && !ip.Equals(IPAddress.IPv6Any));
+    private static bool IsSpecificAddress(BindingAddress address)
+    {
+        if (address.IsUnixPipe || address.IsNamedPipe)
+            return true;
+        if (IPAddress.TryParse(address.Host, out var ip))
+            return !ip.Equals(IPAddress.Any) && !ip.Equals(IPAddress.IPv6Any);
+
+        // For any host name other than localhost, Kestrel listens on all addresses.
+        return address.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
+    }
 
     /// <summary>
     /// Returns <c>Metrics:Address</c> as the host of a URL, or null if it isn't set. Host names other than localhost are rejected, because Kestrel would
@@ -73,7 +89,7 @@ internal static class MetricsPort
     /// </summary>
     private static string? FindHost(IConfiguration configuration)
     {
-        var name = $"{Section}:{Address}";
+        var name = $"{Section}:{AddressKey}";
         var text = configuration[name]?.Trim().ToLowerInvariant();
         if (string.IsNullOrEmpty(text))
             return null;

@@ -5,8 +5,8 @@ using OpenTelemetry.Exporter;
 namespace RedisLocking.Server.Telemetry;
 
 /// <summary>
-/// Reads the OTLP settings of one signal. A signal-specific variable such as <c>OTEL_EXPORTER_OTLP_TRACES_ENDPOINT</c> takes precedence over the general
-/// one, <c>OTEL_EXPORTER_OTLP_ENDPOINT</c>. The exporter reads only the general variables.
+/// Reads the OTLP settings of one signal, which is metrics or traces. A signal-specific variable such as <c>OTEL_EXPORTER_OTLP_TRACES_ENDPOINT</c> takes
+/// precedence over the general one, <c>OTEL_EXPORTER_OTLP_ENDPOINT</c>. The exporter reads only the general variables, so this class applies the others.
 /// </summary>
 /// <param name="signal">The name of the signal in the variables.</param>
 /// <param name="configuration">The configuration, with the environment variables.</param>
@@ -22,13 +22,19 @@ internal sealed class OtlpSignal(string signal, IConfiguration configuration)
     public void Configure(OtlpExporterOptions options)
     {
         if (Find(Endpoint) is { } endpoint)
-            options.Endpoint = Uri.TryCreate(endpoint, UriKind.Absolute, out var uri) ? uri : throw CreateInvalidValueException(Endpoint, "an absolute URL");
+        {
+            if (!Uri.TryCreate(endpoint, UriKind.Absolute, out var uri))
+                throw CreateInvalidValueException(Endpoint, "an absolute URL");
+            options.Endpoint = uri;
+        }
+
         if (Find("HEADERS") is { } headers)
             options.Headers = headers;
         if (Find("TIMEOUT") is { } timeout)
         {
-            var isValid = int.TryParse(timeout, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds);
-            options.TimeoutMilliseconds = isValid ? milliseconds : throw CreateInvalidValueException("TIMEOUT", "a number of milliseconds");
+            if (!int.TryParse(timeout, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds))
+                throw CreateInvalidValueException("TIMEOUT", "a number of milliseconds");
+            options.TimeoutMilliseconds = milliseconds;
         }
 
         if (Find("PROTOCOL") is { } protocol)

@@ -13,9 +13,9 @@ internal static class PrometheusName
     public static string From(Instrument instrument, bool isCounter)
     {
         var name = Sanitize(instrument.Name);
-        if (GetUnitSuffix(instrument.Unit) is { } unit && !name.EndsWith("_" + unit, StringComparison.Ordinal))
-            name += "_" + unit;
-        return isCounter && !name.EndsWith("_total", StringComparison.Ordinal) ? name + "_total" : name;
+        if (GetUnitSuffix(instrument.Unit) is { } unit)
+            name = EnsureSuffix(name, "_" + unit);
+        return isCounter ? EnsureSuffix(name, "_total") : name;
     }
 
     /// <summary>Replaces a leading digit and each run of characters other than ASCII letters and digits with an underscore.</summary>
@@ -32,6 +32,8 @@ internal static class PrometheusName
 
         return sanitized.ToString();
     }
+
+    private static string EnsureSuffix(string name, string suffix) => name.EndsWith(suffix, StringComparison.Ordinal) ? name : name + suffix;
 
     // An annotation in braces, such as {request}, describes what is counted and isn't a unit.
     private static string? GetUnitSuffix(string? unit) => unit switch

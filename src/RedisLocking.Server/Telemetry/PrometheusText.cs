@@ -37,16 +37,17 @@ internal static class PrometheusText
             return;
         }
 
-        long sum = 0;
+        // In Prometheus, each bucket also counts the measurements of all lower buckets.
+        long cumulativeCount = 0;
         for (var bucket = 0; bucket < counts.Count; bucket++)
         {
-            sum += counts[bucket];
+            cumulativeCount += counts[bucket];
             var bound = bucket < metric.Bounds!.Count ? FormatNumber(metric.Bounds[bucket]) : "+Inf";
-            AppendLine(text, metric.Name + "_bucket", [.. labels, $"le=\"{bound}\""], sum);
+            AppendLine(text, metric.Name + "_bucket", [.. labels, $"le=\"{bound}\""], cumulativeCount);
         }
 
         AppendLine(text, metric.Name + "_sum", labels, series.Value);
-        AppendLine(text, metric.Name + "_count", labels, sum);
+        AppendLine(text, metric.Name + "_count", labels, cumulativeCount);
     }
 
     private static List<string> GetLabels(MetricSeries series) => [.. series.Tags.Select(FormatLabel)];

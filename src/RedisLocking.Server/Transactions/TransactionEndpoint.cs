@@ -36,9 +36,14 @@ internal static class TransactionEndpoint
         var transaction = new TransactionReader(context).Read(body);
         if (!context.User.CanExecute(transaction))
             return ServiceProblems.NameNotAllowed();
-        var gets = CountGets(transaction);
-        if (gets > 0)
-            await memory.ReserveResponseAsync(context, Math.Min((long)gets * StoreLimits.MaxValueBytes, MeteredRoutes.MaxReadBytes));
+
+        var maxValueCount = CountGets(transaction);
+        if (maxValueCount > 0)
+        {
+            var maxResponseBytes = Math.Min((long)maxValueCount * StoreLimits.MaxValueBytes, MeteredRoutes.MaxReadBytes);
+            await memory.ReserveResponseAsync(context, maxResponseBytes); // The reservation is released when the request completes.
+        }
+
         try
         {
             var reply = await CommitAsync(store, transaction, context.RequestAborted);

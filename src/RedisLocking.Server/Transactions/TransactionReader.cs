@@ -11,47 +11,60 @@ namespace RedisLocking.Server.Transactions;
 internal sealed class TransactionReader(HttpContext context)
 {
     /// <summary>Converts a transaction, including its nested transactions.</summary>
+    /// <param name="body">The transaction in the request.</param>
+    /// <param name="location">The location of a nested transaction, or an empty string for the request body.</param>
     /// <exception cref="ProblemException">The body is not a transaction, or exceeds the limits.</exception>
     public TransactionRequest Read(TransactionBody body, string location = "")
     {
-        var prefix = location.Length == 0 ? "" : location + ".";
-        var comparisons = ReadAll(body.Compare, $"{prefix}compare", Read);
-        var then = ReadAll(body.Then, $"{prefix}then", Read);
-        var otherwise = ReadAll(body.Else, $"{prefix}else", Read);
-        return CreateOrThrow(location.Length == 0 ? "The body" : location, () => new TransactionRequest(comparisons, then, otherwise));
+        var isNested = location.Length > 0;
+        var prefix = isNested ? location + "." : "";
+        var comparisons = ReadAll(body.Compare, $"{prefix}compare", ReadComparison);
+        var then = ReadAll(body.Then, $"{prefix}then", ReadOperation);
+        var otherwise = ReadAll(body.Else, $"{prefix}else", ReadOperation);
+        return CreateOrThrow(isNested ? location : "The body", () => new TransactionRequest(comparisons, then, otherwise));
     }
 
-    private static Comparison Read(ComparisonBody? body, string location)
+    private static Comparison ReadComparison(ComparisonBody? body, string location)
     {
-        if (body is not { Key: { } key } || ParseTarget(body) is not { } target || ParseOperator(body.Operator) is not { } @operator)
+        if (body is not { Key: { } key })
+            throw CreateNotAComparisonException(location);
+        var target = ParseTarget(body) ?? throw CreateNotAComparisonException(location);
+        var comparisonOperator = ParseOperator(body.Operator) ?? throw CreateNotAComparisonException(location);
+        return CreateOrThrow(location, () => new Comparison(target, key, comparisonOperator, ReadOperand(body.Operand, target, location)));
+    }
+
+    private Operation ReadOperation(OperationBody? body, string location)
+    {
+        if (body is null)
+            throw CreateNotAnOperationException(location);
+
+        var hasLifetime = body.Ttl is not null || body.Lease is not null;
+        if (hasLifetime && body.Op != "put")
+            throw ProblemException.BadRequest($"{location}: only a put can have a ttl or a lease.");
+
+        var hasValue = body.Value.ValueKind != JsonValueKind.Undefined;
+        var hasNoContent = !hasValue && body.Transaction is null;
+        return body switch
         {
-            throw ProblemException.BadRequest(
-                $"{location} must be a comparison: "
-                + "a target (\"version\", \"createRevision\", \"modifyRevision\", \"changeCount\", \"group\", \"sequence\" or \"value\"), a key, "
-                + "an operator (\"equal\", \"notEqual\", \"greater\" or \"less\"), and an operand, which is a number or, for a value, any JSON.");
-        }
-
-        return CreateOrThrow(location, () => new Comparison(target, key, @operator, ReadOperand(body.Operand, target, location)));
+            { Op: "next", Key: { } name } when hasNoContent => CreateOrThrow(location, () => CreateNext(name, body.Count ?? 1)),
+            { Count: not null } => throw ProblemException.BadRequest($"{location} has a count, which only \"next\" can have."),
+            { Op: "get", Key: { } key } when hasNoContent => CreateOrThrow(location, () => Operation.Get(key)),
+            { Op: "delete", Key: { } key } when hasNoContent => CreateOrThrow(location, () => Operation.Delete(key)),
+            { Op: "group", Key: { } name } when hasNoContent => CreateOrThrow(location, () => Operation.GetGroup(name)),
+            { Op: "put", Key: { } key, Transaction: null } when hasValue => CreateOrThrow(location, () => CreatePut(key, body, location)),
+            { Op: "transaction", Key: null, Transaction: { } nested } when !hasValue => Operation.Nested(Read(nested, $"{location}.transaction")),
+            _ => throw CreateNotAnOperationException(location),
+        };
     }
 
-    private Operation Read(OperationBody? body, string location) => body switch
-    {
-        { Op: not "put", Ttl: not null } or { Op: not "put", Lease: not null } =>
-            throw ProblemException.BadRequest($"{location}: only a put can have a ttl or a lease."),
-        { Op: "next", Key: { } name, Value.ValueKind: JsonValueKind.Undefined, Transaction: null } =>
-            CreateOrThrow(location, () => CreateNext(name, body.Count ?? 1)),
-        { Count: not null } => throw ProblemException.BadRequest($"{location} has a count, which only \"next\" can have."),
-        { Op: "get", Key: { } key, Value.ValueKind: JsonValueKind.Undefined, Transaction: null } => CreateOrThrow(location, () => Operation.Get(key)),
-        { Op: "put", Key: { } key, Value.ValueKind: not JsonValueKind.Undefined, Transaction: null } =>
-            CreateOrThrow(location, () => CreatePut(key, body, location)),
-        { Op: "delete", Key: { } key, Value.ValueKind: JsonValueKind.Undefined, Transaction: null } => CreateOrThrow(location, () => Operation.Delete(key)),
-        { Op: "group", Key: { } name, Value.ValueKind: JsonValueKind.Undefined, Transaction: null } => CreateOrThrow(location, () => Operation.GetGroup(name)),
-        { Op: "transaction", Key: null, Value.ValueKind: JsonValueKind.Undefined, Transaction: { } nested } =>
-            Operation.Nested(Read(nested, $"{location}.transaction")),
-        _ => throw ProblemException.BadRequest(
-            $"{location} must be an operation: an op (\"get\", \"delete\", \"group\" or \"next\") and a key; \"put\", a key and a value; "
-            + "or \"transaction\" and a transaction. It must contain nothing else."),
-    };
+    private static ProblemException CreateNotAComparisonException(string location) => ProblemException.BadRequest(
+        $"{location} must be a comparison: "
+        + "a target (\"version\", \"createRevision\", \"modifyRevision\", \"changeCount\", \"group\", \"sequence\" or \"value\"), a key, "
+        + "an operator (\"equal\", \"notEqual\", \"greater\" or \"less\"), and an operand, which is a number or, for a value, any JSON.");
+
+    private static ProblemException CreateNotAnOperationException(string location) => ProblemException.BadRequest(
+        $"{location} must be an operation: an op (\"get\", \"delete\", \"group\" or \"next\") and a key; \"put\", a key and a value; "
+        + "or \"transaction\" and a transaction. It must contain nothing else.");
 
     private Operation CreatePut(string key, OperationBody body, string location)
     {
@@ -108,6 +121,7 @@ internal sealed class TransactionReader(HttpContext context)
     private static List<TTo> ReadAll<TFrom, TTo>(IReadOnlyList<TFrom>? bodies, string location, Func<TFrom, string, TTo> read) =>
         [.. (bodies ?? []).Select((body, index) => read(body, $"{location}[{index}]"))];
 
+    /// <summary>Calls the factory, and converts its <see cref="ArgumentException"/> to a 400 problem that includes the location.</summary>
     private static T CreateOrThrow<T>(string location, Func<T> factory)
     {
         try

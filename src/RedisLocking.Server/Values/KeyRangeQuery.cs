@@ -32,7 +32,9 @@ internal readonly record struct KeyRangeQuery(
         var name = range.GroupName ?? range.KeyPrefix!;
         if (caller.CanAccess(name))
             return range;
-        throw name.Length == 0 ? CreatePrefixRequiredException(caller) : ProblemException.NameNotAllowed();
+
+        var selectsAllValues = name.Length == 0;
+        throw selectsAllValues ? CreatePrefixRequiredException(caller) : ProblemException.NameNotAllowed();
     }
 
     private KeyRange CreateRange()

@@ -9,7 +9,7 @@ internal sealed record RequestedKey(string Key)
 {
     public static ValueTask<RequestedKey> BindAsync(HttpContext context, ParameterInfo parameter)
     {
-        _ = parameter;
+        _ = parameter; // Unused, but part of the signature that minimal APIs bind with.
 
         // Creating an operation validates the key.
         var key = PathName.Read(context, "key", text => Operation.Get(text).Key);

@@ -27,7 +27,7 @@ internal static class RequestedLifetime
     /// <param name="context">The request.</param>
     /// <param name="ttl">The TTL.</param>
     /// <param name="lease">The lease handle.</param>
-    /// <param name="location">The location of both in the request, for error messages.</param>
+    /// <param name="location">The prefix for error messages, such as <c>"then[0]: "</c>. It's empty if the values come from the query and the header.</param>
     /// <exception cref="ProblemException">Both are specified, one is invalid, or the API key doesn't allow the lock.</exception>
     public static Lifetime? Read(HttpContext context, string? ttl, string? lease, string location)
     {
@@ -37,17 +37,7 @@ internal static class RequestedLifetime
             throw ProblemException.BadRequest($"{location}A value can have a ttl or a lease, but not both.");
         try
         {
-            if (ttl is not null)
-            {
-                if (!TypedDuration.TryParse(ttl, out var duration))
-                    throw ProblemException.BadRequest($"{location}ttl must be {TypedDuration.FormatDescription}.");
-                return Lifetime.Of(duration);
-            }
-
-            var source = location.Length == 0 ? $"The header {LeaseHeader}" : $"{location}lease";
-            var detachedLease = LeaseEndpoints.Find(
-                context.RequestServices.GetRequiredService<ILockProvider>(), lease!, $"{source} must be the handle of a lease.");
-            return context.User.CanAccess(detachedLease.Name.Value) ? Lifetime.Of(detachedLease) : throw ProblemException.NameNotAllowed();
+            return ttl is not null ? ReadTtl(ttl, location) : ReadLease(context, lease!, location);
         }
         catch (ArgumentException exception)
         {
@@ -72,5 +62,22 @@ internal static class RequestedLifetime
             // The keys are in different hash slots of a Redis Cluster, which can't be detected earlier.
             throw ProblemException.BadRequest(exception);
         }
+    }
+
+    private static Lifetime ReadTtl(string ttl, string location)
+    {
+        if (!TypedDuration.TryParse(ttl, out var duration))
+            throw ProblemException.BadRequest($"{location}ttl must be {TypedDuration.FormatDescription}.");
+        return Lifetime.Of(duration);
+    }
+
+    private static Lifetime ReadLease(HttpContext context, string handle, string location)
+    {
+        var locks = context.RequestServices.GetRequiredService<ILockProvider>();
+        var source = location.Length == 0 ? $"The header {LeaseHeader}" : $"{location}lease";
+        var lease = LeaseEndpoints.Find(locks, handle, $"{source} must be the handle of a lease.");
+        if (!context.User.CanAccess(lease.Name.Value))
+            throw ProblemException.NameNotAllowed();
+        return Lifetime.Of(lease);
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Net.Http.Headers;
 using RedisLocking.Optimistic;
@@ -61,7 +62,8 @@ internal static class ValueEndpoints
         else
             found = await ReadAsOfAsync(store, requested.Key, revision.Value, context.RequestAborted);
 
-        if (found is not { Value.Length: > BodyMemory.SmallBodySize })
+        var isLarge = found is { Value.Length: > BodyMemory.SmallBodySize };
+        if (!isLarge)
             reservation.Dispose();
         return found is { } entry
             ? TypedResults.Bytes(entry.Value, "application/json", entityTag: CreateETag(entry.Version))
@@ -94,11 +96,14 @@ internal static class ValueEndpoints
             throw ProblemException.BadRequest("The body must be JSON, but it is empty.");
 
         var put = CreatePut(key, StoredJson.Validate(body.Value), lifetime);
-        var (reply, rejection) = await ChangeAsync(context, store, memory, condition, put);
-        if (reply?.Entry is not { } entry)
-            return rejection!;
+        var reply = await ExecuteIfAsync(store, condition, put, context.RequestAborted);
+        if (!reply.Succeeded)
+            return await CreateStaleResponseAsync(context, store, memory, key);
+
+        var entry = reply.Replies[0].Entry!;
         context.Response.GetTypedHeaders().ETag = CreateETag(entry.Version);
-        return entry.Version == entry.CreateRevision ? TypedResults.Created() : TypedResults.NoContent();
+        var isCreated = entry.Version == entry.CreateRevision;
+        return isCreated ? TypedResults.Created() : TypedResults.NoContent();
     }
 
     private static async Task<IResult> DeleteAsync(HttpContext context, RequestedKey requested, IVersionedStore store, BodyMemory memory)
@@ -106,27 +111,31 @@ internal static class ValueEndpoints
         if (!context.User.CanAccessValue(requested.Key))
             return ServiceProblems.NameNotAllowed();
         var condition = await Precondition.ReadForDeleteAsync(context, requested.Key);
-        var (_, rejection) = await ChangeAsync(context, store, memory, condition, Operation.Delete(requested.Key));
-        return rejection ?? TypedResults.NoContent();
+        var reply = await ExecuteIfAsync(store, condition, Operation.Delete(requested.Key), context.RequestAborted);
+        if (!reply.Succeeded)
+            return await CreateStaleResponseAsync(context, store, memory, requested.Key);
+        return TypedResults.NoContent();
     }
 
-    /// <summary>Changes a value. If the condition is false, returns a 412 response with the current version instead.</summary>
-    private static async Task<(OperationReply? Reply, IResult? Rejection)> ChangeAsync(
-        HttpContext context, IVersionedStore store, BodyMemory memory, Comparison condition, Operation change)
+    /// <summary>Changes a value if the condition is true.</summary>
+    private static ValueTask<TransactionReply> ExecuteIfAsync(
+        IVersionedStore store, Comparison condition, Operation change, CancellationToken cancellationToken)
     {
         var transaction = new TransactionRequest([condition], [change], []);
-        var reply = await RequestedLifetime.CommitAsync(() => store.ExecuteAsync(transaction, context.RequestAborted));
-        if (reply.Succeeded)
-            return (reply.Replies[0], null);
+        return RequestedLifetime.CommitAsync(() => store.ExecuteAsync(transaction, cancellationToken));
+    }
 
+    /// <summary>Creates the 412 response for a failed condition, with the current version of the value.</summary>
+    private static async Task<ProblemHttpResult> CreateStaleResponseAsync(HttpContext context, IVersionedStore store, BodyMemory memory, string key)
+    {
         // Read the version in a separate call, because it comes with the whole value. As part of the write, that reply would bypass the memory budget, and
         // Redis would store it in the record of the call.
         using var reservation = await memory.ReserveResponseAsync(context, StoreLimits.MaxValueBytes);
-        var current = await ReadAsync(store, change.Key, context.RequestAborted);
+        var current = await ReadAsync(store, key, context.RequestAborted);
         var version = current?.Version ?? 0;
         if (version > 0)
             context.Response.GetTypedHeaders().ETag = CreateETag(version);
-        return (null, ServiceProblems.Stale(version));
+        return ServiceProblems.Stale(version);
     }
 
     private static Operation CreatePut(string key, ReadOnlyMemory<byte> value, Lifetime? lifetime)

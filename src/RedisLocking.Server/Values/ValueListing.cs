@@ -26,7 +26,7 @@ internal static class ValueListing
         if (size is < 1 or > StoreLimits.MaxOperations)
             throw ProblemException.BadRequest($"size must be from 1 to {StoreLimits.MaxOperations}; it is {size}.");
         var range = values.ToKeyRange(context.User);
-        await memory.ReserveResponseAsync(context, MaxPageBytes);
+        await memory.ReserveResponseAsync(context, MaxPageBytes); // The reservation is released when the request completes.
         while (true)
         {
             var page = await ReadAsync(store, range, after, size, context.RequestAborted);
@@ -42,7 +42,8 @@ internal static class ValueListing
                 continue;
             }
 
-            var count = context.User.IsRestricted() ? (long?)null : page.Count;
+            // The total would also count the values that an API key with prefixes can't access.
+            long? count = context.User.IsRestricted() ? null : page.Count;
             var next = page.HasMore ? visible[^1].Key : null;
             return TypedResults.Ok(new ValuePageAnswer(visible, count, next, page.Revision));
         }
