@@ -141,6 +141,7 @@ public sealed class RedisVersionedStore : IVersionedStore, IHasConnections, IAsy
         var encoded = new EncodedTransaction(request, _keys, _connection.Database);
         if (encoded.MissingSlotLeases.Count > 0)
         {
+            // In a Cluster, a session needs a lease in the hash slot of each bound entry. Acquire those leases, and then encode their IDs.
             await SessionLifetimes.AcquireSlotLeasesAsync(encoded.MissingSlotLeases, request.FirstKey, cancellationToken).ConfigureAwait(false);
             encoded = new EncodedTransaction(request, _keys, _connection.Database);
         }

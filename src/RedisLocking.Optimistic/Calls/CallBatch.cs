@@ -4,7 +4,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Optimistic.Calls;
 
-/// <summary>Calls of one kind that are sent to Redis in one script call.</summary>
+/// <summary>Represents calls of one kind that are sent to Redis in one script call.</summary>
 internal sealed class CallBatch
 {
     private const int MaxBytes = 64 * 1024;
@@ -13,12 +13,12 @@ internal sealed class CallBatch
     private const int HeaderArgumentCount = 2;
 
     private readonly List<StoreCall> _calls;
-    private int _size;
+    private int _argumentBytes;
 
     public CallBatch(StoreCall first, RedisScript script)
     {
         _calls = [first];
-        _size = first.Arguments.Length;
+        _argumentBytes = first.Arguments.Length;
         Script = script;
     }
 
@@ -47,10 +47,10 @@ internal sealed class CallBatch
 
     public bool TryAdd(StoreCall call)
     {
-        if (_calls.Count == Kind.MaxCalls || _size + call.Arguments.Length > MaxBytes)
+        if (_calls.Count == Kind.MaxCalls || _argumentBytes + call.Arguments.Length > MaxBytes)
             return false;
         _calls.Add(call);
-        _size += call.Arguments.Length;
+        _argumentBytes += call.Arguments.Length;
         return true;
     }
 
@@ -66,21 +66,28 @@ internal sealed class CallBatch
         arguments[0] = number;
         arguments[1] = recordTtl;
         for (var index = 0; index < _calls.Count; index++)
-            arguments[HeaderArgumentCount + index] = _calls[index].IsCompleted ? CreateEmptyPart(_calls[index]) : _calls[index].Arguments;
+        {
+            var call = _calls[index];
+            arguments[HeaderArgumentCount + index] = call.IsCompleted ? CreateEmptyPart(call) : call.Arguments;
+        }
+
         return arguments;
     }
 
     /// <summary>Builds the keys of the script.</summary>
     /// <param name="keys">The key names of the store.</param>
-    /// <param name="cluster">Whether all keys must be in one hash slot.</param>
-    /// <param name="lane">The lane of this script call, or null if it changes nothing.</param>
+    /// <param name="isCluster">Whether all keys must be in one hash slot.</param>
+    /// <param name="lane">The lane of this script call (see <see cref="LanePool"/>), or null if it changes nothing.</param>
     /// <exception cref="ArgumentException">The keys are in multiple hash slots.</exception>
-    public RedisKey[] BuildKeys(StoreKeys keys, bool cluster, string? lane)
+    public RedisKey[] BuildKeys(StoreKeys keys, bool isCluster, string? lane)
     {
-        StoreKey? first = cluster ? GetFirstKeyOfSingleSlot(keys.Partition) : null;
-        var redisKeys = new List<RedisKey> { lane is null ? _calls[0].Keys[0].Text : keys.GetLaneKey(lane, first) };
+        StoreKey? slotKey = isCluster ? GetSlotKeyOrThrow(keys.Partition) : null;
+
+        // The first key is the key of the lane. Without a lane, the script accepts any key in its place.
+        var firstKey = lane is null ? _calls[0].Keys[0].Text : keys.GetLaneKey(lane, slotKey);
+        var redisKeys = new List<RedisKey> { firstKey };
         if (Kind.HasRevision)
-            redisKeys.Add(keys.GetRevisionKey(first));
+            redisKeys.Add(keys.GetRevisionKey(slotKey));
         foreach (var call in _calls)
         {
             foreach (var key in call.Keys)
@@ -97,7 +104,8 @@ internal sealed class CallBatch
         return part.ToArray();
     }
 
-    private StoreKey GetFirstKeyOfSingleSlot(string? partition)
+    // Returns the first key of the batch, after verifying that all keys are in its hash slot.
+    private StoreKey GetSlotKeyOrThrow(string? partition)
     {
         var first = _calls[0].Keys[0];
         if (first.Tag.Length == 0)

@@ -21,18 +21,18 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
     private const int MaxInFlight = 64;
 
     private readonly Lock _gate = new();
-    private readonly Queue<StoreCall> _waiting = new();
+    private readonly Queue<StoreCall> _queuedCalls = new();
     private readonly HashSet<CallBatch> _slowBatches = [];
     private volatile RedisScript _script = script;
-    private int _inFlight;
+    private int _inFlightCount;
 
     public void Send(StoreCall call)
     {
         CallBatch? batch;
         lock (_gate)
         {
-            _waiting.Enqueue(call);
-            batch = TakeNext_NeedsGate(DefaultMaxInFlight + _slowBatches.Count);
+            _queuedCalls.Enqueue(call);
+            batch = TakeNextBatch_NeedsGate(DefaultMaxInFlight + _slowBatches.Count);
         }
 
         if (batch is not null)
@@ -45,7 +45,7 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
         while (true)
         {
             var replies = await sending.ConfigureAwait(false);
-            var next = TakeNextAfterCompletion(batch);
+            var next = CompleteAndTakeNextBatch(batch);
             if (next is null)
             {
                 DeliverReplies(batch, replies);
@@ -61,21 +61,25 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
 
     private void OnSlow(CallBatch batch)
     {
-        List<CallBatch> waiting = [];
+        List<CallBatch> additionalBatches = [];
         lock (_gate)
         {
             _slowBatches.Add(batch);
-            while (TakeNext_NeedsGate(MaxInFlight) is { } next)
-                waiting.Add(next);
+            while (TakeNextBatch_NeedsGate(MaxInFlight) is { } next)
+                additionalBatches.Add(next);
         }
 
-        foreach (var next in waiting)
+        foreach (var next in additionalBatches)
             _ = SendBatchesAsync(next);
     }
 
     private void DeliverReplies(CallBatch batch, PartReply[]? replies)
     {
-        for (var index = 0; index < replies?.Length; index++)
+        // If there are no replies, the sender has already completed the calls.
+        if (replies is null)
+            return;
+
+        for (var index = 0; index < replies.Length; index++)
         {
             var call = batch.Calls[index];
             var reply = replies[index];
@@ -83,7 +87,8 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
                 continue;
             if (reply.Error is { } error && batch.Script.NeedsFlag(error))
             {
-                // Continue to use the flagged script, because most later calls need the same undeclared keys, such as the index keys.
+                // The server rejected an undeclared key, so resend the call with the script that has the flag to allow such keys. Continue
+                // to use that script, because most later calls need the same undeclared keys, such as the index keys.
                 _script = batch.Script.Flagged;
                 Send(call);
             }
@@ -94,32 +99,33 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
         }
     }
 
-    private CallBatch? TakeNextAfterCompletion(CallBatch batch)
+    private CallBatch? CompleteAndTakeNextBatch(CallBatch batch)
     {
         lock (_gate)
         {
-            _inFlight--;
+            _inFlightCount--;
             _slowBatches.Remove(batch);
-            return TakeNext_NeedsGate(DefaultMaxInFlight + _slowBatches.Count);
+            return TakeNextBatch_NeedsGate(DefaultMaxInFlight + _slowBatches.Count);
         }
     }
 
-    private CallBatch? TakeNext_NeedsGate(int limit)
+    private CallBatch? TakeNextBatch_NeedsGate(int limit)
     {
-        if (_waiting.Count == 0)
+        if (_queuedCalls.Count == 0)
             return null;
 
         // Only a known Cluster is exempt from the limit. While the server type is unknown, for example during an outage, every attempt
         // might fail.
-        if (_inFlight >= Math.Min(limit, MaxInFlight) && !runner.Connection.Cluster.IsKnownToBeCluster)
+        var isAtLimit = _inFlightCount >= Math.Min(limit, MaxInFlight);
+        if (isAtLimit && !runner.Connection.Cluster.IsKnownToBeCluster)
             return null;
-        _inFlight++;
-        var batch = new CallBatch(_waiting.Dequeue(), _script);
-        while (runner.Connection.Cluster.IsKnownToBeStandalone && _waiting.TryPeek(out var next))
+        _inFlightCount++;
+        var batch = new CallBatch(_queuedCalls.Dequeue(), _script);
+        while (runner.Connection.Cluster.IsKnownToBeStandalone && _queuedCalls.TryPeek(out var next))
         {
             if (!batch.TryAdd(next))
                 break;
-            _waiting.Dequeue();
+            _queuedCalls.Dequeue();
         }
 
         return batch;

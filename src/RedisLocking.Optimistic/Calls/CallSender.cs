@@ -10,7 +10,8 @@ namespace RedisLocking.Optimistic.Calls;
 /// </summary>
 internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan operationDeadline)
 {
-    // This is longer than a packet of an abandoned call can remain in the network.
+    // The time for which Redis retains the record of a write. It's longer than a packet of an abandoned call can remain in the network, so
+    // Redis still recognizes a late copy.
     private static readonly RedisValue RecordTtl = (long)TimeSpan.FromMinutes(10).TotalMilliseconds;
 
     private readonly ScriptResender _resender = new(runner, operationDeadline);
@@ -42,8 +43,8 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
 
     private async Task<PartReply[]?> SendAsync(CallBatch batch, string? lane, Action<CallBatch> onSlow)
     {
-        RedisValue number = lane is null ? 0 : _lanes.NextNumber();
-        var sending = new ResentCall(_resender, batch.Script, cluster => batch.BuildKeys(keys, cluster, lane))
+        RedisValue callNumber = lane is null ? 0 : _lanes.NextNumber();
+        var scriptCall = new ResentCall(_resender, batch.Script, isCluster => batch.BuildKeys(keys, isCluster, lane))
         {
             IsLarge = batch.IsLarge,
             OnSent = batch.OnSent,
@@ -51,19 +52,19 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
         StoreFailure? failure = null;
         while (true)
         {
-            CompleteFailedOrCanceledCalls(batch, sending, failure);
+            CompleteFailedOrCanceledCalls(batch, scriptCall, failure);
 
             // The reply to a previous copy has a part for each call that was sent, so calls can be removed only if no copy might have run.
-            if (!sending.MayHaveRun)
+            if (!scriptCall.MayHaveRun)
                 batch.RemoveCompleted();
             if (batch.NextDeadline is not { } deadline)
                 return null;
-            if (sending.IsInFlight)
+            if (scriptCall.IsInFlight)
                 onSlow(batch);
 
             try
             {
-                var reply = await sending.AttemptAsync(batch.BuildArguments(number, RecordTtl), deadline).ConfigureAwait(false);
+                var reply = await scriptCall.AttemptAsync(batch.BuildArguments(callNumber, RecordTtl), deadline).ConfigureAwait(false);
                 return PartReply.Split((RedisResult[])reply!, batch.Calls.Count);
             }
             catch (StoreFailure attemptFailure)
@@ -73,20 +74,22 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
         }
     }
 
-    private void CompleteFailedOrCanceledCalls(CallBatch batch, ResentCall sending, StoreFailure? failure)
+    private void CompleteFailedOrCanceledCalls(CallBatch batch, ResentCall scriptCall, StoreFailure? failure)
     {
-        var mayHaveHappened = sending.MayHaveRun && batch.Kind.Writes;
+        var mayHaveHappened = scriptCall.MayHaveRun && batch.Kind.Writes;
         foreach (var call in batch.Calls)
         {
             if (!mayHaveHappened && call.CancellationToken.IsCancellationRequested)
             {
                 call.Cancel();
             }
-            else if (sending.IsRejected || call.Deadline - runner.Clock.Now <= ScriptRunner.MinAttemptTime)
+            else if (scriptCall.IsRejected || IsOutOfTime(call))
             {
                 var lastError = failure?.Message ?? runner.LastTransientError;
                 call.OnFailure(new StoreUnavailableException(call.Name, lastError ?? ServerErrors.TimeoutReason, mayHaveHappened, failure));
             }
         }
     }
+
+    private bool IsOutOfTime(StoreCall call) => call.Deadline - runner.Clock.Now <= ScriptRunner.MinAttemptTime;
 }

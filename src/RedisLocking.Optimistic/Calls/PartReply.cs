@@ -47,19 +47,19 @@ internal sealed class PartReply
         return new StoredEntry(key, value, version, createRevision, modifyRevision);
     }
 
-    /// <summary>Splits the reply of a script into the replies to its parts.</summary>
-    public static PartReply[] Split(RedisResult[] values, int parts)
+    /// <summary>Splits the reply of a script into the replies to its parts. Each is preceded by its length, as in <c>[2, a, b, 1, c]</c>.</summary>
+    public static PartReply[] Split(RedisResult[] values, int partCount)
     {
-        var split = new PartReply[parts];
+        var replies = new PartReply[partCount];
         var position = 0;
-        for (var part = 0; part < parts; part++)
+        for (var index = 0; index < partCount; index++)
         {
             var length = (int)values[position];
-            split[part] = new PartReply(values, position + 1, length);
+            replies[index] = new PartReply(values, position + 1, length);
             position += 1 + length;
         }
 
-        return split;
+        return replies;
     }
 
     private long GetNumber(int index) => (long)_values[index];

@@ -9,6 +9,7 @@ namespace RedisLocking.Optimistic.Calls;
 /// </summary>
 internal sealed class PartWriter
 {
+    // The format markers of MessagePack.
     private const byte Array32 = 0xdd;
     private const byte UInt32 = 0xce;
     private const byte Int64 = 0xd3;
@@ -16,6 +17,8 @@ internal sealed class PartWriter
     private const byte Text8 = 0xd9;
     private const byte Text16 = 0xda;
     private const byte Text32 = 0xdb;
+
+    // The length of a marker and a 32-bit number, which is the format of both the array header and a reserved number.
     private const int HeaderLength = 1 + sizeof(uint);
     private const int MaxFixedInteger = 127;
     private const int MaxFixedTextLength = 31;
@@ -49,7 +52,7 @@ internal sealed class PartWriter
 
     public void Add(ReadOnlySpan<byte> text) => text.CopyTo(AppendText(text.Length));
 
-    /// <summary>Reserves space for a number that is set later with <see cref="Set"/>.</summary>
+    /// <summary>Reserves space for a number that is set later with <see cref="Set"/>, and returns its offset.</summary>
     public int Reserve()
     {
         Count++;

@@ -15,22 +15,28 @@ internal sealed class StoreCallDispatcher(ScriptRunner runner, StoreKeys keys, S
     /// <param name="call">The call. It can be sent only once.</param>
     /// <param name="cancellationToken">A cancellation token that is checked before the request is sent.</param>
     /// <exception cref="StoreUnavailableException">Redis did not respond within the timeout, or returned an error.</exception>
-    public Task<PartReply> RunAsync(StoreCall call, CancellationToken cancellationToken) =>
-        call is { Meter: { Admit: not null } meter, Growth: { Bytes: > 0 } growth }
-            ? AdmitAndSendAsync(call, meter, growth, cancellationToken)
-            : SendAsync(call, cancellationToken);
+    public Task<PartReply> RunAsync(StoreCall call, CancellationToken cancellationToken)
+    {
+        if (call.Meter is not { Admit: not null } meter)
+            return SendAsync(call, cancellationToken);
+
+        // Only a call that can add data to the store must be admitted.
+        var growth = call.Growth;
+        return growth.Bytes > 0 ? AdmitAndSendAsync(call, meter, growth, cancellationToken) : SendAsync(call, cancellationToken);
+    }
 
     private async Task<PartReply> AdmitAndSendAsync(StoreCall call, CallMeter meter, MemoryGrowth growth, CancellationToken cancellationToken)
     {
-        var admitted = await meter.Admit!(growth, cancellationToken).ConfigureAwait(false);
+        var memoryReservation = await meter.Admit!(growth, cancellationToken).ConfigureAwait(false);
         try
         {
             return await SendAsync(call, cancellationToken).ConfigureAwait(false);
         }
         finally
         {
-            if (admitted is not null)
-                _ = meter.ReleaseAfterRepliesAsync(admitted);
+            // Don't await the release, because Redis might reply long after the call has timed out.
+            if (memoryReservation is not null)
+                _ = meter.ReleaseAfterRepliesAsync(memoryReservation);
         }
     }
 
@@ -40,7 +46,7 @@ internal sealed class StoreCallDispatcher(ScriptRunner runner, StoreKeys keys, S
         call.CancellationToken = cancellationToken;
         var startedAt = runner.Clock.Now;
         call.Deadline = startedAt + operationDeadline;
-        var queue = _queues.GetOrAdd(call.Kind, static (kind, calls) => calls.CreateQueue(kind), this);
+        var queue = _queues.GetOrAdd(call.Kind, static (kind, dispatcher) => dispatcher.CreateQueue(kind), this);
         queue.Send(call);
         try
         {

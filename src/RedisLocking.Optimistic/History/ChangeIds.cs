@@ -3,7 +3,10 @@ using RedisLocking.Core.Optimistic;
 
 namespace RedisLocking.Optimistic.History;
 
-/// <summary>Converts positions to the IDs of <c>keep.lua</c>, and back.</summary>
+/// <summary>
+/// Converts positions to the IDs of <c>keep.lua</c>, and back. For example, <c>17-2</c> is the second change of revision 17, and <c>17.</c>
+/// is the position after all changes of that revision.
+/// </summary>
 internal static class ChangeIds
 {
     public static string Format(ChangePosition position) => position.IsEndOfRevision()

@@ -18,6 +18,7 @@ internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadCursor Cur
     /// <summary>Gets the changes whose presence Redis must verify, in addition to the witnesses of the cursors.</summary>
     public IReadOnlyList<ChangePosition?> OtherWitnesses { get; init; } = [];
 
+    /// <summary>Gets a value indicating whether the readers are watches, which don't need to see the expiration of a lease immediately.</summary>
     public bool IsForWatches { get; init; }
 
     /// <summary>Gets a value indicating whether the reply must include <see cref="ChangeScan.Newest"/>.</summary>
@@ -36,6 +37,16 @@ internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadCursor Cur
         part.Add(keys.Partition ?? "");
         part.Add(IsForWatches ? 1 : 0);
         part.Add(IncludesNewest ? 1 : 0);
+        AddWitnesses(part);
+        part.Add(EncodeRanges(after));
+
+        var onlyChecksPosition = Limit == 1 && LastRevision <= after.Revision;
+        var kind = onlyChecksPosition ? HistoryCall.CheckPositionKind : HistoryCall.ReadChangesKind;
+        return new HistoryCall(kind, [keys.GetRangeKey(KeyRange.All)], part);
+    }
+
+    private void AddWitnesses(PartWriter part)
+    {
         var witnesses = Readers
             .Select(reader => reader.Cursor.Witness)
             .Concat(OtherWitnesses)
@@ -44,33 +55,37 @@ internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadCursor Cur
         part.Add(witnesses.Count);
         foreach (var witness in witnesses)
             part.Add(ChangeIds.Format(witness));
+    }
 
-        // The script expects the single keys first, then the prefixes, and then the groups.
+    // The script expects the single keys first, then the prefixes, and then the groups.
+    private byte[] EncodeRanges(ChangePosition after)
+    {
         var ranges = new PartWriter();
         AddRanges(ranges, after, range => range.IsSingle ? range.KeyPrefix : null);
         AddRanges(ranges, after, range => range.IsSingle ? null : range.KeyPrefix);
         AddRanges(ranges, after, range => range.GroupName);
-        part.Add(ranges.ToArray());
-        var onlyChecksPosition = Limit == 1 && LastRevision <= after.Revision;
-        return new HistoryCall(onlyChecksPosition ? HistoryCall.CheckPositionKind : HistoryCall.ReadChangesKind, [keys.GetRangeKey(KeyRange.All)], part);
+        return ranges.ToArray();
     }
 
-    // Each range is sent with the number of revisions by which its readers are ahead, so that Redis omits the changes that they already
-    // have.
-    private void AddRanges(PartWriter part, ChangePosition after, Func<KeyRange, string?> getText)
+    // Adds the ranges for which findRangeName returns a key, prefix or group name. Each range is sent with the number of revisions by which
+    // its slowest reader is ahead, so that Redis omits the changes that its readers already have.
+    private void AddRanges(PartWriter part, ChangePosition after, Func<KeyRange, string?> findRangeName)
     {
-        var leads = new Dictionary<string, long>(StringComparer.Ordinal);
+        var revisionsAheadByName = new Dictionary<string, long>(StringComparer.Ordinal);
         foreach (var (range, cursor) in Readers)
         {
-            if (getText(range) is { } text)
-                leads[text] = Math.Min(cursor.After.Revision - after.Revision, leads.GetValueOrDefault(text, long.MaxValue));
+            if (findRangeName(range) is not { } name)
+                continue;
+
+            var revisionsAhead = cursor.After.Revision - after.Revision;
+            revisionsAheadByName[name] = Math.Min(revisionsAhead, revisionsAheadByName.GetValueOrDefault(name, long.MaxValue));
         }
 
-        part.Add(leads.Count);
-        foreach (var (text, lead) in leads)
+        part.Add(revisionsAheadByName.Count);
+        foreach (var (name, revisionsAhead) in revisionsAheadByName)
         {
-            part.Add(text);
-            part.Add(lead);
+            part.Add(name);
+            part.Add(revisionsAhead);
         }
     }
 }

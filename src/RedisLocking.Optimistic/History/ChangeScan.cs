@@ -6,12 +6,16 @@ namespace RedisLocking.Optimistic.History;
 /// <summary>Represents the reply of <c>changes.lua</c>. Each reader uses it to check whether the page is complete for its range and cursor.</summary>
 internal sealed class ChangeScan
 {
-    // A notice reports either a witness that is missing or a gap in the history.
+    // A notice in the reply reports either a missing witness (see ChangeQuery) or a gap in the history.
     private const int MissingWitnessNotice = 0;
 
     private readonly HashSet<ChangePosition> _missingWitnesses = [];
+
+    // The changes of each key are incomplete up to the position. An empty key represents all entries.
     private readonly List<(string Key, ChangePosition End)> _gaps = [];
-    private readonly ChangePosition _lastDropped;
+
+    // The newest change that the retention limits have removed.
+    private readonly ChangePosition _lastDroppedChange;
     private readonly long _oldestRevision;
 
     /// <exception cref="InvalidOperationException">History is not enabled for the store.</exception>
@@ -23,7 +27,7 @@ internal sealed class ChangeScan
             throw HistoryRules.CreateNotEnabledException();
         if (noticeCount > 0)
         {
-            _lastDropped = ChangeIds.Parse(reply.ReadString());
+            _lastDroppedChange = ChangeIds.Parse(reply.ReadString());
             _oldestRevision = reply.ReadNumber();
         }
 
@@ -38,17 +42,7 @@ internal sealed class ChangeScan
         LastSeen = ChangeIds.ParseOptional(reply.ReadString());
         var endsTransaction = reply.ReadNumber() == 1;
         Reached = endsTransaction && LastSeen is { } seen ? ChangePositions.AfterTransaction(seen.Revision) : LastSeen;
-
-        var changes = new StoredChange[reply.ReadNumber()];
-        for (var index = 0; index < changes.Length; index++)
-        {
-            var position = ChangeIds.Parse(reply.ReadString());
-            var key = reply.ReadString();
-            var entry = reply.ReadEntry(key);
-            changes[index] = new StoredChange(key, position, entry);
-        }
-
-        Changes = changes;
+        Changes = ReadChanges(reply);
     }
 
     /// <summary>Gets the changes of all ranges of the query.</summary>
@@ -73,18 +67,19 @@ internal sealed class ChangeScan
     {
         if (cursor.Witness is not { } witness || !_missingWitnesses.Contains(witness))
             return false;
-        if (witness.IsAfter(_lastDropped))
+        if (witness.IsAfter(_lastDroppedChange))
             return true;
 
-        // The retention limits might have removed the witness. Accept that explanation unless they have also passed the cursor, and the
-        // reader has received a change or can rewind.
-        return _lastDropped.IsAfter(cursor.After) && (cursor.After.IsChange() || cursor.Earlier is not null);
+        // The retention limits might have removed the witness, so its absence alone doesn't indicate a loss.
+        var hasRetentionPassedCursor = _lastDroppedChange.IsAfter(cursor.After);
+        var isAtChangeOrCanRewind = cursor.After.IsChange() || cursor.Earlier is not null;
+        return hasRetentionPassedCursor && isAtChangeOrCanRewind;
     }
 
     /// <summary>Returns the exception for a reader that relies on the witness if Redis has definitely lost it; otherwise, null.</summary>
     public HistoryCompactedException? FindLossError(ChangePosition? witness)
     {
-        var isLost = witness is { } change && _missingWitnesses.Contains(change) && change.IsAfter(_lastDropped);
+        var isLost = witness is { } change && _missingWitnesses.Contains(change) && change.IsAfter(_lastDroppedChange);
         if (!isLost)
             return null;
 
@@ -99,11 +94,26 @@ internal sealed class ChangeScan
             return loss;
         foreach (var (key, end) in _gaps)
         {
-            if (end.IsAfter(cursor.After) && (key.Length == 0 || range.Contains(key)))
+            var affectsRange = key.Length == 0 || range.Contains(key);
+            if (affectsRange && end.IsAfter(cursor.After))
                 return new HistoryCompactedException(_oldestRevision);
         }
 
         return MightHaveLostChanges(cursor) ? new HistoryCompactedException(_oldestRevision) : null;
+    }
+
+    private static StoredChange[] ReadChanges(PartReply reply)
+    {
+        var changes = new StoredChange[reply.ReadNumber()];
+        for (var index = 0; index < changes.Length; index++)
+        {
+            var position = ChangeIds.Parse(reply.ReadString());
+            var key = reply.ReadString();
+            var entry = reply.ReadEntry(key);
+            changes[index] = new StoredChange(key, position, entry);
+        }
+
+        return changes;
     }
 
     private void ReadNotice(PartReply reply)

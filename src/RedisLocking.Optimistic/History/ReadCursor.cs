@@ -11,7 +11,8 @@ namespace RedisLocking.Optimistic.History;
 /// <param name="Earlier">The cursor to rewind to, or null if this is the earliest cursor.</param>
 internal sealed record ReadCursor(ChangePosition After, ChangePosition? Witness, ReadCursor? Earlier = null)
 {
-    // This is longer than the typical replication lag, and well below the minute for which MaxVersions retains a witness.
+    // The minimum distance between intermediate cursors. Revisions are Unix times in microseconds. The distance is longer than the typical
+    // replication lag, and well below the minute for which MaxVersions retains a witness.
     private const long MicrosecondsBetweenCursors = 10_000_000;
 
     public static ReadCursor At(ChangePosition after) => new(after, after.GetWitness());

@@ -13,6 +13,7 @@ namespace RedisLocking.Optimistic.History;
 /// <summary>Represents the history of a <see cref="RedisVersionedStore"/>.</summary>
 internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
 {
+    // The outcomes that the scripts return. Compacted is returned by read.lua, and MoreToRemove by manage.lua.
     private const int NoHistory = 0;
     private const int Compacted = 1;
     private const int MoreToRemove = 2;
@@ -46,18 +47,18 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         ArgumentNullException.ThrowIfNull(limits);
         var maxAge = HistoryRules.ToMicroseconds(limits.MaxAge) ?? 0;
         var maxAgeOfDeleted = HistoryRules.ToMicroseconds(limits.MaxAgeOfDeleted) ?? 0;
-        var part = CreatePart("on", limits.MaxVersions ?? 0, maxAge, maxAgeOfDeleted);
+        var part = CreateCommand("on", limits.MaxVersions ?? 0, maxAge, maxAgeOfDeleted);
         part.Add(_keys.Partition ?? "");
         await ManageUntilCompleteAsync(part, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask DisableAsync(CancellationToken cancellationToken = default) =>
-        await ManageUntilCompleteAsync(CreatePart("off"), cancellationToken).ConfigureAwait(false);
+        await ManageUntilCompleteAsync(CreateCommand("off"), cancellationToken).ConfigureAwait(false);
 
     public async ValueTask CompactAsync(long revision, CancellationToken cancellationToken = default)
     {
         HistoryRules.ValidateRevision(revision, nameof(revision));
-        var outcome = await ManageUntilCompleteAsync(CreatePart("compact", revision), cancellationToken).ConfigureAwait(false);
+        var outcome = await ManageUntilCompleteAsync(CreateCommand("compact", revision), cancellationToken).ConfigureAwait(false);
         if (outcome == NoHistory)
             throw HistoryRules.CreateNotEnabledException();
     }
@@ -77,7 +78,8 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
     {
         HistoryRules.ValidatePageRequest(range, after, last, limit);
         var cursor = ReadCursor.At(after);
-        var scan = await ScanAsync(new ChangeQuery([(range, cursor)], limit) { LastRevision = last }, cancellationToken).ConfigureAwait(false);
+        var query = new ChangeQuery([(range, cursor)], limit) { LastRevision = last };
+        var scan = await ScanAsync(query, cancellationToken).ConfigureAwait(false);
         if (scan.FindError(range, cursor) is { } error)
         {
             _metrics.RecordHistoryMiss();
@@ -94,19 +96,19 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         KeyRange range, ChangePosition? after, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(range);
-        ChangePosition first;
+        ChangePosition start;
         if (after is { } position)
         {
-            first = position;
+            start = position;
         }
         else
         {
             var lastRevision = await ReadLastRevisionAsync(cancellationToken).ConfigureAwait(false);
-            first = ChangePosition.EndOf(lastRevision);
+            start = ChangePosition.EndOf(lastRevision);
         }
 
-        HistoryRules.ValidatePosition(first, nameof(after));
-        var watch = _reader.Add(range, first);
+        HistoryRules.ValidatePosition(start, nameof(after));
+        var watch = _reader.Add(range, start);
         try
         {
             _metrics.RecordWatchOpened();
@@ -139,7 +141,7 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
 
     /// <summary>Removes expired entries by making a call that has no other effect.</summary>
     /// <param name="slotKey">A key in the hash slot of the entries.</param>
-    public Task RemoveExpiredAsync(StoreKey slotKey) => ManageAsync(HistoryCall.ReadRevisionKind, CreatePart("last"), CancellationToken.None, slotKey);
+    public Task RemoveExpiredAsync(StoreKey slotKey) => ManageAsync(HistoryCall.ReadRevisionKind, CreateCommand("last"), CancellationToken.None, slotKey);
 
     public void Dispose()
     {
@@ -148,7 +150,8 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
             _wheel.Value.Dispose();
     }
 
-    private static PartWriter CreatePart(string command, params ReadOnlySpan<long> numbers)
+    // Encodes a command of manage.lua and its arguments.
+    private static PartWriter CreateCommand(string command, params ReadOnlySpan<long> numbers)
     {
         var part = new PartWriter();
         part.Add(1); // The number of keys.
@@ -164,15 +167,16 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         return _reader.TakeAsync(watch).WaitAsync(cancellationToken);
     }
 
+    // If isTime is true, the revision is a Unix time in microseconds, and entries that had expired by then are omitted.
     private async ValueTask<IReadOnlyList<StoredEntry?>> ReadStatesAsync(
         IReadOnlyList<string> keys, long revision, bool isTime, CancellationToken cancellationToken)
     {
         HistoryRules.ValidateRead(keys, revision);
         var part = new PartWriter();
-        part.Add(keys.Count);
+        part.Add(keys.Count); // The number of Redis keys.
         part.Add(revision);
         part.Add(isTime ? 1 : 0);
-        part.Add(keys.Count);
+        part.Add(keys.Count); // The number of application keys that follow.
         foreach (var key in keys)
             part.Add(key);
         var call = new HistoryCall(HistoryCall.ReadStatesKind, [.. keys.Select(_keys.GetEntryKey)], part);
@@ -202,7 +206,7 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
 
     private async Task<long> ReadLastRevisionAsync(CancellationToken cancellationToken)
     {
-        var revision = await ManageAsync(HistoryCall.ReadRevisionKind, CreatePart("last"), cancellationToken).ConfigureAwait(false);
+        var revision = await ManageAsync(HistoryCall.ReadRevisionKind, CreateCommand("last"), cancellationToken).ConfigureAwait(false);
         return revision > 0 ? revision : throw HistoryRules.CreateNotEnabledException();
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using RedisLocking.Core.Optimistic;
 
 namespace RedisLocking.Optimistic.History;
@@ -17,9 +18,9 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
     /// </summary>
     public const long MaxBytes = 4 * StoreLimits.MaxValueBytes;
 
-    private readonly Queue<(ChangePage Page, ReadCursor Before, long BytesRead)> _pages = new();
-    private TaskCompletionSource<ChangePage?>? _consumer;
-    private ChangePosition _reported = after;
+    private readonly Queue<QueuedPage> _pages = new();
+    private TaskCompletionSource<ChangePage?>? _waitingConsumer;
+    private ChangePosition _lastReportedPosition = after;
 
     public KeyRange Range => range;
 
@@ -28,7 +29,7 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
 
     /// <summary>
     /// Gets the newest change at the time of the first read, until the watch has passed it. The caller might have seen that change in the
-    /// later pages of a listing.
+    /// later pages of a listing, so it's an additional witness (see <see cref="ChangeQuery"/>): if Redis loses it, the watch fails.
     /// </summary>
     public ChangePosition? WitnessAhead { get; private set; }
 
@@ -38,7 +39,7 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
     public bool HasStarted { get; private set; }
 
     /// <summary>Gets a value indicating whether the consumer waits for a page.</summary>
-    public bool IsWaiting => _consumer is not null;
+    public bool IsWaiting => _waitingConsumer is not null;
 
     /// <summary>Gets the exception that terminated the watch, or null.</summary>
     public Exception? Failure { get; private set; }
@@ -52,8 +53,8 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
             return Task.FromResult<ChangePage?>(null);
         if (Stage == WatchStage.Paused)
             Stage = WatchStage.Behind;
-        _consumer = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        return _consumer.Task;
+        _waitingConsumer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        return _waitingConsumer.Task;
     }
 
     /// <summary>Advances the watch with the result of a read that started at or before its cursor.</summary>
@@ -79,7 +80,7 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
         }
 
         // The caller might have listed the entries before it started the watch. If Redis loses its current data, that listing could be
-        // wrong.
+        // wrong, so use the newest change as a witness to detect such a loss.
         if (!HasStarted && Cursor.Witness is null)
         {
             Cursor = Cursor with { Witness = scan.Newest };
@@ -89,20 +90,8 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
         HasStarted = true;
         if (!scan.HasMore || scan.Reached is null)
             Stage = WatchStage.Current;
-        if (scan.Reached is not { } reached || !reached.IsAfter(Cursor.After))
-            return;
-
-        var before = Cursor;
-        var changes = FilterUnreadChanges(scan.Changes);
-        var earliest = changes is [.., var last] ? ReadCursor.At(last.Position) : before;
-        Cursor = earliest.MoveTo(reached, scan.LastSeen);
-        var page = ChangePages.CreateForWatch(changes, reached, scan.HasMore, ref _reported);
-        if (page is null)
-            return;
-
-        var delivered = TryWake(page);
-        if (!delivered)
-            _pages.Enqueue((page, before, bytesRead));
+        if (scan.Reached is { } reached && reached.IsAfter(Cursor.After))
+            MoveCursorAndPublishPage(scan, reached, bytesRead);
     }
 
     /// <summary>Drops the queued pages if the consumer is too slow. They are read again when the consumer requests them.</summary>
@@ -113,22 +102,39 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
 
         var isTooSlow = _pages.Count > MaxPages || bytesRead - oldest.BytesRead > MaxBytes;
         if (isTooSlow)
-            Rewind(oldest.Before, WatchStage.Paused);
+            Rewind(oldest.CursorBefore, WatchStage.Paused);
     }
 
     public void Fail(Exception failure)
     {
         Failure ??= failure;
-        TryWake(page: null);
+        TryDeliverToConsumer(page: null);
     }
 
-    private ReadCursor? FindRewindCursor() => _pages.TryPeek(out var oldest) ? oldest.Before : Cursor.Earlier;
+    private void MoveCursorAndPublishPage(ChangeScan scan, ChangePosition reached, long bytesRead)
+    {
+        var cursorBefore = Cursor;
+        var changes = FilterUnreadChanges(scan.Changes);
+
+        // Start a new chain of cursors at the last change, so that a rewind never returns a change twice.
+        var baseCursor = changes is [.., var last] ? ReadCursor.At(last.Position) : cursorBefore;
+        Cursor = baseCursor.MoveTo(reached, scan.LastSeen);
+        var page = ChangePages.CreateForWatch(changes, reached, scan.HasMore, ref _lastReportedPosition);
+        if (page is null)
+            return;
+
+        var delivered = TryDeliverToConsumer(page);
+        if (!delivered)
+            _pages.Enqueue(new QueuedPage(page, cursorBefore, bytesRead));
+    }
+
+    private ReadCursor? FindRewindCursor() => _pages.TryPeek(out var oldest) ? oldest.CursorBefore : Cursor.Earlier;
 
     private void Rewind(ReadCursor earlier, WatchStage stage)
     {
         _pages.Clear();
         Cursor = earlier;
-        _reported = earlier.After;
+        _lastReportedPosition = earlier.After;
         Stage = stage;
     }
 
@@ -152,13 +158,20 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
         return matching.Count == changes.Count ? changes : matching;
     }
 
-    private bool TryWake(ChangePage? page)
+    private bool TryDeliverToConsumer(ChangePage? page)
     {
-        var consumer = _consumer;
-        _consumer = null;
+        var consumer = _waitingConsumer;
+        _waitingConsumer = null;
         consumer?.SetResult(page);
         return consumer is not null;
     }
+
+    /// <summary>Represents a page that the consumer hasn't received yet.</summary>
+    /// <param name="Page">The page.</param>
+    /// <param name="CursorBefore">The cursor from which the page can be read again.</param>
+    /// <param name="BytesRead">The total size of all reads when the page was queued.</param>
+    [StructLayout(LayoutKind.Auto)]
+    private readonly record struct QueuedPage(ChangePage Page, ReadCursor CursorBefore, long BytesRead);
 }
 
 /// <summary>Specifies the read state of a watch.</summary>

@@ -20,7 +20,9 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
     private readonly HashSet<Watch> _watches = [];
     private readonly WatchScheduler _scheduler = new();
     private readonly TaskCompletionSource _closed = NewSignal();
-    private TaskCompletionSource? _idle;
+
+    // Set while the reader has nothing to read. It's completed when a consumer needs a read, or when the last watch is removed.
+    private TaskCompletionSource? _wakeup;
     private bool _isRunning;
     private long _bytesRead;
 
@@ -55,7 +57,7 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
         {
             var removed = _watches.Remove(watch);
             if (removed && _watches.Count == 0)
-                _idle?.TrySetResult();
+                _wakeup?.TrySetResult();
         }
     }
 
@@ -72,7 +74,7 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
 
     private void Wake_NeedsGate()
     {
-        _idle?.TrySetResult();
+        _wakeup?.TrySetResult();
         if (_isRunning)
             return;
 
@@ -86,33 +88,38 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
         LeaderChangeSignal? signal = null;
         try
         {
-            Task? changeSignaled = null;
+            // Completes when the history might have changed. It's null until a read has succeeded, because the signal doesn't exist before.
+            Task? nextChange = null;
             while (true)
             {
-                // Changes that are made after this call complete the task, so none is missed between a read and the wait.
-                var isChangeSignaled = changeSignaled is null or { IsCompleted: true };
-                if (isChangeSignaled && signal is not null)
-                    changeSignaled = await signal.NextAsync().ConfigureAwait(false);
-                var chosen = ChooseWatches(isChangeSignaled, out var idle);
-                if (chosen is null)
+                var mayHaveChanges = nextChange is null || nextChange.IsCompleted;
+                if (mayHaveChanges && signal is not null)
+                {
+                    // Get the task before the read. Any later change completes it, so none is missed between the read and the wait.
+                    nextChange = await signal.NextAsync().ConfigureAwait(false);
+                }
+
+                var step = ChooseNextStep(mayHaveChanges);
+                if (step.Action == ReaderAction.Stop)
                     return;
 
-                if (idle is not null)
+                if (step.Action == ReaderAction.Wait)
                 {
-                    await Task.WhenAny(idle, changeSignaled ?? idle, _closed.Task).ConfigureAwait(false);
+                    await WaitForWorkAsync(step.Wakeup, nextChange).ConfigureAwait(false);
                     continue;
                 }
 
-                var read = await TryReadAsync(chosen).ConfigureAwait(false);
-                if (read is not null)
+                var result = await TryReadAsync(step.Watches).ConfigureAwait(false);
+                if (result is not null)
                 {
                     signal ??= createSignal();
-                    if (read.NextExpiration is { } timeToExpiration)
+                    if (result.NextExpiration is { } timeToExpiration)
                         signal.WakeIn(timeToExpiration);
                 }
-                else if (changeSignaled is not null)
+                else if (nextChange is not null)
                 {
-                    await Task.WhenAny(changeSignaled, _closed.Task).ConfigureAwait(false);
+                    // After a failed read, wait for the next signal before retrying.
+                    await Task.WhenAny(nextChange, _closed.Task).ConfigureAwait(false);
                 }
             }
         }
@@ -131,28 +138,37 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
         }
     }
 
-    // Chooses the watches for the next read, or returns null if the reader has stopped. If there is nothing to read, idle completes when
-    // that might have changed.
-    private List<Watch>? ChooseWatches(bool isChangeSignaled, out Task? idle)
+    private ReaderStep ChooseNextStep(bool mayHaveChanges)
     {
         lock (_gate)
         {
-            foreach (var watch in _watches.Where(watch => isChangeSignaled && watch.Stage == WatchStage.Current))
-                watch.Stage = WatchStage.Due;
+            if (mayHaveChanges)
+            {
+                foreach (var watch in _watches.Where(watch => watch.Stage == WatchStage.Current))
+                    watch.Stage = WatchStage.Due;
+            }
+
             var chosen = _scheduler.ChooseNext(_watches);
-            _idle = chosen.Count == 0 ? NewSignal() : null;
-            idle = _idle?.Task;
+            _wakeup = chosen.Count == 0 ? NewSignal() : null;
             _isRunning = _watches.Count > 0;
-            return _isRunning ? chosen : null;
+            if (!_isRunning)
+                return new ReaderStep(ReaderAction.Stop, Watches: [], Wakeup: Task.CompletedTask);
+            if (_wakeup is not null)
+                return new ReaderStep(ReaderAction.Wait, Watches: [], _wakeup.Task);
+            return new ReaderStep(ReaderAction.Read, chosen, Wakeup: Task.CompletedTask);
         }
     }
 
-    // Only this loop advances a watch, so its cursor is unchanged when the reply arrives. Returns null if the read failed.
+    private Task<Task> WaitForWorkAsync(Task wakeup, Task? nextChange) =>
+        nextChange is null ? Task.WhenAny(wakeup, _closed.Task) : Task.WhenAny(wakeup, nextChange, _closed.Task);
+
+    // Reads a page for the watches and delivers it. Returns null if the read failed. Only RunAsync advances a watch, so the cursors are
+    // unchanged when the reply arrives.
     private async Task<ChangeScan?> TryReadAsync(List<Watch> chosen)
     {
-        List<Watch> starting;
+        List<Watch> notStarted;
         lock (_gate)
-            starting = [.. _watches.Where(watch => !watch.HasStarted)];
+            notStarted = [.. _watches.Where(watch => !watch.HasStarted)];
         try
         {
             var query = new ChangeQuery([.. chosen.Select(watch => (watch.Range, watch.Cursor))], PageSize)
@@ -161,9 +177,9 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
                 IsForWatches = true,
                 IncludesNewest = chosen.Exists(watch => !watch.HasStarted && watch.Cursor.Witness is null),
             };
-            var read = await scan(query).ConfigureAwait(false);
-            Deliver(read, chosen);
-            return read;
+            var result = await scan(query).ConfigureAwait(false);
+            Deliver(result, chosen);
+            return result;
         }
         catch (StoreUnavailableException rejection)
             when (rejection.InnerException is StoreFailure { IsPermanent: true } && chosen.Count > 1 && !_closed.Task.IsCompleted)
@@ -176,26 +192,28 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
         }
         catch (Exception failure)
         {
-            // A watch that has already started waits until Redis is available again.
+            // An outage fails only the watches that haven't started. The others wait until Redis is available again.
             var isOutage = failure is StoreUnavailableException { InnerException: not StoreFailure { IsPermanent: true } };
             lock (_gate)
-                Fail_NeedsGate(isOutage ? starting : chosen, failure);
+                Fail_NeedsGate(isOutage ? notStarted : chosen, failure);
             return null;
         }
     }
 
-    private void Deliver(ChangeScan read, List<Watch> chosen)
+    private void Deliver(ChangeScan result, List<Watch> chosen)
     {
         lock (_gate)
         {
-            _bytesRead += read.Changes.Sum(change => BytesPerChange + change.Key.Length + (change.Entry?.Value.Length ?? 0));
+            _bytesRead += result.Changes.Sum(EstimateBytes);
             foreach (var watch in chosen.Where(_watches.Contains))
-                watch.Advance(read, _bytesRead);
+                watch.Advance(result, _bytesRead);
             _watches.RemoveWhere(watch => watch.Failure is not null);
             foreach (var watch in _watches)
                 watch.PauseIfSlow(_bytesRead);
         }
     }
+
+    private static int EstimateBytes(StoredChange change) => BytesPerChange + change.Key.Length + (change.Entry?.Value.Length ?? 0);
 
     private void Fail_NeedsGate(List<Watch> watches, Exception failure)
     {
@@ -205,4 +223,22 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
                 watch.Fail(failure);
         }
     }
+
+    private enum ReaderAction
+    {
+        /// <summary>No watches remain, so the loop exits.</summary>
+        Stop,
+
+        /// <summary>There is nothing to read yet.</summary>
+        Wait,
+
+        /// <summary>A consumer is waiting for a page.</summary>
+        Read,
+    }
+
+    /// <summary>Describes the next iteration of the read loop.</summary>
+    /// <param name="Action">The action to perform.</param>
+    /// <param name="Watches">For <see cref="ReaderAction.Read"/>, the watches to read for.</param>
+    /// <param name="Wakeup">For <see cref="ReaderAction.Wait"/>, a task that completes when the step must be chosen again.</param>
+    private sealed record ReaderStep(ReaderAction Action, List<Watch> Watches, Task Wakeup);
 }

@@ -13,7 +13,7 @@ internal sealed class WatchScheduler
 
     // A read from the oldest cursor also serves the watches that are further ahead. One in this many reads starts at the newest cursor
     // instead, so that a watch that is only slightly behind doesn't wait for the others.
-    private const int TurnsPerNewest = 4;
+    private const int NewestCursorInterval = 4;
 
     private bool _lastReadWasForDueWatches;
     private int _catchUpTurn;
@@ -42,8 +42,9 @@ internal sealed class WatchScheduler
 
     private List<Watch> ChooseCatchUpWatches(List<Watch> behind)
     {
-        _catchUpTurn = (_catchUpTurn + 1) % TurnsPerNewest;
-        var firstWatch = _catchUpTurn == 0 ? behind.FindLast(watch => watch.IsWaiting) : behind.Find(watch => watch.IsWaiting);
+        _catchUpTurn = (_catchUpTurn + 1) % NewestCursorInterval;
+        var startsAtNewestCursor = _catchUpTurn == 0;
+        var firstWatch = startsAtNewestCursor ? behind.FindLast(watch => watch.IsWaiting) : behind.Find(watch => watch.IsWaiting);
         var start = firstWatch!.Cursor.After;
         HashSet<ChangePosition?> witnesses = [];
         List<Watch> chosen = [];

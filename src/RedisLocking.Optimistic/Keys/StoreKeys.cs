@@ -12,8 +12,11 @@ namespace RedisLocking.Optimistic.Keys;
 /// </summary>
 internal sealed class StoreKeys(string prefix, string? partition, ClusterDetection cluster)
 {
-    public StoreKey GetEntryKey(string key) =>
-        (partition ?? EntryNames.FindGroup(key)) is { } tag ? new(key, $"{prefix}:{{{tag}}}:{key}", tag) : UseKeyAsTag(key, $"{prefix}:");
+    public StoreKey GetEntryKey(string key)
+    {
+        var tag = partition ?? EntryNames.FindGroup(key);
+        return tag is null ? UseKeyAsTag(key, $"{prefix}:") : new StoreKey(key, $"{prefix}:{{{tag}}}:{key}", tag);
+    }
 
     public StoreKey GetGroupKey(string name) => partition is null
         ? new(name, $"{prefix}:group:{{{name}}}", name)
@@ -58,14 +61,20 @@ internal sealed class StoreKeys(string prefix, string? partition, ClusterDetecti
     /// <exception cref="ArgumentException">
     /// The server would need a revision key for each tag, which would remain after its entries are deleted.
     /// </exception>
-    public string GetRevisionKey(StoreKey? slotKey) => slotKey switch
+    public string GetRevisionKey(StoreKey? slotKey)
     {
-        null => $"{prefix}:revision",
-        _ when cluster.NeedsEqualTags && partition is null => throw new ArgumentException(
-            "This server has shards, but not the hash slots of Redis Cluster. "
-            + $"Set {nameof(RedisStoreOptions)}.{nameof(RedisStoreOptions.Partition)}, which keeps all entries on one shard."),
-        { } key => $"{prefix}:revision:{{{GetSharedTag(key)}}}",
-    };
+        if (slotKey is not { } key)
+            return $"{prefix}:revision";
+
+        if (cluster.NeedsEqualTags && partition is null)
+        {
+            throw new ArgumentException(
+                "This server has shards, but not the hash slots of Redis Cluster. "
+                + $"Set {nameof(RedisStoreOptions)}.{nameof(RedisStoreOptions.Partition)}, which keeps all entries on one shard.");
+        }
+
+        return $"{prefix}:revision:{{{GetSharedTag(key)}}}";
+    }
 
     /// <summary>Returns the channel on which the scripts notify watchers of changes (see <c>History/keep.lua</c>).</summary>
     public string GetChangeChannel(StoreKey? slotKey) => GetRevisionKey(slotKey) + ":changed";
@@ -74,6 +83,7 @@ internal sealed class StoreKeys(string prefix, string? partition, ClusterDetecti
     public string GetLaneKey(string clientAndLane, StoreKey? slotKey) =>
         slotKey is { } key ? $"{prefix}:call:{{{GetSharedTag(key)}}}:{clientAndLane}" : $"{prefix}:call:{clientAndLane}";
 
+    // Returns a tag that the server accepts in the same script call as the key. Where possible, all keys in a hash slot share one tag.
     private string GetSharedTag(StoreKey key) => cluster.NeedsEqualTags ? key.Tag : HashSlot.GetTag(key.Slot);
 
     private static string GetKeyPattern(KeyRange range) => range.IsSingle ? range.KeyPrefix! : range.KeyPrefix + "*";

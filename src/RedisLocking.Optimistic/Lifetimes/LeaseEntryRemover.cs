@@ -10,8 +10,10 @@ namespace RedisLocking.Optimistic.Lifetimes;
 /// <param name="removeAsync">A delegate that makes a call to the store in the hash slot of a key.</param>
 internal sealed class LeaseEntryRemover(Func<StoreKey, Task> removeAsync)
 {
+    // The number of invalid leases that are waiting for a call. The lease that increments it from 0 makes the calls for all of them.
     private int _pendingCount;
 
+    /// <summary>Registers a callback that removes the entries of each lease when the lease becomes invalid.</summary>
     public void Track(IEnumerable<RedisLease> leases)
     {
         foreach (var lease in leases)
@@ -40,9 +42,9 @@ internal sealed class LeaseEntryRemover(Func<StoreKey, Task> removeAsync)
 
             do
             {
-                var covered = Volatile.Read(ref _pendingCount);
+                var handledCount = Volatile.Read(ref _pendingCount);
                 await removeAsync(StoreKeys.GetLockKey(lease.Name, lease.LockKey)).ConfigureAwait(false);
-                pending = Interlocked.Add(ref _pendingCount, -covered);
+                pending = Interlocked.Add(ref _pendingCount, -handledCount);
             }
             while (pending > 0);
         }

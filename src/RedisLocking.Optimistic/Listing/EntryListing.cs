@@ -22,33 +22,40 @@ internal sealed class EntryListing(StoreCallDispatcher calls, KeyScan scan, Stor
     public async ValueTask<RangeReply> ReadAsync(RangeRequest request, CancellationToken cancellationToken)
     {
         var rangeKey = keys.GetRangeKey(request.Range);
-        for (var builds = 0; builds < MaxBuilds;)
+        var buildCount = 0;
+        while (buildCount < MaxBuilds)
         {
             var reply = await calls.RunAsync(new ListCall(request, keys, rangeKey), cancellationToken).ConfigureAwait(false);
-            switch (ListCall.ReadOutcome(reply))
+            var outcome = ListCall.ReadOutcome(reply);
+            if (outcome == ListOutcome.Page)
+                return ListCall.ReadPage(reply);
+
+            // ListOutcome.Retry needs no build, so it doesn't count toward the limit.
+            if (outcome == ListOutcome.NoIndex)
             {
-                case ListOutcome.Page:
-                    return ListCall.ReadPage(reply);
-                case ListOutcome.NoIndex:
-                    builds++;
-                    var slot = cluster.IsKnownToBeCluster ? rangeKey.Slot : AllSlots;
-                    var build = _builds.GetOrAdd(slot, _ => new Lazy<Task>(() => BuildAsync(rangeKey, slot)));
-                    await build.Value.WaitAsync(cancellationToken).ConfigureAwait(false);
-                    break;
+                buildCount++;
+                await GetOrStartBuildAsync(rangeKey).WaitAsync(cancellationToken).ConfigureAwait(false);
             }
         }
 
         throw CreateInterruptedException(rangeKey);
     }
 
+    private Task GetOrStartBuildAsync(StoreKey rangeKey)
+    {
+        var slot = cluster.IsKnownToBeCluster ? rangeKey.Slot : AllSlots;
+        var build = _builds.GetOrAdd(slot, _ => new Lazy<Task>(() => BuildAsync(rangeKey, slot)));
+        return build.Value;
+    }
+
     private async Task BuildAsync(StoreKey rangeKey, int slot)
     {
         try
         {
-            for (var builds = 0; builds < MaxBuilds; builds++)
+            for (var attempt = 0; attempt < MaxBuilds; attempt++)
             {
-                var build = new IndexBuilder(calls, scan, keys, rangeKey, slot == AllSlots ? null : slot);
-                var isComplete = await build.TryBuildAsync().ConfigureAwait(false);
+                var builder = new IndexBuilder(calls, scan, keys, rangeKey, slot == AllSlots ? null : slot);
+                var isComplete = await builder.TryBuildAsync().ConfigureAwait(false);
                 if (isComplete)
                     return;
             }

@@ -14,10 +14,10 @@ namespace RedisLocking.Optimistic.Listing;
 internal sealed class IndexBuilder(StoreCallDispatcher calls, KeyScan scan, StoreKeys keys, StoreKey rangeKey, int? slot)
 {
     // Redis serves no other client while a script runs. Processing this many keys takes about a millisecond.
-    private const int KeysPerStep = 250;
+    private const int MaxKeysPerStep = 250;
 
-    private readonly StoreKey _progress = keys.GetBuildProgressKey(rangeKey, Guid.NewGuid().ToString("N"));
-    private int _steps;
+    private readonly StoreKey _progressKey = keys.GetBuildProgressKey(rangeKey, Guid.NewGuid().ToString("N"));
+    private int _stepCount;
     private long _buildId;
 
     /// <summary>Builds the index. Returns false if the build must be restarted.</summary>
@@ -25,8 +25,8 @@ internal sealed class IndexBuilder(StoreCallDispatcher calls, KeyScan scan, Stor
     public async Task<bool> TryBuildAsync()
     {
         var outcome = await RunStepAsync([], isLast: false).ConfigureAwait(false);
-        var first = slot is { } slotNumber ? new ScanCursor(SlotSet.Create(slotNumber)) : ScanCursor.First;
-        var cursor = first;
+        var firstCursor = slot is { } slotNumber ? new ScanCursor(SlotSet.Create(slotNumber)) : ScanCursor.First;
+        var cursor = firstCursor;
         var isSecondScan = false;
         while (outcome == BuildOutcome.Continue)
         {
@@ -36,18 +36,26 @@ internal sealed class IndexBuilder(StoreCallDispatcher calls, KeyScan scan, Stor
             // twice.
             if (next is null && mayHideShards && !isSecondScan)
             {
-                next = first;
+                next = firstCursor;
                 isSecondScan = true;
             }
 
             var keysInSlot = found.Select(StoreKeys.FromScannedKey).Where(key => slot is null || key.Slot == slot);
-            var batches = new Queue<StoreKey[]>(keysInSlot.Chunk(KeysPerStep).DefaultIfEmpty([]));
-            while (outcome == BuildOutcome.Continue && batches.TryDequeue(out var batch))
-                outcome = await RunStepAsync(batch, isLast: next is null && batches.Count == 0).ConfigureAwait(false);
+            outcome = await AddToIndexAsync(keysInSlot, isLastPage: next is null).ConfigureAwait(false);
             cursor = next ?? cursor;
         }
 
         return outcome == BuildOutcome.Complete;
+    }
+
+    // An empty page is also sent as a step, because only a step can report that the scan is complete.
+    private async Task<BuildOutcome> AddToIndexAsync(IEnumerable<StoreKey> pageKeys, bool isLastPage)
+    {
+        var batches = new Queue<StoreKey[]>(pageKeys.Chunk(MaxKeysPerStep).DefaultIfEmpty([]));
+        var outcome = BuildOutcome.Continue;
+        while (outcome == BuildOutcome.Continue && batches.TryDequeue(out var batch))
+            outcome = await RunStepAsync(batch, isLast: isLastPage && batches.Count == 0).ConfigureAwait(false);
+        return outcome;
     }
 
     private async Task<ScanPage> ScanPageAsync(ScanCursor cursor)
@@ -64,8 +72,8 @@ internal sealed class IndexBuilder(StoreCallDispatcher calls, KeyScan scan, Stor
 
     private async Task<BuildOutcome> RunStepAsync(StoreKey[] found, bool isLast)
     {
-        _steps++;
-        var call = new IndexBuildCall([rangeKey, _progress, .. found], _steps, _buildId, isLast);
+        _stepCount++;
+        var call = new IndexBuildCall([rangeKey, _progressKey, .. found], _stepCount, _buildId, isLast);
         var reply = await calls.RunAsync(call, CancellationToken.None).ConfigureAwait(false);
         var outcome = (BuildOutcome)reply.ReadNumber();
         if (outcome == BuildOutcome.Continue)

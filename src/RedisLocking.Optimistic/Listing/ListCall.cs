@@ -47,15 +47,18 @@ internal sealed class ListCall(RangeRequest request, StoreKeys keys, StoreKey ra
 
     private static byte[] EncodeArguments(RangeRequest request, StoreKeys keys)
     {
-        // The bounds refer to members of the index (see Transactions/index.lua), in the syntax of ZRANGEBYLEX: "[" includes the bound,
-        // and "(" excludes it. The byte 0xff never occurs in UTF-8, so it sorts after every key that has the prefix.
-        var kind = request.Range.GroupName is { } group ? $"g{group}}}" : "k";
-        var first = Encoding.UTF8.GetBytes($"[{kind}{request.Range.KeyPrefix}");
+        // The bounds refer to members of the index (see Transactions/index.lua), which are "k" and the key, or "g", the group, "}" and the
+        // key. They use the syntax of ZRANGEBYLEX: "[" includes the bound, and "(" excludes it. The byte 0xff never occurs in UTF-8, so it
+        // sorts after every key that has the prefix. For example, the bounds for the prefix "user:" are "[kuser:" and "(kuser:\xff".
+        var memberPrefix = request.Range.GroupName is { } group ? $"g{group}}}" : "k";
+        var lowerBound = Encoding.UTF8.GetBytes($"[{memberPrefix}{request.Range.KeyPrefix}");
+        byte[] upperBound = request.Range.IsSingle ? lowerBound : [(byte)'(', .. lowerBound.AsSpan(1), 0xff];
+        var pageStart = request.After is { } after ? Encoding.UTF8.GetBytes($"({memberPrefix}{after}") : lowerBound;
         var part = new PartWriter();
         part.Add(1); // The number of keys.
-        part.Add(first);
-        part.Add(request.Range.IsSingle ? first : [(byte)'(', .. first.AsSpan(1), 0xff]);
-        part.Add(request.After is { } after ? Encoding.UTF8.GetBytes($"({kind}{after}") : first);
+        part.Add(lowerBound);
+        part.Add(upperBound);
+        part.Add(pageStart);
         part.Add(Math.Min(request.Limit, MaxPageEntries));
         part.Add(MaxPageBytes);
         part.Add(keys.Prefix);

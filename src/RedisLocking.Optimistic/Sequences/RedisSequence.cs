@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using RedisLocking.Core.Optimistic;
 using RedisLocking.Optimistic.Calls;
 using RedisLocking.Optimistic.Keys;
@@ -10,6 +11,7 @@ namespace RedisLocking.Optimistic.Sequences;
 /// <param name="calls">The object that sends the calls.</param>
 internal sealed class RedisSequence(StoreKey key, SequenceOptions? requestedRange, StoreCallDispatcher calls) : ISequence
 {
+    // The outcomes of sequence.lua other than success.
     private const int Rejected = 0;
     private const int RangeMismatch = 2;
 
@@ -20,8 +22,8 @@ internal sealed class RedisSequence(StoreKey key, SequenceOptions? requestedRang
     public async ValueTask<SequenceRange> NextAsync(int count = 1, CancellationToken cancellationToken = default)
     {
         SequenceSteps.ThrowIfMoreThanRange(Options, Name, count);
-        var (done, number, range) = await CallAsync(SequenceCall.WriteKind, "next", count, cancellationToken).ConfigureAwait(false);
-        return done ? new SequenceRange(number, count, range) : throw SequenceSteps.CreateExhaustedException(range, Name, number, count);
+        var (succeeded, number, range) = await CallAsync(SequenceCall.WriteKind, "next", count, cancellationToken).ConfigureAwait(false);
+        return succeeded ? new SequenceRange(number, count, range) : throw SequenceSteps.CreateExhaustedException(range, Name, number, count);
     }
 
     public async ValueTask<long> PeekAsync(CancellationToken cancellationToken = default)
@@ -34,22 +36,22 @@ internal sealed class RedisSequence(StoreKey key, SequenceOptions? requestedRang
     {
         if (requestedRange is not null)
             SequenceSteps.ThrowIfOutside(requestedRange, Name, number);
-        var (done, _, range) = await CallAsync(SequenceCall.WriteKind, "set", number, cancellationToken).ConfigureAwait(false);
-        if (!done)
+        var (succeeded, _, range) = await CallAsync(SequenceCall.WriteKind, "set", number, cancellationToken).ConfigureAwait(false);
+        if (!succeeded)
             SequenceSteps.ThrowIfOutside(range, Name, number);
     }
 
     public async ValueTask<long> AddAsync(long amount, CancellationToken cancellationToken = default)
     {
-        var (done, number, range) = await CallAsync(SequenceCall.WriteKind, "add", amount, cancellationToken).ConfigureAwait(false);
-        return done ? number : throw SequenceSteps.CreateOutOfRangeException(range, Name, number, amount);
+        var (succeeded, number, range) = await CallAsync(SequenceCall.WriteKind, "add", amount, cancellationToken).ConfigureAwait(false);
+        return succeeded ? number : throw SequenceSteps.CreateOutOfRangeException(range, Name, number, amount);
     }
 
     public async ValueTask<bool> TryReturnAsync(SequenceRange numbers, CancellationToken cancellationToken = default)
     {
         SequenceSteps.ThrowIfEmpty(numbers);
         var result = await CallAsync(SequenceCall.WriteKind, "return", numbers.Count, cancellationToken, numbers.First).ConfigureAwait(false);
-        return result.Done;
+        return result.Succeeded;
     }
 
     public async ValueTask SetRangeAsync(SequenceOptions range, CancellationToken cancellationToken = default)
@@ -58,11 +60,11 @@ internal sealed class RedisSequence(StoreKey key, SequenceOptions? requestedRang
         await CallAsync(new SequenceCall(SequenceCall.WriteKind, key, "range", amount: 0, first: 0, range), cancellationToken).ConfigureAwait(false);
     }
 
-    private Task<(bool Done, long Number, SequenceOptions Range)> CallAsync(
+    private Task<SequenceResult> CallAsync(
         CallKind kind, string command, long amount, CancellationToken cancellationToken, long first = 0) =>
         CallAsync(new SequenceCall(kind, key, command, amount, first, requestedRange), cancellationToken);
 
-    private async Task<(bool Done, long Number, SequenceOptions Range)> CallAsync(SequenceCall call, CancellationToken cancellationToken)
+    private async Task<SequenceResult> CallAsync(SequenceCall call, CancellationToken cancellationToken)
     {
         var reply = await calls.RunAsync(call, cancellationToken).ConfigureAwait(false);
         var outcome = reply.ReadNumber();
@@ -70,6 +72,13 @@ internal sealed class RedisSequence(StoreKey key, SequenceOptions? requestedRang
         var range = SequenceCall.ReadRange(reply);
         if (outcome == RangeMismatch)
             throw new SequenceRangeException(Name, range);
-        return (outcome != Rejected, number, range);
+        return new SequenceResult(Succeeded: outcome != Rejected, number, range);
     }
+
+    /// <summary>Represents the reply of <c>sequence.lua</c>.</summary>
+    /// <param name="Succeeded">Whether the command was executed. If false, nothing was changed.</param>
+    /// <param name="Number">The first allocated number after a successful allocation; otherwise, the next number of the sequence.</param>
+    /// <param name="Range">The range that applies to the sequence.</param>
+    [StructLayout(LayoutKind.Auto)]
+    private readonly record struct SequenceResult(bool Succeeded, long Number, SequenceOptions Range);
 }

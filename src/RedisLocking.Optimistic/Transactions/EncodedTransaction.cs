@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using RedisLocking.Core.Optimistic;
 using RedisLocking.DetachedLeases;
 using RedisLocking.Leases;
@@ -14,6 +15,16 @@ internal sealed class EncodedTransaction
 {
     // No lease has this ID, so the script rejects a put that uses it, but only if the put is executed.
     private const string NoLease = "-";
+
+    // The codes that the header of transact.lua defines.
+    private const string GetCode = "r";
+    private const string PutCode = "p";
+    private const string PutWithLifetimeCode = "e";
+    private const string DeleteCode = "d";
+    private const string GetGroupCode = "g";
+    private const string NextNumberCode = "s";
+    private const string NestedTransactionCode = "x";
+    private const string LeaseEqualsCode = "l=";
 
     private readonly StoreKeys _keySpace;
     private readonly int _database;
@@ -31,7 +42,7 @@ internal sealed class EncodedTransaction
         _database = database;
         var keyCountOffset = _part.Reserve();
         _part.Add(CallMeter.Current?.MaxReadBytes ?? 0);
-        Add(request);
+        AddTransaction(request);
         _part.Set(keyCountOffset, _keys.Count);
         Arguments = _part.ToArray();
     }
@@ -49,69 +60,69 @@ internal sealed class EncodedTransaction
     /// <summary>Gets the slots in which an entry is bound to a session that has no lease in that slot yet. Such a put would be rejected.</summary>
     public IReadOnlyCollection<(SlotLeases Leases, int Slot)> MissingSlotLeases => (IReadOnlyCollection<(SlotLeases, int)>?)_missingSlotLeases ?? [];
 
-    private void Add(TransactionRequest request)
+    private void AddTransaction(TransactionRequest request)
     {
         _part.Add(request.Comparisons.Count);
         foreach (var comparison in request.Comparisons)
-            Add(comparison);
-        Add(request.Then);
-        Add(request.Else);
+            AddComparison(comparison);
+        AddBranch(request.Then);
+        AddBranch(request.Else);
     }
 
-    private void Add(IReadOnlyList<Operation> operations)
+    private void AddBranch(IReadOnlyList<Operation> operations)
     {
         _part.Add(operations.Count);
         var lengthOffset = _part.Reserve();
         var countBefore = _part.Count;
         foreach (var operation in operations)
-            Add(operation);
+            AddOperation(operation);
         _part.Set(lengthOffset, _part.Count - countBefore);
     }
 
-    private void Add(Operation operation)
+    private void AddOperation(Operation operation)
     {
         switch (operation.Kind)
         {
             case OperationKind.Get:
-                _part.Add("r");
+                _part.Add(GetCode);
                 _part.Add(GetOrAddKey(_keySpace.GetEntryKey(operation.Key)));
                 break;
             case OperationKind.Put:
-                _part.Add(operation.Lifetime is null ? "p" : "e");
+                _part.Add(operation.Lifetime is null ? PutCode : PutWithLifetimeCode);
                 _part.Add(GetOrAddKey(_keySpace.GetEntryKey(operation.Key)));
-                _part.Add(GetGroupPosition(operation.Key));
+                _part.Add(GetOrAddGroupKey(operation.Key));
                 _part.Add((operation.ExpectedVersion + 1) ?? 0); // The version is incremented, so that 0 can mean any version.
                 _part.Add(operation.Value.Span);
                 if (operation.Lifetime is { } lifetime)
-                    Add(lifetime, operation.Key);
+                    AddLifetime(lifetime, operation.Key);
                 break;
             case OperationKind.Delete:
-                _part.Add("d");
+                _part.Add(DeleteCode);
                 _part.Add(GetOrAddKey(_keySpace.GetEntryKey(operation.Key)));
-                _part.Add(GetGroupPosition(operation.Key));
+                _part.Add(GetOrAddGroupKey(operation.Key));
                 break;
             case OperationKind.GetGroup:
-                _part.Add("g");
+                _part.Add(GetGroupCode);
                 _part.Add(GetOrAddKey(_keySpace.GetGroupKey(operation.Key)));
                 break;
             case OperationKind.Next:
-                _part.Add("s");
+                _part.Add(NextNumberCode);
                 _part.Add(GetOrAddKey(_keySpace.GetSequenceKey(operation.Key)));
                 _part.Add(operation.Count);
                 SequenceCall.AddRange(_part, operation.Range);
                 break;
             default:
-                _part.Add("x");
-                Add(operation.Transaction!);
+                _part.Add(NestedTransactionCode);
+                AddTransaction(operation.Transaction!);
                 break;
         }
     }
 
-    private void Add(Comparison comparison)
+    private void AddComparison(Comparison comparison)
     {
         if (comparison.Lease is { } lease)
         {
-            Add(lease);
+            AddLeaseComparison(lease);
             return;
         }
 
@@ -127,21 +138,21 @@ internal sealed class EncodedTransaction
         var operand = comparison.Target == ComparisonTarget.NextNumber
             ? $"{comparison.Operand} {SequenceCall.FormatRange(comparison.Range)}"
             : comparison.Operand;
-        Add(GetTargetCode(comparison.Target) + GetOperatorSymbol(comparison.Operator), position, operand);
+        AddComparisonArguments(GetTargetCode(comparison.Target) + GetOperatorSymbol(comparison.Operator), position, operand);
     }
 
     // A lease that is no longer valid is encoded as an empty ID. The lock might still contain its real ID, because the next lease in this
     // process can share it.
-    private void Add(ILockLease lease)
+    private void AddLeaseComparison(ILockLease lease)
     {
-        var redis = ValidateLease(lease);
-        var position = GetOrAddKey(StoreKeys.GetLockKey(redis.Name, redis.LockKey));
-        var leaseId = redis.PinLocally();
-        Add("l=", position, leaseId ?? "");
+        var redisLease = ValidateLease(lease);
+        var position = GetOrAddKey(StoreKeys.GetLockKey(redisLease.Name, redisLease.LockKey));
+        var leaseId = redisLease.PinLocally();
+        AddComparisonArguments(LeaseEqualsCode, position, leaseId ?? "");
     }
 
     // A lifetime is encoded as a TTL in microseconds, the position of a lock key, and a lease ID. Unused values are 0 or empty.
-    private void Add(Lifetime lifetime, string entry)
+    private void AddLifetime(Lifetime lifetime, string entryKey)
     {
         if (lifetime.Ttl is { } ttl)
         {
@@ -151,75 +162,75 @@ internal sealed class EncodedTransaction
             return;
         }
 
-        var (name, key, id) = lifetime switch
+        var owner = lifetime switch
         {
             { DetachedLease: { } detached } => ResolveOwner(detached),
-            { Session: { } session } => ResolveOwner(session, entry),
+            { Session: { } session } => ResolveOwner(session, entryKey),
             _ => ResolveOwner(ValidateLease(lifetime.Lease!)),
         };
         _part.Add(0);
-        _part.Add(GetOrAddKey(StoreKeys.GetLockKey(name, key)));
-        _part.Add(id);
+        _part.Add(GetOrAddKey(StoreKeys.GetLockKey(owner.Name, owner.LockKey)));
+        _part.Add(owner.LeaseId);
     }
 
-    private (LockName Name, string Key, string Id) ResolveOwner(RedisLease lease)
+    private LifetimeOwner ResolveOwner(RedisLease lease)
     {
         var id = lease.PinLocally();
         if (id is not null)
             _lifetimeLeases.Add(lease);
-        return (lease.Name, lease.LockKey, id ?? NoLease);
+        return new LifetimeOwner(lease.Name, lease.LockKey, id ?? NoLease);
     }
 
-    private (LockName Name, string Key, string Id) ResolveOwner(IDetachedLease lease)
+    private LifetimeOwner ResolveOwner(IDetachedLease lease)
     {
-        if (lease is not RedisDetachedLease redis)
+        if (lease is not RedisDetachedLease redisLease)
         {
             throw new ArgumentException(
                 $"The detached lease on lock '{lease.Name}' is not in Redis ({lease.GetType().Name}). An entry in Redis can be bound only to a lease in Redis.",
                 nameof(lease));
         }
 
-        ThrowIfDifferentDatabase(redis.Database, "lock", redis.Name);
-        return (redis.Name, redis.Keys.Lock, redis.LeaseId);
+        ThrowIfDifferentDatabase(redisLease.Database, "lock", redisLease.Name);
+        return new LifetimeOwner(redisLease.Name, redisLease.Keys.Lock, redisLease.LeaseId);
     }
 
-    private (LockName Name, string Key, string Id) ResolveOwner(ILockSession session, string entry)
+    private LifetimeOwner ResolveOwner(ILockSession session, string entryKey)
     {
-        if (session is not RedisSession redis)
+        if (session is not RedisSession redisSession)
         {
             throw new ArgumentException(
                 $"The session is not in Redis ({session.GetType().Name}). An entry in Redis can be bound only to a session in Redis.", nameof(session));
         }
 
-        ThrowIfDifferentDatabase(redis.Lease.Database, "session", redis.Lease.Name);
-        if (redis.SlotLeases is not { } leases)
-            return ResolveOwner(redis.Lease);
+        ThrowIfDifferentDatabase(redisSession.Lease.Database, "session", redisSession.Lease.Name);
+        if (redisSession.SlotLeases is not { } leases)
+            return ResolveOwner(redisSession.Lease);
 
-        var slot = _keySpace.GetEntryKey(entry).Slot;
+        var slot = _keySpace.GetEntryKey(entryKey).Slot;
         if (leases.Find(slot) is { } lease)
             return ResolveOwner(lease);
         _missingSlotLeases ??= [];
         _missingSlotLeases.Add((leases, slot));
-        return (redis.Lease.Name, leases.GetKeys(slot).Lock, NoLease);
+        return new LifetimeOwner(redisSession.Lease.Name, leases.GetKeys(slot).Lock, NoLease);
     }
 
     private RedisLease ValidateLease(ILockLease lease)
     {
-        if (lease is not RedisLease redis)
+        if (lease is not RedisLease redisLease)
         {
             throw new ArgumentException(
                 $"The lease on lock '{lease.Name}' is not in Redis ({lease.GetType().Name}). A transaction in Redis can depend only on leases in Redis.",
                 nameof(lease));
         }
 
-        if (redis.Database is null)
+        if (redisLease.Database is null)
         {
             throw new ArgumentException(
                 $"No transaction can depend on the lease on lock '{lease.Name}', because the lock is on a quorum of servers.", nameof(lease));
         }
 
-        ThrowIfDifferentDatabase(redis.Database, "lock", redis.Name);
-        return redis;
+        ThrowIfDifferentDatabase(redisLease.Database, "lock", redisLease.Name);
+        return redisLease;
     }
 
     private void ThrowIfDifferentDatabase(int? database, string ownerType, LockName name)
@@ -235,15 +246,17 @@ internal sealed class EncodedTransaction
         }
     }
 
-    private void Add(string code, int position, string operand)
+    private void AddComparisonArguments(string code, int position, string operand)
     {
         _part.Add(code);
         _part.Add(position);
         _part.Add(operand);
     }
 
-    private int GetGroupPosition(string key) => EntryNames.FindGroup(key) is { } name ? GetOrAddKey(_keySpace.GetGroupKey(name)) : 0;
+    // Returns the position of the key of the entry's group, or 0 if the entry has no group.
+    private int GetOrAddGroupKey(string key) => EntryNames.FindGroup(key) is { } name ? GetOrAddKey(_keySpace.GetGroupKey(name)) : 0;
 
+    // Returns the one-based position of the key.
     private int GetOrAddKey(StoreKey key)
     {
         if (_positions.TryGetValue(key.Text, out var position))
@@ -273,4 +286,8 @@ internal sealed class EncodedTransaction
         ComparisonOperator.Greater => ">",
         _ => "<",
     };
+
+    /// <summary>Identifies the lease that an entry is bound to.</summary>
+    [StructLayout(LayoutKind.Auto)]
+    private readonly record struct LifetimeOwner(LockName Name, string LockKey, string LeaseId);
 }

@@ -42,12 +42,16 @@ internal sealed class TransactionCall(TransactionRequest request, EncodedTransac
         if (!isLeaseInvalid && !error.StartsWith(NotComparablePrefix, StringComparison.Ordinal))
             return base.ToException(error);
 
-        // Both errors consist of the code and the one-based position of a key. COMPARE also has a description of the value's type.
+        // Both errors consist of the code and the one-based position of a key, as in "ENDED 2". COMPARE also describes the value's type,
+        // as in "COMPARE 1 a string".
         var words = error.Split(' ', 3);
         var position = int.Parse(words[1], CultureInfo.InvariantCulture);
+        var keyName = encoded.Keys[position - 1].Name;
         if (isLeaseInvalid)
-            return LifetimeRules.CreateLeaseLostException(encoded.Keys[position - 1].Name);
-        return new InvalidOperationException(EntryNames.FormatNotComparableMessage(encoded.Keys[position - 1].Name, words[2], GetTarget(position)));
+            return LifetimeRules.CreateLeaseLostException(keyName);
+
+        var actualType = words[2];
+        return new InvalidOperationException(EntryNames.FormatNotComparableMessage(keyName, actualType, GetTarget(position)));
     }
 
     private static long EstimateGrowth(TransactionRequest transaction) => Math.Max(transaction.Then.Sum(EstimateGrowth), transaction.Else.Sum(EstimateGrowth));

@@ -12,6 +12,7 @@ internal static class TransactionReplyReader
     private const int VersionMismatch = 2;
     private const int SequenceError = 3;
 
+    /// <summary>Converts the reply to a result, or throws if the script rejected the transaction.</summary>
     /// <param name="reply">The reply of the script.</param>
     /// <param name="request">The transaction that was sent.</param>
     /// <param name="keys">The application's keys, by their position.</param>
@@ -19,26 +20,26 @@ internal static class TransactionReplyReader
     /// <exception cref="SequenceExhaustedException">A sequence had too few numbers.</exception>
     public static TransactionReply Read(PartReply reply, TransactionRequest request, IReadOnlyList<StoreKey> keys)
     {
-        var executed = reply.ReadNumber();
-        return executed switch
+        var outcome = reply.ReadNumber();
+        return outcome switch
         {
             VersionMismatch => throw new VersionConflictException(ReadConflicts(reply, keys)),
             SequenceError => throw ReadSequenceError(reply, keys),
-            _ => Read(reply, reply.LastNumber, request, executed),
+            _ => ReadBranch(reply, reply.LastNumber, request, outcome),
         };
     }
 
-    private static TransactionReply Read(PartReply reply, long revision, TransactionRequest request, long executed)
+    private static TransactionReply ReadBranch(PartReply reply, long revision, TransactionRequest request, long outcome)
     {
-        var succeeded = executed == ThenExecuted;
+        var succeeded = outcome == ThenExecuted;
         var operations = succeeded ? request.Then : request.Else;
         var replies = new OperationReply[operations.Count];
         for (var index = 0; index < replies.Length; index++)
-            replies[index] = Read(reply, revision, operations[index]);
+            replies[index] = ReadOperation(reply, revision, operations[index]);
         return new TransactionReply(succeeded, revision, replies);
     }
 
-    private static OperationReply Read(PartReply reply, long revision, Operation operation) => operation.Kind switch
+    private static OperationReply ReadOperation(PartReply reply, long revision, Operation operation) => operation.Kind switch
     {
         OperationKind.Get => new OperationReply(Entry: reply.ReadEntry(operation.Key)),
         OperationKind.Put => ReadPut(reply, operation),
@@ -72,18 +73,25 @@ internal static class TransactionReplyReader
 
     private static OperationReply ReadNested(PartReply reply, long revision, TransactionRequest nested)
     {
-        var executed = reply.ReadNumber();
-        return new OperationReply(Transaction: Read(reply, revision, nested, executed));
+        var outcome = reply.ReadNumber();
+        return new OperationReply(Transaction: ReadBranch(reply, revision, nested, outcome));
+    }
+
+    // The script refers to a key by its one-based position.
+    private static string ReadKeyName(PartReply reply, IReadOnlyList<StoreKey> keys)
+    {
+        var position = (int)reply.ReadNumber();
+        return keys[position - 1].Name;
     }
 
     private static Exception ReadSequenceError(PartReply reply, IReadOnlyList<StoreKey> keys)
     {
-        var name = keys[(int)reply.ReadNumber() - 1].Name;
-        var isOtherRange = reply.ReadNumber() == 1;
+        var name = ReadKeyName(reply, keys);
+        var isRangeMismatch = reply.ReadNumber() == 1;
         var next = reply.ReadNumber();
         var count = (int)reply.ReadNumber();
         var range = SequenceCall.ReadRange(reply);
-        return isOtherRange ? new SequenceRangeException(name, range) : SequenceSteps.CreateExhaustedException(range, name, next, count);
+        return isRangeMismatch ? new SequenceRangeException(name, range) : SequenceSteps.CreateExhaustedException(range, name, next, count);
     }
 
     private static VersionConflict[] ReadConflicts(PartReply reply, IReadOnlyList<StoreKey> keys)
@@ -91,7 +99,7 @@ internal static class TransactionReplyReader
         var conflicts = new VersionConflict[reply.ReadNumber()];
         for (var index = 0; index < conflicts.Length; index++)
         {
-            var key = keys[(int)reply.ReadNumber() - 1].Name;
+            var key = ReadKeyName(reply, keys);
             var expectedVersion = reply.ReadNumber();
             var current = reply.ReadEntry(key);
             conflicts[index] = new VersionConflict(key, expectedVersion, current);
