@@ -46,9 +46,10 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
 
         var logger = new IsolatedLogger(loggerFactory?.CreateLogger(LockLog.Category));
         _defaults = LeaseTerms.Create(options.Ttl, options.MaxHold);
+        var orderMonitor = options.DevelopmentHelp == true ? new LockOrderMonitor(logger.OppositeOrders) : null;
         _table = new LockTable(new LeaseSource(timeProvider ?? TimeProvider.System))
         {
-            Rules = new FlowRules(options.Deadlocks, logger, options.DevelopmentHelp == true ? new LockOrderMonitor(logger.OppositeOrders) : null),
+            Rules = new FlowRules(options.Deadlocks, logger, orderMonitor),
         };
         Administration = new InMemoryAdministration(_table);
         _jobs = new InMemoryJobRecords(_table, _table.Time);

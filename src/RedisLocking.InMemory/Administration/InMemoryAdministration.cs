@@ -14,7 +14,10 @@ internal sealed class InMemoryAdministration(LockTable table) : ILockAdministrat
         if (cancellationToken.IsCancellationRequested)
             return ValueTask.FromCanceled<LockInfo?>(cancellationToken);
 
-        var info = table.GetSnapshots([name]) is [var snapshot] ? ToLockInfo(snapshot) with { Queue = GetQueue(snapshot) } : null;
+        if (table.GetSnapshots([name]) is not [var snapshot])
+            return ValueTask.FromResult<LockInfo?>(null);
+
+        var info = ToLockInfo(snapshot) with { Queue = GetQueue(snapshot) };
         return new ValueTask<LockInfo?>(info);
     }
 
@@ -50,8 +53,10 @@ internal sealed class InMemoryAdministration(LockTable table) : ILockAdministrat
         if (cancellationToken.IsCancellationRequested)
             return ValueTask.FromCanceled<ForcedRelease?>(cancellationToken);
 
-        var revoked = table.ForceRelease(name, leaseId);
-        return new ValueTask<ForcedRelease?>(revoked is var (snapshot, token) ? new ForcedRelease(name, GetHolders(snapshot), token) : null);
+        var result = table.ForceRelease(name, leaseId);
+        if (result is not { } released)
+            return ValueTask.FromResult<ForcedRelease?>(null);
+        return new ValueTask<ForcedRelease?>(new ForcedRelease(name, GetHolders(released.Snapshot), released.Token));
     }
 
     // Sorts by name, because that order is stable while locks are acquired and released. The sort runs outside the table's gate.
@@ -70,17 +75,19 @@ internal sealed class InMemoryAdministration(LockTable table) : ILockAdministrat
 
     private static LockInfo ToLockInfo(LockSnapshot snapshot) => new(
         snapshot.Name,
-        snapshot.Kind switch
-        {
-            LockKind.Mutex => LockType.Mutex,
-            LockKind.ReadWrite => LockType.ReadWrite,
-            LockKind.Semaphore => LockType.Semaphore,
-            _ => LockType.Election,
-        },
+        ToLockType(snapshot.Kind),
         GetHolders(snapshot),
         snapshot.Holders.Count,
         snapshot.Waiters.Count,
         snapshot.Kind == LockKind.Semaphore ? snapshot.Permits : null);
+
+    private static LockType ToLockType(LockKind kind) => kind switch
+    {
+        LockKind.Mutex => LockType.Mutex,
+        LockKind.ReadWrite => LockType.ReadWrite,
+        LockKind.Semaphore => LockType.Semaphore,
+        _ => LockType.Election,
+    };
 
     private static LockHolder[] GetHolders(LockSnapshot snapshot) =>
         [.. snapshot.Holders.Select(ToLockHolder).OrderBy(holder => holder.ExpiresIn).Take(ILockAdministration.MaxHolders)];

@@ -18,17 +18,19 @@ internal static class PageCursor
         if (cursor is null)
             return null;
 
+        if (!cursor.StartsWith(Version, StringComparison.Ordinal))
+            throw CreateInvalidCursorException(inner: null);
+
         try
         {
-            if (cursor.StartsWith(Version, StringComparison.Ordinal))
-                return new LockName(StrictUtf8.GetString(Base64Url.DecodeFromChars(cursor.AsSpan(Version.Length)))).Value;
+            var bytes = Base64Url.DecodeFromChars(cursor.AsSpan(Version.Length));
+            var name = new LockName(StrictUtf8.GetString(bytes)); // Throws if the name is invalid.
+            return name.Value;
         }
         catch (Exception exception) when (exception is FormatException or ArgumentException)
         {
             throw CreateInvalidCursorException(exception);
         }
-
-        throw CreateInvalidCursorException(inner: null);
     }
 
     private static ArgumentException CreateInvalidCursorException(Exception? inner) =>

@@ -30,9 +30,9 @@ internal sealed class InMemoryLock(LockName name, LockRequest request, LeaseTerm
                 return acquired.ToResult(Name, wait, onConflict);
             return table.WaitAsync(waiter!, wait, onConflict, cancellationToken);
         }
-        catch (LockUnavailableException mixedKinds)
+        catch (LockUnavailableException lockTypeMismatch)
         {
-            return ValueTask.FromException<ILockLease?>(mixedKinds);
+            return ValueTask.FromException<ILockLease?>(lockTypeMismatch);
         }
     }
 }

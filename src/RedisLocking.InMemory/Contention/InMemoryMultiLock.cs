@@ -11,9 +11,9 @@ internal sealed class InMemoryMultiLock(InMemoryLock[] locks, LockTable table) :
         {
             return new ValueTask<MultiLockAttempt>(table.TryAcquireAll(locks));
         }
-        catch (LockUnavailableException mixedKinds)
+        catch (LockUnavailableException lockTypeMismatch)
         {
-            return ValueTask.FromException<MultiLockAttempt>(mixedKinds);
+            return ValueTask.FromException<MultiLockAttempt>(lockTypeMismatch);
         }
     }
 }

@@ -26,20 +26,20 @@ internal sealed partial class LockTable
     }
 
     /// <summary>Starts the deadlock search timer. Returns null if the wait can't be part of a deadlock, or times out before the search.</summary>
-    private Alarm? StartSearchTimer(LockWaiter waiter, TimeSpan wait, OnConflict onConflict)
+    private Alarm? StartDeadlockSearchTimer(LockWaiter waiter, TimeSpan wait, OnConflict onConflict)
     {
         if (!Rules.MaySearchForDeadlock(wait) || waiter.Request.Kind == LockKind.Election)
             return null;
 
-        var held = FlowLeases.GetHeld(Rules);
-        if (held.Length == 0)
+        var heldLeases = FlowLeases.GetHeld(Rules);
+        if (heldLeases.Length == 0)
             return null;
 
         var number = Interlocked.Increment(ref _lastWaitNumber);
-        return StartSearchTimer(new LongWait(waiter, held, Now, wait, onConflict, number));
+        return StartDeadlockSearchTimer(new LongWait(waiter, heldLeases, Now, wait, onConflict, number));
     }
 
-    private Alarm StartSearchTimer(LongWait wait)
+    private Alarm StartDeadlockSearchTimer(LongWait wait)
     {
         wait.MustYield = _recentDeadlocks.MustYield(Rules, wait.Since);
         var delay = wait.MustYield ? TimeSpan.Zero : Rules.SearchAfter!.Value;
@@ -48,7 +48,8 @@ internal sealed partial class LockTable
         return alarm;
     }
 
-    // A waiter doesn't acquire more leases while it waits, so only a new wait can complete a cycle.
+    // A waiter doesn't acquire more leases while it waits, so only a new wait can complete a cycle. A search is therefore needed only if
+    // another long wait is blocked by a lease of the added waiter.
     private void AddLongWait(LongWait added)
     {
         lock (_gate)
@@ -56,7 +57,7 @@ internal sealed partial class LockTable
             if (!added.Waiter.IsQueued_NeedsGate())
                 return;
             _longWaits[added.Waiter] = added;
-            var blocksOtherWait = added.Held.Any(lease => HasLongWait_NeedsGate(lease.Name));
+            var blocksOtherWait = added.HeldLeases.Any(lease => HasLongWait_NeedsGate(lease.Name));
             if (!blocksOtherWait)
                 return;
         }
@@ -95,28 +96,35 @@ internal sealed partial class LockTable
     private void SearchAgainWhenDue(LongWait victim, WaitCycle cycle, TimeSpan now)
     {
         var alarm = new Alarm(Time, startTimestamp: 0, cycle.Due, SearchForDeadlocks);
-        Alarm? unused = alarm;
+        (TimeSpan Due, Alarm Alarm)? previousSearch;
+        bool isAlreadyScheduled;
         lock (_gate)
         {
-            if (victim.NextSearch?.Due != cycle.Due)
-            {
-                unused = victim.NextSearch?.Alarm;
+            previousSearch = victim.NextSearch;
+            isAlreadyScheduled = previousSearch?.Due == cycle.Due;
+            if (!isAlreadyScheduled)
                 victim.NextSearch = (cycle.Due, alarm);
-            }
         }
 
-        unused?.Dispose();
-        if (unused == alarm)
-            return;
-
-        alarm.Start();
-        if (victim.Waiter.Outcome.IsCompleted) // StopSearch may have missed the alarm.
+        if (isAlreadyScheduled)
+        {
             alarm.Dispose();
-        if (unused is null)
+            return;
+        }
+
+        previousSearch?.Alarm.Dispose();
+        alarm.Start();
+
+        // If the wait has completed, StopDeadlockSearch might have run before the alarm was stored.
+        if (victim.Waiter.Outcome.IsCompleted)
+            alarm.Dispose();
+
+        // Log the cycle only the first time that this wait is chosen as a victim.
+        if (previousSearch is null)
             cycle.Log(Rules.Logger, now);
     }
 
-    private void StopSearch(LockWaiter waiter)
+    private void StopDeadlockSearch(LockWaiter waiter)
     {
         Alarm? alarm = null;
         lock (_gate)
@@ -128,28 +136,30 @@ internal sealed partial class LockTable
         alarm?.Dispose();
     }
 
-    private Dictionary<WaitRecord, LongWait> DescribeLongWaits_NeedsGate() =>
-        _longWaits.Values.Where(wait => wait.Waiter.IsQueued_NeedsGate())
-            .Select(wait => (Record: Describe_NeedsGate(wait), wait))
-            .Where(described => described.Record.Holds.Count > 0)
-            .ToDictionary();
+    // Returns the queued long waits by their records. A caller that no longer holds a lock can't be part of a cycle, so its wait is omitted.
+    private Dictionary<WaitRecord, LongWait> DescribeLongWaits_NeedsGate() => _longWaits.Values
+        .Where(wait => wait.Waiter.IsQueued_NeedsGate())
+        .Select(wait => (Record: Describe_NeedsGate(wait), Wait: wait))
+        .Where(described => described.Record.Holds.Count > 0)
+        .ToDictionary();
 
     private WaitRecord Describe_NeedsGate(LongWait wait) => new()
     {
-        Id = ("", wait.Number),
+        Id = ("", wait.Number), // All waits are in this process, so the number alone is unique.
         Name = wait.Waiter.Name,
         Permits = _held[wait.Waiter.Name].Permits,
         IsUpgrade = wait.Waiter.LeaseToUpgrade is not null,
-        Holds = WaitRecord.GetHeldLocks(wait.Held, wait.Waiter.Name, wait.Waiter.LeaseToUpgrade?.LeaseId),
+        Holds = WaitRecord.GetHeldLocks(wait.HeldLeases, wait.Waiter.Name, wait.Waiter.LeaseToUpgrade?.LeaseId),
         Since = wait.Since,
         Confirmed = TimeSpan.MaxValue, // All waits are read under the gate, so none is outdated.
         Rule = Rules.HasQuickVictims ? VictimRule.Quick : VictimRule.Late,
         IsPreferredVictim = wait.OnConflict == OnConflict.ReturnNull || wait.MustYield,
-        Due = wait.Since + WaitRecord.GetTimeUntilDue(wait.Limit),
+        Due = wait.Since + WaitRecord.GetTimeUntilDue(wait.MaxWait),
         Owner = wait.Waiter.Terms.Owner,
     };
 
-    private sealed record LongWait(LockWaiter Waiter, LockLease[] Held, TimeSpan Since, TimeSpan Limit, OnConflict OnConflict, long Number)
+    /// <summary>Represents a wait by a caller that holds other locks. It's included in deadlock searches once its search timer has fired.</summary>
+    private sealed record LongWait(LockWaiter Waiter, LockLease[] HeldLeases, TimeSpan Since, TimeSpan MaxWait, OnConflict OnConflict, long Number)
     {
         /// <inheritdoc cref="RecentDeadlocks.MustYield"/>
         public bool MustYield { get; set; }

@@ -74,31 +74,31 @@ internal sealed partial class LockTable
         var now = _leases.ReadClock();
         var grants = default(PendingGrants);
         DetachedHolder? holder;
-        MinHoldPlaceholder? minHoldEntry;
+        MinHoldPlaceholder? placeholder;
         lock (_gate)
         {
             holder = FindDetached_NeedsGate(leaseId, now);
             if (holder is null)
                 return false;
 
-            minHoldEntry = AddMinHoldEntry_NeedsGate(holder, holder.GetRemainingMinHold(now), now);
-            Remove(holder, now, ref grants);
+            placeholder = AddMinHoldPlaceholder_NeedsGate(holder, holder.GetRemainingMinHold(now), now);
+            RemoveDetached_NeedsGate(holder, now, ref grants);
         }
 
-        if (minHoldEntry is not null)
-            ScheduleRemoval(minHoldEntry);
+        if (placeholder is not null)
+            ScheduleRemoval(placeholder);
         holder.Revoke(ReleasedByOtherReason);
         grants.Notify();
         return true;
     }
 
     // Called when an attached lease is released or lost, which releases the detached lease for all attached leases.
-    private bool EndHold(AttachedLease lease, bool keepsMinHold)
+    private bool ReleaseAttachedLease(AttachedLease lease, bool keepsMinHold)
     {
         var now = _leases.ReadClock();
         var grants = default(PendingGrants);
         var holder = lease.Holder;
-        MinHoldPlaceholder? minHoldEntry;
+        MinHoldPlaceholder? placeholder;
         lock (_gate)
         {
             if (holder.Node.List is null)
@@ -106,12 +106,13 @@ internal sealed partial class LockTable
             if (!holder.Attached.Remove(lease))
                 return false;
 
-            minHoldEntry = AddMinHoldEntry_NeedsGate(holder, keepsMinHold ? holder.GetRemainingMinHold(now) : null, now);
-            Remove(holder, now, ref grants);
+            var remainingMinHold = keepsMinHold ? holder.GetRemainingMinHold(now) : null;
+            placeholder = AddMinHoldPlaceholder_NeedsGate(holder, remainingMinHold, now);
+            RemoveDetached_NeedsGate(holder, now, ref grants);
         }
 
-        if (minHoldEntry is not null)
-            ScheduleRemoval(minHoldEntry);
+        if (placeholder is not null)
+            ScheduleRemoval(placeholder);
         holder.Revoke(ReleasedByOtherReason);
         grants.Notify();
         return true;
@@ -132,7 +133,8 @@ internal sealed partial class LockTable
 
             var held = _held[lease.Name];
             var token = _leases.NextToken(now);
-            var grant = new DetachedGrant(lease.Name, held.GetLeaseIdSuffix(lease.Mode), lease.Terms.Owner, ttl, token, secret, lease.GetRemainingMinHold(now));
+            var leaseIdSuffix = held.GetLeaseIdSuffix(lease.Mode);
+            var grant = new DetachedGrant(lease.Name, leaseIdSuffix, lease.Terms.Owner, ttl, token, secret, lease.GetRemainingMinHold(now));
             holder = new DetachedHolder(grant, lease.Mode, Time, now);
             holders.AddBefore(lease.Node, holder.Node);
             holders.Remove(lease.Node);
@@ -181,7 +183,7 @@ internal sealed partial class LockTable
                 holder.Renew_NeedsGate(now);
             isExpired = holder.IsExpired_NeedsGate(now);
             if (isExpired)
-                Remove(holder, now, ref grants);
+                RemoveDetached_NeedsGate(holder, now, ref grants);
         }
 
         if (isExpired)
@@ -198,9 +200,11 @@ internal sealed partial class LockTable
         return _detached.TryGetValue(leaseId, out var holder) && !holder.IsExpired_NeedsGate(now) ? holder : null;
     }
 
-    private void Remove(DetachedHolder holder, GrantMoment now, ref PendingGrants grants)
+    private void RemoveDetached_NeedsGate(DetachedHolder holder, GrantMoment now, ref PendingGrants grants)
     {
         _detached.Remove(holder.LeaseId);
-        Remove((IHolder)holder, now, ref grants);
+
+        // A detached lease can't be upgraded, so there is no upgrader to notify.
+        _ = RemoveHolder_NeedsGate(holder, now, ref grants);
     }
 }

@@ -10,9 +10,9 @@ internal sealed partial class LockTable
 
     /// <summary>Gets the current leader, or null if there is none or it has not proclaimed a value yet.</summary>
     /// <param name="name">The election.</param>
-    /// <param name="changes">A task that completes when the leader or value of any election changes.</param>
+    /// <param name="nextChange">A task that completes when the leader or value of any election changes.</param>
     /// <exception cref="LockUnavailableException">The name is held as a different lock type.</exception>
-    public Proclamation? FindLeader(LockName name, out Task changes)
+    public Proclamation? FindLeader(LockName name, out Task nextChange)
     {
         HeldLock? held;
         IHolder? holder;
@@ -20,7 +20,7 @@ internal sealed partial class LockTable
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isClosed, typeof(InMemoryLockProvider));
-            changes = _leadersChanged.Task;
+            nextChange = _leadersChanged.Task;
             if (!_held.TryGetValue(name, out held))
                 return null;
             ThrowIfDifferentKind(held, name, LockRequest.Leader);
@@ -28,7 +28,7 @@ internal sealed partial class LockTable
             leader = held.Leader;
         }
 
-        // The alarm of an expired lease may be late.
+        // The alarm that removes an expired lease can be late, so check the remaining time.
         return holder.ExpiresIn > TimeSpan.Zero ? leader : null;
     }
 
@@ -52,28 +52,31 @@ internal sealed partial class LockTable
         var now = _leases.ReadClock();
         lock (_gate)
         {
-            if (FindDetached_NeedsGate(leaseId, now) is not { } hold)
+            if (FindDetached_NeedsGate(leaseId, now) is not { } holder)
                 return false;
 
-            SetLeaderValue_NeedsGate(_held[hold.Name], value, hold.Grant.Token, now);
+            SetLeaderValue_NeedsGate(_held[holder.Name], value, holder.Grant.Token, now);
             return true;
         }
     }
 
     private void SetLeaderValue_NeedsGate(HeldLock held, string value, FencingToken token, GrantMoment now)
     {
-        var since = held.Leader?.Leader.Since ?? DateTimeOffset.UnixEpoch.AddMicroseconds(now.UnixMicroseconds);
-        var revision = (held.Leader?.Revision ?? 0) + 1;
+        var previous = held.Leader;
+        var since = previous?.Leader.Since ?? DateTimeOffset.UnixEpoch.AddMicroseconds(now.UnixMicroseconds);
+        var revision = (previous?.Revision ?? 0) + 1;
         held.Leader = new Proclamation(new LeaderInfo(value, token, since), revision);
         SignalLeaderChange_NeedsGate();
     }
 
     /// <summary>Updates the leader's fencing token when the leadership is detached.</summary>
-    private void DetachLeader_NeedsGate(HeldLock held, DetachedHolder hold)
+    private void DetachLeader_NeedsGate(HeldLock held, DetachedHolder holder)
     {
-        if (held.Leader is not { } leader)
+        if (held.Leader is not { } proclamation)
             return;
-        held.Leader = leader with { Leader = leader.Leader with { FencingToken = hold.Grant.Token } };
+
+        var detachedLeader = proclamation.Leader with { FencingToken = holder.Grant.Token };
+        held.Leader = proclamation with { Leader = detachedLeader };
         SignalLeaderChange_NeedsGate();
     }
 

@@ -17,7 +17,8 @@ internal sealed partial class LockTable
     // While a lease is attached to a detached lease, the detached lease represents it in the list of holders.
     private static bool IsHolder_NeedsGate(InMemoryLease lease)
     {
-        var node = lease is AttachedLease attached && attached.Holder.Attached.Contains(attached) ? attached.Holder.Node : lease.Node;
-        return node.List is not null;
+        if (lease is AttachedLease attached && attached.Holder.Attached.Contains(attached))
+            return attached.Holder.Node.List is not null;
+        return lease.Node.List is not null;
     }
 }

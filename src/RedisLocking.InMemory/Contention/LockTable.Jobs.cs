@@ -14,6 +14,9 @@ internal sealed partial class LockTable
         // Check for expiration outside the gate, because an expired lease passes its lock to the next waiter.
         var isLive = holder is InMemoryLease lease ? lease.IsLive : FindDetachedHolder(leaseId) is not null;
         lock (_gate)
-            return action(isLive && holder?.Node.List is not null);
+        {
+            var isStillHolder = holder?.Node.List is not null;
+            return action(isLive && isStillHolder);
+        }
     }
 }

@@ -7,29 +7,30 @@ internal sealed partial class LockTable
     /// <summary>
     /// Adds a placeholder that holds the lock for the rest of a released holder's minimum hold time. Returns null if no time remains.
     /// </summary>
-    private MinHoldPlaceholder? AddMinHoldEntry_NeedsGate(IHolder released, TimeSpan? remaining, GrantMoment now)
+    private MinHoldPlaceholder? AddMinHoldPlaceholder_NeedsGate(IHolder released, TimeSpan? remaining, GrantMoment now)
     {
         if (remaining is not { } time || _isClosed)
             return null;
 
-        var minHoldEntry = new MinHoldPlaceholder(released, time, Time, now);
-        released.Node.List!.AddBefore(released.Node, minHoldEntry.Node);
-        return minHoldEntry;
+        var placeholder = new MinHoldPlaceholder(released, time, Time, now);
+        released.Node.List!.AddBefore(released.Node, placeholder.Node);
+        return placeholder;
     }
 
-    private void ScheduleRemoval(MinHoldPlaceholder minHoldEntry) => minHoldEntry.StartAlarm(() => RemoveMinHoldEntry(minHoldEntry));
+    private void ScheduleRemoval(MinHoldPlaceholder placeholder) => placeholder.StartAlarm(() => RemoveMinHoldPlaceholder(placeholder));
 
-    private void RemoveMinHoldEntry(MinHoldPlaceholder minHoldEntry)
+    private void RemoveMinHoldPlaceholder(MinHoldPlaceholder placeholder)
     {
         var now = _leases.ReadClock();
         var grants = default(PendingGrants);
         lock (_gate)
         {
-            if (minHoldEntry.Node.List is not null)
-                Remove(minHoldEntry, now, ref grants);
+            // A placeholder can't be upgraded, so there is no upgrader to notify.
+            if (placeholder.Node.List is not null)
+                _ = RemoveHolder_NeedsGate(placeholder, now, ref grants);
         }
 
-        minHoldEntry.StopAlarm();
+        placeholder.StopAlarm();
         grants.Notify();
     }
 }

@@ -27,6 +27,7 @@ internal sealed partial class LockTable
                 }
                 else if (wait != TimeSpan.Zero && held.Upgrader is null)
                 {
+                    // Only one reader can wait to upgrade, because two would wait for each other.
                     waiter = new LockWaiter(reader);
                     waiter.JoinAtHead_NeedsGate(held.Waiters);
                 }

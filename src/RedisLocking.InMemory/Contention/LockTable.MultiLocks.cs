@@ -17,7 +17,7 @@ internal sealed partial class LockTable
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isClosed, typeof(InMemoryLockProvider));
-            ThrowIfSessionClosed(locks[0].Terms.Session); // The locks all belong to the same session, or to none.
+            ThrowIfSessionClosed_NeedsGate(locks[0].Terms.Session); // The locks all belong to the same session, or to none.
             conflict = FindConflict_NeedsGate(locks, now, ref grants);
             if (conflict is null)
             {

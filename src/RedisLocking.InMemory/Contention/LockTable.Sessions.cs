@@ -49,7 +49,7 @@ internal sealed partial class LockTable
         return leases;
     }
 
-    private void ThrowIfSessionClosed(string? session)
+    private void ThrowIfSessionClosed_NeedsGate(string? session)
     {
         if (session is not null && !_isClosed && !_sessions.ContainsKey(session))
             throw SessionText.CreateClosedException();

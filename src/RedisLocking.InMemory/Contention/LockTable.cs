@@ -47,9 +47,10 @@ internal sealed partial class LockTable : ILeaseTable
     /// <summary>Waits until a queued waiter acquires the lock, times out, is canceled, or fails.</summary>
     public async ValueTask<ILockLease?> WaitAsync(LockWaiter waiter, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
-        using var timeout = wait == Timeout.InfiniteTimeSpan ? null : new Alarm(Time, Time.GetTimestamp(), wait, () => TimeOut(waiter, wait, onConflict));
+        var hasTimeout = wait != Timeout.InfiniteTimeSpan;
+        using var timeout = hasTimeout ? new Alarm(Time, Time.GetTimestamp(), wait, () => TimeOut(waiter, wait, onConflict)) : null;
         timeout?.Start();
-        using var search = StartSearchTimer(waiter, wait, onConflict);
+        using var searchTimer = StartDeadlockSearchTimer(waiter, wait, onConflict);
         using var cancellation = cancellationToken.UnsafeRegister(_ => Cancel(waiter, cancellationToken), state: null);
         try
         {
@@ -66,8 +67,8 @@ internal sealed partial class LockTable : ILeaseTable
         }
         finally
         {
-            if (search is not null)
-                StopSearch(waiter);
+            if (searchTimer is not null)
+                StopDeadlockSearch(waiter);
         }
     }
 
@@ -79,9 +80,9 @@ internal sealed partial class LockTable : ILeaseTable
     {
         List<LockWaiter> waiters = [];
         List<InMemoryLease> holders = [];
-        List<MinHoldPlaceholder> released = [];
-        DetachedHolder[] detached;
-        Action[] sessions;
+        List<MinHoldPlaceholder> placeholders = [];
+        DetachedHolder[] detachedHolders;
+        Action[] sessionCallbacks;
         lock (_gate)
         {
             if (_isClosed)
@@ -91,14 +92,14 @@ internal sealed partial class LockTable : ILeaseTable
             foreach (var held in _held.Values)
             {
                 holders.AddRange(held.Holders.OfType<InMemoryLease>());
-                released.AddRange(held.Holders.OfType<MinHoldPlaceholder>());
+                placeholders.AddRange(held.Holders.OfType<MinHoldPlaceholder>());
                 waiters.AddRange(held.Waiters);
                 held.Waiters.Clear();
             }
 
-            sessions = [.. _sessions.Values];
-            detached = [.. _detached.Values];
-            holders.AddRange(detached.SelectMany(hold => hold.Attached));
+            sessionCallbacks = [.. _sessions.Values];
+            detachedHolders = [.. _detached.Values];
+            holders.AddRange(detachedHolders.SelectMany(detached => detached.Attached));
             SignalLeaderChange_NeedsGate();
         }
 
@@ -106,14 +107,15 @@ internal sealed partial class LockTable : ILeaseTable
             waiter.Fail(new LockUnavailableException(waiter.Name, $"The provider of lock '{waiter.Name}' was disposed during the wait for the lock."));
         foreach (var holder in holders)
             holder.OnProviderDisposed();
-        foreach (var hold in detached)
-            hold.StopAlarm();
-        foreach (var hold in released)
-            hold.StopAlarm();
-        foreach (var notifySession in sessions)
+        foreach (var detached in detachedHolders)
+            detached.StopAlarm();
+        foreach (var placeholder in placeholders)
+            placeholder.StopAlarm();
+        foreach (var notifySession in sessionCallbacks)
             notifySession();
     }
 
+    // If the lock is unavailable and enqueue is true, waiter receives the new queue entry. Otherwise, it's null.
     private LockAttempt AcquireCore(LockName name, LockRequest request, LeaseTerms terms, bool enqueue, out LockWaiter? waiter)
     {
         waiter = null;
@@ -123,7 +125,7 @@ internal sealed partial class LockTable : ILeaseTable
         IHolder holder;
         lock (_gate)
         {
-            ThrowIfSessionClosed(terms.Session);
+            ThrowIfSessionClosed_NeedsGate(terms.Session);
             var held = GetOrAdd_NeedsGate(name, request);
             UpdatePermits_NeedsGate(held, request, now, ref grants);
             if (held.Waiters.Count == 0 && held.HasRoomFor(request))
@@ -206,6 +208,7 @@ internal sealed partial class LockTable : ILeaseTable
 
     private InMemoryLease? TryGrant_NeedsGate(HeldLock held, LockWaiter next, GrantMoment now)
     {
+        // An upgrade must wait until its read lease is the only holder.
         if (next.LeaseToUpgrade is { } reader)
             return held.Holders.Count == 1 ? TryChangeMode_NeedsGate(held, reader, LockMode.Write, now) : null;
         return held.HasRoomFor(next.Request) ? AddHolder_NeedsGate(held, next.Name, next.Request, next.Terms, now) : null;
@@ -214,31 +217,32 @@ internal sealed partial class LockTable : ILeaseTable
     public bool ReleaseLock(InMemoryLease lease, bool keepsMinHold)
     {
         if (lease is AttachedLease attached)
-            return EndHold(attached, keepsMinHold);
+            return ReleaseAttachedLease(attached, keepsMinHold);
 
         var now = _leases.ReadClock();
         var remainingMinHold = keepsMinHold ? lease.GetRemainingMinHold(now) : null;
         var grants = default(PendingGrants);
-        MinHoldPlaceholder? minHoldEntry;
+        MinHoldPlaceholder? placeholder;
         LockWaiter? upgrader;
         lock (_gate)
         {
             if (lease.Node.List is null)
                 return false;
 
-            minHoldEntry = AddMinHoldEntry_NeedsGate(lease, remainingMinHold, now);
-            upgrader = Remove(lease, now, ref grants);
+            placeholder = AddMinHoldPlaceholder_NeedsGate(lease, remainingMinHold, now);
+            upgrader = RemoveHolder_NeedsGate(lease, now, ref grants);
         }
 
-        if (minHoldEntry is not null)
-            ScheduleRemoval(minHoldEntry);
+        if (placeholder is not null)
+            ScheduleRemoval(placeholder);
         upgrader?.Fail(CreateLostException(lease));
         grants.Notify();
         return true;
     }
 
-    // If the holder is a reader with a pending upgrade, returns that waiter, which the caller must notify outside the gate.
-    private LockWaiter? Remove(IHolder holder, GrantMoment now, ref PendingGrants grants)
+    // Removes a holder and passes the lock to the next waiters. If the holder is a reader with a pending upgrade, returns that waiter, which
+    // the caller must notify outside the gate.
+    private LockWaiter? RemoveHolder_NeedsGate(IHolder holder, GrantMoment now, ref PendingGrants grants)
     {
         var held = _held[holder.Name];
         held.Holders.Remove(holder.Node);
@@ -252,7 +256,7 @@ internal sealed partial class LockTable : ILeaseTable
 
     private void TimeOut(LockWaiter waiter, TimeSpan wait, OnConflict onConflict)
     {
-        // No search runs until the victim of a cycle is due, so the last result might be outdated.
+        // No deadlock search runs until the victim of a cycle is due. Search again, so that the exception doesn't report an outdated cycle.
         if (_hasCycles && onConflict == OnConflict.Throw)
             SearchForDeadlocks();
         var holder = RemoveWaiter(waiter);

@@ -10,7 +10,7 @@ internal sealed class DetachedHolder : IHolder, ILifetimeOwner
     private readonly long _grantedAt;
     private readonly HolderAlarm _alarm;
     private long _renewedAt;
-    private Action? _whenEnded;
+    private Action? _endCallbacks;
 
     public DetachedHolder(DetachedGrant grant, LockMode mode, TimeProvider time, GrantMoment now)
     {
@@ -26,7 +26,7 @@ internal sealed class DetachedHolder : IHolder, ILifetimeOwner
 
     public bool HasEnded => _alarm.IsStopped;
 
-    public void RegisterEndCallback(Action action) => LifetimeCallbacks.Add(ref _whenEnded, action);
+    public void RegisterEndCallback(Action action) => LifetimeCallbacks.Add(ref _endCallbacks, action);
 
     public DetachedGrant Grant { get; }
 
@@ -71,7 +71,7 @@ internal sealed class DetachedHolder : IHolder, ILifetimeOwner
     public void StopAlarm()
     {
         _alarm.Stop();
-        _whenEnded?.Invoke();
+        _endCallbacks?.Invoke();
     }
 
     public void Revoke(string reason)

@@ -16,9 +16,9 @@ internal sealed class InMemoryElection(InMemoryLock candidate, LockTable table) 
         {
             return new ValueTask<LeaderInfo?>(table.FindLeader(Name, out _)?.Leader);
         }
-        catch (LockUnavailableException mixedKinds)
+        catch (LockUnavailableException lockTypeMismatch)
         {
-            return ValueTask.FromException<LeaderInfo?>(mixedKinds);
+            return ValueTask.FromException<LeaderInfo?>(lockTypeMismatch);
         }
     }
 
@@ -31,11 +31,11 @@ internal sealed class InMemoryElection(InMemoryLock candidate, LockTable table) 
             cancellationToken.ThrowIfCancellationRequested();
             if (table.IsClosed)
                 throw new LockUnavailableException(Name, $"The provider was disposed while election '{Name}' was observed.");
-            var leader = table.FindLeader(Name, out var changes);
+            var leader = table.FindLeader(Name, out var nextChange);
             var change = sequence.Update(leader);
             if (change is not null)
                 yield return change;
-            await changes.WaitAsync(cancellationToken).ConfigureAwait(false);
+            await nextChange.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
     }
 

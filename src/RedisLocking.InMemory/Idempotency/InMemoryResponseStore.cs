@@ -55,10 +55,16 @@ internal sealed class InMemoryResponseStore(TimeProvider time) : IAnswerStore
         var now = time.GetUtcNow();
         _records[name] = (record, now + keepFor);
         if (_records.Count >= _cleanupThreshold)
-        {
-            foreach (var (expired, _) in _records.Where(pair => pair.Value.ExpiresAt <= now).ToList())
-                _records.Remove(expired);
-            _cleanupThreshold = Math.Max(MinCleanupThreshold, 2 * _records.Count);
-        }
+            RemoveExpired_NeedsGate(now);
+    }
+
+    private void RemoveExpired_NeedsGate(DateTimeOffset now)
+    {
+        var expiredRecords = _records.Where(pair => pair.Value.ExpiresAt <= now).ToList();
+        foreach (var expired in expiredRecords)
+            _records.Remove(expired.Key);
+
+        // Clean up again when the number of records has doubled, so that the average cost of a write is constant.
+        _cleanupThreshold = Math.Max(MinCleanupThreshold, 2 * _records.Count);
     }
 }

@@ -14,14 +14,19 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
     {
         cancellationToken.ThrowIfCancellationRequested();
         ObjectDisposedException.ThrowIf(table.IsClosed, typeof(InMemoryLockProvider));
-        var status = Find(name, time.GetUtcNow()).Status;
-        return new(_schedulers.TryGetValue(name, out var last) ? status with { Scheduler = last.Scheduler, ScheduledSince = last.Since } : status);
+        var status = GetRecordOrEmpty(name, time.GetUtcNow()).Status;
+        if (_schedulers.TryGetValue(name, out var lastScheduler))
+            status = status with { Scheduler = lastScheduler.Scheduler, ScheduledSince = lastScheduler.Since };
+        return new(status);
     }
 
     public ValueTask<JobStatus> RegisterAsync(LockName name, CancellationToken cancellationToken)
     {
-        var record = Find(name, time.GetUtcNow());
-        _records.TryAdd(name, record with { Status = record.Status with { Registered = record.Status.Now } });
+        var record = GetRecordOrEmpty(name, time.GetUtcNow());
+        var registeredStatus = record.Status with { Registered = record.Status.Now };
+
+        // If the job already has a record, leave it unchanged.
+        _records.TryAdd(name, record with { Status = registeredStatus });
         return ReadAsync(name, cancellationToken);
     }
 
@@ -42,9 +47,11 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
                 throw JobLease.CreateLostBeforeRunException(lease.Name);
 
             var status = record.Status;
-            if (status.GetFinalOutcome(occurrence) is { } settled)
-                return JobStart.Rejected(settled);
-            if (occurrence == status.LastStarted && record.Token == lease.FencingToken)
+            if (status.GetFinalOutcome(occurrence) is { } finalOutcome)
+                return JobStart.Rejected(finalOutcome);
+
+            var isStartedByThisLease = occurrence == status.LastStarted && record.StartedToken == lease.FencingToken;
+            if (isStartedByThisLease)
                 return JobStart.Started(status.Attempts);
 
             var attempt = occurrence == status.LastStarted ? status.Attempts + 1 : 1;
@@ -60,14 +67,15 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
         Occurrences.ThrowIfInvalid(occurrence, lease.Name);
         return UpdateAsync(lease, (record, isHeld) =>
         {
-            if (occurrence == record.Status.LastCompleted && record.CompletedToken == lease.FencingToken)
+            var isCompletedByThisLease = occurrence == record.Status.LastCompleted && record.CompletedToken == lease.FencingToken;
+            if (isCompletedByThisLease)
                 return true;
             if (!isHeld)
                 return false;
             if (record.Status.GetFinalOutcome(occurrence) is not null)
                 throw Occurrences.CreateAlreadySettledException(occurrence, lease.Name);
 
-            var scheduler = record.Token == lease.FencingToken ? record.Status.StartedBy : null;
+            var scheduler = record.StartedToken == lease.FencingToken ? record.Status.StartedBy : null;
             var started = occurrence == record.Status.LastStarted ? record : StartAttempt(record, lease, occurrence, attempt: 1, scheduler);
             var status = started.Status with { LastCompleted = started.Status.LastStarted, LastSuccess = started.Status.Now, StartedBy = scheduler };
             _records[lease.Name] = new Record(status, lease.FencingToken, lease.FencingToken);
@@ -80,7 +88,10 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
         await UpdateAsync(lease, (record, _) =>
         {
             var status = record.Status;
-            var isRunning = record.Token == lease.FencingToken && status.LastStarted != status.LastCompleted && attempt > 0 && status.Attempts == attempt;
+            var isLatestAttempt = record.StartedToken == lease.FencingToken && attempt > 0 && status.Attempts == attempt;
+            var isRunning = isLatestAttempt && status.LastStarted != status.LastCompleted;
+
+            // A canceled attempt doesn't count toward the maximum number of attempts.
             if (isRunning)
                 _records[lease.Name] = record with { Status = status with { Attempts = attempt - 1 } };
             return isRunning;
@@ -95,22 +106,24 @@ internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : I
         return record with
         {
             Status = record.Status with { LastStarted = occurrence.ToUniversalTime(), Attempts = attempt, StartedBy = scheduler },
-            Token = lease.FencingToken,
+            StartedToken = lease.FencingToken,
         };
     }
 
+    // Calls change under the table's gate, with the current record and a value that indicates whether the lease still holds its lock.
     private ValueTask<T> UpdateAsync<T>(JobLease lease, Func<Record, bool, T> change)
     {
         var now = time.GetUtcNow();
-        return new(table.RunWithLease(lease.Name, lease.LeaseId, isHeld => change(Find(lease.Name, now), isHeld)));
+        return new(table.RunWithLease(lease.Name, lease.LeaseId, isHeld => change(GetRecordOrEmpty(lease.Name, now), isHeld)));
     }
 
-    private Record Find(LockName name, DateTimeOffset now) => _records.TryGetValue(name, out var record)
+    private Record GetRecordOrEmpty(LockName name, DateTimeOffset now) => _records.TryGetValue(name, out var record)
         ? record with { Status = record.Status with { Now = now } }
-        : new Record(new JobStatus(now, LastStarted: null, Attempts: 0, LastCompleted: null, LastSuccess: null), Token: null, CompletedToken: null);
+        : new Record(new JobStatus(now, LastStarted: null, Attempts: 0, LastCompleted: null, LastSuccess: null), StartedToken: null, CompletedToken: null);
 
+    /// <summary>Represents the stored state of a job.</summary>
     /// <param name="Status">The progress.</param>
-    /// <param name="Token">The token of the last attempt.</param>
-    /// <param name="CompletedToken">The token of the last attempt that was completed.</param>
-    private sealed record Record(JobStatus Status, FencingToken? Token, FencingToken? CompletedToken);
+    /// <param name="StartedToken">The fencing token of the last attempt.</param>
+    /// <param name="CompletedToken">The fencing token of the last attempt that was completed.</param>
+    private sealed record Record(JobStatus Status, FencingToken? StartedToken, FencingToken? CompletedToken);
 }

@@ -16,11 +16,11 @@ internal class InMemoryLease : LockLease, IHolder, ILifetimeOwner
     private readonly TimeProvider _time;
     private readonly ILeaseTable _table;
     private long _minHoldStart;
-    private Alarm? _maxHold;
+    private Alarm? _maxHoldAlarm;
     private Action? _endCallbacks;
     private string? _lossReason;
     private bool _providerDisposed;
-    private InMemoryLease? _writer;
+    private InMemoryLease? _upgradedLease;
 
     public InMemoryLease(LeaseGrant grant, ILeaseTable table)
         : base(grant.Token)
@@ -39,7 +39,15 @@ internal class InMemoryLease : LockLease, IHolder, ILifetimeOwner
     /// Gets a value indicating whether the entries that are bound to this lease must be deleted. As in Redis, the entries of an upgraded
     /// read lease remain until the write lease is no longer valid.
     /// </summary>
-    public bool HasEnded => !IsLive && (!WasUpgraded || Volatile.Read(ref _writer) is { HasEnded: true });
+    public bool HasEnded
+    {
+        get
+        {
+            if (IsLive)
+                return false;
+            return !WasUpgraded || Volatile.Read(ref _upgradedLease) is { HasEnded: true };
+        }
+    }
 
     public void RegisterEndCallback(Action action) => LifetimeCallbacks.Add(ref _endCallbacks, action);
 
@@ -61,7 +69,15 @@ internal class InMemoryLease : LockLease, IHolder, ILifetimeOwner
     public LinkedListNode<IHolder> Node { get; }
 
     /// <summary>Gets the remaining TTL, as a store would return it. It is always the full TTL, unless MaxHold elapses sooner.</summary>
-    public TimeSpan ExpiresIn => RemainingHoldTime is { } remaining && remaining < Terms.Ttl ? TimeSpan.FromTicks(Math.Max(0, remaining.Ticks)) : Terms.Ttl;
+    public TimeSpan ExpiresIn
+    {
+        get
+        {
+            if (RemainingHoldTime is not { } remaining || remaining >= Terms.Ttl)
+                return Terms.Ttl;
+            return remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero;
+        }
+    }
 
     protected override string LossReason => _lossReason ?? $"it was held for its MaxHold of {Terms.MaxHold}";
 
@@ -84,7 +100,9 @@ internal class InMemoryLease : LockLease, IHolder, ILifetimeOwner
         CompleteReplacement();
         if (!WasUpgraded)
             return;
-        Volatile.Write(ref _writer, next);
+
+        // The entries that are bound to this read lease now remain until the write lease is no longer valid.
+        Volatile.Write(ref _upgradedLease, next);
         next.RegisterEndCallback(RunEndCallbacks);
         if (next.HasEnded)
             RunEndCallbacks();
@@ -96,10 +114,10 @@ internal class InMemoryLease : LockLease, IHolder, ILifetimeOwner
         if (Terms.MaxHold is not { } maxHold)
             return;
 
-        _maxHold = new Alarm(_time, _grantedAt, maxHold, () => Lose());
-        _maxHold.Start();
+        _maxHoldAlarm = new Alarm(_time, _grantedAt, maxHold, () => Lose());
+        _maxHoldAlarm.Start();
         if (!IsHeld)
-            _maxHold.Dispose(); // The provider was disposed before it could see this alarm.
+            _maxHoldAlarm.Dispose(); // The provider was disposed before it could see this alarm.
     }
 
     public void OnProviderDisposed()
@@ -128,7 +146,7 @@ internal class InMemoryLease : LockLease, IHolder, ILifetimeOwner
 
     protected override void OnEnded(bool lost)
     {
-        _maxHold?.Dispose();
+        _maxHoldAlarm?.Dispose();
         if (!WasUpgraded)
             RunEndCallbacks();
         if (lost && !_providerDisposed)

@@ -30,7 +30,12 @@ internal sealed class LeaseSource(TimeProvider time)
     /// <summary>
     /// Reads the clock. The caller must not hold the table's gate, because the clock can be application code.
     /// </summary>
-    public GrantMoment ReadClock() => new(time.GetTimestamp(), (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
+    public GrantMoment ReadClock()
+    {
+        var timestamp = time.GetTimestamp();
+        var sinceEpoch = time.GetUtcNow() - DateTimeOffset.UnixEpoch;
+        return new GrantMoment(timestamp, sinceEpoch.Ticks / TimeSpan.TicksPerMicrosecond);
+    }
 
     public LeaseGrant CreateGrant(LockName name, LeaseTerms terms, GrantMoment moment)
     {

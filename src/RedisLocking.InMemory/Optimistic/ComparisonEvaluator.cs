@@ -23,7 +23,10 @@ internal static class ComparisonEvaluator
             return comparison.Operator == ComparisonOperator.NotEqual;
 
         if (comparison.Target == ComparisonTarget.Json)
-            return HasContent(entry, comparison.Operand) == (comparison.Operator == ComparisonOperator.Equal);
+        {
+            var isEqual = IsJsonEqual(entry, comparison.Operand);
+            return comparison.Operator == ComparisonOperator.Equal ? isEqual : !isEqual;
+        }
 
         var reader = new Utf8JsonReader(entry.Value.Span);
         reader.Read();
@@ -36,12 +39,13 @@ internal static class ComparisonEvaluator
             return IsMet(comparison.Operator, order);
         }
 
+        // Values of different types are never equal, and have no order.
         if (comparison.Operator is ComparisonOperator.Equal or ComparisonOperator.NotEqual)
             return comparison.Operator == ComparisonOperator.NotEqual;
         throw new InvalidOperationException(EntryNames.FormatNotComparableMessage(comparison.Key, DescribeType(reader.TokenType), comparison.Target));
     }
 
-    private static bool HasContent(StoredEntry entry, string json)
+    private static bool IsJsonEqual(StoredEntry entry, string json)
     {
         using var value = JsonDocument.Parse(entry.Value);
         using var other = JsonDocument.Parse(json);

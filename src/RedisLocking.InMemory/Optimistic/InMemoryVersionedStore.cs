@@ -48,7 +48,7 @@ public sealed class InMemoryVersionedStore : IVersionedStore
         if (leases.Count == 0)
             reply = Execute(request, new HashSet<InMemoryLease>(), owners);
         else
-            TransactionLeases.GetTable(leases).RunWithLeases(leases, held => reply = Execute(request, held, owners));
+            TransactionLeases.GetTable(leases).RunWithLeases(leases, heldLeases => reply = Execute(request, heldLeases, owners));
         _lifetimes.Track(_history, owners.Values);
         return new(reply!);
     }
@@ -62,11 +62,14 @@ public sealed class InMemoryVersionedStore : IVersionedStore
         lock (_gate)
         {
             _lifetimes.RemoveExpired_NeedsGate(_history, now);
-            var page = _entries.Index.Find(request.Range, request.After).Take(request.Limit + 1).ToList();
+
+            // Read one additional key to determine whether there is another page.
+            var keys = _entries.Index.Find(request.Range, request.After).Take(request.Limit + 1).ToList();
+            var hasMore = keys.Count > request.Limit;
             return new(new RangeReply(
-                [.. page.Take(request.Limit).Select(key => _entries.Entries[key])],
+                [.. keys.Take(request.Limit).Select(key => _entries.Entries[key])],
                 _entries.Index.Count(request.Range),
-                page.Count > request.Limit,
+                hasMore,
                 _entries.Revision));
         }
     }
@@ -78,16 +81,17 @@ public sealed class InMemoryVersionedStore : IVersionedStore
         return new MemorySequence(name, options, _entries.Sequences, _gate);
     }
 
-    private TransactionReply Execute(TransactionRequest request, IReadOnlySet<InMemoryLease> held, IReadOnlyDictionary<Lifetime, ILifetimeOwner> owners)
+    private TransactionReply Execute(
+        TransactionRequest request, IReadOnlySet<InMemoryLease> heldLeases, IReadOnlyDictionary<Lifetime, ILifetimeOwner> owners)
     {
         // The clock may be the application's code, so it is read outside the gate.
         var now = GetUnixMicroseconds();
         lock (_gate)
         {
             _lifetimes.RemoveExpired_NeedsGate(_history, now);
-            var step = new MemoryTransaction(_entries, _history, _lifetimes, held, owners, now);
-            var reply = step.Execute(request);
-            return step.Commit(reply);
+            var transaction = new MemoryTransaction(_entries, _history, _lifetimes, heldLeases, owners, now);
+            var reply = transaction.Execute(request);
+            return transaction.Commit(reply);
         }
     }
 

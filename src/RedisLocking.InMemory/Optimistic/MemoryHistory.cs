@@ -4,7 +4,8 @@ using RedisLocking.Core.Optimistic;
 namespace RedisLocking.Optimistic;
 
 /// <summary>Represents the history of an <see cref="InMemoryVersionedStore"/>. The store's gate guards it.</summary>
-internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lifetimes, Lock gate, TimeProvider clock, Func<long> now) : IRangeHistory
+internal sealed class MemoryHistory(
+    MemoryEntries committed, MemoryLifetimes lifetimes, Lock gate, TimeProvider clock, Func<long> getUnixMicroseconds) : IRangeHistory
 {
     private const int PageSize = 100;
 
@@ -17,11 +18,12 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
     {
         ArgumentNullException.ThrowIfNull(limits);
         cancellationToken.ThrowIfCancellationRequested();
-        var time = now();
+        var time = getUnixMicroseconds();
         lock (gate)
         {
             if (_states is null)
             {
+                // The history starts at a new revision. Revisions are Unix times in microseconds, and increase even if the clock doesn't.
                 committed.Revision = Math.Max(committed.Revision + 1, time);
                 _states = new RetainedStates(committed, lifetimes, committed.Revision);
             }
@@ -38,7 +40,7 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
         lock (gate)
         {
             _states = null;
-            NotifyWatchers();
+            NotifyWatchers_NeedsGate();
         }
 
         return ValueTask.CompletedTask;
@@ -48,9 +50,9 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
     {
         HistoryRules.ValidateRevision(revision, nameof(revision));
         cancellationToken.ThrowIfCancellationRequested();
-        var time = now();
+        var time = getUnixMicroseconds();
         lock (gate)
-            GetStates_NeedsGate(time).DropUntil(Math.Min(revision, committed.Revision));
+            RemoveExpiredAndGetStates_NeedsGate(time).DropUntil(Math.Min(revision, committed.Revision));
         return ValueTask.CompletedTask;
     }
 
@@ -78,26 +80,27 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
         KeyRange range, ChangePosition? after, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         ChangePosition position;
-        var time = now();
+        var time = getUnixMicroseconds();
         lock (gate)
         {
-            GetStates_NeedsGate(time);
+            _ = RemoveExpiredAndGetStates_NeedsGate(time); // Throws if the history is disabled.
             position = after ?? ChangePosition.EndOf(committed.Revision);
         }
 
-        var reported = position;
+        var lastReportedPosition = position;
         while (true)
         {
+            // Get the task before the scan, so that no change is missed between the scan and the wait.
             Task changed;
             lock (gate)
                 changed = _changed.Task;
             var (changes, reached, hasMore) = Scan(range, position, StoreLimits.MaxNumber, PageSize, cancellationToken);
             position = reached;
-            var page = ChangePages.CreateForWatch(changes, position, hasMore, ref reported);
+            var page = ChangePages.CreateForWatch(changes, position, hasMore, ref lastReportedPosition);
             if (page is not null)
                 yield return page;
             else if (!hasMore)
-                await WaitAsync(changed, cancellationToken).ConfigureAwait(false);
+                await WaitForChangeAsync(changed, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -109,7 +112,7 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
 
         var hasChanges = _states.Record(changed, revision);
         if (hasChanges)
-            NotifyWatchers();
+            NotifyWatchers_NeedsGate();
     }
 
     private (IReadOnlyList<StoredChange> Changes, ChangePosition Reached, bool HasMore) Scan(
@@ -117,47 +120,48 @@ internal sealed class MemoryHistory(MemoryEntries committed, MemoryLifetimes lif
     {
         HistoryRules.ValidatePageRequest(range, after, last, limit);
         cancellationToken.ThrowIfCancellationRequested();
-        var time = now();
+        var time = getUnixMicroseconds();
         lock (gate)
-            return GetStates_NeedsGate(time).Scan(range, after, last, limit);
+            return RemoveExpiredAndGetStates_NeedsGate(time).Scan(range, after, last, limit);
     }
 
     private ValueTask<IReadOnlyList<StoredEntry?>> ReadStatesAsync(IReadOnlyList<string> keys, long revision, bool isTime, CancellationToken cancellationToken)
     {
         HistoryRules.ValidateRead(keys, revision);
         cancellationToken.ThrowIfCancellationRequested();
-        var time = now();
+        var time = getUnixMicroseconds();
         lock (gate)
-            return new(GetStates_NeedsGate(time).Read(keys, revision, isTime));
+            return new(RemoveExpiredAndGetStates_NeedsGate(time).Read(keys, revision, isTime));
     }
 
     // Waits until the next change, or until the next entry expires.
-    private async Task WaitAsync(Task changed, CancellationToken cancellationToken)
+    private async Task WaitForChangeAsync(Task changed, CancellationToken cancellationToken)
     {
-        var time = now();
+        var time = getUnixMicroseconds();
         TimeSpan? nextExpiration;
         lock (gate)
             nextExpiration = lifetimes.GetTimeUntilNextExpiration_NeedsGate(time);
+        var timeout = nextExpiration < MaxWait ? nextExpiration.Value : MaxWait;
         try
         {
-            await changed.WaitAsync(nextExpiration < MaxWait ? nextExpiration.Value : MaxWait, clock, cancellationToken).ConfigureAwait(false);
+            await changed.WaitAsync(timeout, clock, cancellationToken).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
-            // The next read removes the entry.
+            // An entry might have expired. The next scan removes it and reports the deletion.
         }
     }
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private void NotifyWatchers()
+    private void NotifyWatchers_NeedsGate()
     {
         _changed.SetResult();
         _changed = NewSignal();
     }
 
     // Returns the retained states. Like every call to the store, it first removes the entries that have expired.
-    private RetainedStates GetStates_NeedsGate(long time)
+    private RetainedStates RemoveExpiredAndGetStates_NeedsGate(long time)
     {
         var states = _states ?? throw HistoryRules.CreateNotEnabledException();
         lifetimes.RemoveExpired_NeedsGate(this, time);

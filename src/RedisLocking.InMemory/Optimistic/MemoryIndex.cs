@@ -31,12 +31,12 @@ internal sealed class MemoryIndex
     /// <summary>Returns the keys in a range, optionally starting after the specified key.</summary>
     public IEnumerable<string> Find(KeyRange range, string? after)
     {
-        var kind = GetKind(range);
+        var memberPrefix = GetMemberPrefix(range);
         var (start, end) = GetBounds(range);
         if (after is not null)
-            start = IndexAfter(kind + after);
+            start = IndexAfter(memberPrefix + after);
         for (var index = start; index < end; index++)
-            yield return _members[index][kind.Length..];
+            yield return _members[index][memberPrefix.Length..];
     }
 
     /// <summary>Returns the number of keys in a range.</summary>
@@ -46,15 +46,21 @@ internal sealed class MemoryIndex
         return end - start;
     }
 
-    private static string GetKind(KeyRange range) => range.GroupName is { } group ? $"g{group}}}" : "k";
+    private static string GetMemberPrefix(KeyRange range) => range.GroupName is { } group ? $"g{group}}}" : "k";
 
     /// <summary>Returns the index of the first member of a range, and the index after its last member.</summary>
     private (int Start, int End) GetBounds(KeyRange range)
     {
-        var first = GetKind(range) + range.KeyPrefix;
+        var first = GetMemberPrefix(range) + range.KeyPrefix;
         var last = range.IsSingle ? first : first + AfterAllCharacters;
-        var index = _members.IndexOf(first);
-        return (index >= 0 ? index : ~index, IndexAfter(last));
+        return (IndexAtOrAfter(first), IndexAfter(last));
+    }
+
+    // If the member doesn't exist, IndexOf returns the bitwise complement of the index of the next member.
+    private int IndexAtOrAfter(string member)
+    {
+        var index = _members.IndexOf(member);
+        return index >= 0 ? index : ~index;
     }
 
     private int IndexAfter(string member)
@@ -72,8 +78,8 @@ internal sealed class MemoryIndex
         var commonLength = left.AsSpan().CommonPrefixLength(right);
         return commonLength == left.Length || commonLength == right.Length
             ? left.Length.CompareTo(right.Length)
-            : Order(left[commonLength]).CompareTo(Order(right[commonLength]));
+            : GetSortKey(left[commonLength]).CompareTo(GetSortKey(right[commonLength]));
 
-        static int Order(char unit) => char.IsSurrogate(unit) ? unit + char.MaxValue : unit;
+        static int GetSortKey(char unit) => char.IsSurrogate(unit) ? unit + char.MaxValue : unit;
     }
 }

@@ -6,12 +6,12 @@ namespace RedisLocking.Optimistic;
 /// Tracks the expiration of entries that have a lifetime. As in Redis (see <c>Lifetimes/remove.lua</c>), each call first removes the
 /// expired entries as if a transaction deleted them. Entries that are bound to a lease are removed when the lease becomes invalid.
 /// </summary>
-internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<long> now)
+internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<long> getUnixMicroseconds)
 {
     private readonly Dictionary<string, MemoryExpiration> _expirations = new(StringComparer.Ordinal);
     private readonly SortedSet<(long Time, string Key)> _byTime = new(Comparer<(long Time, string Key)>.Create(CompareExpirations));
     private readonly Dictionary<ILifetimeOwner, HashSet<string>> _byOwner = [];
-    private readonly HashSet<ILifetimeOwner> _tracked = [];
+    private readonly HashSet<ILifetimeOwner> _trackedOwners = [];
 
     /// <summary>Returns the time until the next entry with a TTL expires, or null if there is none. The caller must hold the gate.</summary>
     public TimeSpan? GetTimeUntilNextExpiration_NeedsGate(long time) =>
@@ -50,7 +50,7 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
             return;
 
         var expired = _byTime.TakeWhile(expiration => expiration.Time <= time);
-        Remove_NeedsGate(history, [.. expired.Select(expiration => expiration.Key)], time);
+        DeleteEntries_NeedsGate(history, [.. expired.Select(expiration => expiration.Key)], time);
     }
 
     /// <summary>
@@ -63,7 +63,7 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
         {
             lock (gate)
             {
-                if (!_tracked.Add(owner))
+                if (!_trackedOwners.Add(owner))
                     continue;
             }
 
@@ -75,13 +75,13 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
 
     private void RemoveOwnedEntries(MemoryHistory history, ILifetimeOwner owner)
     {
-        var time = now();
+        var time = getUnixMicroseconds();
         lock (gate)
         {
-            _tracked.Remove(owner);
+            _trackedOwners.Remove(owner);
             RemoveExpired_NeedsGate(history, time);
             if (_byOwner.TryGetValue(owner, out var keys))
-                Remove_NeedsGate(history, [.. keys], time);
+                DeleteEntries_NeedsGate(history, [.. keys], time);
         }
     }
 
@@ -100,13 +100,13 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
     private static int CompareExpirations((long Time, string Key) left, (long Time, string Key) right) =>
         left.Time == right.Time ? string.CompareOrdinal(left.Key, right.Key) : left.Time.CompareTo(right.Time);
 
-    private void Remove_NeedsGate(MemoryHistory history, IReadOnlyList<string> keys, long time)
+    private void DeleteEntries_NeedsGate(MemoryHistory history, IReadOnlyList<string> keys, long time)
     {
         foreach (var batch in keys.Chunk(StoreLimits.MaxOperations))
         {
-            var step = new MemoryTransaction(committed, history, this, new HashSet<InMemoryLease>(), new Dictionary<Lifetime, ILifetimeOwner>(), time);
-            var reply = step.Execute(new TransactionRequest([], [.. batch.Select(Operation.Delete)], []));
-            step.Commit(reply);
+            var transaction = new MemoryTransaction(committed, history, this, new HashSet<InMemoryLease>(), new Dictionary<Lifetime, ILifetimeOwner>(), time);
+            var reply = transaction.Execute(new TransactionRequest([], [.. batch.Select(Operation.Delete)], []));
+            transaction.Commit(reply);
         }
     }
 }

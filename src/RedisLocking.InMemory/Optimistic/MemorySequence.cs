@@ -51,7 +51,10 @@ internal sealed class MemorySequence(string name, SequenceOptions? requestedRang
         lock (gate)
         {
             var (next, range) = numbers.Find(name, requestedRange);
-            if (amount < range.Minimum - next || amount > range.Maximum + 1 - next)
+
+            // Compare the amount instead of the sum, which could overflow. Maximum + 1 is allowed, because it follows the last number.
+            var isOutOfRange = amount < range.Minimum - next || amount > range.Maximum + 1 - next;
+            if (isOutOfRange)
                 throw SequenceSteps.CreateOutOfRangeException(range, name, next, amount);
             var after = SequenceSteps.Wrap(range, next + amount);
             numbers.Set(name, after);

@@ -19,7 +19,8 @@ internal sealed class MemorySequenceTable
             throw new SequenceRangeException(name, storedRange);
         var knownRange = storedRange ?? requestedRange;
         var range = knownRange ?? SequenceOptions.Unbounded;
-        return (SequenceSteps.ClampToRange(range, _next.GetValueOrDefault(name, range.Minimum)), range);
+        var next = _next.GetValueOrDefault(name, range.Minimum);
+        return (SequenceSteps.ClampToRange(range, next), range);
     }
 
     public void Set(string name, long next) => _next[name] = next;

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using RedisLocking.Core.Optimistic;
 
 namespace RedisLocking.Optimistic;
@@ -6,11 +7,12 @@ namespace RedisLocking.Optimistic;
 /// Stores the state of each entry before each change, with the same retention rules as in Redis (see <c>History/keep.lua</c> and
 /// <c>trim.lua</c>). The store's gate guards this object.
 /// </summary>
-internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes lifetimes, long first)
+internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes lifetimes, long firstRevision)
 {
     // MaxVersions doesn't remove states that are younger than this, because watches might not have read them yet.
     private const long WatchGracePeriodMicroseconds = 60_000_000;
 
+    // Limits the size of _lastTrimmedByKey. Above the limit, its oldest position is merged into _lastDroppedChange.
     private const int MaxTrimmedKeys = 1000;
 
     // Each state is in both logs: the log of all entries, and the log of its key.
@@ -18,13 +20,13 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
     private readonly Dictionary<string, StateLog> _statesByKey = new(StringComparer.Ordinal);
 
     // The last removed change of each entry that was trimmed individually.
-    private readonly Dictionary<string, ChangePosition> _trimmed = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ChangePosition> _lastTrimmedByKey = new(StringComparer.Ordinal);
 
-    // The last removed change of any entry that isn't in _trimmed.
-    private ChangePosition _dropped = ChangePosition.EndOf(first);
+    // The last removed change of any entry that isn't in _lastTrimmedByKey.
+    private ChangePosition _lastDroppedChange = ChangePosition.EndOf(firstRevision);
 
     // No entry can be read at a revision before this one.
-    private long _oldestReadableRevision = first;
+    private long _oldestReadableRevision = firstRevision;
 
     // The revision of the latest deletion whose entry was removed from the history because of MaxAgeOfDeleted.
     private long _lastDroppedDeletion;
@@ -43,7 +45,7 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
             var before = committed.Entries.GetValueOrDefault(key);
             number++;
             var position = new ChangePosition(revision, number);
-            var since = before?.ModifyRevision ?? GetLastChange(key);
+            var since = before?.ModifyRevision ?? GetLastChangeRevision(key);
             Add(new RetainedState(key, position, since, before, lifetimes.GetExpirationTime_NeedsGate(key)));
             if (Limits.MaxVersions is { } maxVersions)
                 TrimEntry(key, maxVersions, revision - WatchGracePeriodMicroseconds);
@@ -58,38 +60,39 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
         return true;
     }
 
+    /// <summary>
+    /// Returns the entries as of a revision. If <paramref name="isTime"/> is true, the revision is a Unix time in microseconds, and the
+    /// result is null for entries that had expired by then.
+    /// </summary>
     /// <exception cref="HistoryCompactedException">A state is no longer retained.</exception>
     public IReadOnlyList<StoredEntry?> Read(IReadOnlyList<string> keys, long revision, bool isTime)
     {
         var states = keys.Select(key => GetStateAfter(key, ChangePosition.EndOf(revision))).ToList();
 
-        // An entry without any recorded change might have been deleted and then removed from the history.
+        // An entry without any recorded change might have been deleted and then removed from the history, so its state is known only
+        // since the last such deletion.
         var oldest = states
             .Select(state => state.Since > 0 ? state.Since : _lastDroppedDeletion)
             .Append(_oldestReadableRevision)
             .Max();
         if (revision < oldest)
             throw new HistoryCompactedException(oldest);
-        return [.. states.Select(state => isTime && state.End <= revision ? null : state.Entry)];
+        return [.. states.Select(state => isTime && state.ExpiresAt <= revision ? null : state.Entry)];
     }
 
     /// <summary>Examines the next changes and returns those that are in the range.</summary>
     /// <exception cref="HistoryCompactedException">A change in the range might no longer be retained.</exception>
     public (IReadOnlyList<StoredChange> Changes, ChangePosition Reached, bool HasMore) Scan(KeyRange range, ChangePosition after, long last, int limit)
     {
-        var mightMissChanges = _dropped.IsAfter(after) || _trimmed.Any(trimmed => trimmed.Value.IsAfter(after) && range.Contains(trimmed.Key));
-        if (mightMissChanges)
-        {
-            var lastRemovedRevision = _trimmed.Values.Append(_dropped).Max(position => position.Revision);
-            throw new HistoryCompactedException(Math.Max(lastRemovedRevision, _oldestReadableRevision));
-        }
+        ThrowIfChangesWereRemoved(range, after);
 
-        var next = _states.GetAfter(after)
+        // Read one additional change to determine whether there are more, and whether the page splits a transaction.
+        var candidates = _states.GetAfter(after)
             .TakeWhile(state => state.Position.Revision <= last)
             .Take(limit + 1)
             .ToList();
-        var page = next.Take(limit).ToList();
-        var following = next.ElementAtOrDefault(limit);
+        var page = candidates.Take(limit).ToList();
+        var following = candidates.ElementAtOrDefault(limit);
         var reached = after;
         if (page is [.., { Position: var end }])
         {
@@ -114,6 +117,17 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
         }
     }
 
+    private void ThrowIfChangesWereRemoved(KeyRange range, ChangePosition after)
+    {
+        var mightMissChanges = _lastDroppedChange.IsAfter(after)
+            || _lastTrimmedByKey.Any(trimmed => trimmed.Value.IsAfter(after) && range.Contains(trimmed.Key));
+        if (!mightMissChanges)
+            return;
+
+        var lastRemovedRevision = _lastTrimmedByKey.Values.Append(_lastDroppedChange).Max(position => position.Revision);
+        throw new HistoryCompactedException(Math.Max(lastRemovedRevision, _oldestReadableRevision));
+    }
+
     private void Add(RetainedState state)
     {
         _states.Add(state);
@@ -135,23 +149,26 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
             _statesByKey.Remove(state.Key);
     }
 
-    private (long Since, StoredEntry? Entry, long? End) GetStateAfter(string key, ChangePosition position)
+    private EntryState GetStateAfter(string key, ChangePosition position)
     {
-        if (_statesByKey.GetValueOrDefault(key)?.GetAfter(position).FirstOrDefault() is { } retained)
-            return (retained.Since, retained.Before, retained.ExpiresAt);
+        // The first later change has retained the state. If there is no later change, the current state applies.
+        var retained = _statesByKey.GetValueOrDefault(key)?.GetAfter(position).FirstOrDefault();
+        if (retained is not null)
+            return new EntryState(retained.Since, retained.Before, retained.ExpiresAt);
         var entry = committed.Entries.GetValueOrDefault(key);
-        return (entry?.ModifyRevision ?? GetLastChange(key), entry, lifetimes.GetExpirationTime_NeedsGate(key));
+        return new EntryState(entry?.ModifyRevision ?? GetLastChangeRevision(key), entry, lifetimes.GetExpirationTime_NeedsGate(key));
     }
 
-    private long GetLastChange(string key) => _statesByKey.GetValueOrDefault(key)?.Last?.Position.Revision ?? 0;
+    private long GetLastChangeRevision(string key) => _statesByKey.GetValueOrDefault(key)?.Last?.Position.Revision ?? 0;
 
+    // Removes the states of the entries that were deleted at or before the revision and haven't been created again.
     private void DropDeleted(long until)
     {
-        var absent = _states.GetAfter(ChangePosition.EndOf(_deletionsCheckedUntil))
+        var changesOfDeletedEntries = _states.GetAfter(ChangePosition.EndOf(_deletionsCheckedUntil))
             .TakeWhile(state => state.Position.Revision <= until)
             .Where(state => !committed.Entries.ContainsKey(state.Key))
             .ToList();
-        foreach (var deletion in absent.Where(state => GetLastChange(state.Key) == state.Position.Revision))
+        foreach (var deletion in changesOfDeletedEntries.Where(state => GetLastChangeRevision(state.Key) == state.Position.Revision))
         {
             _lastDroppedDeletion = deletion.Position.Revision;
             TrimEntry(deletion.Key, retainedCount: 0, until);
@@ -172,14 +189,25 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
 
         if (lastRemoved is not { } last)
             return;
-        _trimmed[key] = last;
-        if (_trimmed.Count <= MaxTrimmedKeys)
+        _lastTrimmedByKey[key] = last;
+        if (_lastTrimmedByKey.Count <= MaxTrimmedKeys)
             return;
 
-        var oldest = _trimmed.MinBy(trimmed => trimmed.Value, ChangePositions.Order);
-        _trimmed.Remove(oldest.Key);
+        var oldest = _lastTrimmedByKey.MinBy(trimmed => trimmed.Value, ChangePositions.Order);
+        _lastTrimmedByKey.Remove(oldest.Key);
         MarkDroppedForAllEntries(oldest.Value);
     }
 
-    private void MarkDroppedForAllEntries(ChangePosition removed) => _dropped = removed.IsAfter(_dropped) ? removed : _dropped;
+    private void MarkDroppedForAllEntries(ChangePosition removed)
+    {
+        if (removed.IsAfter(_lastDroppedChange))
+            _lastDroppedChange = removed;
+    }
+
+    /// <summary>Represents the state of an entry at a position in the history.</summary>
+    /// <param name="Since">The revision of the change that produced the state, or 0 if no change is known.</param>
+    /// <param name="Entry">The entry, or null if it didn't exist.</param>
+    /// <param name="ExpiresAt">The expiration time in Unix microseconds, or null if the entry had no TTL.</param>
+    [StructLayout(LayoutKind.Auto)]
+    private readonly record struct EntryState(long Since, StoredEntry? Entry, long? ExpiresAt);
 }

@@ -26,8 +26,11 @@ internal sealed class StateLog
     /// <summary>Enumerates the states after a position. The log must not be modified during the enumeration.</summary>
     public IEnumerable<RetainedState> GetAfter(ChangePosition position)
     {
-        var match = _states.IndexOf(new RetainedState("", position, Since: 0, Before: null, ExpiresAt: null));
-        for (var index = match >= 0 ? match + 1 : ~match; index < _states.Count; index++)
+        // Only the position is compared. If no state has it, IndexOf returns the bitwise complement of the index of the next state.
+        var searchKey = new RetainedState(Key: "", position, Since: 0, Before: null, ExpiresAt: null);
+        var matchIndex = _states.IndexOf(searchKey);
+        var startIndex = matchIndex >= 0 ? matchIndex + 1 : ~matchIndex;
+        for (var index = startIndex; index < _states.Count; index++)
             yield return _states[index];
     }
 }

@@ -14,19 +14,19 @@ internal sealed class InMemorySession : ILockSession, ILifetimeOwner
     private readonly CancellationTokenSource _lost = new();
     private readonly LeaseTerms _terms;
     private readonly LockTable _table;
-    private Action? _whenEnded;
+    private Action? _endCallbacks;
     private volatile bool _isClosed;
 
     public InMemorySession(TimeSpan ttl, LockTable table)
     {
         _terms = new LeaseTerms(ttl, MaxHold: null, Session: _id);
         _table = table;
-        table.OpenSession(_id, Lose);
+        table.OpenSession(_id, OnProviderClosed);
     }
 
     public bool HasEnded => _isClosed || _lost.IsCancellationRequested;
 
-    public void RegisterEndCallback(Action action) => LifetimeCallbacks.Add(ref _whenEnded, action);
+    public void RegisterEndCallback(Action action) => LifetimeCallbacks.Add(ref _endCallbacks, action);
 
     public TimeSpan Ttl => _terms.Ttl;
 
@@ -52,16 +52,16 @@ internal sealed class InMemorySession : ILockSession, ILifetimeOwner
             lease.Close();
         foreach (var lease in leases)
             await lease.RevokeAsync().ConfigureAwait(false);
-        _whenEnded?.Invoke();
+        _endCallbacks?.Invoke();
         return true;
     }
 
     public async ValueTask DisposeAsync() => await CloseAsync().ConfigureAwait(false);
 
-    private void Lose()
+    private void OnProviderClosed()
     {
         LossThreads.Cancel(_lost);
-        _whenEnded?.Invoke();
+        _endCallbacks?.Invoke();
     }
 
     private InMemoryLock CreateLock(LockName name, LockRequest request)
