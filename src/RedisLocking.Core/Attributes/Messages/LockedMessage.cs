@@ -8,6 +8,7 @@ using RedisLocking.Core.Attributes.Transactions;
 namespace RedisLocking.Core.Attributes.Messages;
 
 /// <summary>Contains the lock settings of a message type. They're read once, and validated as far as possible without a message instance.</summary>
+/// <remarks>A wrapper is a message that sets <see cref="LockedAttribute.Inner"/>. It uses the locks of the inner message in that property.</remarks>
 [RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
 internal sealed record LockedMessage
 {
@@ -65,31 +66,8 @@ internal sealed record LockedMessage
         if (attribute.Inner is { } inner)
             return CreateForWrapper(type, attribute, inner);
 
-        var hasTemplates = attribute.Templates.Count > 0;
-        if (computesName && hasTemplates)
-        {
-            throw new LockedMessageException(
-                type, $"it has two names, in the templates of [Locked] and in its {nameof(ILockedMessage.LockName)}; remove one of them");
-        }
-
-        if (!computesName && !hasTemplates)
-            throw new LockedMessageException(type, "[Locked] has no template, as in [Locked(\"order:{Id}\")]");
-        if (attribute.Methods is not null)
-            throw new LockedMessageException(type, $"{nameof(LockedAttribute.Methods)} of [Locked] are HTTP methods, which only an endpoint has; remove them");
-
-        try
-        {
-            var policy = policies.For(attribute);
-            var fenced = FindFenced(type, policy);
-            var templates = attribute.Templates.Select(LockTemplate.Parse).ToArray();
-            var rules = new ValueRules(policy.WhenValueIsMissing, policies.AcceptAnyValue) { OptionalValues = attribute.OptionalValues };
-            rules.ValidateOptionalValues(templates.SelectMany(static template => template.Placeholders));
-            return new LockedMessage(type, policy, attribute.ShareHeld, fenced, templates) { Rules = rules };
-        }
-        catch (Exception error) when (error is FormatException or ArgumentException)
-        {
-            throw new LockedMessageException(type, error.Message.TrimEnd('.'), error);
-        }
+        ValidateAttribute(type, attribute, computesName);
+        return Create(type, attribute, policies);
     }
 
     /// <summary>
@@ -116,8 +94,9 @@ internal sealed record LockedMessage
     /// <exception cref="LockedMessageException">A value can't be read.</exception>
     public void ValidateHttpPlaceholders(IServiceProvider services)
     {
-        foreach (var placeholder in Templates.SelectMany(static template => template.Placeholders).Where(HttpCaller.ProvidesValue))
-            _ = GetReader(placeholder, services);
+        var placeholders = Templates.SelectMany(static template => template.Placeholders);
+        foreach (var placeholder in placeholders.Where(HttpCaller.ProvidesValue))
+            _ = GetHttpValueReader(placeholder, services); // Throws if the value can't be read.
     }
 
     /// <summary>Returns the names of the locks that the message must acquire.</summary>
@@ -125,14 +104,18 @@ internal sealed record LockedMessage
     public RequestNames GetNames(object message, IServiceProvider? services = null)
     {
         var names = new RequestNames(Rules);
+
+        // A message without templates computes its own lock name.
         if (_paths.Length == 0)
             names.Add(((ILockedMessage)message).LockName);
-        for (var index = 0; index < _paths.Length; index++)
+
+        for (var templateIndex = 0; templateIndex < _paths.Length; templateIndex++)
         {
-            var template = Templates[index];
-            var values = new PlaceholderValue[_paths[index].Length];
-            for (var position = 0; position < values.Length; position++)
-                values[position] = ReadValue(_paths[index][position], template.Placeholders[position], message, services);
+            var template = Templates[templateIndex];
+            var paths = _paths[templateIndex];
+            var values = new PlaceholderValue[paths.Length];
+            for (var index = 0; index < values.Length; index++)
+                values[index] = ReadValue(paths[index], template.Placeholders[index], message, services);
             names.Add(template, values);
         }
 
@@ -144,24 +127,61 @@ internal sealed record LockedMessage
         if (path is not null)
             return path.Read(message);
 
-        var readFromHttpRequest = GetReader(placeholder, services);
+        var readFromHttpRequest = GetHttpValueReader(placeholder, services);
         return PlaceholderValue.FromText(readFromHttpRequest());
     }
 
-    private Func<string?> GetReader(LockPlaceholder placeholder, IServiceProvider? services)
+    private Func<string?> GetHttpValueReader(LockPlaceholder placeholder, IServiceProvider? services)
     {
-        var caller = services?.GetService(typeof(HttpCaller)) as HttpCaller;
-        if (caller is null && services is not null && TestHost.IsTestWithoutHost(services))
-            return static () => null;
+        if (services?.GetService(typeof(HttpCaller)) is not HttpCaller caller)
+        {
+            // A test without a host has no HTTP request, so the value is treated as missing.
+            if (services is not null && TestHost.IsTestWithoutHost(services))
+                return static () => null;
+
+            throw new LockedMessageException(
+                Type, $"{placeholder} is a value of the HTTP request; add the package RedisLocking.AspNetCore, and call builder.AddRedisLocks()");
+        }
 
         try
         {
-            return caller?.GetReader(placeholder) ?? throw new LockedMessageException(
-                Type, $"{placeholder} is a value of the HTTP request; add the package RedisLocking.AspNetCore, and call builder.AddRedisLocks()");
+            return caller.GetReader(placeholder);
         }
-        catch (FormatException unknown)
+        catch (FormatException error)
         {
-            throw new LockedMessageException(Type, unknown.Message.TrimEnd('.'), unknown);
+            throw new LockedMessageException(Type, error.Message.TrimEnd('.'), error);
+        }
+    }
+
+    private static void ValidateAttribute(Type type, LockedAttribute attribute, bool computesName)
+    {
+        var hasTemplates = attribute.Templates.Count > 0;
+        if (computesName && hasTemplates)
+        {
+            throw new LockedMessageException(
+                type, $"it has two names, in the templates of [Locked] and in its {nameof(ILockedMessage.LockName)}; remove one of them");
+        }
+
+        if (!computesName && !hasTemplates)
+            throw new LockedMessageException(type, "[Locked] has no template, as in [Locked(\"order:{Id}\")]");
+        if (attribute.Methods is not null)
+            throw new LockedMessageException(type, $"{nameof(LockedAttribute.Methods)} of [Locked] are HTTP methods, which only an endpoint has; remove them");
+    }
+
+    private static LockedMessage Create(Type type, LockedAttribute attribute, LockPolicies policies)
+    {
+        try
+        {
+            var policy = policies.For(attribute);
+            var fenced = GetValidatedFencingAttribute(type, policy);
+            var templates = attribute.Templates.Select(LockTemplate.Parse).ToArray();
+            var rules = new ValueRules(policy.WhenValueIsMissing, policies.AcceptAnyValue) { OptionalValues = attribute.OptionalValues };
+            rules.ValidateOptionalValues(templates.SelectMany(static template => template.Placeholders));
+            return new LockedMessage(type, policy, attribute.ShareHeld, fenced, templates) { Rules = rules };
+        }
+        catch (Exception error) when (error is FormatException or ArgumentException)
+        {
+            throw new LockedMessageException(type, error.Message.TrimEnd('.'), error);
         }
     }
 
@@ -176,11 +196,10 @@ internal sealed record LockedMessage
         return new LockedMessage(type, new LockPolicy(), shareHeld: false, fenced: null, templates: []) { Inner = property };
     }
 
-    private static object[] GetFencingAttributes(Type type) => [.. type.GetCustomAttributes(typeof(IFencedWork), inherit: true).Distinct()];
-
-    private static IFencedWork? FindFenced(Type type, LockPolicy policy)
+    /// <summary>Returns the type's fencing attribute, or null if it has none. Throws if the attribute can't be used with the policy.</summary>
+    private static IFencedWork? GetValidatedFencingAttribute(Type type, LockPolicy policy)
     {
-        var attributes = GetFencingAttributes(type);
+        var attributes = type.GetCustomAttributes(typeof(IFencedWork), inherit: true).Distinct().ToArray();
         if (attributes.Length == 0)
             return null;
         if (attributes.Length > 1)

@@ -19,40 +19,40 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
     /// <summary>Returns the lease or the conflict. Returns neither if the store is unavailable and the policy is to proceed.</summary>
     /// <param name="names">The lock names of the message.</param>
     /// <param name="transaction">The transaction in which the message runs, if any. The lease guards it.</param>
-    /// <param name="scope">The application-managed transactions.</param>
+    /// <param name="applicationTransactions">The application-managed transactions of the message's scope, or null if they aren't tracked.</param>
     /// <param name="cancellationToken">A token that cancels the wait.</param>
     public async ValueTask<LockSetAttempt> TryAcquireAsync(
-        RequestNames names, OpenTransaction? transaction, ApplicationTransactions? scope, CancellationToken cancellationToken)
+        RequestNames names, OpenTransaction? transaction, ApplicationTransactions? applicationTransactions, CancellationToken cancellationToken)
     {
         var deferredLeases = transaction?.DeferredLeases;
         if (deferredLeases is null && Policy.CanGuard())
-            deferredLeases = scope?.DeferredLeases;
+            deferredLeases = applicationTransactions?.DeferredLeases;
 
         // A lender has the leases of previous requests in the same transaction, which this message can borrow.
-        var scopeLenders = scope?.Lenders ?? [];
+        var scopeLenders = applicationTransactions?.Lenders ?? [];
         DeferredLeaseSet[] lenders = transaction is null ? scopeLenders : [transaction.DeferredLeases, .. scopeLenders];
-        var shared = FindHeld(names);
+        var sharedLeases = ShareHeldLeasesOrThrow(names);
         LockSetAttempt attempt;
         try
         {
-            if (shared is null && lenders.Length == 0)
+            if (sharedLeases is null && lenders.Length == 0)
             {
                 attempt = await _locks.TryAcquireAsync(names.All, cancellationToken).ConfigureAwait(false);
             }
             else
             {
                 LockName[] distinctNames = [.. names.All.Distinct()];
-                attempt = await AcquireRemainingAsync(distinctNames, shared ?? [], lenders, deferredLeases, cancellationToken).ConfigureAwait(false);
+                attempt = await AcquireRemainingAsync(distinctNames, sharedLeases ?? [], lenders, deferredLeases, cancellationToken).ConfigureAwait(false);
             }
         }
         catch (LockUnavailableException unavailable) when (Policy.WhenUnavailable == WhenUnavailable.Proceed && !unavailable.IsOtherKind)
         {
             logger?.ProceedsWithoutLock(unavailable, settings.Type.Name);
-            return default;
+            return default; // Neither a lease nor a conflict, so the handler runs without the lock.
         }
 
         if (transaction is not null && attempt.Lease is { } lease)
-            await GuardAsync(transaction, lease, cancellationToken).ConfigureAwait(false);
+            await AttachToTransactionAsync(transaction, lease, cancellationToken).ConfigureAwait(false);
         return attempt;
     }
 
@@ -66,7 +66,11 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
         return holder is RunningMessage { IsWrapper: true, Names: { } wrapperNames } && wrapperNames.All.Contains(name);
     }
 
-    private List<ILockLease>? FindHeld(RequestNames names)
+    private static LockName[] GetMissingNames(LockName[] names, List<ILockLease> leases) => [.. names.Except(leases.Select(static lease => lease.Name))];
+
+    /// <summary>Returns shared leases for the locks that the async flow already holds, or null if there are none to share.</summary>
+    /// <exception cref="LockHeldByFlowException">The async flow holds one of the locks, and the message isn't allowed to share it.</exception>
+    private List<ILockLease>? ShareHeldLeasesOrThrow(RequestNames names)
     {
         List<ILockLease>? held = null;
         foreach (var name in names.All)
@@ -91,40 +95,40 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
         return held;
     }
 
+    /// <summary>Borrows or acquires the locks that <paramref name="leases"/> lacks. Unless all of them are obtained, every lease is disposed.</summary>
+    /// <param name="names">The distinct lock names of the message.</param>
+    /// <param name="leases">The leases that are shared from the async flow. The borrowed and acquired leases are added to this list.</param>
+    /// <param name="lenders">The sets from which leases can be borrowed.</param>
+    /// <param name="deferredLeases">The set that takes ownership of newly acquired leases, or null if their release isn't deferred.</param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
     private async ValueTask<LockSetAttempt> AcquireRemainingAsync(
         LockName[] names, List<ILockLease> leases, DeferredLeaseSet[] lenders, DeferredLeaseSet? deferredLeases, CancellationToken cancellationToken)
     {
         ILockLease? combined = null;
         try
         {
-            foreach (var lender in lenders)
-            {
-                foreach (var name in GetMissingNames())
-                {
-                    var borrowed = await lender.TryBorrowAsync(name, Policy).ConfigureAwait(false);
-                    if (borrowed is not null)
-                        leases.Add(borrowed);
-                }
-            }
+            await BorrowMissingLeasesAsync(names, leases, lenders).ConfigureAwait(false);
 
-            if (GetMissingNames() is { Length: > 0 } others)
+            var missingNames = GetMissingNames(names, leases);
+            if (missingNames.Length > 0)
             {
+                // The lenders' leases remain held during the wait, so deadlock detection must see them.
                 foreach (var lender in lenders)
                     lender.AddToCurrentFlow();
 
-                var attempt = await _locks.TryAcquireAsync(others, cancellationToken).ConfigureAwait(false);
+                var attempt = await _locks.TryAcquireAsync(missingNames, cancellationToken).ConfigureAwait(false);
                 if (attempt.Lease is null)
                     return attempt;
-                foreach (var single in attempt.Lease.Flatten())
+                foreach (var acquired in attempt.Lease.Flatten())
                 {
-                    var requestLease = deferredLeases is null ? single : deferredLeases.TakeOverSingle(single, Policy);
+                    var requestLease = deferredLeases is null ? acquired : deferredLeases.TakeOverSingle(acquired, Policy);
                     leases.Add(requestLease);
                 }
             }
 
             // Order the leases by the list of names, as if they had been acquired together.
-            ILockLease[] parts = [.. names.Select(name => leases.First(lease => lease.Name == name))];
-            combined = parts is [var only] ? only : new MultiLockLease(parts);
+            ILockLease[] orderedLeases = [.. names.Select(name => leases.First(lease => lease.Name == name))];
+            combined = orderedLeases is [var only] ? only : new MultiLockLease(orderedLeases);
             return new LockSetAttempt(combined, ConflictingName: null);
         }
         finally
@@ -135,11 +139,24 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
                     await lease.DisposeAsync().ConfigureAwait(false);
             }
         }
-
-        LockName[] GetMissingNames() => [.. names.Except(leases.Select(static lease => lease.Name))];
     }
 
-    private async Task GuardAsync(OpenTransaction transaction, ILockLease lease, CancellationToken cancellationToken)
+    /// <summary>Adds to <paramref name="leases"/> each missing lease that one of the lenders can provide.</summary>
+    private async ValueTask BorrowMissingLeasesAsync(LockName[] names, List<ILockLease> leases, DeferredLeaseSet[] lenders)
+    {
+        foreach (var lender in lenders)
+        {
+            foreach (var name in GetMissingNames(names, leases))
+            {
+                var borrowed = await lender.TryBorrowAsync(name, Policy).ConfigureAwait(false);
+                if (borrowed is not null)
+                    leases.Add(borrowed);
+            }
+        }
+    }
+
+    /// <summary>Makes the transaction's commit depend on the lease. If that fails, releases the lease and rethrows.</summary>
+    private async Task AttachToTransactionAsync(OpenTransaction transaction, ILockLease lease, CancellationToken cancellationToken)
     {
         try
         {

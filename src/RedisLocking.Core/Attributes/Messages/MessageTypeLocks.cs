@@ -6,6 +6,11 @@ using RedisLocking.Core.Attributes.Policies;
 namespace RedisLocking.Core.Attributes.Messages;
 
 /// <summary>Manages the locks for messages of one type.</summary>
+/// <param name="settings">The lock settings of the type.</param>
+/// <param name="provider">The lock provider.</param>
+/// <param name="policies">The application's policies, or null to use the defaults.</param>
+/// <param name="logger">The logger of the pipeline.</param>
+/// <param name="root">The root service provider, through which HTTP values are read if the sender's scope is unknown.</param>
 [RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
 internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider provider, LockPolicies? policies, ILogger? logger, IServiceProvider? root)
 {
@@ -23,8 +28,11 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
 
     /// <summary>Returns an instance for the type, or null if its messages have no lock.</summary>
     /// <exception cref="LockedMessageException">The lock settings of the type are invalid.</exception>
-    public static MessageTypeLocks? Find(Type type, ILockProvider locks, LockPolicies? policies, ILogger? logger, IServiceProvider? root = null) =>
-        LockedMessage.Find(type, policies ?? new LockPolicies()) is { } settings ? new MessageTypeLocks(settings, locks, policies, logger, root) : null;
+    public static MessageTypeLocks? Find(Type type, ILockProvider locks, LockPolicies? policies, ILogger? logger, IServiceProvider? root = null)
+    {
+        var typeSettings = LockedMessage.Find(type, policies ?? new LockPolicies());
+        return typeSettings is null ? null : new MessageTypeLocks(typeSettings, locks, policies, logger, root);
+    }
 
     /// <summary>Creates the object that runs one message. A wrapper uses the locks of its inner message.</summary>
     public RunningMessage CreateRunningMessage(object message, IServiceProvider? scope, CancellationToken cancellationToken)
@@ -52,7 +60,7 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
         var messageType = settings.Type.FullName!;
         MessageMetrics.CountSkippedLock(messageType, missingValues[0].Placeholder.Text);
 
-        // Without AcceptAnyValue, the application has explicitly set WhenValueIsMissing to Proceed.
+        // Without AcceptAnyValue, the application has explicitly set WhenValueIsMissing to Proceed, so it needs no warning.
         if (!settings.Rules.AcceptsAnyValue)
             return;
 
@@ -71,6 +79,9 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
         _isSetupValidated = true;
     }
 
-    private MessageTypeLocks? FindForInner(Type inner) =>
-        LockedMessage.Find(inner, policies ?? new LockPolicies()) is { } found ? new(found.ForWrapper(settings.Type), provider, policies, logger, root) : null;
+    private MessageTypeLocks? FindForInner(Type innerType)
+    {
+        var innerSettings = LockedMessage.Find(innerType, policies ?? new LockPolicies());
+        return innerSettings is null ? null : new MessageTypeLocks(innerSettings.ForWrapper(settings.Type), provider, policies, logger, root);
+    }
 }

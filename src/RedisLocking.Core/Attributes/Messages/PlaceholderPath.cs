@@ -56,6 +56,7 @@ internal sealed class PlaceholderPath
         GetReadableProperties(type).FirstOrDefault(property => property.Name == name)
         ?? throw new LockedMessageException(message, $"{referencedBy} refers to '{name}'; {type.Name} has {DescribeProperties(type)}");
 
+    /// <summary>Reads the value from the message. The value is missing if any property on the path is null.</summary>
     public PlaceholderValue Read(object message)
     {
         var value = message;
@@ -66,8 +67,10 @@ internal sealed class PlaceholderPath
                 return default;
         }
 
+        // Versions before 0.4 use the plain text. For some types, such as decimal, equal values can differ in that text, so a canonical form is used.
         var legacyText = _isFormattable ? ((IFormattable)value).ToString(_format, CultureInfo.InvariantCulture) : value.ToString();
-        return new PlaceholderValue(_hasCanonicalForm ? ValueText.Format(value) : legacyText, legacyText);
+        var canonicalText = _hasCanonicalForm ? ValueText.Format(value) : legacyText;
+        return new PlaceholderValue(canonicalText, legacyText);
     }
 
     private static string DescribeInvalidSource(Type message, LockPlaceholder placeholder)
@@ -93,10 +96,13 @@ internal sealed class PlaceholderPath
 
     // The most derived type comes first, so that a property that hides another one is found. An interface also has the
     // properties of its base interfaces.
-    private static IEnumerable<PropertyInfo> GetReadableProperties(Type type) =>
-        (type.IsInterface ? type.GetInterfaces().Prepend(type) : GetTypeHierarchy(type))
-        .SelectMany(owner => owner.GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.DeclaredOnly))
-        .Where(property => property.GetMethod is { IsPublic: true } && property.GetIndexParameters().Length == 0);
+    private static IEnumerable<PropertyInfo> GetReadableProperties(Type type)
+    {
+        var declaringTypes = type.IsInterface ? type.GetInterfaces().Prepend(type) : GetTypeHierarchy(type);
+        return declaringTypes
+            .SelectMany(declaringType => declaringType.GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.DeclaredOnly))
+            .Where(property => property.GetMethod is { IsPublic: true } && property.GetIndexParameters().Length == 0);
+    }
 
     private static IEnumerable<Type> GetTypeHierarchy(Type? type)
     {

@@ -55,34 +55,7 @@ internal sealed class RunningMessage : RunningRequest
     /// <param name="work">The rest of the pipeline, including the handler.</param>
     /// <param name="onConflict">Creates the result for a lock conflict. If it's null, the <see cref="LockConflictException"/> is thrown.</param>
     public Task<TResult> HandleAsync<TResult>(Func<CancellationToken, Task<TResult>> work, Func<LockConflictException, TResult>? onConflict) =>
-        RunAsync(async () =>
-        {
-            if (_message is not null)
-            {
-                var sender = await TakeTurnAsync(Scope, _callerToken).ConfigureAwait(false);
-                if (sender is not null)
-                    Join(sender.Transaction!, sender);
-            }
-
-            var conflict = await AcquireAsync(Transaction).ConfigureAwait(false);
-            if (conflict is not null)
-                return onConflict is null ? throw conflict : onConflict(conflict);
-
-            try
-            {
-                TResult result;
-                if (_locks.Settings.Fenced is { } fenced)
-                    result = await RunFencedAsync(fenced, work).ConfigureAwait(false);
-                else
-                    result = await work(Token).ConfigureAwait(false);
-                RecordSuccess();
-                return result;
-            }
-            catch (OperationCanceledException cancellation) when (IsCanceledByLoss)
-            {
-                throw CreateLostException(cancellation);
-            }
-        });
+        RunAsync(() => AcquireAndRunAsync(work, onConflict));
 
     /// <summary>
     /// Acquires the locks and enumerates the items of a stream handler. The stream holds its turn in the enclosing transaction only while it acquires
@@ -115,6 +88,37 @@ internal sealed class RunningMessage : RunningRequest
         }
     }
 
+    private async Task<TResult> AcquireAndRunAsync<TResult>(Func<CancellationToken, Task<TResult>> work, Func<LockConflictException, TResult>? onConflict)
+    {
+        if (_message is not null)
+        {
+            // Messages that are sent inside a fenced transaction share its connection, so they run one at a time.
+            var sender = await TakeTurnAsync(Scope, _callerToken).ConfigureAwait(false);
+            if (sender is not null)
+                Join(sender.Transaction!, sender);
+        }
+
+        var conflict = await AcquireAsync(Transaction).ConfigureAwait(false);
+        if (conflict is not null)
+            return onConflict is null ? throw conflict : onConflict(conflict);
+
+        try
+        {
+            TResult result;
+            if (_locks.Settings.Fenced is { } fenced)
+                result = await RunFencedAsync(fenced, work).ConfigureAwait(false);
+            else
+                result = await work(Token).ConfigureAwait(false);
+            RecordSuccess();
+            return result;
+        }
+        catch (OperationCanceledException cancellation) when (IsCanceledByLoss)
+        {
+            throw CreateLostException(cancellation);
+        }
+    }
+
+    /// <summary>Acquires the locks. Returns the conflict, or null if the handler can run, with or without a lease.</summary>
     private async ValueTask<LockConflictException?> AcquireAsync(OpenTransaction? enclosingTransaction)
     {
         var names = _message is null ? null : _locks.GetNames(_message, Scope);
@@ -134,9 +138,19 @@ internal sealed class RunningMessage : RunningRequest
         if (attempt.ConflictingName is not { } name)
             return null;
 
-        if (Policy!.Wait != TimeSpan.Zero && Transactions?.Lenders.FirstOrDefault(static lender => lender.HasFreeLease) is { } deferredLeases)
+        WarnOfPossibleDeadlock();
+        return attempt.Deadlock ?? new LockConflictException(name, Policy!.Wait, Policy.RetryAfter);
+    }
+
+    // If a wait fails while the leases of previous requests are still deferred, two transactions might be waiting for each other's locks.
+    private void WarnOfPossibleDeadlock()
+    {
+        if (Policy!.Wait == TimeSpan.Zero)
+            return;
+
+        var deferredLeases = Transactions?.Lenders.FirstOrDefault(static lender => lender.HasFreeLease);
+        if (deferredLeases is not null)
             WarnOnce(TransactionLog.WaitedWithKeptLock, deferredLeases.IsForSave ? "its unsaved changes" : "its transaction");
-        return attempt.Deadlock ?? new LockConflictException(name, Policy.Wait, Policy.RetryAfter);
     }
 
     // If a fenced message proceeds despite a missing placeholder value, it might have no lease, but its changes are still committed atomically.
@@ -156,6 +170,8 @@ internal sealed class RunningMessage : RunningRequest
             // The work of a successful handler is still committed if the HTTP client has disconnected.
             var isCanceled = Token.IsCancellationRequested && !HttpCaller.HasClientDisconnected(Scope!);
             await run.CommitAsync(response: null, isCanceled ? Token : CancellationToken.None).ConfigureAwait(false);
+
+            // Let the enclosing requests detect that this commit doesn't contain their stored response.
             foreach (var request in InCurrentFlow())
                 request.CommittedMessage ??= _message!.GetType();
             return result;
@@ -211,8 +227,10 @@ internal sealed class RunningMessage : RunningRequest
         }
     }
 
-    private LockLostException CreateLostException(OperationCanceledException? cancellation) => new(
-        Lease!.Name,
-        $"The lease of lock '{Lease.Name}' was lost while its request was handled{(cancellation is null ? "" : ", and the handler stopped")}.",
-        cancellation);
+    private LockLostException CreateLostException(OperationCanceledException? cancellation)
+    {
+        var lockName = Lease!.Name;
+        var consequence = cancellation is null ? "" : ", and the handler stopped";
+        return new LockLostException(lockName, $"The lease of lock '{lockName}' was lost while its request was handled{consequence}.", cancellation);
+    }
 }

@@ -13,10 +13,13 @@ internal sealed class RequestNames(ValueRules rules)
     // Half of what AllOf accepts, which leaves room for the names of other templates.
     private const int MaxNamesWithLists = ILockProvider.MaxLocks / 2;
 
+    // The first _currentNameCount elements are the current names, and the rest are legacy names.
     private readonly List<LockName> _all = new(capacity: 1);
+    private int _currentCount;
+
+    // The current names that differ from their legacy names. Both lists are null until they're needed.
     private List<LockName>? _respelled;
     private List<MissingValue>? _missingValues;
-    private int _currentCount;
 
     /// <summary>Gets the current names in template order, followed by the legacy names. The list can contain duplicates.</summary>
     public IReadOnlyList<LockName> All => _all;
@@ -37,23 +40,26 @@ internal sealed class RequestNames(ValueRules rules)
     public bool IsRespelled(LockName name) => _respelled?.Contains(name) is true;
 
     /// <summary>Gets the lease for the handler. It excludes the legacy names, because upgrades and comparisons require the lease of a single lock.</summary>
-    /// <param name="all">The lease of <see cref="All"/>.</param>
-    public ILockLease GetHandlerLease(ILockLease all)
+    /// <param name="combinedLease">The lease of <see cref="All"/>.</param>
+    public ILockLease GetHandlerLease(ILockLease combinedLease)
     {
-        if (_respelled is null || all.Parts.Count < 2)
-            return all;
+        if (_respelled is null || combinedLease.Parts.Count < 2)
+            return combinedLease;
 
-        var current = all.Flatten()
-            .Where(part => _all.IndexOf(part.Name) < _currentCount)
-            .OrderBy(part => _all.IndexOf(part.Name))
+        var currentLeases = combinedLease.Flatten()
+            .Where(lease => _all.IndexOf(lease.Name) < _currentCount)
+            .OrderBy(lease => _all.IndexOf(lease.Name))
             .ToArray();
-        return current is [var only] ? only : new MultiLockLease(current);
+        return currentLeases is [var only] ? only : new MultiLockLease(currentLeases);
     }
 
     /// <summary>Adds the names that the request acquired before model binding, and treats them as legacy names.</summary>
     public void IncludePrevious(RequestNames previous)
     {
+        // A name that binding has changed is treated as having a legacy name, which is the one from before binding.
         _respelled = [.. Current.Where(name => !previous.Current.Contains(name) || previous.IsRespelled(name))];
+
+        // Replace the legacy names.
         _all.RemoveRange(_currentCount, _all.Count - _currentCount);
         _all.AddRange(previous.All);
     }
@@ -80,6 +86,7 @@ internal sealed class RequestNames(ValueRules rules)
             AddCanonicalAndLegacy(template, values, texts);
     }
 
+    /// <summary>Records the template as skipped if one of its values is missing and the rules allow that. Returns true if it's skipped.</summary>
     private bool TrySkip(LockTemplate template, PlaceholderValue[] values)
     {
         if (!Array.Exists(values, static value => value.IsMissing))
@@ -116,14 +123,14 @@ internal sealed class RequestNames(ValueRules rules)
             if (nameCount > MaxNamesWithLists)
                 throw new LockTemplateValueException(template.Placeholders[index], $"has too many elements: a request can lock at most {MaxNamesWithLists}");
 
-            combinations = [.. combinations.SelectMany(combination => elements.Select(element => Replace(combination, index, element)))];
+            combinations = [.. combinations.SelectMany(combination => elements.Select(element => CopyWithText(combination, index, element)))];
         }
 
         foreach (var combination in combinations)
             Add(rules.Format(template, combination));
     }
 
-    private static string?[] Replace(string?[] texts, int index, string? text) => [.. texts[..index], text, .. texts[(index + 1)..]];
+    private static string?[] CopyWithText(string?[] texts, int index, string? text) => [.. texts[..index], text, .. texts[(index + 1)..]];
 
     private static LockName? TryFormat(LockTemplate template, string?[] texts)
     {
@@ -140,10 +147,11 @@ internal sealed class RequestNames(ValueRules rules)
     // One valid spelling is sufficient. For example, a GUID can be sent in braces, and the text of a custom type can contain braces.
     private void AddCanonicalAndLegacy(LockTemplate template, PlaceholderValue[] values, string?[] texts)
     {
-        var legacyName = TryFormat(template, Array.ConvertAll(values, static value => value.LegacyText));
-        var isSameValue = legacyName is not null && !Array.Exists(values, static value => value.IsOtherValue);
+        var legacyTexts = Array.ConvertAll(values, static value => value.LegacyText);
+        var legacyName = TryFormat(template, legacyTexts);
+        var canFallBackToLegacyName = legacyName is not null && !Array.Exists(values, static value => value.IsOtherValue);
         LockName name;
-        if (isSameValue)
+        if (canFallBackToLegacyName)
             name = TryFormat(template, texts) ?? legacyName!;
         else
             name = rules.Format(template, texts);

@@ -10,6 +10,7 @@ namespace RedisLocking.Core.Attributes.Providers;
 /// <remarks>A provider doesn't reference any framework or adapter, so they're loaded by name. The trimmer recognizes these constant names.</remarks>
 internal static class AttributeGuards
 {
+    /// <summary>Registers the check for each framework that the application uses: ASP.NET Core, MediatR, or both.</summary>
     public static void Add(IServiceCollection services)
     {
         if (Type.GetType("Microsoft.AspNetCore.Routing.EndpointDataSource, Microsoft.AspNetCore.Routing") is not null)

@@ -35,6 +35,7 @@ internal sealed class MessageLocks(IServiceProvider root, ILockProvider locks, L
         return RunCoreAsync(message, isRoot ? null : scope, work, cancellationToken);
     }
 
+    // Adds an unused result, so that work without a result can use the generic overloads.
     private static Func<CancellationToken, Task<bool>> WrapWithResult(Func<CancellationToken, Task> work)
     {
         ArgumentNullException.ThrowIfNull(work);
@@ -51,14 +52,9 @@ internal sealed class MessageLocks(IServiceProvider root, ILockProvider locks, L
     {
         ArgumentNullException.ThrowIfNull(message);
         ArgumentNullException.ThrowIfNull(work);
-        var type = message.GetType();
-        if (!_byType.TryGetValue(type, out var typeLocks))
-        {
-            typeLocks = _byType.GetOrAdd(type, MessageTypeLocks.Find(type, locks, policies, _logger, root));
-            if (LockedMessage.HasInvalidInner(type))
-                _logger?.WrapsNoMessage(type.Name);
-        }
 
+        var type = message.GetType();
+        var typeLocks = GetTypeLocks(type);
         if (scope is null && typeLocks is { IsFenced: true })
         {
             throw new LockedMessageException(
@@ -71,5 +67,19 @@ internal sealed class MessageLocks(IServiceProvider root, ILockProvider locks, L
 
         var runningMessage = typeLocks.CreateRunningMessage(message, scope, cancellationToken);
         return runningMessage.HandleAsync(work, onConflict: null);
+    }
+
+    /// <summary>Returns the cached locks of a message type, or null if it has none. On first use, an invalid <c>Inner</c> is logged.</summary>
+    [RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
+    private MessageTypeLocks? GetTypeLocks(Type type)
+    {
+        if (_byType.TryGetValue(type, out var typeLocks))
+            return typeLocks;
+
+        var created = MessageTypeLocks.Find(type, locks, policies, _logger, root);
+        typeLocks = _byType.GetOrAdd(type, created);
+        if (LockedMessage.HasInvalidInner(type))
+            _logger?.WrapsNoMessage(type.Name);
+        return typeLocks;
     }
 }

@@ -10,8 +10,12 @@ namespace RedisLocking.Core.Attributes.Providers;
 /// <summary>Registers the services that accompany every non-keyed <see cref="ILockProvider"/>.</summary>
 internal static class ProviderServices
 {
-    private static readonly Func<IServiceProvider, IAnswerStore> ProviderStoreFactory =
-        static provider => provider.GetRequiredService<Func<IServiceProvider, IAnswerStore>>()(provider);
+    // Forwards to the store factory of the last provider that was added. The identity of this delegate marks the registration as a provider's.
+    private static readonly Func<IServiceProvider, IAnswerStore> ProviderStoreFactory = static services =>
+    {
+        var storeFactory = services.GetRequiredService<Func<IServiceProvider, IAnswerStore>>();
+        return storeFactory(services);
+    };
 
     /// <summary>Determines whether an <see cref="IAnswerStore"/> registration was added by a lock provider rather than by the application.</summary>
     public static bool IsProviderStore(ServiceDescriptor store) => ReferenceEquals(store.ImplementationFactory, ProviderStoreFactory);

@@ -46,14 +46,18 @@ internal sealed class UnreadAttributesCheck(
     // Uses reflection, because this package doesn't reference ASP.NET Core.
     private static IEnumerable<(object Endpoint, object Item)> GetEndpointMetadata(IServiceProvider services)
     {
-        var endpoints = Type.GetType("Microsoft.AspNetCore.Routing.EndpointDataSource, Microsoft.AspNetCore.Routing")?.GetProperty("Endpoints");
-        var metadata = Type.GetType("Microsoft.AspNetCore.Http.Endpoint, Microsoft.AspNetCore.Http.Abstractions")?.GetProperty("Metadata");
-        if (endpoints is null || metadata is null || services.GetService(endpoints.DeclaringType!) is not { } source)
+        var endpointsProperty = Type.GetType("Microsoft.AspNetCore.Routing.EndpointDataSource, Microsoft.AspNetCore.Routing")?.GetProperty("Endpoints");
+        var metadataProperty = Type.GetType("Microsoft.AspNetCore.Http.Endpoint, Microsoft.AspNetCore.Http.Abstractions")?.GetProperty("Metadata");
+        if (endpointsProperty is null || metadataProperty is null)
             yield break;
 
-        foreach (var endpoint in (IEnumerable<object>)endpoints.GetValue(source)!)
+        var dataSource = services.GetService(endpointsProperty.DeclaringType!);
+        if (dataSource is null)
+            yield break;
+
+        foreach (var endpoint in (IEnumerable<object>)endpointsProperty.GetValue(dataSource)!)
         {
-            foreach (var item in (IEnumerable<object>)metadata.GetValue(endpoint)!)
+            foreach (var item in (IEnumerable<object>)metadataProperty.GetValue(endpoint)!)
                 yield return (endpoint, item);
         }
     }
@@ -74,6 +78,7 @@ internal sealed class UnreadAttributesCheck(
         where request.HasLock()
         select AttributeWithoutReader.ForRequest(request, FormatRemedy(services, AttributeWithoutReader.RequestRemedy, "RedisLocking.MediatR"));
 
-    private static string FormatRemedy(IServiceProvider services, string call, string package) =>
-        RecommendedSetUp.IsRegistered(services) ? $"Add the package {package}." : $"{call} Both require the package {package}.";
+    // AddRedisLocks enables each installed adapter, so an application that already calls it needs only the package.
+    private static string FormatRemedy(IServiceProvider services, string registrationAdvice, string package) =>
+        RecommendedSetUp.IsRegistered(services) ? $"Add the package {package}." : $"{registrationAdvice} Both require the package {package}.";
 }

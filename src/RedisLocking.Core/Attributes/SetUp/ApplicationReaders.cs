@@ -8,7 +8,8 @@ namespace RedisLocking.Core.Attributes.SetUp;
 /// </summary>
 internal static class ApplicationReaders
 {
-    // Skips assemblies that don't reference the declaration, because loading their attributes might fail.
+    /// <summary>Determines whether an assembly declares with <see cref="ReadsLockAttributesAttribute"/> that it reads the attributes.</summary>
+    /// <remarks>Assemblies that don't reference the declaration are skipped, because loading their attributes might fail.</remarks>
     public static bool AreDeclared(AttributePlaces place) =>
         GetApplicationAssemblies()
             .Where(assembly => AssemblyUses.Get(assembly)?.References(nameof(ReadsLockAttributesAttribute)) ?? true)
@@ -33,8 +34,8 @@ internal static class ApplicationReaders
     }
 
     private static IEnumerable<Assembly> GetApplicationAssemblies() =>
-        AppDomain.CurrentDomain.GetAssemblies().Where(static assembly =>
-            !assembly.IsDynamic
-            && assembly.GetName().Name
-                is not ("RedisLocking" or "RedisLocking.Core" or "RedisLocking.InMemory" or "RedisLocking.AspNetCore" or "RedisLocking.MediatR"));
+        AppDomain.CurrentDomain.GetAssemblies().Where(static assembly => !assembly.IsDynamic && !IsLibraryAssembly(assembly));
+
+    private static bool IsLibraryAssembly(Assembly assembly) =>
+        assembly.GetName().Name is "RedisLocking" or "RedisLocking.Core" or "RedisLocking.InMemory" or "RedisLocking.AspNetCore" or "RedisLocking.MediatR";
 }

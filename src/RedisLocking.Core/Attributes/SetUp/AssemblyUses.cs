@@ -16,8 +16,8 @@ internal sealed class AssemblyUses
     private AssemblyUses(MetadataReader metadata)
     {
         _referencedTypes = metadata.TypeReferences
-            .Where(type => metadata.StringComparer.Equals(metadata.GetTypeReference(type).Namespace, "RedisLocking"))
-            .ToDictionary(EntityHandle (type) => type, type => metadata.GetString(metadata.GetTypeReference(type).Name));
+            .Where(handle => metadata.StringComparer.Equals(metadata.GetTypeReference(handle).Namespace, "RedisLocking"))
+            .ToDictionary(handle => (EntityHandle)handle, handle => metadata.GetString(metadata.GetTypeReference(handle).Name));
         _readTypes = _referencedTypes.Count == 0 ? [] : FindReadTypes(metadata);
         ConnectionApis = FindConnectionApis(metadata);
     }
@@ -79,7 +79,7 @@ internal sealed class AssemblyUses
         {
             var specification = metadata.GetMethodSpecification(MetadataTokens.MethodSpecificationHandle(row));
             var signature = metadata.GetBlobReader(specification.Signature);
-            signature.ReadSignatureHeader();
+            _ = signature.ReadSignatureHeader(); // Skip the header.
             var argumentCount = signature.ReadCompressedInteger();
             if (argumentCount != 1)
                 continue;

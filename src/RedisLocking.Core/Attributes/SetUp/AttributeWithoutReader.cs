@@ -43,17 +43,23 @@ internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name
     /// <summary>Returns the error message, or null if the application reads the attribute. If it only appears to read it, a warning is logged.</summary>
     public string? FindError(IServiceProvider services)
     {
-        // Application code that acquires the locks doesn't begin fenced transactions.
+        // Application code that acquires the locks doesn't begin fenced transactions, so [Fenced] is always an error.
         if (Name == Fenced)
             return Problem;
         if (ApplicationReaders.AreDeclared(Place))
             return null;
 
         var error = $"{Problem} If your own code reads the attribute, declare that: [assembly: ReadsLockAttributes(AttributePlaces.{Place})].";
-        if (RecommendedSetUp.IsRegistered(services) || ApplicationReaders.Find(Place, Name) is not { } reader)
+
+        // AddRedisLocks requires the declaration. The older registration methods also accept code that appears to read the attribute.
+        if (RecommendedSetUp.IsRegistered(services))
             return error;
 
-        services.GetService<ILoggerFactory>()?.CreateLogger(SetUpLog.Category).LeftToApplication(reader, error);
+        var readerAssembly = ApplicationReaders.Find(Place, Name);
+        if (readerAssembly is null)
+            return error;
+
+        services.GetService<ILoggerFactory>()?.CreateLogger(SetUpLog.Category).LeftToApplication(readerAssembly, error);
         return null;
     }
 }

@@ -24,6 +24,7 @@ internal sealed class HostBuildHook : IObserver<DiagnosticListener>, IObserver<K
         /// <summary>The event was raised, and the builder is running its callbacks. The last one runs the deferred registration.</summary>
         Building,
 
+        /// <summary>The last callback has run, so registrations can no longer be deferred.</summary>
         Completed,
     }
 
@@ -99,13 +100,16 @@ internal sealed class HostBuildHook : IObserver<DiagnosticListener>, IObserver<K
             return false;
 
         // Only HostApplicationBuilder, which WebApplicationBuilder also uses, has a mutable configuration and exposes its services before Build.
-        var isBeforeBuild = !context.Properties.TryGetValue(StageKey, out var stage) && context.Configuration is IConfigurationManager;
+        var hasStage = context.Properties.TryGetValue(StageKey, out var stage);
+        var isBeforeBuild = !hasStage && context.Configuration is IConfigurationManager;
         if (!isBeforeBuild && stage is not Stage.Building)
             return false;
 
         Subscribe();
-        context.Properties.TryGetValue(RegistrationKey, out var earlierRegistrations);
-        context.Properties[RegistrationKey] = (Action?)earlierRegistrations + registration;
+
+        // The deferred registrations form one multicast delegate, which runs them in order.
+        var previousRegistrations = context.Properties.TryGetValue(RegistrationKey, out var stored) ? (Action?)stored : null;
+        context.Properties[RegistrationKey] = previousRegistrations + registration;
         return true;
     }
 

@@ -12,8 +12,7 @@ internal sealed class AfterCommit(ILoggerFactory? loggers = null) : IAfterCommit
     {
         ArgumentNullException.ThrowIfNull(work);
         var transaction = RunningRequest.CurrentTransaction;
-        var isApplicationManaged = transaction?.IsJoined ?? (IsInTransactionScope() || RunningRequest.Innermost is { Transactions.IsAnyOpen: true });
-        if (isApplicationManaged)
+        if (IsInApplicationManagedTransaction(transaction))
         {
             throw new InvalidOperationException(
                 $"{nameof(IAfterCommit)} cannot wait for an application-managed transaction. "
@@ -25,7 +24,15 @@ internal sealed class AfterCommit(ILoggerFactory? loggers = null) : IAfterCommit
         return transaction.AfterCommitCallbacks.AddAsync(() => RunOrLogAsync(work));
     }
 
-    // Transaction.Current throws in a scope that is completed but not yet disposed. Such a scope hasn't committed yet.
+    private static bool IsInApplicationManagedTransaction(OpenTransaction? fencedTransaction)
+    {
+        if (fencedTransaction is not null)
+            return fencedTransaction.IsJoined;
+
+        return IsInTransactionScope() || RunningRequest.Innermost is { Transactions.IsAnyOpen: true };
+    }
+
+    // Transaction.Current throws in a scope that is completed but not yet disposed. Such a scope hasn't committed yet, so it's treated as open.
     private static bool IsInTransactionScope()
     {
         try

@@ -37,7 +37,15 @@ internal abstract class ApplicationTransactions(TimeProvider time)
     public static DeferredLeaseSet? DeferredByScope => Ambient is { } ambient ? GetOrCreateForScope(ambient) : null;
 
     /// <summary>Gets the collections from which a request can borrow the leases of previous requests.</summary>
-    public DeferredLeaseSet[] Lenders => [.. DeferredByScope is { } ambient ? GetTracked().Append(ambient).Distinct() : GetTracked()];
+    public DeferredLeaseSet[] Lenders
+    {
+        get
+        {
+            var scopeLeases = DeferredByScope;
+            var lenders = scopeLeases is null ? GetTracked() : GetTracked().Append(scopeLeases).Distinct();
+            return [.. lenders];
+        }
+    }
 
     public TimeProvider Time => time;
 
@@ -56,8 +64,14 @@ internal abstract class ApplicationTransactions(TimeProvider time)
     public abstract Task BeforeHandlerAsync(CancellationToken cancellationToken);
 
     /// <summary>Tracks a collection to which a request has transferred its lease, so that later requests for the same lock can borrow it.</summary>
-    public void Track(DeferredLeaseSet leases) =>
-        ImmutableInterlocked.Update(ref _tracked, static (tracked, added) => tracked.RemoveAll(other => other == added || other.HasEnded).Add(added), leases);
+    public void Track(DeferredLeaseSet leases)
+    {
+        // Move the collection to the end, because the most recent one takes precedence, and remove the released collections.
+        ImmutableInterlocked.Update(
+            ref _tracked,
+            static (tracked, added) => tracked.RemoveAll(existing => existing == added || existing.HasEnded).Add(added),
+            leases);
+    }
 
     /// <summary>Releases the leases that are waiting for a save. Used when no more saves can follow, even though the scope isn't disposed yet.</summary>
     public Task ReleaseUnsavedAsync()
@@ -90,9 +104,9 @@ internal abstract class ApplicationTransactions(TimeProvider time)
 
     private static DeferredLeaseSet GetOrCreateForScope(Transaction ambient)
     {
-        var added = new DeferredLeaseSet();
-        var leases = LeasesByTransaction.GetOrAdd(ambient, added);
-        if (leases == added)
+        var created = new DeferredLeaseSet();
+        var leases = LeasesByTransaction.GetOrAdd(ambient, created);
+        if (leases == created)
         {
             // Don't wait for the release, because the event is raised while the transaction holds an internal lock.
             ambient.TransactionCompleted += (sender, completed) =>

@@ -16,6 +16,7 @@ internal sealed class DeferredLeaseSet
     private volatile bool _hasEnded;
     private ITimer? _releaseTimer;
 
+    /// <summary>Gets a value indicating whether <see cref="ReleaseAsync"/> has been called. The collection then accepts no more leases.</summary>
     public bool HasEnded => _hasEnded;
 
     /// <summary>Gets a value indicating whether the leases are waiting for a save rather than for a transaction.</summary>
@@ -37,6 +38,8 @@ internal sealed class DeferredLeaseSet
     public static DeferredLeaseSet CreateForSave(TimeProvider time, TimeSpan limit)
     {
         var leases = new DeferredLeaseSet();
+
+        // The timer must not capture the async flow of the request that creates it.
         using (ExecutionContext.SuppressFlow())
             leases._releaseTimer = time.CreateTimer(static state => _ = ((DeferredLeaseSet)state!).ReleaseAsync(), leases, limit, Timeout.InfiniteTimeSpan);
         return leases;
@@ -61,8 +64,10 @@ internal sealed class DeferredLeaseSet
         {
             if (_hasEnded)
                 return single;
-            _entries.Add(new DeferredLease(single, LockAccess.From(policy)));
-            return _entries[^1].Lend();
+
+            var entry = new DeferredLease(single, LockAccess.From(policy));
+            _entries.Add(entry);
+            return entry.Lend();
         }
     }
 
@@ -76,20 +81,18 @@ internal sealed class DeferredLeaseSet
         List<DeferredLease> conflicting;
         lock (_gate)
         {
-            var free = _entries.FindAll(entry => entry.IsFree && entry.Lease.Name == name && entry.Access.Permits == requested.Permits);
-            var reusable = free.Find(entry => !HasMinHold(entry.Access) && !HasMinHold(requested) && LockAccess.From(entry.Lease).Excludes(requested));
+            var candidates = _entries.FindAll(entry => entry.IsFree && entry.Lease.Name == name && entry.Access.Permits == requested.Permits);
+            var reusable = candidates.Find(entry => CanLend(entry, requested));
             if (reusable is not null)
                 return reusable.Lend();
 
-            conflicting = free.FindAll(entry => (entry.Access.Mode == LockMode.Exclusive) == (requested.Mode == LockMode.Exclusive));
+            conflicting = candidates.FindAll(entry => IsReaderWriterLock(entry.Access) == IsReaderWriterLock(requested));
             _entries.RemoveAll(conflicting.Contains);
         }
 
         foreach (var entry in conflicting)
             await entry.RemoveUserAsync().ConfigureAwait(false);
         return null;
-
-        static bool HasMinHold(LockAccess access) => access.MinHold > TimeSpan.Zero;
     }
 
     /// <summary>Makes the leases visible to deadlock detection until the calling <c>async</c> method returns.</summary>
@@ -108,20 +111,28 @@ internal sealed class DeferredLeaseSet
     /// </summary>
     public Task ReleaseAsync()
     {
-        DeferredLease[] all;
+        DeferredLease[] entries;
         lock (_gate)
         {
-            all = [.. _entries];
+            entries = [.. _entries];
             _hasEnded = true;
             _entries.Clear();
         }
 
         _releaseTimer?.Dispose();
-        var isInherited = Successor?.TryInherit(all) is true;
+        var isInherited = Successor?.TryInherit(entries) is true;
         if (isInherited)
             return Task.CompletedTask;
-        return Task.WhenAll(all.Select(static entry => entry.RemoveUserAsync().AsTask()));
+        return Task.WhenAll(entries.Select(static entry => entry.RemoveUserAsync().AsTask()));
     }
+
+    private static bool CanLend(DeferredLease entry, LockAccess requested)
+    {
+        var hasMinHold = entry.Access.MinHold > TimeSpan.Zero || requested.MinHold > TimeSpan.Zero;
+        return !hasMinHold && LockAccess.From(entry.Lease).Excludes(requested);
+    }
+
+    private static bool IsReaderWriterLock(LockAccess access) => access.Mode != LockMode.Exclusive;
 
     private bool HasEntry(Predicate<DeferredLease> matches)
     {

@@ -3,6 +3,7 @@ using RedisLocking.Core.Locks;
 namespace RedisLocking.Core.Attributes.Transactions;
 
 /// <summary>Runs the handler of a fenced endpoint or message in a new transaction.</summary>
+/// <remarks>A lease guards the transaction if the database checks its fencing token in that transaction.</remarks>
 /// <param name="work">The fencing implementation that begins the transaction.</param>
 /// <param name="scope">The service scope of the handler.</param>
 /// <param name="outer">The open transaction on another database in the same scope, if any.</param>
@@ -12,6 +13,8 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
     private RunningRequest? _handler;
 
     private OpenTransaction? Transaction => _handler?.Transaction;
+
+    private bool HasTransactionBegun => _handler is not null;
 
     /// <summary>
     /// Begins and guards the transaction, and calls the handler. The transaction is rolled back unless the handler calls <see cref="CommitAsync"/>.
@@ -32,7 +35,7 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
         {
             return await work.RunAsync(scope, RunGuardedAsync, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception failure) when (_handler is null && guard is not null && DatabaseErrors.IsOutage(failure))
+        catch (Exception failure) when (!HasTransactionBegun && guard is not null && DatabaseErrors.IsOutage(failure))
         {
             throw OpenTransaction.CreateUnavailableException(guard, failure);
         }
@@ -46,7 +49,7 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
             if (Transaction is { } completedTransaction)
             {
                 // The handler's request completes last, so that a task that outlives the handler encounters neither the transaction nor its locks.
-                await _handler!.RunAsync(() => outer is null ? completedTransaction.DeferredLeases.ReleaseAsync() : Task.CompletedTask).ConfigureAwait(false);
+                await _handler!.RunAsync(() => ReleaseLeasesIfOutermostAsync(completedTransaction)).ConfigureAwait(false);
                 await completedTransaction.AfterCommitCallbacks.CompleteAsync(completedTransaction.HasCommitted).ConfigureAwait(false);
             }
         }
@@ -83,12 +86,21 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
         await Transaction!.CommitAsync(response, cancellationToken).ConfigureAwait(false);
     }
 
+    // Transactions on different databases in one scope share their deferred leases, which must be held until the outermost one completes.
+    private Task ReleaseLeasesIfOutermostAsync(OpenTransaction transaction) =>
+        outer is null ? transaction.DeferredLeases.ReleaseAsync() : Task.CompletedTask;
+
     // A second transaction with the same guard would deadlock: it would wait for the first one, which is waiting for it.
     private void ThrowIfGuardsOtherScope(ILockLease lease)
     {
         foreach (var request in RunningRequest.InCurrentFlow())
         {
-            if (request.Transaction?.Find(work) is { } open && lease.Flatten().FirstOrDefault(open.IsGuardedBy) is { } guard)
+            var otherTransaction = request.Transaction?.Find(work);
+            if (otherTransaction is null)
+                continue;
+
+            var guard = lease.Flatten().FirstOrDefault(otherTransaction.IsGuardedBy);
+            if (guard is not null)
                 throw new LockHeldByFlowException(guard.Name, "It guards an open transaction of another scope. Send the fenced request in that scope.");
         }
     }

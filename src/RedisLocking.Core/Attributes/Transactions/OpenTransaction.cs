@@ -42,7 +42,8 @@ internal sealed class OpenTransaction
     /// <summary>Returns this transaction or an enclosing one if it belongs to the given fencing implementation, and otherwise null.</summary>
     public OpenTransaction? Find(IFencedWork work) => _work.Equals(work) ? this : _outer?.Find(work);
 
-    public bool IsGuardedBy(ILockLease single) => Array.Exists(_guards, guard => guard.Name == single.Name && guard.LeaseId == single.LeaseId);
+    /// <summary>Determines whether the database has checked the fencing token of this single-lock lease in this transaction.</summary>
+    public bool IsGuardedBy(ILockLease lease) => Array.Exists(_guards, guard => guard.Name == lease.Name && guard.LeaseId == lease.LeaseId);
 
     /// <summary>Makes this transaction and all enclosing ones depend on the lease of a nested request.</summary>
     /// <inheritdoc cref="DependOnAsync"/>
@@ -60,15 +61,16 @@ internal sealed class OpenTransaction
     public async Task DependOnAsync(ILockLease lease, bool isGuard, CancellationToken cancellationToken)
     {
         ThrowIfFailed();
-        var singles = lease.Flatten();
-        _leases.AddRange(singles.Except(_leases).ToArray());
-        if (!isGuard || singles.All(IsGuardedBy))
+        var individualLeases = lease.Flatten();
+        var newLeases = individualLeases.Except(_leases).ToArray();
+        _leases.AddRange(newLeases);
+        if (!isGuard || individualLeases.All(IsGuardedBy))
             return;
 
         try
         {
             await _database.GuardAsync(lease, cancellationToken).ConfigureAwait(false);
-            _guards = [.. _guards, .. singles];
+            _guards = [.. _guards, .. individualLeases];
         }
         catch (Exception failure)
         {
@@ -146,7 +148,7 @@ internal sealed class OpenTransaction
 
     /// <summary>
     /// Returns the lost lease that explains a failure, or null. The database terminates the transaction of a paused holder, which can then fail with any
-    /// driver exception.
+    /// driver exception. The result is null if the commit was sent, because it might have succeeded, or if the failure already reports a loss.
     /// </summary>
     public ILockLease? FindCausingLoss(Exception failure) => _isCommitSent || failure is LockLostException ? null : FindLostLease();
 

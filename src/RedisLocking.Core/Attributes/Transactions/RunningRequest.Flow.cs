@@ -34,10 +34,12 @@ internal partial class RunningRequest
     /// </summary>
     public IDisposable? Enter()
     {
+        // A request can be entered repeatedly, and must not become its own enclosing request.
         var enclosing = FindRunning(Current.Value);
         if (enclosing != this)
             _enclosing = enclosing;
         Current.Value = this;
+
         var wasStarted = Interlocked.Exchange(ref _hasStarted, true);
         if (!wasStarted && Lease is not null)
             Transactions?.OnRequestStarted(this);

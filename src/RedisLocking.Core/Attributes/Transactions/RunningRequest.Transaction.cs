@@ -7,8 +7,13 @@ namespace RedisLocking.Core.Attributes.Transactions;
 [SuppressMessage("Design", "CA1001", Justification = "Tasks that outlive the request still use the semaphore, which has no wait handle.")]
 internal partial class RunningRequest
 {
+    // Admits one nested request at a time. It's null unless this request has joined a transaction.
     private SemaphoreSlim? _turn;
+
+    // This request's own wait for the semaphore, which starts when its handler has completed.
     private Task? _lastTurn;
+
+    // The enclosing request whose turn this request holds, if any.
     private RunningRequest? _sender;
 
     /// <summary>Gets the innermost fenced transaction of the current async flow, or null.</summary>
@@ -40,6 +45,8 @@ internal partial class RunningRequest
             await sender._turn!.WaitAsync(cancellationToken).ConfigureAwait(false);
             if (!sender._hasEnded)
                 return sender;
+
+            // The sender completed during the wait, so continue with the request that encloses it.
             sender.EndTurn();
         }
 

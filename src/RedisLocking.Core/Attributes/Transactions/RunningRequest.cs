@@ -93,9 +93,16 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     /// <inheritdoc cref="RunAsync(Func{Task})"/>
     public async Task<TResult> RunAsync<TResult>(Func<Task<TResult>> handler)
     {
-        Task<TResult>? handled = null;
-        await RunAsync(Task () => handled = handler()).ConfigureAwait(false);
-        return await handled!.ConfigureAwait(false);
+        Task<TResult>? handlerTask = null;
+        await RunAsync(StartHandlerAsync).ConfigureAwait(false);
+        return await handlerTask!.ConfigureAwait(false);
+
+        // Returns a plain Task, which selects the non-generic overload.
+        Task StartHandlerAsync()
+        {
+            handlerTask = handler();
+            return handlerTask;
+        }
     }
 
     /// <summary>
@@ -130,17 +137,18 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     /// </summary>
     public void DeferReleaseTo(DeferredLeaseSet deferredLeases)
     {
-        var first = deferredLeases;
-        var next = _deferredTo;
-        if (_deferredTo is { HasEnded: false, IsForSave: false } openTransaction)
+        var recipient = deferredLeases;
+        var successor = _deferredTo;
+        if (_deferredTo is { HasEnded: false, IsForSave: false } transactionLeases)
         {
-            first = openTransaction;
-            next = deferredLeases;
+            recipient = transactionLeases;
+            successor = deferredLeases;
         }
 
-        if (next is { HasEnded: false, IsForSave: true } && next != first)
-            first.Successor = next;
-        _deferredTo = first;
+        var isSavePending = successor is { HasEnded: false, IsForSave: true };
+        if (isSavePending && successor != recipient)
+            recipient.Successor = successor;
+        _deferredTo = recipient;
     }
 
     /// <summary>
@@ -174,10 +182,10 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
         if (added is not null)
             Lease = Lease is null ? added : new MultiLockLease([Lease, added]);
 
-        if (Lease is { } all)
+        if (Lease is { } combinedLease)
         {
-            HandlerLease = names.GetHandlerLease(all);
-            Parts = all.Parts is { Count: > 1 } ? all.Flatten() : all.Parts;
+            HandlerLease = names.GetHandlerLease(combinedLease);
+            Parts = combinedLease.Parts is { Count: > 1 } ? combinedLease.Flatten() : combinedLease.Parts;
         }
 
         if (added is not null && _hasStarted)
@@ -194,10 +202,11 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     /// <param name="lease">The lease, or null if the request has none. If its release is deferred, disposing it only returns it to the transaction.</param>
     protected virtual ValueTask ReleaseAsync(ILockLease? lease) => lease?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    // Returns the lease that the request must release. An open application-managed transaction takes ownership of the original lease, and the result is then
-    // a borrowed one.
+    // Runs the completion callbacks, and returns the lease that the request must release. An open application-managed transaction takes ownership of
+    // the original lease, and the result is then a borrowed one.
     private ILockLease? Complete(ILockLease? lease)
     {
+        // In a fenced transaction, the request ends only after its nested requests, in ReleaseInTurnAsync.
         _hasEnded = Transaction is null;
         var callbacks = Interlocked.Exchange(ref _completionCallbacks, []);
         foreach (var action in callbacks)
