@@ -69,10 +69,12 @@ public static class CronJobServiceCollectionExtensions
 
         services.TryAddScoped<TJob>();
         services.TryAddSingleton(static provider => new JobMetrics(provider.GetService<IMeterFactory>()));
-        return services
-            .AddKeyedSingleton(name.Value, schedule)
-            .AddSingleton<IHostedService>(provider =>
-                CreateHost(provider, name, schedule, options, new ScopedJob(provider, static scope => scope.GetRequiredService<TJob>())));
+        services.AddKeyedSingleton(name.Value, schedule);
+        return services.AddSingleton<IHostedService>(provider =>
+        {
+            var work = new ScopedJob(provider, static scope => scope.GetRequiredService<TJob>());
+            return CreateHost(provider, name, schedule, options, work);
+        });
     }
 
     private static CronJobHost CreateHost(IServiceProvider services, LockName name, CronSchedule schedule, CronJobOptions options, ScopedJob work)
@@ -91,24 +93,25 @@ public static class CronJobServiceCollectionExtensions
         return new CronJobHost(job, distributedJob, metrics, lifetime, services.GetTime(), services.GetLogger());
     }
 
-    // A missing configuration value can be bound as an empty string.
     private static JobScheduler CreateScheduler(string? application, IHostEnvironment? host)
     {
+        // A missing configuration value can be bound as an empty string, so an empty name is treated as not set.
         if (!string.IsNullOrEmpty(application))
-            return ReadOption(nameof(JobSchedulerOptions.Application), () => new JobScheduler(application));
+            return CreateFromOption(nameof(JobSchedulerOptions.Application), () => new JobScheduler(application));
 
         var hostName = JobSchedulers.Sanitize(host?.ApplicationName) ?? JobSchedulers.ProcessDefault.Application;
         return new JobScheduler(hostName) { Environment = JobSchedulers.Sanitize(host?.EnvironmentName) };
     }
 
     private static LockName AddPrefix(string? prefix, LockName name) =>
-        string.IsNullOrEmpty(prefix) ? name : ReadOption(nameof(JobSchedulerOptions.NamePrefix), () => new LockName(prefix + name.Value));
+        string.IsNullOrEmpty(prefix) ? name : CreateFromOption(nameof(JobSchedulerOptions.NamePrefix), () => new LockName(prefix + name.Value));
 
-    private static T ReadOption<T>(string option, Func<T> read)
+    /// <summary>Creates a value from a scheduler option. If the value is invalid, the exception identifies that option.</summary>
+    private static T CreateFromOption<T>(string option, Func<T> create)
     {
         try
         {
-            return read();
+            return create();
         }
         catch (ArgumentException error)
         {

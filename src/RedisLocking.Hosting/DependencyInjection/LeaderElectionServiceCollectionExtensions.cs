@@ -45,14 +45,13 @@ public static class LeaderElectionServiceCollectionExtensions
         return services
             .AddKeyedSingleton<ILeadershipStatus>(election.Value, status)
             .AddSingleton<ILeadershipStatus>(status)
-            .AddSingleton<IHostedService>(provider => new LeaderElectedHost(
-                new ProviderDependent<IElection>(
-                    provider, options.ProviderKey, election, () => provider.GetLocks(options.ProviderKey).Election(election, options.Lease)),
-                options,
-                provider.GetRequiredService<TService>(),
-                status,
-                provider.GetService<IHostApplicationLifetime>(),
-                provider.GetTime(),
-                provider.GetLogger()));
+            .AddSingleton<IHostedService>(provider =>
+            {
+                var lazyElection = new ProviderDependent<IElection>(
+                    provider, options.ProviderKey, election, () => provider.GetLocks(options.ProviderKey).Election(election, options.Lease));
+                var electedService = provider.GetRequiredService<TService>();
+                var lifetime = provider.GetService<IHostApplicationLifetime>();
+                return new LeaderElectedHost(lazyElection, options, electedService, status, lifetime, provider.GetTime(), provider.GetLogger());
+            });
     }
 }

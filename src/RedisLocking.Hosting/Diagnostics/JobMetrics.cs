@@ -16,7 +16,7 @@ internal sealed class JobMetrics : IDisposable
         _meter = meters?.Create(MeterName) ?? new Meter(MeterName);
         _meter.CreateObservableGauge(
             "redislocking.job.last_success",
-            () => _lastSuccess.Select(job => new Measurement<long>(job.Value, new KeyValuePair<string, object?>("redislocking.job.name", job.Key.Value))),
+            () => _lastSuccess.Select(static entry => CreateMeasurement(entry.Key, entry.Value)),
             unit: "s",
             description: "The Unix time at which a cron job last completed on any instance, or 0 if it never has.");
     }
@@ -30,4 +30,7 @@ internal sealed class JobMetrics : IDisposable
 
     // Disposing has no effect on a meter that a factory created.
     public void Dispose() => _meter.Dispose();
+
+    private static Measurement<long> CreateMeasurement(LockName job, long unixSeconds) =>
+        new(unixSeconds, new KeyValuePair<string, object?>("redislocking.job.name", job.Value));
 }

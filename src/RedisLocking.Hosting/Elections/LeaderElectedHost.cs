@@ -50,7 +50,7 @@ internal sealed class LeaderElectedHost(
         {
             while (!election.IsContainerDisposed)
             {
-                var leadership = await CampaignAsync(stoppingToken).ConfigureAwait(false);
+                var leadership = await CampaignOrBackOffAsync(stoppingToken).ConfigureAwait(false);
                 if (leadership is not null)
                     await LeadAsync(leadership, stoppingToken).ConfigureAwait(false);
             }
@@ -65,17 +65,18 @@ internal sealed class LeaderElectedHost(
         }
     }
 
-    private async Task<ILeadership?> CampaignAsync(CancellationToken stoppingToken)
+    /// <summary>Waits to become the leader. If the store is unavailable or the provider can't be created, returns null after a delay.</summary>
+    private async Task<ILeadership?> CampaignOrBackOffAsync(CancellationToken stoppingToken)
     {
         try
         {
             return await election.Value.CampaignAsync(options.Value, stoppingToken).ConfigureAwait(false);
         }
-        catch (Exception unavailable) when (unavailable is LockUnavailableException || !election.IsCreated)
+        catch (Exception failure) when (failure is LockUnavailableException || !election.IsCreated)
         {
-            status.RecordFailure(unavailable);
+            status.RecordFailure(failure);
             var delay = _backoff.GetNextDelay();
-            logger.CannotCampaign(election.Name, unavailable.Message, delay);
+            logger.CannotCampaign(election.Name, failure.Message, delay);
             await Task.Delay(delay, Time, stoppingToken).ConfigureAwait(false);
             return null;
         }
@@ -106,21 +107,26 @@ internal sealed class LeaderElectedHost(
             }
 
             delay = _backoff.GetNextDelay();
-            if (failure is null)
-            {
-                logger.ServiceCompleted(election.Name, _serviceName, delay);
-            }
-            else
-            {
-                status.RecordFailure(failure);
-                logger.ServiceFailed(failure, election.Name, _serviceName, delay);
-            }
+            ReportServiceExit(failure, delay);
         }
 
         // The delay follows the resignation, so that another candidate can become the leader in the meantime.
         await Task.Delay(delay, Time, stoppingToken).ConfigureAwait(false);
     }
 
+    private void ReportServiceExit(Exception? failure, TimeSpan delay)
+    {
+        if (failure is null)
+        {
+            logger.ServiceCompleted(election.Name, _serviceName, delay);
+            return;
+        }
+
+        status.RecordFailure(failure);
+        logger.ServiceFailed(failure, election.Name, _serviceName, delay);
+    }
+
+    /// <summary>Runs the service, and returns its exception, or null if it completed normally.</summary>
     [SuppressMessage("Design", "CA1031", Justification = "Exceptions of the service are logged and must not stop the application.")]
     private async Task<Exception?> RunServiceAsync(ILeadership leadership, CancellationToken stoppingToken)
     {

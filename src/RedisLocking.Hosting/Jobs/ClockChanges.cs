@@ -30,7 +30,9 @@ internal static class ClockChanges
     public static DateTimeOffset? FindFirstInstance(this TimeZoneInfo zone, DateTimeOffset time)
     {
         var previousOffset = zone.GetUtcOffset(time - Day);
-        var earlier = time - (previousOffset - zone.GetUtcOffset(time));
-        return earlier < time && zone.GetUtcOffset(earlier) == previousOffset ? earlier : null;
+        var setBackBy = previousOffset - zone.GetUtcOffset(time);
+        var firstInstance = time - setBackBy;
+        var isRepeated = firstInstance < time && zone.GetUtcOffset(firstInstance) == previousOffset;
+        return isRepeated ? firstInstance : null;
     }
 }

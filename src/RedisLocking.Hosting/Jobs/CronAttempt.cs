@@ -56,29 +56,33 @@ internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, TimeProv
         using var hangTimer = WatchForHang(run.Occurrence);
         using var slowStopWarning = new SlowStopWarning(
             () => logger.JobIgnoresCancellation(job.Name, run.Occurrence, SlowStopWarning.GracePeriod), time, cancellationToken);
-        var running = Task.Run(() => job.Work.RunAsync(run, cancellationToken), CancellationToken.None);
-        await running.WaitAsync(run.Lease.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await running.WaitAsync(StopTimeout, time, CancellationToken.None)
+        var work = Task.Run(() => job.Work.RunAsync(run, cancellationToken), CancellationToken.None);
+
+        // Wait until the work completes or the lease is lost. After a loss, give the work a limited time to stop.
+        await work.WaitAsync(run.Lease.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await work.WaitAsync(StopTimeout, time, CancellationToken.None)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-        if (!running.IsCompleted)
+        if (!work.IsCompleted)
             throw new LockLostException(job.Name, $"The lease of job '{job.Name}' is lost, but its work ignores the cancellation and still runs.");
-        await running.ConfigureAwait(false);
+
+        // Propagate the exception of the work, which the waits above have suppressed.
+        await work.ConfigureAwait(false);
     }
 
     /// <summary>Logs a warning when the run lasts beyond the next occurrence, and again each time that its duration has doubled.</summary>
     private ITimer WatchForHang(DateTimeOffset occurrence)
     {
         var startedAt = Now;
-        var next = job.Schedule.GetNext(startedAt);
-        var limit = next - startedAt;
-        return time.CreateTimer(_ => Check(Now - startedAt), state: null, CheckInterval, CheckInterval);
+        var nextOccurrence = job.Schedule.GetNext(startedAt);
+        var warningThreshold = nextOccurrence - startedAt;
+        return time.CreateTimer(_ => WarnIfOverdue(Now - startedAt), state: null, CheckInterval, CheckInterval);
 
-        void Check(TimeSpan duration)
+        void WarnIfOverdue(TimeSpan duration)
         {
-            if (duration < limit)
+            if (duration < warningThreshold)
                 return;
-            limit = duration * 2;
-            logger.JobHoldsUpSchedule(job.Name, occurrence, TruncateToSeconds(duration), next);
+            warningThreshold = duration * 2;
+            logger.JobHoldsUpSchedule(job.Name, occurrence, TruncateToSeconds(duration), nextOccurrence);
         }
     }
 }

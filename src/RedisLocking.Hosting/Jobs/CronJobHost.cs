@@ -111,48 +111,61 @@ internal sealed class CronJobHost(
         }
     }
 
+    /// <summary>Runs the next occurrence if it's due, and returns how long to sleep before the next round.</summary>
     private async Task<TimeSpan> RunIfDueAsync(CancellationToken stoppingToken)
     {
         var status = await distributedJob.Value.RegisterAsync(stoppingToken).ConfigureAwait(false);
-        var isAhead = status.LastStarted - status.Now > Occurrences.MaxAhead;
-        metrics.Report(job.Name, isAhead ? DateTimeOffset.UnixEpoch : status.LastSuccess);
-        if (isAhead)
+        var isLastRunInFuture = status.LastStarted - status.Now > Occurrences.MaxAhead;
+        if (isLastRunInFuture)
         {
+            // The store's clock is or was wrong, so the recorded success time might be too. Report the job as never having succeeded.
+            metrics.Report(job.Name, DateTimeOffset.UnixEpoch);
             logger.JobIsAhead(job.Name, status.LastStarted.GetValueOrDefault(), status.Now);
             return MaxSleep;
         }
 
+        metrics.Report(job.Name, status.LastSuccess);
         var reconciliation = _reconciler.Update(status, Time.GetElapsedTime(_createdAt));
         _conflictLogger.Report(reconciliation);
         if (reconciliation.MustRecord)
             await distributedJob.Value.RecordSchedulerAsync(reconciliation.Since, stoppingToken).ConfigureAwait(false);
 
         var (occurrence, skippedFrom) = _planner.SelectNext(status, reconciliation.Since);
-        if (skippedFrom is { } first)
-            logger.JobSkips(job.Name, first, occurrence, job.Options.MissedRuns.ToString());
+        if (skippedFrom is { } firstSkipped)
+            logger.JobSkips(job.Name, firstSkipped, occurrence, job.Options.MissedRuns.ToString());
         if (occurrence > status.Now)
-            return GetSleepTime(occurrence, occurrence - status.Now);
+        {
+            LogNextOccurrenceOnce(occurrence);
+            return GetSleepTime(occurrence - status.Now);
+        }
 
-        _attempt = new CronAttempt(job, status.Now, Time, logger);
+        await RunOccurrenceAsync(occurrence, status.Now, stoppingToken).ConfigureAwait(false);
+        return TimeSpan.Zero;
+    }
+
+    private async Task RunOccurrenceAsync(DateTimeOffset occurrence, DateTimeOffset storeNow, CancellationToken stoppingToken)
+    {
+        _attempt = new CronAttempt(job, storeNow, Time, logger);
         var outcome = await distributedJob.Value.RunOnceAsync(occurrence, _attempt.RunAsync, stoppingToken).ConfigureAwait(false);
         if (outcome != JobOutcome.Busy)
             _planner.MarkFinished(occurrence);
+
         if (outcome == JobOutcome.Completed)
             logger.JobCompleted(job.Name, occurrence);
         else if (outcome == JobOutcome.GivenUp)
             logger.JobGivenUp(job.Name, occurrence, job.Options.MaxAttempts);
-        return TimeSpan.Zero;
     }
 
-    private TimeSpan GetSleepTime(DateTimeOffset occurrence, TimeSpan remaining)
+    private void LogNextOccurrenceOnce(DateTimeOffset occurrence)
     {
-        if (occurrence != _lastLoggedOccurrence)
-        {
-            _lastLoggedOccurrence = occurrence;
-            logger.JobIsDue(job.Name, occurrence);
-        }
+        if (occurrence == _lastLoggedOccurrence)
+            return;
 
-        // Round up, because a timer doesn't wait for a fraction of a millisecond.
-        return remaining < MaxSleep ? TimeSpan.FromMilliseconds(Math.Ceiling(remaining.TotalMilliseconds)) : MaxSleep;
+        _lastLoggedOccurrence = occurrence;
+        logger.JobIsDue(job.Name, occurrence);
     }
+
+    // Rounds up, because a timer doesn't wait for a fraction of a millisecond.
+    private static TimeSpan GetSleepTime(TimeSpan remaining) =>
+        remaining < MaxSleep ? TimeSpan.FromMilliseconds(Math.Ceiling(remaining.TotalMilliseconds)) : MaxSleep;
 }

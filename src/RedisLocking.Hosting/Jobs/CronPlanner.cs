@@ -11,7 +11,10 @@ internal sealed class CronPlanner(JobScheduler scheduler, CronSchedule schedule,
     /// <summary>The maximum delay with which an occurrence still starts under <see cref="MissedRuns.Skip"/>.</summary>
     public static readonly TimeSpan MaxLateness = TimeSpan.FromMinutes(1);
 
+    // The last occurrence that needs no further attempt.
     private DateTimeOffset? _lastFinished;
+
+    // The time up to which all occurrences have been started or skipped.
     private DateTimeOffset? _lastHandled;
 
     /// <summary>Records that the occurrence needs no further attempt. This remains in effect even if the store loses the job record.</summary>
@@ -39,22 +42,30 @@ internal sealed class CronPlanner(JobScheduler scheduler, CronSchedule schedule,
         {
             var isFinished = started == status.LastCompleted || started <= _lastFinished;
             if (!isFinished && IsResponsibleFor(started, status.StartedBy, since))
-                return (started, null);
+                return (started, SkippedFrom: null);
         }
 
         _lastHandled = Max(_lastHandled, status.LastStarted);
-        var first = schedule.GetNext(_lastHandled > since ? _lastHandled.Value : since);
-        if (first > status.Now || rule == MissedRuns.RunAll)
-            return (first, null);
+        var searchStart = _lastHandled > since ? _lastHandled.Value : since;
+        var firstPending = schedule.GetNext(searchStart);
+        if (firstPending > status.Now || rule == MissedRuns.RunAll)
+            return (firstPending, SkippedFrom: null);
 
-        var latest = schedule.GetLatest(status.Now);
-        var isMissed = rule == MissedRuns.Skip && (status.Now - latest > MaxLateness || WasDueDuringRun(latest, status));
-        var next = isMissed ? schedule.GetNext(latest) : latest;
-        if (next <= first)
-            return (first, null);
+        return SkipMissedOccurrences(firstPending, status);
+    }
 
-        _lastHandled = isMissed ? latest : latest.AddSeconds(-1);
-        return (next, first);
+    /// <summary>Selects the latest due occurrence, or the one after it if <see cref="MissedRuns.Skip"/> also skips the latest.</summary>
+    private (DateTimeOffset Occurrence, DateTimeOffset? SkippedFrom) SkipMissedOccurrences(DateTimeOffset firstPending, JobStatus status)
+    {
+        var latestDue = schedule.GetLatest(status.Now);
+        var skipsLatest = rule == MissedRuns.Skip && (status.Now - latestDue > MaxLateness || WasDueDuringRun(latestDue, status));
+        var next = skipsLatest ? schedule.GetNext(latestDue) : latestDue;
+        if (next <= firstPending)
+            return (firstPending, SkippedFrom: null);
+
+        // Mark only the skipped occurrences as handled, so that they're reported once and the selected one remains pending.
+        _lastHandled = skipsLatest ? latestDue : latestDue.AddSeconds(-1);
+        return (next, SkippedFrom: firstPending);
     }
 
     private static DateTimeOffset? Max(DateTimeOffset? first, DateTimeOffset? second) => first is null || second > first ? second : first;

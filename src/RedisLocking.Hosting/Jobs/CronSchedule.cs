@@ -18,13 +18,14 @@ internal sealed class CronSchedule
 
     private CronSchedule(string expression, string zone)
     {
-        _fields = expression.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+        _fields = expression.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries); // A null separator matches any white space.
         _expression = ParseExpression(expression, _fields);
         _zone = FindZone(zone);
         _isInterval = IsInterval(_fields);
 
-        var written = $"{string.Join(' ', _fields)} ({zone.Trim()})";
-        Text = written.Length <= JobScheduler.MaxLength ? written : $"{_expression} ({zone.Trim()})";
+        // If the text is too long for the job record, use the normalized form that Cronos produces.
+        var originalText = $"{string.Join(' ', _fields)} ({zone.Trim()})";
+        Text = originalText.Length <= JobScheduler.MaxLength ? originalText : $"{_expression} ({zone.Trim()})";
     }
 
     /// <summary>Gets the expression and the time zone, in the form in which the job record stores them.</summary>
@@ -43,7 +44,10 @@ internal sealed class CronSchedule
     /// <exception cref="FormatException">The expression or the time zone is invalid. The message includes the reason and the allowed format.</exception>
     public static CronSchedule Parse(string? expression, string? timeZone) => new(expression ?? "", timeZone ?? "");
 
-    /// <summary>Parses a <see cref="Text"/> value. Returns null if it has a different format, or a time zone that this machine doesn't have.</summary>
+    /// <summary>
+    /// Parses a <see cref="Text"/> value, such as <c>0 2 * * * (Europe/Berlin)</c>. Returns null if it has a different format, or a time zone that this
+    /// machine doesn't have.
+    /// </summary>
     public static CronSchedule? TryParseText(string text)
     {
         try
@@ -74,25 +78,29 @@ internal sealed class CronSchedule
 
     /// <summary>Returns the first occurrence after the specified time.</summary>
     /// <remarks>
-    /// A local time that is skipped by a transition is due at the transition. A repeated local time is due once, unless the expression is an interval.
+    /// A local time that is skipped by a transition is due at the transition. A repeated local time is due once, unless the expression is an interval,
+    /// such as <c>*/5 * * * *</c>.
     /// Cronos receives only wall-clock times, because for some time zones, it returns an occurrence that isn't later than its input.
     /// </remarks>
     public DateTimeOffset GetNext(DateTimeOffset time)
     {
-        // There is no occurrence between "time" and "passed", and "offset" is the UTC offset at "known".
-        var passed = WholeSeconds.Floor(time);
-        var known = passed;
-        var offset = _zone.GetUtcOffset(passed);
-        while (FindNextAtOffset(passed, offset) is { } candidate)
+        // The search continues after searchStart. It assumes a constant UTC offset, which is known to apply at offsetValidAt.
+        var searchStart = WholeSeconds.Floor(time);
+        var offsetValidAt = searchStart;
+        var offset = _zone.GetUtcOffset(searchStart);
+        while (FindNextAtOffset(searchStart, offset) is { } candidate)
         {
-            if (_zone.FindChange(known, candidate) is { } change)
+            if (_zone.FindChange(offsetValidAt, candidate) is { } transition)
             {
-                var jump = _zone.GetUtcOffset(change) - offset;
-                if (candidate < change + jump)
-                    return change;
-                passed = change.AddSeconds(-1);
-                known = change;
-                offset += jump;
+                var offsetChange = _zone.GetUtcOffset(transition) - offset;
+                var isSkippedLocalTime = candidate < transition + offsetChange;
+                if (isSkippedLocalTime)
+                    return transition;
+
+                // The candidate was calculated with an outdated offset. Search again from the transition, including the transition itself.
+                searchStart = transition.AddSeconds(-1);
+                offsetValidAt = transition;
+                offset += offsetChange;
             }
             else if (_isInterval || _zone.FindFirstInstance(candidate) is null)
             {
@@ -100,8 +108,9 @@ internal sealed class CronSchedule
             }
             else
             {
-                passed = candidate;
-                known = candidate;
+                // The candidate is the second instance of a repeated local time, which is due only at its first instance.
+                searchStart = candidate;
+                offsetValidAt = candidate;
             }
         }
 
@@ -111,6 +120,8 @@ internal sealed class CronSchedule
     /// <summary>Returns the last occurrence that is no later than the specified time.</summary>
     public DateTimeOffset GetLatest(DateTimeOffset time)
     {
+        // Cronos searches only forward. Double a window until it contains an occurrence, and then find the first second that no occurrence in the
+        // window follows.
         var end = WholeSeconds.Floor(time);
         var window = TimeSpan.FromSeconds(1);
         while (GetNext(end - window) > end)
@@ -136,7 +147,8 @@ internal sealed class CronSchedule
 
     private static CronExpression ParseExpression(string text, string[] fields)
     {
-        if (fields is not ({ Length: 5 or 6 } or [['@', ..]]))
+        var isName = fields is [['@', ..]]; // For example, "@daily".
+        if (!isName && fields.Length is not (5 or 6))
             throw new FormatException($"The cron expression '{text}' has {fields.Length} fields. {FormatAdvice}");
 
         try
@@ -168,8 +180,11 @@ internal sealed class CronSchedule
         return fields[..^3].Any(static field => field.AsSpan().ContainsAny("*?-/"));
     }
 
-    // The number after '#' or '/' is an ordinal or a step, and not a day.
-    private static bool HasNumberedDay(string weekdayField) => weekdayField.Split(',').Any(static item => item.Split('#', '/')[0].Any(char.IsDigit));
+    // In items such as "MON#2" and "*/2", the number after '#' or '/' is an ordinal or a step, so only the text before it is checked.
+    private static bool HasNumberedDay(string weekdayField) =>
+        weekdayField.Split(',')
+            .Select(static item => item.Split('#', '/')[0])
+            .Any(static days => days.Any(char.IsDigit));
 
     private static TimeZoneInfo FindZone(string name) => TimeZoneInfo.TryFindSystemTimeZoneById(name.Trim(), out var zone)
         ? zone

@@ -30,8 +30,9 @@ internal sealed record Reconciliation(DateTimeOffset Since, bool MustRecord)
 /// missed occurrences from a period in which the job had a different schedule. This class reads no clock.
 /// </summary>
 /// <remarks>
-/// The record stores one scheduler. Each instance writes its own when it finds a different one, and when it stops. After a deployment or a rollback,
-/// the record therefore has the scheduler that remains. If an instance finds a different scheduler a second time, both are running.
+/// A scheduler identifies an application and its schedule, and the record stores one. Each instance writes its own when it finds a different one, and
+/// when it stops. After a deployment or a rollback, the record therefore has the scheduler that remains. If an instance finds a different scheduler a
+/// second time, both are running.
 /// </remarks>
 internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule schedule)
 {
@@ -41,6 +42,7 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
     /// <summary>The maximum number of occurrences to compare between two schedules. A frequent job has many after a long downtime.</summary>
     private const int MaxCompared = 1_000;
 
+    // The last started occurrence as of the previous update, which is used to detect a new run.
     private DateTimeOffset? _lastStarted;
 
     /// <summary>Gets the time after which the occurrences of the schedule are due, or null before the first update.</summary>
@@ -83,9 +85,11 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
         if (previous is null || previous.IsSameApplication(scheduler))
             return result;
 
+        // Another application's schedule isn't a previous schedule of this one, so report only the conflict.
         return new Reconciliation(result.Since, result.MustRecord) { OtherApplication = previous };
     }
 
+    /// <summary>Reconciles with the last run of an older process that has an unknown schedule. No missed occurrence is due.</summary>
     private Reconciliation ReconcileWithUnknownRun(JobStatus status, DateTimeOffset unknownRun, DateTimeOffset start)
     {
         var result = CreateResult(status, Max(start, unknownRun)) with { PreviousSchedule = Unknown };
@@ -96,35 +100,55 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
 
     private Reconciliation ReconcileWithRecordedSchedule(string? previousSchedule, JobStatus status, DateTimeOffset start)
     {
-        var from = Min(WholeSeconds.Floor(GetRecordedStart(status) ?? start), start);
+        var recordedStart = WholeSeconds.Floor(GetRecordedStart(status) ?? start);
+        var earliestSince = Min(recordedStart, start);
         if (previousSchedule is null || schedule.IsSameAs(previousSchedule))
-            return CreateResult(status, from) with { UncertainOccurrence = FindUncertainOccurrence(status, from, start) };
+            return CreateResult(status, earliestSince) with { UncertainOccurrence = FindUncertainOccurrence(status, earliestSince, start) };
 
+        // The schedule has changed. If the previous one can't be parsed, no missed occurrence is known to belong to both.
         var previous = CronSchedule.TryParseText(previousSchedule);
-        var since = previous is null ? start : FindCommonStart(previous, from, start);
-        var dropped = previous?.GetOccurrences(Max(from, status.LastStarted), start)
-            .Take(MaxCompared)
-            .Where(time => time <= since || !schedule.Contains(time))
-            .Cast<DateTimeOffset?>()
-            .FirstOrDefault();
-        return CreateResult(status, since) with { PreviousSchedule = previousSchedule, DroppedOccurrence = dropped ?? FindDroppedOccurrence(status, since) };
+        var since = previous is null ? start : FindCommonStart(previous, earliestSince, start);
+        var missedOccurrences = previous?.GetOccurrences(Max(earliestSince, status.LastStarted), start) ?? [];
+        var dropped = FindFirstNotDue(missedOccurrences, since) ?? FindDroppedOccurrence(status, since);
+        return CreateResult(status, since) with { PreviousSchedule = previousSchedule, DroppedOccurrence = dropped };
+    }
+
+    /// <summary>Returns the first of a previous schedule's occurrences that isn't due under this schedule, or null if there is none.</summary>
+    private DateTimeOffset? FindFirstNotDue(IEnumerable<DateTimeOffset> occurrences, DateTimeOffset since)
+    {
+        foreach (var occurrence in occurrences.Take(MaxCompared))
+        {
+            if (occurrence <= since || !schedule.Contains(occurrence))
+                return occurrence;
+        }
+
+        return null;
     }
 
     /// <summary>
     /// Returns the first missed occurrence if the last run belonged to a different schedule. A rollback is indistinguishable from downtime until
     /// the rolled-back instances write the record, and instances that write version 1 do so only when they run the job.
     /// </summary>
-    private DateTimeOffset? FindUncertainOccurrence(JobStatus status, DateTimeOffset since, DateTimeOffset start) =>
-        status is { LastStarted: { } last, StartedBy: null or { Schedule: not null } } && !schedule.Contains(last)
-            ? FindFirstBetween(Max(since, last), start)
-            : null;
+    private DateTimeOffset? FindUncertainOccurrence(JobStatus status, DateTimeOffset since, DateTimeOffset start)
+    {
+        var wasManualRun = status.StartedBy is { Schedule: null };
+        if (status.LastStarted is not { } lastRun || wasManualRun || schedule.Contains(lastRun))
+            return null;
+
+        return FindFirstBetween(Max(since, lastRun), start);
+    }
 
     /// <summary>
     /// Returns the first dropped occurrence of this schedule if this schedule started the last run. The recorded schedule might then belong to a
     /// canary deployment, whose entry the other instances had no time to replace.
     /// </summary>
-    private DateTimeOffset? FindDroppedOccurrence(JobStatus status, DateTimeOffset since) =>
-        status is { StartedBy.Schedule: { } last, LastStarted: { } started } && schedule.IsSameAs(last) ? FindFirstBetween(started, since) : null;
+    private DateTimeOffset? FindDroppedOccurrence(JobStatus status, DateTimeOffset since)
+    {
+        if (status is not { StartedBy.Schedule: { } lastRunSchedule, LastStarted: { } lastRun })
+            return null;
+
+        return schedule.IsSameAs(lastRunSchedule) ? FindFirstBetween(lastRun, since) : null;
+    }
 
     /// <summary>
     /// Returns the first occurrence after <paramref name="run"/>, or null if it's later than <paramref name="end"/>. Used to detect missed occurrences.
@@ -147,24 +171,31 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
         return Max(from, latest);
     }
 
+    /// <summary>Reconciles in the rounds after the first. A different scheduler in the record now indicates another running instance.</summary>
     private Reconciliation ReconcileAgain(JobStatus status, DateTimeOffset since)
     {
         var unknownRun = FindUnknownRun(status);
         var isOwnSchedule = status.Scheduler?.Schedule is { } recorded && schedule.IsSameAs(recorded);
         if (unknownRun is not null)
             since = Max(since, unknownRun);
-        else if (isOwnSchedule && status.ScheduledSince is { } earlier)
-            since = Min(since, earlier);
+        else if (isOwnSchedule && status.ScheduledSince is { } recordedSince)
+            since = Min(since, recordedSince);
 
-        var result = CreateResult(status, since);
+        return AddConflicts(CreateResult(status, since), status, hasUnknownRun: unknownRun is not null);
+    }
+
+    /// <summary>Adds the other application, or else the other schedule, that the record or a run since the previous round reveals.</summary>
+    private Reconciliation AddConflicts(Reconciliation result, JobStatus status, bool hasUnknownRun)
+    {
         var isNewRun = status.LastStarted != _lastStarted;
         var starter = isNewRun ? FindCompetingStarter(status) : null;
-        JobScheduler[] schedulers = [.. new[] { status.Scheduler, starter }.OfType<JobScheduler>()];
-        if (Array.Find(schedulers, other => !other.IsSameApplication(scheduler)) is { } application)
-            return result with { OtherApplication = application };
+        var schedulers = new[] { status.Scheduler, starter }.OfType<JobScheduler>().ToArray();
+        var otherApplication = Array.Find(schedulers, other => !other.IsSameApplication(scheduler));
+        if (otherApplication is not null)
+            return result with { OtherApplication = otherApplication };
 
         var otherSchedule = Array.Find(schedulers, other => other.Schedule is { } text && !schedule.IsSameAs(text))?.Schedule;
-        if (otherSchedule is null && isNewRun && unknownRun is not null)
+        if (otherSchedule is null && isNewRun && hasUnknownRun)
             otherSchedule = Unknown;
 
         return result with { OtherSchedule = otherSchedule };

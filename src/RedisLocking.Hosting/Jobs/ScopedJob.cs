@@ -22,7 +22,8 @@ internal sealed class ScopedJob(IServiceProvider services, Func<IServiceProvider
 
     public Task RunAsync(JobRun run, CancellationToken cancellationToken) => UseAsync(job => job.RunAsync(run, cancellationToken));
 
-    // The container has no dedicated exception type for a missing service, a circular dependency or an invalid lifetime.
+    // The container has no dedicated exception type for a missing service, a circular dependency or an invalid lifetime, so check the exception's
+    // source. An exception without a source is also attributed to the container.
     private static bool IsContainerError(Exception failure) =>
         failure is InvalidOperationException
         && failure.Source?.StartsWith("Microsoft.Extensions.DependencyInjection", StringComparison.Ordinal) is not false;

@@ -2,7 +2,12 @@ using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.Retries;
 
-/// <summary>Creates a job or an election on first use. Its provider can't be created while the application's own Redis client fails to connect.</summary>
+/// <summary>Creates a job or an election on first use, because its provider can't be created while the application's Redis client fails to connect.</summary>
+/// <typeparam name="T">The type of the job or election.</typeparam>
+/// <param name="services">The application's services.</param>
+/// <param name="key">The service key of the provider, if any.</param>
+/// <param name="name">The name of the job or election.</param>
+/// <param name="create">Resolves the provider, and creates the job or election.</param>
 internal sealed class ProviderDependent<T>(IServiceProvider services, object? key, LockName name, Func<T> create)
     where T : class
 {
@@ -22,7 +27,7 @@ internal sealed class ProviderDependent<T>(IServiceProvider services, object? ke
         {
             try
             {
-                _ = services.GetService(typeof(IServiceProvider));
+                _ = services.GetService(typeof(IServiceProvider)); // Any lookup throws if the container is disposed.
                 return false;
             }
             catch (ObjectDisposedException)
