@@ -22,35 +22,25 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        var registered = services.GetService<IServiceProviderIsService>();
+        var container = services.GetService<IServiceProviderIsService>();
         var policies = services.GetService<IOptions<LockPolicies>>()?.Value ?? new LockPolicies();
         var types = LoadedTypes.GetLockCandidates().ToList();
         var errors = types
-            .Select(type => RegisteredRequest.Validate(type, policies, IsRegistered, ValidateSetup)
-                ?? CreateError(RegisteredRequest.FindIneffectiveAttribute(type, IsRegistered)))
+            .Select(type => FindError(type, policies, IsRegistered))
             .OfType<InvalidOperationException>()
             .ToList();
-        if (registered is not null && configuration is not null && PostProcessorsRunWithoutLock(configuration))
-        {
-            var withPostProcessors = types.Where(type => RegisteredRequest.HasPostProcessor(type, registered.IsService));
-            WarnAboutPostProcessors([.. withPostProcessors.Select(static type => type.Name)]);
-        }
+        if (container is not null && configuration is not null && PostProcessorsRunWithoutLock(configuration))
+            WarnAboutPostProcessors(types, container);
 
-        if (errors.Count == 0)
-        {
-            foreach (var wrapper in types.Where(type => RegisteredRequest.HasInvalidInner(type, IsRegistered)))
-                Logger?.WrapsNoMessage(wrapper.Name);
-        }
+        if (errors.Count > 0)
+            return Task.FromException(Combine(errors));
 
-        return errors.Count switch
-        {
-            0 => Task.CompletedTask,
-            1 => Task.FromException(errors[0]),
-            _ => Task.FromException(new InvalidOperationException(
-                string.Join(Environment.NewLine, errors.Select(error => error.Message)), new AggregateException(errors))),
-        };
+        foreach (var wrapper in types.Where(type => RegisteredRequest.HasInvalidInner(type, IsRegistered)))
+            Logger?.WrapsNoMessage(wrapper.Name);
+        return Task.CompletedTask;
 
-        bool IsRegistered(Type handler) => registered?.IsService(handler) ?? true;
+        // If the container can't be queried, assume that every handler is registered.
+        bool IsRegistered(Type handler) => container?.IsService(handler) ?? true;
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -60,24 +50,54 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
         request.ValidateHttpPlaceholders(services);
         if (RecommendedSetUp.IsRegistered(services) && LockedMessage.HasInvalidInner(request.Type))
             throw new LockedMessageException(request.Type, "Inner of its [Locked] names a collection or a single value; name a property with a request");
-        if (request.Fenced is not null && services.GetService<MissingBehaviors>()?.CapturesSenderScope(request.Type) is not true)
+        if (request.Fenced is not { } fenced)
+            return;
+
+        var capturesSenderScope = services.GetService<MissingBehaviors>()?.CapturesSenderScope(request.Type) is true;
+        if (!capturesSenderScope)
             throw RegisteredRequest.CreateMissingScopeError(request.Type);
-        request.Fenced?.CheckSetUp(services);
+        fenced.CheckSetUp(services);
     }
 
-    private InvalidOperationException? CreateError(AttributeWithoutReader? unread) => unread?.FindError(services) is { } message ? new(message) : null;
+    private InvalidOperationException? FindError(Type type, LockPolicies policies, Func<Type, bool> isRegistered)
+    {
+        var settingsError = RegisteredRequest.Validate(type, policies, isRegistered, ValidateSetup);
+        if (settingsError is not null)
+            return settingsError;
 
-    // The behavior that was registered first is the outermost.
-    private static bool PostProcessorsRunWithoutLock(MediatRServiceConfiguration configuration) =>
-        configuration.RequestPostProcessorsToRegister.Count > 0
-        || configuration.BehaviorsToRegister
+        var message = RegisteredRequest.FindIneffectiveAttribute(type, isRegistered)?.FindError(services);
+        return message is null ? null : new InvalidOperationException(message);
+    }
+
+    private static InvalidOperationException Combine(List<InvalidOperationException> errors)
+    {
+        if (errors.Count == 1)
+            return errors[0];
+
+        var message = string.Join(Environment.NewLine, errors.Select(static error => error.Message));
+        return new InvalidOperationException(message, new AggregateException(errors));
+    }
+
+    private static bool PostProcessorsRunWithoutLock(MediatRServiceConfiguration configuration)
+    {
+        // AddRequestPostProcessor puts its behavior outside all others.
+        if (configuration.RequestPostProcessorsToRegister.Count > 0)
+            return true;
+
+        // Behaviors that were registered before the locking behavior run outside it.
+        return configuration.BehaviorsToRegister
             .Select(behavior => behavior.ImplementationType)
             .TakeWhile(behavior => behavior != typeof(LockingBehavior<,>))
             .Contains(typeof(RequestPostProcessorBehavior<,>));
+    }
 
-    private void WarnAboutPostProcessors(string[] requests)
+    private void WarnAboutPostProcessors(List<Type> types, IServiceProviderIsService container)
     {
-        if (requests.Length > 0)
+        var requests = types
+            .Where(type => RegisteredRequest.HasPostProcessor(type, container.IsService))
+            .Select(static type => type.Name)
+            .ToList();
+        if (requests.Count > 0)
             Logger?.PostProcessorsRunWithoutLock(string.Join(", ", requests));
     }
 }

@@ -9,13 +9,16 @@ using RedisLocking.Requests;
 
 namespace RedisLocking.DependencyInjection;
 
-/// <summary>Registers the guards that prevent a locked request from running without its lock.</summary>
+/// <summary>
+/// Registers the guards that prevent a locked request from running without its lock. A guard is an
+/// <see cref="OutermostBehavior{TRequest, TResponse}"/>, or its equivalent for streams, that is registered for one request type.
+/// </summary>
 internal static class RequestGuards
 {
     /// <summary>
     /// Adds a guard for each locked request type that is currently loaded. The providers call this method by name (<c>AttributeGuards</c>).
     /// </summary>
-    /// <remarks>A single open generic behavior would turn the application's <c>TryAdd</c> of a behavior into a no-op.</remarks>
+    /// <remarks>Each type gets its own guard, because an open generic behavior would turn the application's <c>TryAdd</c> of a behavior into a no-op.</remarks>
     public static void Add(IServiceCollection services)
     {
         if (services.Any(service => service.ServiceType == typeof(MissingBehaviors)))
@@ -64,11 +67,11 @@ internal static class RequestGuards
     public static bool IsImplementedByAny(this ServiceDescriptor service, params Type[] definitions) =>
         service.ImplementationType is { IsGenericType: true } type && definitions.Contains(type.GetGenericTypeDefinition());
 
-    // A behavior class for one specific request has the same service type as the guard of that request.
+    // A behavior class for one specific request has the same service type as the guard of that request, so the guard would block its TryAdd.
     private static void RemoveGuardsThatBlockTryAdd(IServiceCollection services)
     {
-        var implemented = LoadedTypes.GetLockCandidates().SelectMany(static type => type.GetInterfaces()).ToHashSet();
-        RemoveGuards(services, implemented.Contains);
+        var implementedInterfaces = LoadedTypes.GetLockCandidates().SelectMany(static type => type.GetInterfaces()).ToHashSet();
+        RemoveGuards(services, implementedInterfaces.Contains);
     }
 
     private static void RemoveGuards(IServiceCollection services, Func<Type, bool> serviceTypeFilter)

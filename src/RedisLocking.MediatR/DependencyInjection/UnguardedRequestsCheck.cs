@@ -7,27 +7,28 @@ using RedisLocking.Requests;
 namespace RedisLocking.DependencyInjection;
 
 /// <summary>
-/// Causes startup to fail if a locked request has neither a locking behavior nor a guard. That happens if its assembly was loaded late or the
-/// application removed the behavior.
+/// Causes startup to fail if a locked request has neither a locking behavior nor a guard from <see cref="RequestGuards"/>. That happens if its assembly
+/// was loaded late or the application removed the behavior.
 /// </summary>
 internal sealed class UnguardedRequestsCheck(IServiceCollection registrations, IServiceProvider services) : IHostedService
 {
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        var guarded = registrations
+        var guardedServiceTypes = registrations
             .Where(service => service.IsImplementedByAny(
                 typeof(OutermostBehavior<,>), typeof(OutermostStreamBehavior<,>), typeof(LockingBehavior<,>), typeof(LockingStreamBehavior<,>)))
             .Select(service => service.ServiceType)
             .ToHashSet();
-        AttributeWithoutReader.ThrowIfUnhandled(services,
-            from service in registrations
-            where RegisteredRequest.IsHandler(service.ServiceType) && service.ServiceType.IsConstructedGenericType
-            let request = service.ServiceType.GenericTypeArguments[0]
-            where !RegisteredRequest.GetBehaviorServiceTypes(request).All(IsGuarded)
-            select AttributeWithoutReader.ForRequest(request));
+        var unguardedAttributes = registrations
+            .Select(service => service.ServiceType)
+            .Where(serviceType => RegisteredRequest.IsHandler(serviceType) && serviceType.IsConstructedGenericType)
+            .Select(handler => handler.GenericTypeArguments[0])
+            .Where(request => !RegisteredRequest.GetBehaviorServiceTypes(request).All(IsGuarded))
+            .Select(request => AttributeWithoutReader.ForRequest(request));
+        AttributeWithoutReader.ThrowIfUnhandled(services, unguardedAttributes);
         return Task.CompletedTask;
 
-        bool IsGuarded(Type behavior) => guarded.Contains(behavior) || guarded.Contains(behavior.GetGenericTypeDefinition());
+        bool IsGuarded(Type behavior) => guardedServiceTypes.Contains(behavior) || guardedServiceTypes.Contains(behavior.GetGenericTypeDefinition());
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;

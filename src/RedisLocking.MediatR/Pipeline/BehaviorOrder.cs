@@ -8,7 +8,7 @@ internal static class BehaviorOrder
     private static readonly Type[] Outermost = [typeof(OutermostBehavior<,>), typeof(OutermostStreamBehavior<,>)];
     private static readonly Type[] Locking = [typeof(LockingBehavior<,>), typeof(LockingStreamBehavior<,>)];
 
-    // Exception handlers always run outside the lock.
+    // Exception handlers always run outside the lock, so they aren't reported.
     private static readonly Type[] ExceptionProcessors = [typeof(RequestExceptionProcessorBehavior<,>), typeof(RequestExceptionActionProcessorBehavior<,>)];
 
     /// <summary>Returns the names of the behaviors that precede the one that should be outermost, and therefore run outside the lock.</summary>
@@ -23,7 +23,7 @@ internal static class BehaviorOrder
             if (Locking.Contains(type))
                 break;
             if (!ExceptionProcessors.Contains(type))
-                preceding.Add(type.Name.Split('`')[0]);
+                preceding.Add(type.Name.Split('`')[0]); // Removes the generic arity, as in "LoggingBehavior`2".
         }
 
         return [];

@@ -10,6 +10,8 @@ namespace RedisLocking.Pipeline;
 /// </summary>
 /// <typeparam name="TRequest">The type of the request.</typeparam>
 /// <typeparam name="TResponse">The type of the response.</typeparam>
+/// <param name="hasHandlerStarted">A flag that all observers of one request share.</param>
+/// <param name="isLast">Whether this observer is the closest to the handler, and therefore sets the flag.</param>
 internal sealed class FailureObserver<TRequest, TResponse>(StrongBox<bool> hasHandlerStarted, bool isLast) : IPipelineBehavior<TRequest, TResponse>
     where TRequest : notnull
 {
@@ -17,13 +19,21 @@ internal sealed class FailureObserver<TRequest, TResponse>(StrongBox<bool> hasHa
     public static List<IPipelineBehavior<TRequest, TResponse>> InsertAfterEach(List<IPipelineBehavior<TRequest, TResponse>> behaviors)
     {
         var hasHandlerStarted = new StrongBox<bool>();
-        return [.. behaviors.SelectMany((behavior, index) =>
-            new[] { behavior, new FailureObserver<TRequest, TResponse>(hasHandlerStarted, isLast: index == behaviors.Count - 1) })];
+        var pipeline = new List<IPipelineBehavior<TRequest, TResponse>>(behaviors.Count * 2);
+        for (var index = 0; index < behaviors.Count; index++)
+        {
+            pipeline.Add(behaviors[index]);
+            pipeline.Add(new FailureObserver<TRequest, TResponse>(hasHandlerStarted, isLast: index == behaviors.Count - 1));
+        }
+
+        return pipeline;
     }
 
     public async Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
     {
-        hasHandlerStarted.Value |= isLast;
+        if (isLast)
+            hasHandlerStarted.Value = true;
+
         try
         {
             return await next(cancellationToken).ConfigureAwait(false);

@@ -16,18 +16,20 @@ internal sealed class LeaseTokenBehavior<TRequest, TResponse> : IPipelineBehavio
 {
     private static readonly bool HasLock = typeof(TRequest).HasLock();
 
-    // Use the innermost running request of this type, because a nested request of the same type has its own lease or none.
-    public Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
-        HasLock && FindRunningMessage() is RunningMessage { Lease: not null } locked
-            ? HandleAsync(next, locked, cancellationToken)
-            : next(cancellationToken);
+    public Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
+    {
+        var message = HasLock ? FindRunningMessage() : null;
+        return message?.Lease is null ? next(cancellationToken) : HandleAsync(next, message, cancellationToken);
+    }
 
-    private static RunningRequest? FindRunningMessage() =>
-        RunningRequest.Find(static running => running is RunningMessage && running.MessageType == typeof(TRequest));
+    // Use the innermost running request of this type, because a nested request of the same type has its own lease or none.
+    private static RunningMessage? FindRunningMessage() =>
+        RunningRequest.Find(static running => running is RunningMessage && running.MessageType == typeof(TRequest)) as RunningMessage;
 
     private static async Task<TResponse> HandleAsync(RequestHandlerDelegate<TResponse> next, RunningMessage locked, CancellationToken cancellationToken)
     {
-        using var linkedSource = cancellationToken == locked.Token ? null : CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, locked.Token);
+        var handlerToken = locked.Token;
+        using var linkedSource = cancellationToken == handlerToken ? null : CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, handlerToken);
         var token = linkedSource?.Token ?? cancellationToken;
         if (locked.IsFenced && RunningRequest.CurrentTransaction is { } transaction)
             return await transaction.JoinAsync(() => next(token)).ConfigureAwait(false);

@@ -14,14 +14,23 @@ namespace RedisLocking.Pipeline;
 /// <param name="createsMissingBehavior">True to create the missing behavior, as <c>AddMediatRLocking</c> does; false to reject the request.</param>
 internal sealed class MissingBehaviors(IServiceCollection registrations, IServiceProvider services, bool createsMissingBehavior)
 {
-    private readonly ConcurrentDictionary<Type, object?> _decisions = new();
-    private readonly ConcurrentDictionary<Type, bool> _reportedOrders = new();
+    // Maps the type of a locking behavior to the instance that this class created, or to null if the pipeline needs none.
+    private readonly ConcurrentDictionary<Type, object?> _createdBehaviors = new();
+    private readonly ConcurrentDictionary<Type, bool> _requestsWithOrderWarning = new();
 
-    /// <summary>Returns the behavior that the caller must run, or null if an inner behavior acquires the lock.</summary>
+    /// <summary>Returns the locking behavior that the caller must run, or null if an inner behavior or the application acquires the lock.</summary>
+    /// <typeparam name="TBehavior">The service type of the behaviors in the request's pipeline.</typeparam>
+    /// <typeparam name="TLocking">The type of the locking behavior for that pipeline.</typeparam>
     /// <exception cref="InvalidOperationException">No behavior acquires the lock.</exception>
     public TLocking? Find<TBehavior, TLocking>(IServiceProvider scope)
-        where TLocking : class, TBehavior =>
-        (TLocking?)_decisions.GetOrAdd(typeof(TLocking), static (_, state) => state.Self.Decide<TBehavior, TLocking>(state.Scope), (Self: this, Scope: scope));
+        where TLocking : class, TBehavior
+    {
+        var behavior = _createdBehaviors.GetOrAdd(
+            typeof(TLocking),
+            static (_, state) => state.Self.CreateIfMissing<TBehavior, TLocking>(state.Scope),
+            (Self: this, Scope: scope));
+        return (TLocking?)behavior;
+    }
 
     /// <summary>Returns whether the request's pipelines include the behavior that captures the sender's service scope.</summary>
     public bool CapturesSenderScope(Type request) => createsMissingBehavior || RegisteredRequest.GetBehaviorServiceTypes(request).All(HasGuard);
@@ -30,13 +39,14 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
         registrations.Any(service =>
             service.ServiceType == behavior && service.ImplementationType == typeof(OutermostBehavior<,>).MakeGenericType(behavior.GenericTypeArguments));
 
-    // A third-party container can add behaviors or wrap them in decorators, so check both the resolved behaviors and the service collection.
-    private TLocking? Decide<TBehavior, TLocking>(IServiceProvider scope)
+    private TLocking? CreateIfMissing<TBehavior, TLocking>(IServiceProvider scope)
         where TLocking : class, TBehavior
     {
         var request = typeof(TLocking).GenericTypeArguments[0];
         var behaviorDefinition = typeof(TBehavior).GetGenericTypeDefinition();
         var lockingDefinition = typeof(TLocking).GetGenericTypeDefinition();
+
+        // A third-party container can add behaviors or wrap them in decorators, so check both the resolved behaviors and the service collection.
         var behaviors = scope.GetServices<TBehavior>().OfType<object>().ToList();
         var hasLockingBehavior = behaviors.Exists(static behavior => behavior is TLocking)
             || registrations.Any(service => service.ServiceType == behaviorDefinition && service.ImplementationType == lockingDefinition);
@@ -47,13 +57,16 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
             return null;
         if (createsMissingBehavior)
             return ActivatorUtilities.CreateInstance<TLocking>(services, MissingProvider.GetProviderOrThrow(services));
-        if (AttributeWithoutReader.ForRequest(request).FindError(services) is not { } errorMessage)
-            return null;
 
-        // A test that has no host can't have called AddRedisLocks.
-        return TestHost.IsTestWithoutHost(services)
-            ? ActivatorUtilities.CreateInstance<TLocking>(services, MissingProvider.GetProviderOrThrow(services), Options.Create(GetRecommendedPolicies()))
-            : throw new InvalidOperationException(errorMessage);
+        // If there is no error, the application's own code reads the attribute and acquires the lock.
+        var errorMessage = AttributeWithoutReader.ForRequest(request).FindError(services);
+        if (errorMessage is null)
+            return null;
+        if (!TestHost.IsTestWithoutHost(services))
+            throw new InvalidOperationException(errorMessage);
+
+        // A test that has no host can't have called AddRedisLocks, so create the behavior with the defaults of that method.
+        return ActivatorUtilities.CreateInstance<TLocking>(services, MissingProvider.GetProviderOrThrow(services), Options.Create(GetRecommendedPolicies()));
     }
 
     private void ReportPrecedingBehaviors(Type request, IEnumerable<object> behaviors)
@@ -61,7 +74,7 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
         var preceding = BehaviorOrder.FindPrecedingBehaviors(behaviors);
         if (preceding.Count == 0)
             return;
-        if (_reportedOrders.TryAdd(request, true))
+        if (_requestsWithOrderWarning.TryAdd(request, true))
             services.GetService<ILoggerFactory>()?.CreateLogger(RequestLog.Category).BehaviorsPrecedeLock(string.Join(", ", preceding), request.FullName!);
     }
 

@@ -31,7 +31,10 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
     {
         var missingBehaviors = scope.GetRequiredService<MissingBehaviors>();
         var lockingBehavior = missingBehaviors.Find<IPipelineBehavior<TRequest, TResponse>, LockingBehavior<TRequest, TResponse>>(scope);
-        return lockingBehavior is not null || IsFenced ? RunRemainingPipelineAsync(lockingBehavior, request, next, cancellationToken) : next(cancellationToken);
+        if (lockingBehavior is null && !IsFenced)
+            return next(cancellationToken);
+
+        return RunRemainingPipelineAsync(lockingBehavior, request, next, cancellationToken);
     }
 
     // LeaseTokenBehavior must run immediately before the handler. No registration can guarantee that position, because the application can add
@@ -39,36 +42,58 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
     private async Task<TResponse> RunRemainingPipelineAsync(
         LockingBehavior<TRequest, TResponse>? lockingBehavior, TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
     {
-        var rest = scope.GetServices<IPipelineBehavior<TRequest, TResponse>>()
+        var innerBehaviors = scope.GetServices<IPipelineBehavior<TRequest, TResponse>>()
             .SkipWhile(behavior => behavior is not OutermostBehavior<TRequest, TResponse>)
             .Skip(1)
             .ToList();
-        if (rest.Count == 0)
+        if (innerBehaviors.Count == 0)
         {
             var response = lockingBehavior is null ? next(cancellationToken) : lockingBehavior.Handle(request, next, cancellationToken);
             return await response.ConfigureAwait(false);
         }
 
-        // Insert the lock after the exception processors, so that the application's exception handlers also receive locking exceptions.
-        if (lockingBehavior is not null)
-            rest.Insert(rest.TakeWhile(IsExceptionProcessor).Count(), lockingBehavior);
-        rest.RemoveAll(behavior => behavior is LeaseTokenBehavior<TRequest, TResponse>);
-        var lockingIndex = IsFenced ? rest.FindIndex(behavior => behavior is LockingBehavior<TRequest, TResponse>) : -1;
-        if (lockingIndex >= 0)
-            rest = [.. rest[..lockingIndex], .. FailureObserver<TRequest, TResponse>.InsertAfterEach(rest[lockingIndex..])];
-        rest.Add(new LeaseTokenBehavior<TRequest, TResponse>());
-
-        var mediator = new Mediator(new PipelineServiceProvider(scope, rest));
+        var pipeline = BuildPipeline(innerBehaviors, lockingBehavior);
+        var mediator = new Mediator(new PipelineServiceProvider(scope, pipeline));
         if (request is IRequest<TResponse> withResponse)
             return await mediator.Send(withResponse, cancellationToken).ConfigureAwait(false);
 
+        // A request without a response doesn't implement IRequest<TResponse>, so it needs the untyped overload.
         var result = await mediator.Send((object)request, cancellationToken).ConfigureAwait(false);
         return (TResponse)result!;
+    }
+
+    /// <summary>Adds the locking behavior, if any, and a fenced request's failure observers, and puts the lease token behavior last.</summary>
+    private static List<IPipelineBehavior<TRequest, TResponse>> BuildPipeline(
+        List<IPipelineBehavior<TRequest, TResponse>> behaviors, LockingBehavior<TRequest, TResponse>? lockingBehavior)
+    {
+        if (lockingBehavior is not null)
+        {
+            // Insert the lock after the exception processors, so that the application's exception handlers also receive locking exceptions.
+            var exceptionProcessorCount = behaviors.TakeWhile(IsExceptionProcessor).Count();
+            behaviors.Insert(exceptionProcessorCount, lockingBehavior);
+        }
+
+        behaviors.RemoveAll(behavior => behavior is LeaseTokenBehavior<TRequest, TResponse>);
+        var pipeline = IsFenced ? AddFailureObservers(behaviors) : behaviors;
+        pipeline.Add(new LeaseTokenBehavior<TRequest, TResponse>());
+        return pipeline;
+    }
+
+    private static List<IPipelineBehavior<TRequest, TResponse>> AddFailureObservers(List<IPipelineBehavior<TRequest, TResponse>> behaviors)
+    {
+        var lockingIndex = behaviors.FindIndex(behavior => behavior is LockingBehavior<TRequest, TResponse>);
+        if (lockingIndex < 0)
+            return behaviors;
+
+        var outsideLock = behaviors[..lockingIndex];
+        var underLock = FailureObserver<TRequest, TResponse>.InsertAfterEach(behaviors[lockingIndex..]);
+        return [.. outsideLock, .. underLock];
     }
 
     private static bool IsExceptionProcessor(IPipelineBehavior<TRequest, TResponse> behavior) =>
         behavior is RequestExceptionProcessorBehavior<TRequest, TResponse> or RequestExceptionActionProcessorBehavior<TRequest, TResponse>;
 
+    /// <summary>Replaces the pipeline's behaviors, and resolves all other services from the sender's scope.</summary>
     private sealed class PipelineServiceProvider(IServiceProvider scope, IEnumerable<IPipelineBehavior<TRequest, TResponse>> behaviors) : IServiceProvider
     {
         public object? GetService(Type serviceType) =>

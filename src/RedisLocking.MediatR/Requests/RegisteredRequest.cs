@@ -14,12 +14,13 @@ internal static class RegisteredRequest
     /// <param name="isRegistered">A function that returns whether a service type is registered.</param>
     /// <param name="validateSetup">A callback that throws if the application hasn't registered the services that the request needs.</param>
     /// <returns>The error, or null if the settings are valid or the type has no lock or no handler.</returns>
-    public static InvalidOperationException? Validate(Type type, LockPolicies policies, Func<Type, bool> isRegistered, Action<LockedMessage> validateSetup) =>
-        IsConcrete(type) && type.HasLock() && IsHandled(type, isRegistered) ? FindSettingsError(type, policies, validateSetup) : null;
+    public static InvalidOperationException? Validate(
+        Type type, LockPolicies policies, Func<Type, bool> isRegistered, Action<LockedMessage> validateSetup) =>
+        IsHandledUnderLock(type, isRegistered) ? FindSettingsError(type, policies, validateSetup) : null;
 
     /// <inheritdoc cref="LockedMessage.HasInvalidInner"/>
     public static bool HasInvalidInner(Type type, Func<Type, bool> isRegistered) =>
-        IsConcrete(type) && type.HasLock() && IsHandled(type, isRegistered) && LockedMessage.HasInvalidInner(type);
+        IsHandledUnderLock(type, isRegistered) && LockedMessage.HasInvalidInner(type);
 
     public static LockedMessageException CreateFencedStreamError(Type type) =>
         new(type, "it is [Fenced], but the reader of a stream would get items before the commit; use a request that returns a list");
@@ -34,13 +35,17 @@ internal static class RegisteredRequest
             return null;
         if (IsHandled(type, isRegistered))
         {
-            return IsIdempotent(type)
-                ? new(AttributePlaces.MediatRRequests, AttributeWithoutReader.Idempotent,
-                    $"The request {type.FullName} is [Idempotent], which only endpoints can be. Put the attribute on the endpoint that sends it.")
-                : null;
+            if (!IsIdempotent(type))
+                return null;
+
+            return new AttributeWithoutReader(
+                AttributePlaces.MediatRRequests,
+                AttributeWithoutReader.Idempotent,
+                $"The request {type.FullName} is [Idempotent], which only endpoints can be. Put the attribute on the endpoint that sends it.");
         }
 
-        if (type.IsAssignableTo(typeof(INotification)) && type.HasLock() && isRegistered(typeof(INotificationHandler<>).MakeGenericType(type)))
+        var isLockedNotification = type.IsAssignableTo(typeof(INotification)) && type.HasLock();
+        if (isLockedNotification && isRegistered(typeof(INotificationHandler<>).MakeGenericType(type)))
         {
             return CreateIneffectiveAttribute(
                 AttributeWithoutReader.GetAttributeName(type),
@@ -49,7 +54,7 @@ internal static class RegisteredRequest
 
         var misplaced = type.GetInterfaces()
             .Where(implemented => IsHandler(implemented) && isRegistered(implemented))
-            .Select(handler => FindOnHandler(type, handler))
+            .Select(handlerInterface => FindMisplacedAttributeName(type, handlerInterface))
             .OfType<string>()
             .FirstOrDefault();
         return misplaced is { } name
@@ -76,15 +81,13 @@ internal static class RegisteredRequest
 
     /// <summary>Returns the service types of the behaviors in a locked request's pipelines. For other types, the result is empty.</summary>
     public static IEnumerable<Type> GetBehaviorServiceTypes(Type type) =>
-        from implemented in IsConcrete(type) ? type.GetInterfaces() : []
+        from implemented in GetInterfacesIfConcrete(type)
         where FindHandlerServiceType(type, implemented) is not null && type.HasLock()
-        select FindResponseType(implemented) is { } response
-            ? typeof(IPipelineBehavior<,>).MakeGenericType(type, response)
-            : typeof(IStreamPipelineBehavior<,>).MakeGenericType(type, implemented.GenericTypeArguments[0]);
+        select GetBehaviorServiceType(type, implemented);
 
     /// <summary>Gets the service types of the handlers of a locked request. Other types have none.</summary>
     public static IEnumerable<Type> GetHandlerServiceTypes(Type type) =>
-        from implemented in IsConcrete(type) ? type.GetInterfaces() : []
+        from implemented in GetInterfacesIfConcrete(type)
         let handler = FindHandlerServiceType(type, implemented)
         where handler is not null && type.HasLock()
         select handler;
@@ -100,28 +103,52 @@ internal static class RegisteredRequest
 
     private static bool IsConcrete(Type type) => !type.IsAbstract && !type.ContainsGenericParameters;
 
+    private static bool IsHandledUnderLock(Type type, Func<Type, bool> isRegistered) => IsConcrete(type) && type.HasLock() && IsHandled(type, isRegistered);
+
+    private static Type[] GetInterfacesIfConcrete(Type type) => IsConcrete(type) ? type.GetInterfaces() : [];
+
+    private static Type GetBehaviorServiceType(Type request, Type requestInterface)
+    {
+        if (FindResponseType(requestInterface) is { } response)
+            return typeof(IPipelineBehavior<,>).MakeGenericType(request, response);
+
+        var streamItem = requestInterface.GenericTypeArguments[0];
+        return typeof(IStreamPipelineBehavior<,>).MakeGenericType(request, streamItem);
+    }
+
     private static bool IsHandled(Type type, Func<Type, bool> isRegistered) =>
         type.GetInterfaces().Any(implemented => FindHandlerServiceType(type, implemented) is { } handler && isRegistered(handler));
 
     // Compare by name, because the attribute is in a package that this package doesn't reference.
-    private static bool IsIdempotent(Type? type) =>
-        type is not null
-        && (type.CustomAttributes.Any(attribute => attribute.AttributeType.FullName == "RedisLocking.IdempotentAttribute") || IsIdempotent(type.BaseType));
-
-    // An attribute on the Handle method is harmless if the request also has it.
-    private static string? FindOnHandler(Type type, Type handler)
+    private static bool IsIdempotent(Type? type)
     {
-        var request = handler.GenericTypeArguments[0];
+        if (type is null)
+            return false;
+
+        var hasAttribute = type.CustomAttributes.Any(attribute => attribute.AttributeType.FullName == "RedisLocking.IdempotentAttribute");
+        return hasAttribute || IsIdempotent(type.BaseType);
+    }
+
+    /// <summary>Returns the name of a lock attribute on a handler class or on its <c>Handle</c> method, or null if there is none.</summary>
+    /// <remarks>An attribute on the method is harmless if the request also has it, so it isn't reported.</remarks>
+    private static string? FindMisplacedAttributeName(Type handlerClass, Type handlerInterface)
+    {
+        var request = handlerInterface.GenericTypeArguments[0];
         if (!request.IsFenced() && HandleMethodHas(typeof(IFencedWork)))
             return AttributeWithoutReader.Fenced;
-        if (type.HasLock())
-            return AttributeWithoutReader.GetAttributeName(type);
+        if (handlerClass.HasLock())
+            return AttributeWithoutReader.GetAttributeName(handlerClass);
 
         return !request.HasLock() && HandleMethodHas(typeof(LockedAttribute)) ? AttributeWithoutReader.Locked : null;
 
-        bool HandleMethodHas(Type attribute) => type.GetInterfaceMap(handler).TargetMethods.Any(handle => handle.IsDefined(attribute, inherit: true));
+        bool HandleMethodHas(Type attribute) =>
+            handlerClass.GetInterfaceMap(handlerInterface).TargetMethods.Any(method => method.IsDefined(attribute, inherit: true));
     }
 
+    /// <summary>
+    /// Returns the handler interface that corresponds to one of a request's interfaces, such as <c>IRequestHandler&lt;TRequest, int&gt;</c> for
+    /// <c>IRequest&lt;int&gt;</c>. Returns null if the interface isn't one of MediatR's request interfaces.
+    /// </summary>
     private static Type? FindHandlerServiceType(Type request, Type implemented)
     {
         if (implemented == typeof(IRequest))
