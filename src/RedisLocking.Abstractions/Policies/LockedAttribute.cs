@@ -26,7 +26,7 @@ namespace RedisLocking;
 /// never written to a file, and other placeholders don't read multipart forms.
 /// </para>
 /// <para>
-/// On an endpoint, the attribute preserves the culture and other <c>AsyncLocal</c> values that filters and the handler set for the result. With an
+/// On an endpoint, the attribute preserves the culture and other <see cref="AsyncLocal{T}"/> values that filters and the handler set for the result. With an
 /// <c>AtMostOnce</c> idempotency policy, a controller action's result sees only the values from its filters.
 /// </para>
 /// </remarks>
