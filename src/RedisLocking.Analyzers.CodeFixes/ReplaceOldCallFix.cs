@@ -36,12 +36,15 @@ internal sealed class ReplaceOldCallFix : CodeFixProvider
 
         var changes = uses.Select(RewriteUse).ToDictionary(change => change.Old, change => change.New);
         changes.Add(call, CreateAcquireCall(old, locks).WithTriviaFrom(call));
-        var codeAction = CodeAction.Create(
-            Title, _ => Task.FromResult(context.Document.WithSyntaxRoot(root.ReplaceNodes(changes.Keys, (node, _) => changes[node]))), Title);
+        var codeAction = CodeAction.Create(Title, _ => Task.FromResult(ApplyChanges(context.Document, root, changes)), equivalenceKey: Title);
         context.RegisterCodeFix(codeAction, context.Diagnostics);
     }
 
-    private static InvocationExpressionSyntax CreateAcquireCall(OldCall old, string locks)
+    private static Document ApplyChanges(Document document, SyntaxNode root, Dictionary<SyntaxNode, SyntaxNode> changes) =>
+        document.WithSyntaxRoot(root.ReplaceNodes(changes.Keys, (node, _) => changes[node]));
+
+    // Creates an expression such as locks.Mutex(name, new LeaseOptions { Ttl = expiry }).
+    private static ExpressionSyntax CreateLockExpression(OldCall old, string locks)
     {
         var arguments = new[] { old.Name, old.Permits }
             .OfType<ExpressionSyntax>()
@@ -49,7 +52,12 @@ internal sealed class ReplaceOldCallFix : CodeFixProvider
             .ToList();
         if (old.Expiry is { } expiry)
             arguments.Add($"new LeaseOptions {{ Ttl = {expiry.WithoutTrivia()} }}");
-        var lockExpression = SyntaxFactory.ParseExpression($"{locks}.{old.Kind}({string.Join(", ", arguments)})");
+        return SyntaxFactory.ParseExpression($"{locks}.{old.Kind}({string.Join(", ", arguments)})");
+    }
+
+    private static InvocationExpressionSyntax CreateAcquireCall(OldCall old, string locks)
+    {
+        var lockExpression = CreateLockExpression(old, locks);
 
         // Without a timeout, DistributedLock's AcquireAsync waits indefinitely.
         var wait = old.Wait?.WithoutTrivia();
@@ -62,9 +70,10 @@ internal sealed class ReplaceOldCallFix : CodeFixProvider
             .Select(SyntaxFactory.Argument)
             .ToList();
         var comma = SyntaxFactory.Token(SyntaxKind.CommaToken).WithTrailingTrivia(SyntaxFactory.Space);
+        var separators = Enumerable.Repeat(comma, Math.Max(0, waitArguments.Count - 1));
         return SyntaxFactory.InvocationExpression(
             SyntaxFactory.MemberAccessExpression(SyntaxKind.SimpleMemberAccessExpression, lockExpression, method),
-            SyntaxFactory.ArgumentList(SyntaxFactory.SeparatedList(waitArguments, Enumerable.Repeat(comma, Math.Max(0, waitArguments.Count - 1)))));
+            SyntaxFactory.ArgumentList(SyntaxFactory.SeparatedList(waitArguments, separators)));
     }
 
     private static (SyntaxNode Old, SyntaxNode New) RewriteUse(MemberAccessExpressionSyntax use)
@@ -75,10 +84,17 @@ internal sealed class ReplaceOldCallFix : CodeFixProvider
         // IsAcquired becomes a null check.
         var isNegated = use.Parent is PrefixUnaryExpressionSyntax { RawKind: (int)SyntaxKind.LogicalNotExpression };
         var replaced = isNegated ? (ExpressionSyntax)use.Parent! : use;
-        var check = SyntaxFactory.ParseExpression($"{use.Expression.WithoutTrivia()} is {(isNegated ? "null" : "not null")}");
-        var needsNoParentheses =
-            replaced.Parent is IfStatementSyntax or ParenthesizedExpressionSyntax or ArgumentSyntax or EqualsValueClauseSyntax or ReturnStatementSyntax
-            || (replaced.Parent is BinaryExpressionSyntax binary && binary.Kind() is SyntaxKind.LogicalAndExpression or SyntaxKind.LogicalOrExpression);
-        return (replaced, (needsNoParentheses ? check : SyntaxFactory.ParenthesizedExpression(check)).WithTriviaFrom(replaced));
+        var pattern = isNegated ? "null" : "not null";
+        var nullCheck = SyntaxFactory.ParseExpression($"{use.Expression.WithoutTrivia()} is {pattern}");
+        if (NeedsParentheses(replaced.Parent))
+            nullCheck = SyntaxFactory.ParenthesizedExpression(nullCheck);
+        return (replaced, nullCheck.WithTriviaFrom(replaced));
     }
+
+    private static bool NeedsParentheses(SyntaxNode? parent) => parent switch
+    {
+        IfStatementSyntax or ParenthesizedExpressionSyntax or ArgumentSyntax or EqualsValueClauseSyntax or ReturnStatementSyntax => false,
+        BinaryExpressionSyntax binary => binary.Kind() is not (SyntaxKind.LogicalAndExpression or SyntaxKind.LogicalOrExpression),
+        _ => true,
+    };
 }

@@ -32,10 +32,11 @@ internal sealed class RewritePlaceholderFix : CodeFixProvider
             if (!literal.Token.Text.Contains(placeholder!))
                 continue;
 
-            context.RegisterCodeFix(
-                CodeAction.Create(
-                    $"Write {replacement}", _ => Task.FromResult(Rewrite(context.Document, root, literal, placeholder!, replacement!)), replacement),
-                diagnostic);
+            var codeAction = CodeAction.Create(
+                $"Write {replacement}",
+                _ => Task.FromResult(Rewrite(context.Document, root, literal, placeholder!, replacement!)),
+                equivalenceKey: replacement);
+            context.RegisterCodeFix(codeAction, diagnostic);
         }
     }
 

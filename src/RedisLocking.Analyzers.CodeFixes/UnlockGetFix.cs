@@ -33,17 +33,17 @@ internal sealed class UnlockGetFix : CodeFixProvider
         if (root?.FindNode(context.Span).FirstAncestorOrSelf<MethodDeclarationSyntax>() is not { } action)
             return;
 
-        context.RegisterCodeFix(
-            CodeAction.Create(Title, _ => Task.FromResult(context.Document.WithSyntaxRoot(root.ReplaceNode(action, AddDisableLocking(action)))), Title),
-            context.Diagnostics);
+        var codeAction = CodeAction.Create(Title, _ => Task.FromResult(AddDisableLocking(context.Document, root, action)), equivalenceKey: Title);
+        context.RegisterCodeFix(codeAction, context.Diagnostics);
     }
 
-    private static MethodDeclarationSyntax AddDisableLocking(MethodDeclarationSyntax action)
+    private static Document AddDisableLocking(Document document, SyntaxNode root, MethodDeclarationSyntax action)
     {
         var name = SyntaxFactory.ParseName("RedisLocking.DisableLocking").WithAdditionalAnnotations(Simplifier.Annotation);
         var attribute = SyntaxFactory.AttributeList(SyntaxFactory.SingletonSeparatedList(SyntaxFactory.Attribute(name)))
             .WithTrailingTrivia(SyntaxFactory.ElasticLineFeed)
             .WithAdditionalAnnotations(Formatter.Annotation);
-        return action.AddAttributeLists(attribute);
+        var fixedAction = action.AddAttributeLists(attribute);
+        return document.WithSyntaxRoot(root.ReplaceNode(action, fixedAction));
     }
 }

@@ -29,30 +29,31 @@ internal sealed class ActionAnalyzer : DiagnosticAnalyzer
     private static void Analyze(SymbolAnalysisContext context, LockingTypes types, EndpointTypes endpoints)
     {
         var action = (IMethodSymbol)context.Symbol;
-        if (action is not { MethodKind: MethodKind.Ordinary, DeclaredAccessibility: Accessibility.Public, IsStatic: false })
+        if (!IsActionOfConcreteController(action, endpoints))
             return;
 
-        // The actions of an abstract controller are skipped, because their routes depend on the derived class.
-        if (action.ContainingType is not { IsAbstract: false } controller || !endpoints.IsController(controller))
-            return;
-        if (HasMvcAttribute(action, "NonActionAttribute"))
-            return;
+        var controller = action.ContainingType;
 
         // A Key on the controller isn't checked, because it might be optional or intended for only some actions.
         var location = action.Locations[0];
-        ReportInvalidPlaceholders(TemplateLiteral.FindAll(types.FindIdempotentAttribute(action), "Key", location, context.CancellationToken));
+        ReportInvalidPlaceholders(TemplateLiteral.FindInNamedArgument(types.FindIdempotentAttribute(action), "Key", location, context.CancellationToken));
         if (FindLock(action, controller, types) is not { } locked)
             return;
 
         var isOnAction = types.FindLockedAttribute(action) is not null;
         if (LockingTypes.AppliesToGet(locked) && HasMvcAttribute(action, "HttpGetAttribute"))
         {
-            var properties = isOnAction ? ImmutableDictionary<string, string?>.Empty : ImmutableDictionary<string, string?>.Empty.Add(ControllerLockKey, "");
+            var properties = ImmutableDictionary<string, string?>.Empty;
+            if (!isOnAction)
+                properties = properties.Add(ControllerLockKey, "");
             context.ReportDiagnostic(Diagnostic.Create(Rules.LockedGet, location, properties, $"The action {action.Name}", Rules.DisableLockingAdvice));
         }
 
+        // A template on the controller might be valid for its other actions, so diagnostics are reported on this action.
         var templates = TemplateLiteral.FindAll(locked, location, context.CancellationToken);
-        ReportInvalidPlaceholders(isOnAction ? templates : templates.Select(template => template with { Location = location }));
+        if (!isOnAction)
+            templates = templates.Select(template => template with { Location = location });
+        ReportInvalidPlaceholders(templates);
 
         void ReportInvalidPlaceholders(IEnumerable<TemplateLiteral> literals) =>
             PlaceholderError.Report(literals, placeholder => CreatePlaceholders().Validate(placeholder), context.ReportDiagnostic);
@@ -61,8 +62,19 @@ internal sealed class ActionAnalyzer : DiagnosticAnalyzer
             new(ActionRoute.Find(action, controller, endpoints), FindInputs(action, controller, context.CancellationToken), isAction: true);
     }
 
+    // The actions of an abstract controller are skipped, because their routes depend on the derived class.
+    private static bool IsActionOfConcreteController(IMethodSymbol method, EndpointTypes endpoints)
+    {
+        if (method is not { MethodKind: MethodKind.Ordinary, DeclaredAccessibility: Accessibility.Public, IsStatic: false })
+            return false;
+        if (method.ContainingType is not { IsAbstract: false } controller || !endpoints.IsController(controller))
+            return false;
+        return !HasMvcAttribute(method, "NonActionAttribute");
+    }
+
     private static bool HasMvcAttribute(ISymbol symbol, string name) => symbol.GetAttributes().Any(attribute => EndpointTypes.IsMvcAttribute(attribute, name));
 
+    // The declaration closest to the action that has [Locked] or [DisableLocking] takes precedence. Returns null if it has no [Locked].
     private static AttributeData? FindLock(IMethodSymbol action, INamedTypeSymbol controller, LockingTypes types)
     {
         if (HasLockAttribute(action))

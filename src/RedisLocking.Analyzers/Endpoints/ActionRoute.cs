@@ -9,8 +9,7 @@ internal static class ActionRoute
     /// Returns all route templates formatted for a message, and their parameter names. Returns null if the action has no attribute route, or if a custom
     /// attribute defines part of it.
     /// </summary>
-    public static (string Text, IReadOnlyCollection<string> Parameters)? Find(
-        IMethodSymbol action, INamedTypeSymbol controller, EndpointTypes endpoints)
+    public static EndpointRoute? Find(IMethodSymbol action, INamedTypeSymbol controller, EndpointTypes endpoints)
     {
         var templates = new List<string>();
         for (var declaring = action; declaring is not null; declaring = declaring.OverriddenMethod)
@@ -29,9 +28,10 @@ internal static class ActionRoute
         if (templates.Count == 0)
             return null;
 
+        // A message encloses the text in quotes and lists the controller's templates first, as in 'orders', '{id}'.
         var text = string.Join("', '", Enumerable.Reverse(templates));
         var parameters = templates.SelectMany(RouteParameters.Parse).ToList();
-        return (text, parameters);
+        return new EndpointRoute(text, parameters);
     }
 
     // Returns false for a custom attribute, whose template is unknown.

@@ -3,6 +3,7 @@ using Microsoft.CodeAnalysis;
 namespace RedisLocking.Analyzers.Endpoints;
 
 /// <summary>Determines the JSON properties of a type. Names are compared by letters and digits only, so that every naming policy matches.</summary>
+/// <remarks>Only the properties of a plain object are known: an application's class or struct whose JSON consists of its properties and fields.</remarks>
 internal static class BodyShape
 {
     /// <summary>
@@ -15,10 +16,9 @@ internal static class BodyShape
         {
             if (!IsPlainObject(type))
                 return true;
-            var property = GetJsonMembers(type).FirstOrDefault(member => IsNamed(member, segment));
-            if (property.Type is null)
+            if (FindMember(type, segment) is not { } member)
                 return false;
-            type = UnwrapNullable(property.Type);
+            type = UnwrapNullable(member.Type);
         }
 
         return true;
@@ -31,23 +31,29 @@ internal static class BodyShape
         {
             if (!IsPlainObject(type))
                 return false;
-            var property = GetJsonMembers(type).FirstOrDefault(member => IsNamed(member, segment));
-            if (property.Type is null)
+            if (FindMember(type, segment) is not { } member)
                 return false;
-            type = UnwrapNullable(property.Type);
+            type = UnwrapNullable(member.Type);
         }
 
         return !IsPlainObject(type);
     }
 
-    /// <summary>Returns the JSON names of a plain type's properties, or null if they're unknown.</summary>
-    public static IReadOnlyList<string>? GetNames(ITypeSymbol type) =>
-        IsPlainObject(type) ? [.. GetJsonMembers(type).Select(member => member.JsonName ?? ToCamelCase(member.Name)).Distinct(StringComparer.Ordinal)] : null;
+    /// <summary>Returns the JSON names of a plain object's properties, or null if they're unknown.</summary>
+    public static IReadOnlyList<string>? GetNames(ITypeSymbol type)
+    {
+        if (!IsPlainObject(type))
+            return null;
 
-    private static bool IsNamed((string Name, string? JsonName, ITypeSymbol Type) member, string segment) =>
+        var names = GetJsonMembers(type).Select(member => member.JsonName ?? ToCamelCase(member.Name));
+        return [.. names.Distinct(StringComparer.Ordinal)];
+    }
+
+    private static JsonMember? FindMember(ITypeSymbol type, string segment) => GetJsonMembers(type).FirstOrDefault(member => IsNamed(member, segment));
+
+    private static bool IsNamed(JsonMember member, string segment) =>
         Normalize(member.Name) == Normalize(segment) || (member.JsonName is not null && Normalize(member.JsonName) == Normalize(segment));
 
-    // A plain type is an application's class or struct whose JSON consists of exactly its properties and fields.
     private static bool IsPlainObject(ITypeSymbol type)
     {
         if (type is not INamedTypeSymbol { TypeKind: TypeKind.Class or TypeKind.Struct, IsAbstract: false, SpecialType: SpecialType.None })
@@ -69,19 +75,29 @@ internal static class BodyShape
 
     private static bool IsJsonAttribute(AttributeData attribute) => attribute.AttributeClass?.Name.StartsWith("Json", StringComparison.Ordinal) is true;
 
-    private static IEnumerable<(string Name, string? JsonName, ITypeSymbol Type)> GetJsonMembers(ITypeSymbol type) =>
-        from owner in GetTypeHierarchy(type)
-        from member in owner.GetMembers()
-        let memberType = member switch
+    private static IEnumerable<JsonMember> GetJsonMembers(ITypeSymbol type)
+    {
+        foreach (var member in GetTypeHierarchy(type).SelectMany(owner => owner.GetMembers()))
         {
-            IPropertySymbol { IsStatic: false, IsIndexer: false, Name: not "EqualityContract" } property => property.Type,
-            IFieldSymbol { IsStatic: false, IsImplicitlyDeclared: false, DeclaredAccessibility: Accessibility.Public } field => field.Type,
-            _ => null,
+            if (FindSerializedType(member) is { } memberType)
+                yield return new JsonMember(member.Name, FindJsonName(member), memberType);
         }
-        where memberType is not null
-        let named = member.GetAttributes()
-            .FirstOrDefault(attribute => attribute.AttributeClass?.Name is "JsonPropertyNameAttribute" or "JsonPropertyAttribute")
-        select (member.Name, named?.ConstructorArguments.FirstOrDefault().Value as string, memberType);
+    }
+
+    // Returns null if the member isn't serialized. EqualityContract is a property that the compiler generates for records.
+    private static ITypeSymbol? FindSerializedType(ISymbol member) => member switch
+    {
+        IPropertySymbol { IsStatic: false, IsIndexer: false, Name: not "EqualityContract" } property => property.Type,
+        IFieldSymbol { IsStatic: false, IsImplicitlyDeclared: false, DeclaredAccessibility: Accessibility.Public } field => field.Type,
+        _ => null,
+    };
+
+    private static string? FindJsonName(ISymbol member)
+    {
+        var nameAttribute = member.GetAttributes()
+            .FirstOrDefault(attribute => attribute.AttributeClass?.Name is "JsonPropertyNameAttribute" or "JsonPropertyAttribute");
+        return nameAttribute?.ConstructorArguments.FirstOrDefault().Value as string;
+    }
 
     private static ITypeSymbol UnwrapNullable(ITypeSymbol type) =>
         type is INamedTypeSymbol { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T, TypeArguments: [var value] } ? value : type;
@@ -95,4 +111,7 @@ internal static class BodyShape
         for (; type is not null && type.SpecialType != SpecialType.System_Object; type = type.BaseType)
             yield return type;
     }
+
+    /// <summary>Represents a serialized property or field. <c>JsonName</c> is null unless an attribute specifies the name.</summary>
+    private sealed record JsonMember(string Name, string? JsonName, ITypeSymbol Type);
 }

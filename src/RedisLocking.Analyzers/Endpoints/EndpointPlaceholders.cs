@@ -5,14 +5,15 @@ using RedisLocking.Core.Text;
 namespace RedisLocking.Analyzers.Endpoints;
 
 /// <summary>Checks whether an endpoint's requests can fill a placeholder, using the rules of <c>RequestValue</c> in RedisLocking.AspNetCore.</summary>
-/// <param name="route">The route formatted for a message, and its parameter names, or null if any part of it is unknown.</param>
+/// <param name="route">The route, or null if any part of it is unknown.</param>
 /// <param name="inputs">The inputs of the handler, or null if they're unknown.</param>
 /// <param name="isAction">Whether the endpoint is a controller action, whose route might have an unknown prefix.</param>
-internal sealed class EndpointPlaceholders((string Text, IReadOnlyCollection<string> Parameters)? route, HandlerInputs? inputs, bool isAction)
+internal sealed class EndpointPlaceholders(EndpointRoute? route, HandlerInputs? inputs, bool isAction)
 {
     // These route values come from the [controller] and [action] tokens or from routing conventions.
     private static readonly string[] ImplicitRouteValues = ["controller", "action", "area", "page", "handler"];
 
+    /// <summary>Returns the error in the placeholder, or null if a request might provide its value.</summary>
     public PlaceholderError? Validate(LockPlaceholder placeholder)
     {
         if (placeholder.Source is null)
@@ -41,28 +42,32 @@ internal sealed class EndpointPlaceholders((string Text, IReadOnlyCollection<str
 
     private PlaceholderError? ValidateRoute(LockPlaceholder placeholder)
     {
-        var mightBeInRoutePrefix = isAction && inputs?.MightRead(placeholder.Path) is not false;
-        if (route is not { } known || IsInRoute(known.Parameters, placeholder.Path) || mightBeInRoutePrefix)
+        var handlerMightReadValue = inputs is null || inputs.MightRead(placeholder.Path);
+        var mightBeInRoutePrefix = isAction && handlerMightReadValue;
+        if (route is null || IsInRoute(route.Parameters, placeholder.Path) || mightBeInRoutePrefix)
             return null;
 
-        var closest = Spelling.FindClosest(placeholder.Path, known.Parameters);
+        var closest = Spelling.FindClosest(placeholder.Path, route.Parameters);
         return new PlaceholderError(
-            $"has no value: the route '{known.Text}' {NameList.Format("parameter", known.Parameters)}",
+            $"has no value: the route '{route.Text}' {NameList.Format("parameter", route.Parameters)}",
             closest is null ? null : PlaceholderError.Rewrite(placeholder, "route", closest));
     }
 
     private PlaceholderError? ValidateRouteOrQuery(LockPlaceholder placeholder)
     {
-        if (route is not { } known || inputs is null || IsInRoute(known.Parameters, placeholder.Path) || inputs.MightRead(placeholder.Path))
+        if (route is null || inputs is null)
+            return null;
+        if (IsInRoute(route.Parameters, placeholder.Path) || inputs.MightRead(placeholder.Path))
             return null;
 
-        var inBody = inputs.Bodies.Any(body => BodyShape.HasValue(body, placeholder.Path.Split('.')));
-        var withSource = PlaceholderError.Rewrite(placeholder, inBody ? "body" : "query", placeholder.Path);
-        var closest = Spelling.FindClosest(placeholder.Path, [.. known.Parameters.Union(inputs.Names, StringComparer.OrdinalIgnoreCase)]);
+        var isInBody = inputs.Bodies.Any(body => BodyShape.HasValue(body, placeholder.Path.Split('.')));
+        var withSource = PlaceholderError.Rewrite(placeholder, isInBody ? "body" : "query", placeholder.Path);
+        var availableNames = route.Parameters.Union(inputs.Names, StringComparer.OrdinalIgnoreCase);
+        var closest = Spelling.FindClosest(placeholder.Path, [.. availableNames]);
         var replacement = closest is null ? withSource : PlaceholderError.Rewrite(placeholder, source: null, closest);
-        var advice = inBody ? $"a value of the body is written {withSource}" : $"a value of the query that only the lock needs is written {withSource}";
+        var advice = isInBody ? $"a value of the body is written {withSource}" : $"a value of the query that only the lock needs is written {withSource}";
         return new PlaceholderError(
-            $"has no value: the route '{known.Text}' {NameList.Format("parameter", known.Parameters)}, "
+            $"has no value: the route '{route.Text}' {NameList.Format("parameter", route.Parameters)}, "
             + $"and the handler takes no '{placeholder.Path}' from the query; {advice}",
             replacement);
     }

@@ -47,7 +47,7 @@ internal sealed class HandlerInputs
                 var explicitName = source.NamedArguments.FirstOrDefault(argument => argument.Key == "Name").Value.Value as string;
                 _names.Add(explicitName ?? parameter.Name);
                 return;
-            case not null:
+            case not null: // Any other [From…] attribute, or one of the above on a type whose values aren't known.
                 HasUnknownInputs = true;
                 return;
         }
@@ -61,17 +61,28 @@ internal sealed class HandlerInputs
         var type = parameter.Type;
         var hasAsParameters = parameter.GetAttributes().Any(attribute => attribute.AttributeClass?.Name == "AsParametersAttribute");
         if (IsSimple(type))
+        {
             _names.Add(parameter.Name);
-        else if (hasAsParameters || RawRequestTypes.Contains(type.Name) || HasCustomBinding(type))
-            HasUnknownInputs = true;
-        else if (type.TypeKind == TypeKind.Interface || NonInputTypes.Contains(type.Name))
             return;
-        else if (isAction || type is not INamedTypeSymbol body)
+        }
+
+        if (hasAsParameters || RawRequestTypes.Contains(type.Name) || HasCustomBinding(type))
+        {
+            HasUnknownInputs = true;
+            return;
+        }
+
+        // A parameter of an interface type is assumed to be a service.
+        if (type.TypeKind == TypeKind.Interface || NonInputTypes.Contains(type.Name))
+            return;
+
+        if (isAction || type is not INamedTypeSymbol body)
             HasUnknownInputs = true; // A model binder can fill it from any source.
         else
             _bodies.Add(body);
     }
 
+    // A simple type is one that ASP.NET Core parses from the strings in a route or a query string.
     private static bool IsSimple(ITypeSymbol type) => type switch
     {
         IArrayTypeSymbol array => IsSimple(array.ElementType),

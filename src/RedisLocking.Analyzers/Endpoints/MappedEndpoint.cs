@@ -8,7 +8,7 @@ namespace RedisLocking.Analyzers.Endpoints;
 /// <summary>Represents an endpoint that <c>MapPost</c> or a similar method creates, as far as it can be determined from the source code.</summary>
 internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes types, EndpointTypes endpoints)
 {
-    public string Name => map.TargetMethod.Name;
+    public string MapMethodName => map.TargetMethod.Name;
 
     /// <summary>Gets the lambda, local function or method that handles requests, or null if it's unknown.</summary>
     public IMethodSymbol? Handler { get; } = FindHandler(map);
@@ -18,17 +18,20 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
     {
         if (FindArgument(map, "pattern") is not { ConstantValue: { HasValue: true, Value: string pattern } })
             return null;
-        return FindPrefix(map.Arguments[0].Value) is { } prefix ? $"{prefix.TrimEnd('/')}/{pattern.TrimStart('/')}" : null;
+
+        var prefix = FindPrefix(map.Arguments[0].Value);
+        return prefix is null ? null : $"{prefix.TrimEnd('/')}/{pattern.TrimStart('/')}";
     }
 
     /// <summary>Returns the effective lock, or null if there is none. Chained conventions take precedence over the handler's attributes.</summary>
-    public (Location Place, IReadOnlyList<TemplateLiteral> Templates)? FindLock(CancellationToken cancellationToken)
+    public (Location Location, IReadOnlyList<TemplateLiteral> Templates)? FindLock(CancellationToken cancellationToken)
     {
-        if (FindLastConvention(method => types.IsRequireLock(method) || types.IsDisableLocking(method)) is { } convention)
+        var convention = FindLastConvention(method => types.IsRequireLock(method) || types.IsDisableLocking(method));
+        if (convention is not null)
         {
-            return types.IsRequireLock(convention.TargetMethod)
-                ? (GetNameSyntax(convention).GetLocation(), [.. GetTemplates(convention)])
-                : null;
+            if (!types.IsRequireLock(convention.TargetMethod))
+                return null;
+            return (GetNameSyntax(convention).GetLocation(), [.. GetTemplates(convention)]);
         }
 
         if (types.FindLockedAttribute(Handler) is not { } locked)
@@ -37,10 +40,11 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
         if (isLockingDisabled)
             return null;
 
-        var handler = (FindArgument(map, "handler") ?? map).Syntax;
+        // If the attribute is in another file, diagnostics are reported on the handler argument instead.
+        var handler = GetHandlerSyntax();
         var attribute = locked.ApplicationSyntaxReference?.GetSyntax(cancellationToken);
-        var place = attribute?.SyntaxTree == handler.SyntaxTree ? attribute : handler;
-        return (place.GetLocation(), [.. TemplateLiteral.FindAll(locked, handler.GetLocation(), cancellationToken)]);
+        var reportedNode = attribute?.SyntaxTree == handler.SyntaxTree ? attribute : handler;
+        return (reportedNode.GetLocation(), [.. TemplateLiteral.FindAll(locked, handler.GetLocation(), cancellationToken)]);
     }
 
     /// <summary>Returns the effective idempotency <c>Key</c> template, if a chained convention or the handler specifies one.</summary>
@@ -55,9 +59,11 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
         }
 
         var attribute = types.FindIdempotentAttribute(Handler);
-        var location = (FindArgument(map, "handler") ?? map).Syntax.GetLocation();
-        return TemplateLiteral.FindAll(attribute, "Key", location, cancellationToken);
+        var location = GetHandlerSyntax().GetLocation();
+        return TemplateLiteral.FindInNamedArgument(attribute, "Key", location, cancellationToken);
     }
+
+    private SyntaxNode GetHandlerSyntax() => (FindArgument(map, "handler") ?? map).Syntax;
 
     // The last convention in a chain takes precedence, as in MapPost(…).RequireLock(…).DisableLocking().
     private IInvocationOperation? FindLastConvention(Func<IMethodSymbol, bool> predicate)
@@ -87,6 +93,8 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
             ? TemplateLiteral.FindAll(creation.Arguments)
             : TemplateLiteral.FindAll(convention.Arguments);
 
+    // Follows a route builder back to the WebApplication, through groups, chained conventions and local variables. For example, the prefix of
+    // app.MapGroup("/orders").RequireAuthorization() is "/orders". Returns null if the builder has any other origin.
     private string? FindPrefix(IOperation builder)
     {
         while (builder is IConversionOperation conversion)
@@ -108,7 +116,9 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
     {
         if (FindArgument(group, "prefix") is not { ConstantValue: { HasValue: true, Value: string prefix } })
             return null;
-        return FindPrefix(group.Arguments[0].Value) is { } outerPrefix ? $"{outerPrefix.TrimEnd('/')}/{prefix.Trim('/')}" : null;
+
+        var outerPrefix = FindPrefix(group.Arguments[0].Value);
+        return outerPrefix is null ? null : $"{outerPrefix.TrimEnd('/')}/{prefix.Trim('/')}";
     }
 
     // Returns the initial value of a local variable, or null if the variable is assigned again.

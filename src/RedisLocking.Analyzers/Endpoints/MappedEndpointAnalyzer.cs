@@ -31,16 +31,18 @@ internal sealed class MappedEndpointAnalyzer : DiagnosticAnalyzer
 
         var endpoint = new MappedEndpoint(call, types, endpoints);
         var locked = endpoint.FindLock(context.CancellationToken);
-        if (locked is not null && endpoint.Name == "MapGet")
-            context.ReportDiagnostic(Diagnostic.Create(Rules.LockedGet, locked.Value.Place, "This endpoint", Rules.DisableLockingAdvice));
+        if (locked is not null && endpoint.MapMethodName == "MapGet")
+            context.ReportDiagnostic(Diagnostic.Create(Rules.LockedGet, locked.Value.Location, "This endpoint", Rules.DisableLockingAdvice));
 
-        List<TemplateLiteral> templates = [.. locked?.Templates ?? [], .. endpoint.FindKey(context.CancellationToken)];
+        var lockTemplates = locked?.Templates ?? [];
+        List<TemplateLiteral> templates = [.. lockTemplates, .. endpoint.FindKey(context.CancellationToken)];
         if (templates.Count == 0)
             return;
 
-        var route = endpoint.FindRoute();
+        var pattern = endpoint.FindRoute();
+        var route = pattern is null ? null : new EndpointRoute(pattern, [.. RouteParameters.Parse(pattern)]);
         var inputs = endpoint.Handler is { } handler ? new HandlerInputs(handler, isAction: false) : null;
-        var placeholders = new EndpointPlaceholders(route is null ? null : (route, [.. RouteParameters.Parse(route)]), inputs, isAction: false);
+        var placeholders = new EndpointPlaceholders(route, inputs, isAction: false);
         PlaceholderError.Report(templates, placeholders.Validate, context.ReportDiagnostic);
     }
 }

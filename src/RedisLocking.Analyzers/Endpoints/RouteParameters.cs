@@ -17,7 +17,7 @@ internal static class RouteParameters
                 continue;
             }
 
-            var end = FindEnd(pattern, index + 1);
+            var end = FindClosingBrace(pattern, index + 1);
             if (end < 0)
                 yield break;
             var parameter = pattern[(index + 1)..end].TrimStart('*');
@@ -28,10 +28,11 @@ internal static class RouteParameters
         }
     }
 
-    // Braces in a constraint are doubled: {id:regex(^\\d{{3}}$)}.
-    private static int FindEnd(string pattern, int from)
+    // Returns the index of the brace that closes the parameter, or -1 if the pattern is malformed. Doubled braces are escaped and are skipped,
+    // as in {id:regex(^\\d{{3}}$)}.
+    private static int FindClosingBrace(string pattern, int startIndex)
     {
-        for (var index = from; index < pattern.Length; index++)
+        for (var index = startIndex; index < pattern.Length; index++)
         {
             if (pattern[index] is not ('{' or '}'))
                 continue;

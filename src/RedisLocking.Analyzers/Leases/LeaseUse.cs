@@ -29,17 +29,16 @@ internal static class LeaseUses
         new(StringComparer.Ordinal) { "Name", "LeaseId", "FencingToken", "Lost", "Parts", "ThrowIfLost" };
 
     /// <summary>Returns all uses of the variable in the method that contains the operation, including nested functions.</summary>
-    public static List<(IOperation Place, LeaseUse Use)> FindAll(ILocalSymbol local, IOperation inside)
+    public static List<(IOperation Reference, LeaseUse Kind)> FindAll(ILocalSymbol local, IOperation operation)
     {
-        var root = inside;
+        var root = operation;
         while (root.Parent is { } parent)
             root = parent;
-        return
-        [
-            .. root.Descendants().OfType<ILocalReferenceOperation>()
-                .Where(reference => SymbolEqualityComparer.Default.Equals(reference.Local, local))
-                .Select(reference => ((IOperation)reference, Classify(reference))),
-        ];
+
+        var references = root.Descendants()
+            .OfType<ILocalReferenceOperation>()
+            .Where(reference => SymbolEqualityComparer.Default.Equals(reference.Local, local));
+        return [.. references.Select(reference => ((IOperation)reference, Classify(reference)))];
     }
 
     /// <summary>Determines how the surrounding code uses the value.</summary>
@@ -51,6 +50,8 @@ internal static class LeaseUses
         {
             ISimpleAssignmentOperation assignment when assignment.Target == value => LeaseUse.Write,
             IUsingOperation => LeaseUse.Release,
+
+            // Matches 'await using (lease.ConfigureAwait(false))'.
             IArgumentOperation { Parent: IInvocationOperation { TargetMethod: { Name: "ConfigureAwait", IsExtensionMethod: true } } } => LeaseUse.Release,
             IIsPatternOperation { Pattern: var pattern } when IsOnlyANullCheck(pattern) => LeaseUse.NullCheck,
             IBinaryOperation { OperatorKind: BinaryOperatorKind.Equals or BinaryOperatorKind.NotEquals } => LeaseUse.NullCheck,

@@ -56,7 +56,8 @@ internal sealed class MissingInterpolationAnalyzer : DiagnosticAnalyzer
             context.ReportDiagnostic(Diagnostic.Create(Rules.MissingInterpolation, value.Syntax.GetLocation(), placeholder.Value));
     }
 
-    // Braces can also be a Redis Cluster hash tag, as in "{billing}:report".
+    // Braces can also be a Redis Cluster hash tag, as in "{billing}:report". Therefore, a match is reported only if it looks like an ID
+    // or starts with the name of a variable that is in scope.
     private static bool RefersToValue(Match placeholder, IOperation value)
     {
         var lastWord = placeholder.Groups["path"].Value.Split('.', ':').Last();
@@ -65,7 +66,7 @@ internal sealed class MissingInterpolationAnalyzer : DiagnosticAnalyzer
         return isId || symbols.Any(symbol => IsVariable(symbol, value));
     }
 
-    // In "var billing = locks.Mutex("{billing}:report")", the local variable is in scope but has no value yet.
+    // In "var billing = locks.Mutex("{billing}:report")", the local variable is in scope but has no value yet, so the braces can't refer to it.
     private static bool IsVariable(ISymbol symbol, IOperation value) => symbol switch
     {
         ILocalSymbol local => local.DeclaringSyntaxReferences.All(declaration => declaration.Span.End <= value.Syntax.SpanStart),

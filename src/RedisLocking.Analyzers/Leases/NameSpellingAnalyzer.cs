@@ -8,6 +8,10 @@ using RedisLocking.Analyzers.Projects;
 namespace RedisLocking.Analyzers.Leases;
 
 /// <summary>Reports RL0011 if an interpolated lock name formats a value differently than <c>ValueText</c> in RedisLocking.Core does.</summary>
+/// <remarks>
+/// The diagnostic is a warning if the project has a template with the same shape as the name, and otherwise a suggestion. The shape is the text
+/// without the content of its placeholders. For example, the shape of <c>report:{day}</c> is <c>report:{}</c>.
+/// </remarks>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
 {
@@ -24,12 +28,12 @@ internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
             if (LockingTypes.Find(start.Compilation) is not { } types)
                 return;
 
-            var templates = new Lazy<ILookup<string, (string Text, bool IsOnType)>>(() => GroupTemplatesByShape(new SourceNames(start.Compilation), types));
-            start.RegisterSyntaxNodeAction(node => Analyze(node, templates), SyntaxKind.InterpolatedStringExpression);
+            var templatesByShape = new Lazy<ILookup<string, DeclaredTemplate>>(() => GroupTemplatesByShape(new SourceNames(start.Compilation), types));
+            start.RegisterSyntaxNodeAction(node => Analyze(node, templatesByShape), SyntaxKind.InterpolatedStringExpression);
         });
     }
 
-    private static void Analyze(SyntaxNodeAnalysisContext context, Lazy<ILookup<string, (string Text, bool IsOnType)>> templates)
+    private static void Analyze(SyntaxNodeAnalysisContext context, Lazy<ILookup<string, DeclaredTemplate>> templatesByShape)
     {
         var name = (InterpolatedStringExpressionSyntax)context.Node;
         var target = FindTargetType(context, name);
@@ -38,30 +42,42 @@ internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
         if (IsJobOrElectionName(name))
             return;
 
-        var shape = string.Concat(name.Contents.Select(part => GetShape(context, part)));
+        // Only the interpolated string handler escapes values. A string that is converted to LockName is used as is.
+        var isEscaped = target.Name != "LockName";
+        var shape = string.Concat(name.Contents.Select(content => GetShape(context, content)));
         foreach (var interpolation in name.Contents.OfType<InterpolationSyntax>())
         {
             var type = context.SemanticModel.GetTypeInfo(interpolation.Expression, context.CancellationToken).Type?.ToDisplayString() ?? "";
             var format = interpolation.FormatClause?.FormatStringToken.ValueText;
-            if (FindReplacement(interpolation.Expression, type, format, isEscaped: target.Name != "LockName") is not { } advice)
+            if (FindReplacement(interpolation.Expression, type, format, isEscaped) is not { } replacement)
                 continue;
 
-            // A custom format might be intended to match a string placeholder, and a shape without words could match unrelated templates.
-            var canMatchTemplate = (format is null or "O" or "o") && shape.Any(char.IsLetterOrDigit);
-
-            // A message also acquires the legacy lock name, which spells a Boolean as "True" and keeps the offset of a time. In these cases,
-            // a template on a message type isn't a conflict.
-            var isAlsoLockedByMessage = type is "bool" or "bool?" || format is not null;
-            var matchingTemplate = canMatchTemplate
-                ? templates.Value[shape].FirstOrDefault(template => !(template.IsOnType && isAlsoLockedByMessage)).Text
-                : null;
-            var severity = matchingTemplate is null ? DiagnosticSeverity.Info : DiagnosticSeverity.Warning;
-            var subject = matchingTemplate is null ? "A lock template" : $"The lock template '{matchingTemplate}'";
-            var typeName = type.Replace("System.", "");
-            var location = interpolation.GetLocation();
-            context.ReportDiagnostic(Diagnostic.Create(
-                Rules.MismatchedFormat, location, severity, additionalLocations: null, properties: null, subject, typeName, $"{{{advice}}}"));
+            var template = FindConflictingTemplate(templatesByShape, shape, type, format);
+            context.ReportDiagnostic(CreateDiagnostic(interpolation.GetLocation(), template, type, replacement));
         }
+    }
+
+    private static DeclaredTemplate? FindConflictingTemplate(
+        Lazy<ILookup<string, DeclaredTemplate>> templatesByShape, string shape, string type, string? format)
+    {
+        // A custom format might be intended to match a string placeholder, and a shape without words could match unrelated templates.
+        var canMatchTemplate = (format is null or "O" or "o") && shape.Any(char.IsLetterOrDigit);
+        if (!canMatchTemplate)
+            return null;
+
+        // A message also acquires the legacy lock name, which spells a Boolean as "True" and keeps the offset of a time. In these cases,
+        // a template on a message type isn't a conflict.
+        var isAlsoLockedByMessage = type is "bool" or "bool?" || format is not null;
+        return templatesByShape.Value[shape].FirstOrDefault(template => !(template.IsOnType && isAlsoLockedByMessage));
+    }
+
+    private static Diagnostic CreateDiagnostic(Location location, DeclaredTemplate? conflictingTemplate, string type, string replacement)
+    {
+        var severity = conflictingTemplate is null ? DiagnosticSeverity.Info : DiagnosticSeverity.Warning;
+        var subject = conflictingTemplate is null ? "A lock template" : $"The lock template '{conflictingTemplate.Text}'";
+        var typeName = type.Replace("System.", "");
+        return Diagnostic.Create(
+            Rules.MismatchedFormat, location, severity, additionalLocations: null, properties: null, subject, typeName, $"{{{replacement}}}");
     }
 
     // Returns LockName if the string is an argument of its constructor, and otherwise the type to which the string is converted.
@@ -74,18 +90,18 @@ internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
         return model.GetTypeInfo(name, context.CancellationToken).ConvertedType;
     }
 
-    private static string GetShape(SyntaxNodeAnalysisContext context, InterpolatedStringContentSyntax part)
+    private static string GetShape(SyntaxNodeAnalysisContext context, InterpolatedStringContentSyntax content)
     {
-        if (part is not InterpolationSyntax interpolation)
-            return ((InterpolatedStringTextSyntax)part).TextToken.ValueText;
+        if (content is not InterpolationSyntax interpolation)
+            return ((InterpolatedStringTextSyntax)content).TextToken.ValueText;
 
         var constant = context.SemanticModel.GetConstantValue(interpolation.Expression, context.CancellationToken).Value as string;
         return constant ?? "{}";
     }
 
-    // The shape of a name is its text with the content of each placeholder removed.
     private static string GetTemplateShape(string template)
     {
+        // Literal text and placeholders alternate: "report:{day}:pdf" is split into "report:", "day" and ":pdf".
         var literals = template.Split('{', '}').Where((_, index) => index % 2 == 0);
         return string.Join("{}", literals);
     }
@@ -97,16 +113,18 @@ internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
             .OfType<InvocationExpressionSyntax>()
             .Any(call => SourceNames.GetUnqualified(call.Expression)?.Identifier.ValueText is "Job" or "Election");
 
-    // Returns the expression to write instead, or null if the format might be correct. A template escapes the colons in a time, but a plain
-    // string doesn't.
+    // Returns the expression to write instead, or null if the format might be correct.
     private static string? FindReplacement(ExpressionSyntax expression, string type, string? format, bool isEscaped)
     {
-        var isOperand = expression is SimpleNameSyntax or MemberAccessExpressionSyntax or InvocationExpressionSyntax or ParenthesizedExpressionSyntax;
-        var operand = isOperand ? expression.ToString() : $"({expression})";
+        var needsParentheses =
+            expression is not (SimpleNameSyntax or MemberAccessExpressionSyntax or InvocationExpressionSyntax or ParenthesizedExpressionSyntax);
+        var operand = needsParentheses ? $"({expression})" : expression.ToString();
         var value = type.EndsWith("?", StringComparison.Ordinal) ? $"{operand}!.Value" : operand;
         return (type.TrimEnd('?'), format) switch
         {
             (_, "yyyy-MM-dd") or ("System.DateOnly", "O" or "o") or ("decimal", DecimalFormat) => null,
+
+            // A template escapes the colons in a time, so these formats match only if the interpolated string escapes them too.
             ("System.DateTime" or "System.TimeOnly", "O" or "o") or (_, "HH:mm:ss.fffffff" or "yyyy-MM-ddTHH:mm:ss.fffffffZ") when isEscaped => null,
             ("System.DateOnly" or "System.TimeOnly", _) => $"{expression}:O",
             ("System.DateTimeOffset", _) => $"{value}.UtcDateTime:O",
@@ -117,15 +135,32 @@ internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
         };
     }
 
-    private static ILookup<string, (string Text, bool IsOnType)> GroupTemplatesByShape(SourceNames names, LockingTypes types)
+    private static ILookup<string, DeclaredTemplate> GroupTemplatesByShape(SourceNames names, LockingTypes types) =>
+        FindTemplates(names, types).ToLookup(template => GetTemplateShape(template.Text), StringComparer.Ordinal);
+
+    // Returns the constant strings in each [Locked(…)], new LockedAttribute(…) and RequireLock(…) in the project.
+    private static IEnumerable<DeclaredTemplate> FindTemplates(SourceNames names, LockingTypes types)
     {
-        var templates =
-            from call in names.Find("Locked", "LockedAttribute", "RequireLock").Select(name => SourceNames.GetQualified(name).Parent!)
-            where names.Bind(call) is [IMethodSymbol method] && (types.IsLocked(method.ContainingType) || types.IsRequireLock(method))
-            from arguments in call.ChildNodes().Skip(1)
-            from text in arguments.DescendantNodes(node => names.GetConstantString(node) is null).Select(names.GetConstantString)
-            where text is not null
-            select (Text: text, IsOnType: call.Parent?.Parent is TypeDeclarationSyntax);
-        return templates.ToLookup(template => GetTemplateShape(template.Text), StringComparer.Ordinal);
+        foreach (var name in names.Find("Locked", "LockedAttribute", "RequireLock"))
+        {
+            var call = SourceNames.GetQualified(name).Parent!;
+            var declaresLock = names.Bind(call) is [IMethodSymbol method] && (types.IsLocked(method.ContainingType) || types.IsRequireLock(method));
+            if (!declaresLock)
+                continue;
+
+            var isOnType = call.Parent?.Parent is TypeDeclarationSyntax;
+            var nodesAfterName = call.ChildNodes().Skip(1);
+            foreach (var text in nodesAfterName.SelectMany(node => GetConstantStrings(node, names)))
+                yield return new DeclaredTemplate(text, isOnType);
+        }
     }
+
+    // The search doesn't descend into a constant, so "a" + "b" produces only "ab".
+    private static IEnumerable<string> GetConstantStrings(SyntaxNode parent, SourceNames names) =>
+        parent.DescendantNodes(descendIntoChildren: node => names.GetConstantString(node) is null)
+            .Select(names.GetConstantString)
+            .OfType<string>();
+
+    /// <summary>Represents a template in the project. <c>IsOnType</c> is true if it's in an attribute of a type, such as a message.</summary>
+    private sealed record DeclaredTemplate(string Text, bool IsOnType);
 }

@@ -13,31 +13,33 @@ internal static class SessionLock
     public static bool IsAcquiredBy(IInvocationOperation acquire, LockingTypes types)
     {
         // For an extension method, the lock is the first argument.
-        var acquired = acquire.Instance ?? acquire.Arguments.FirstOrDefault()?.Value;
-        if (Unwrap(acquired) is not ILocalReferenceOperation reference)
-            return CreatesSessionLock(acquired, types);
+        var lockExpression = acquire.Instance ?? acquire.Arguments.FirstOrDefault()?.Value;
+        if (Unwrap(lockExpression) is not ILocalReferenceOperation reference)
+            return CreatesSessionLock(lockExpression, types);
 
-        var values = GetAssignedValues(reference.Local, reference);
+        var values = GetAssignedValues(reference);
         return values.Count > 0 && values.All(value => CreatesSessionLock(value, types));
     }
 
     private static bool CreatesSessionLock(IOperation? value, LockingTypes types) =>
         Unwrap(value) is IInvocationOperation creation && types.IsSessionLock(creation.TargetMethod);
 
-    private static List<IOperation> GetAssignedValues(ILocalSymbol local, IOperation inside)
+    private static List<IOperation> GetAssignedValues(ILocalReferenceOperation reference)
     {
-        var root = inside;
+        var local = reference.Local;
+        IOperation root = reference;
         while (root.Parent is { } parent)
             root = parent;
-        return
-        [
-            .. root.Descendants().OfType<IVariableDeclaratorOperation>()
-                .Where(declarator => LockingTypes.AreSame(declarator.Symbol, local) && declarator.Initializer is not null)
-                .Select(declarator => declarator.Initializer!.Value),
-            .. root.Descendants().OfType<ISimpleAssignmentOperation>()
-                .Where(assignment => assignment.Target is ILocalReferenceOperation target && LockingTypes.AreSame(target.Local, local))
-                .Select(assignment => assignment.Value),
-        ];
+
+        var initialValues = root.Descendants()
+            .OfType<IVariableDeclaratorOperation>()
+            .Where(declarator => LockingTypes.AreSame(declarator.Symbol, local) && declarator.Initializer is not null)
+            .Select(declarator => declarator.Initializer!.Value);
+        var laterValues = root.Descendants()
+            .OfType<ISimpleAssignmentOperation>()
+            .Where(assignment => assignment.Target is ILocalReferenceOperation target && LockingTypes.AreSame(target.Local, local))
+            .Select(assignment => assignment.Value);
+        return [.. initialValues, .. laterValues];
     }
 
     private static IOperation? Unwrap(IOperation? value)

@@ -48,19 +48,19 @@ internal sealed class UncheckedLeaseAnalyzer : DiagnosticAnalyzer
         return isDereferenced && !IsReportedByCompiler(lease.Value) ? ThrowsOnNull : null;
     }
 
-    private static string? FindProblem(ILocalSymbol local, List<(IOperation Place, LeaseUse Use)> uses)
+    private static string? FindProblem(ILocalSymbol local, List<(IOperation Reference, LeaseUse Kind)> uses)
     {
-        if (uses.Any(use => use.Use is LeaseUse.NullCheck or LeaseUse.PassOn))
+        if (uses.Any(use => use.Kind is LeaseUse.NullCheck or LeaseUse.PassOn))
             return null;
 
-        // A using statement accepts null. Every other use throws.
+        // A using statement accepts null, so a release dereferences the lease only if it's a method call.
         var dereferences = uses
-            .Where(use => use.Use is LeaseUse.Read || (use.Use is LeaseUse.Release && use.Place.Parent is IInvocationOperation))
+            .Where(use => use.Kind is LeaseUse.Read || (use.Kind is LeaseUse.Release && use.Reference.Parent is IInvocationOperation))
             .ToList();
         if (dereferences.Count > 0)
-            return dereferences.All(use => IsReportedByCompiler(use.Place)) ? null : ThrowsOnNull;
+            return dereferences.All(use => IsReportedByCompiler(use.Reference)) ? null : ThrowsOnNull;
 
-        var isReleased = local.IsUsing || uses.Any(use => use.Use is LeaseUse.Release);
+        var isReleased = local.IsUsing || uses.Any(use => use.Kind is LeaseUse.Release);
         return isReleased ? RunsWithoutLock : null;
     }
 

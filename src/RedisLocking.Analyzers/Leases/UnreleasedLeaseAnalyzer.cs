@@ -40,10 +40,10 @@ internal sealed class UnreleasedLeaseAnalyzer : DiagnosticAnalyzer
         return LeaseUses.Classify(lease.Value) is LeaseUse.Read or LeaseUse.NullCheck ? "discarded after a single use" : null;
     }
 
-    private static string? FindProblem(List<(IOperation Place, LeaseUse Use)> uses)
+    private static string? FindProblem(List<(IOperation Reference, LeaseUse Kind)> uses)
     {
-        if (uses.Any(use => use.Use is LeaseUse.Release or LeaseUse.PassOn))
+        if (uses.Any(use => use.Kind is LeaseUse.Release or LeaseUse.PassOn))
             return null;
-        return uses.Any(use => use.Use is not LeaseUse.Write) ? "neither released nor passed on" : "never used";
+        return uses.Any(use => use.Kind is not LeaseUse.Write) ? "neither released nor passed on" : "never used";
     }
 }

@@ -7,6 +7,7 @@ namespace RedisLocking.Analyzers.Migrations;
 /// <summary>Represents a call that acquires a lock through DistributedLock's or RedLock.net's interfaces, and its RedisLocking equivalent.</summary>
 internal sealed class OldCall
 {
+    // In provider.CreateLock(name).AcquireAsync(), these are two calls. In provider.AcquireLockAsync(name), they're the same call.
     private readonly IInvocationOperation _acquire;
     private readonly IInvocationOperation _create;
 
@@ -42,9 +43,7 @@ internal sealed class OldCall
     /// Gets a value indicating whether an argument, such as the timeout or the cancellation token, is nullable. RedisLocking doesn't accept those
     /// types.
     /// </summary>
-    public bool HasNullableArgument =>
-        _acquire.Arguments.Any(argument => argument.ArgumentKind == ArgumentKind.Explicit
-            && UnwrapConversion(argument.Value).Type is null or { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T });
+    public bool HasNullableArgument => _acquire.Arguments.Any(argument => argument.ArgumentKind == ArgumentKind.Explicit && IsNullable(argument.Value));
 
     /// <summary>Analyzes a call. Returns null if it doesn't belong to an old library, or has no single-expression equivalent.</summary>
     public static OldCall? From(IInvocationOperation acquire) => acquire.TargetMethod.ContainingNamespace.ToDisplayString() switch
@@ -71,6 +70,10 @@ internal sealed class OldCall
             _ => null,
         };
     }
+
+    // The null literal has no type.
+    private static bool IsNullable(IOperation value) =>
+        UnwrapConversion(value).Type is null or { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T };
 
     private static IOperation UnwrapConversion(IOperation value) =>
         value is IConversionOperation { IsImplicit: true } conversion ? conversion.Operand : value;

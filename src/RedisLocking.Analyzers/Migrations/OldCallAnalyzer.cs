@@ -38,17 +38,20 @@ internal sealed class OldCallAnalyzer : DiagnosticAnalyzer
             return;
 
         var hasAdapter = old.IsRedLock ? hasRedLockAdapter : hasDistributedLockAdapter;
-        if (!hasAdapter || OldHandle.FindUses(acquire) is null)
+        if (!hasAdapter)
+            return;
+
+        var dependsOnOldHandleType = OldHandle.FindUses(acquire) is null;
+        if (dependsOnOldHandleType)
             return;
         if (FindProviderName(acquire, provider) is not { } locks)
             return;
 
-        context.ReportDiagnostic(Diagnostic.Create(
-            Rules.OldCall,
-            acquire.Syntax.GetLocation(),
-            ImmutableDictionary<string, string?>.Empty.Add(ProviderNameKey, locks),
-            old.IsRedLock ? "RedLock.net" : "DistributedLock",
-            $"{locks}.{old.Kind}(…).{(old.ThrowsOnConflict ? "AcquireAsync" : "TryAcquireAsync")}(…)"));
+        var properties = ImmutableDictionary<string, string?>.Empty.Add(ProviderNameKey, locks);
+        var library = old.IsRedLock ? "RedLock.net" : "DistributedLock";
+        var acquireMethod = old.ThrowsOnConflict ? "AcquireAsync" : "TryAcquireAsync";
+        var replacement = $"{locks}.{old.Kind}(…).{acquireMethod}(…)";
+        context.ReportDiagnostic(Diagnostic.Create(Rules.OldCall, acquire.Syntax.GetLocation(), properties, library, replacement));
     }
 
     /// <summary>Returns the name of the <c>ILockProvider</c> that is in scope at the call, or null unless there is exactly one.</summary>

@@ -26,9 +26,14 @@ internal static class OldHandle
     }
 
     // A lease can be disposed only asynchronously, and an explicit variable type would still be the old library's type.
-    private static bool CanChangeType(IVariableDeclaratorOperation variable) =>
-        variable.Syntax.Parent is VariableDeclarationSyntax { Type.IsVar: true }
-        && variable.Parent?.Parent?.Parent is not (IUsingOperation { IsAsynchronous: false } or IUsingDeclarationOperation { IsAsynchronous: false });
+    private static bool CanChangeType(IVariableDeclaratorOperation variable)
+    {
+        var isImplicitlyTyped = variable.Syntax.Parent is VariableDeclarationSyntax { Type.IsVar: true };
+        var declarationGroup = variable.Parent?.Parent;
+        var isDisposedSynchronously =
+            declarationGroup?.Parent is IUsingOperation { IsAsynchronous: false } or IUsingDeclarationOperation { IsAsynchronous: false };
+        return isImplicitlyTyped && !isDisposedSynchronously;
+    }
 
     private static List<MemberAccessExpressionSyntax>? FindUses(IVariableDeclaratorOperation variable)
     {

@@ -4,7 +4,10 @@ using RedisLocking.Analyzers.Projects;
 
 namespace RedisLocking.Analyzers.Places;
 
-/// <summary>Determines whether a function is converted to a delegate. Minimal APIs read the attributes of a delegate's method.</summary>
+/// <summary>
+/// Determines whether a function is converted to a delegate. Such a function might be an endpoint, because minimal APIs read the attributes of
+/// a delegate's method.
+/// </summary>
 internal sealed class DelegateUses(AnalyzedProject project)
 {
     /// <summary>Determines whether the project might use reflection to create endpoints from methods, or to copy their attributes to endpoints.</summary>
@@ -20,23 +23,25 @@ internal sealed class DelegateUses(AnalyzedProject project)
         if (function.MethodKind is not MethodKind.AnonymousFunction)
         {
             var name = function.ExplicitInterfaceImplementations.FirstOrDefault()?.Name ?? function.Name;
-            return Find(name, used => MightReferTo(used, function));
+            return ClassifyReferences(name, referenced => MightReferTo(referenced, function));
         }
 
         var lambda = function.DeclaringSyntaxReferences[0].GetSyntax();
-        return lambda.Parent?.Parent is VariableDeclaratorSyntax { Parent.Parent: LocalDeclarationStatementSyntax } variable
-            ? Find(variable.Identifier.ValueText, used => used.Locations.Contains(variable.Identifier.GetLocation()))
-            : Classify(lambda);
+        if (lambda.Parent?.Parent is not VariableDeclaratorSyntax { Parent.Parent: LocalDeclarationStatementSyntax } variable)
+            return Classify(lambda);
+
+        // The lambda initializes a local variable, so the uses of that variable apply.
+        return ClassifyReferences(variable.Identifier.ValueText, referenced => referenced.Locations.Contains(variable.Identifier.GetLocation()));
     }
 
-    private bool MightReferTo(ISymbol used, IMethodSymbol function)
+    private bool MightReferTo(ISymbol referenced, IMethodSymbol function)
     {
-        if (used is not IMethodSymbol method)
+        if (referenced is not IMethodSymbol method)
             return false;
         if (method.Locations.Any(function.Locations.Contains) || LockingTypes.AreSame(method, function.PartialDefinitionPart))
             return true;
 
-        // A delegate of a virtual method has the attributes of the override that runs.
+        // A delegate of a virtual method has the attributes of the override that runs, so a reference to a base method might refer to the function.
         var isPolymorphic = method.IsAbstract || method.IsVirtual || method.IsOverride;
         if (!isPolymorphic)
             return false;
@@ -60,10 +65,10 @@ internal sealed class DelegateUses(AnalyzedProject project)
             ? DelegateUse.Mapped
             : DelegateUse.Passed;
 
-    private DelegateUse Find(string name, Func<ISymbol, bool> isFunction) =>
+    private DelegateUse ClassifyReferences(string name, Func<ISymbol, bool> isTarget) =>
         project.Names.Find(name)
             .Select(SourceNames.GetQualified)
-            .Where(use => !IsCallOrNameOf(use) && project.Names.Bind(use).Any(isFunction))
+            .Where(use => !IsCallOrNameOf(use) && project.Names.Bind(use).Any(isTarget))
             .Select(Classify)
             .DefaultIfEmpty(DelegateUse.None)
             .Max();

@@ -21,7 +21,7 @@ internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpo
 
         var isPageHandler = endpoints?.IsPageModel(method.ContainingType) is true && EndpointTypes.IsPageHandler(method);
         if (attribute is AttributeKind.Locked && isPageHandler)
-            return null;
+            return null; // RL0007 reports it.
 
         // Blazor converts each event handler to a delegate, so check for components before checking for delegates.
         if (!method.IsStatic && typeAndDerivedTypes.Exists(Frameworks.IsComponent))
@@ -60,11 +60,14 @@ internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpo
     private static bool IsNonAction(IMethodSymbol? method) =>
         method is not null && (method.HasAttribute("Microsoft.AspNetCore.Mvc.NonActionAttribute") || IsNonAction(method.OverriddenMethod));
 
-    private static bool UsesAspNetCore(IMethodSymbol method) =>
-        method.Parameters
-            .SelectMany(parameter => parameter.GetAttributes().Select(ITypeSymbol? (attribute) => attribute.AttributeClass).Append(parameter.Type))
-            .Append(method.ReturnType)
-            .Any(type => type?.ToDisplayString().Contains("Microsoft.AspNetCore.") is true);
+    private static bool SignatureUsesAspNetCore(IMethodSymbol method) =>
+        method.Parameters.Any(UsesAspNetCore) || IsAspNetCoreType(method.ReturnType);
+
+    private static bool UsesAspNetCore(IParameterSymbol parameter) =>
+        parameter.GetAttributes().Any(attribute => IsAspNetCoreType(attribute.AttributeClass)) || IsAspNetCoreType(parameter.Type);
+
+    // The display string includes type arguments, so Task<IResult> also matches.
+    private static bool IsAspNetCoreType(ITypeSymbol? type) => type?.ToDisplayString().Contains("Microsoft.AspNetCore.") is true;
 
     // A function that is mapped is an endpoint, and the role of one that is passed to other code is unknown. Any other function keeps its place.
     private Place? ApplyDelegateUse(IMethodSymbol method, Place? place) => _delegates.Find(method) switch
@@ -83,7 +86,8 @@ internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpo
         if (!project.Exports(method))
             return false;
 
-        var looksLikeHandler = method.IsStatic || UsesAspNetCore(method) || type.NameEndsWith("Endpoint", "Endpoints");
-        return looksLikeHandler || (type is { TypeKind: TypeKind.Class, IsAbstract: true } && !Frameworks.IsWorker(type));
+        var looksLikeHandler = method.IsStatic || SignatureUsesAspNetCore(method) || type.NameEndsWith("Endpoint", "Endpoints");
+        var mightBeEndpointBaseClass = type is { TypeKind: TypeKind.Class, IsAbstract: true } && !Frameworks.IsWorker(type);
+        return looksLikeHandler || mightBeEndpointBaseClass;
     }
 }

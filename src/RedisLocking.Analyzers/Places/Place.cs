@@ -38,14 +38,16 @@ internal sealed record Place(AttributePlaces Kinds, string Name, string? LockedA
 
     public static readonly Place Function = Method with { Name = "a function that is not an endpoint" };
 
-    public static readonly Place HubMethod = new(AttributePlaces.Services, "a method of a hub", AcquireLock, "remove it, because a hub cannot be idempotent");
+    public static readonly Place HubMethod = new(
+        AttributePlaces.Services, "a method of a hub", AcquireLock, "remove it, because a hub cannot be idempotent");
 
     public static readonly Place NonAction = CreateInsideEndpoint("a method that is not an action", "put it on the action that calls the method");
 
     public static readonly Place PageMethod = CreateInsideEndpoint("a method of a page", "put it on the class of the page");
 
     public static readonly Place InteractiveComponent = new(
-        AttributePlaces.Services, "the clicks and forms of an interactive component", AcquireLockInHandler, "remove it, because it needs an HTTP request");
+        AttributePlaces.Services, "the clicks and forms of an interactive component", AcquireLockInHandler,
+        "remove it, because it needs an HTTP request");
 
     public static readonly Place Component = InteractiveComponent with { Name = "a component that is not a page" };
 
@@ -58,10 +60,14 @@ internal sealed record Place(AttributePlaces Kinds, string Name, string? LockedA
     /// <summary>Gets the <c>[ReadsLockAttributes]</c> value that a message suggests.</summary>
     public AttributePlaces SuggestedDeclaration => Kinds.HasFlag(AttributePlaces.Services) ? AttributePlaces.Services : Kinds;
 
+    /// <summary>Returns the advice for the attribute, or null if RedisLocking reads the attribute here.</summary>
     public string? GetAdvice(AttributeKind attribute) => attribute switch
     {
         AttributeKind.Idempotent => IdempotentAdvice,
-        AttributeKind.Fenced when LockedAdvice?.Contains(AcquireLock) is true => "put it on the endpoint or the request, or guard a transaction in the method",
+
+        // [Fenced] shares the advice for [Locked], except for acquiring the lock in the method, which doesn't fence a transaction.
+        AttributeKind.Fenced when LockedAdvice?.Contains(AcquireLock) is true =>
+            "put it on the endpoint or the request, or guard a transaction in the method",
         _ => LockedAdvice,
     };
 

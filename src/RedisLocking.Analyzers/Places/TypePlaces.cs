@@ -12,10 +12,11 @@ internal sealed class TypePlaces(AnalyzedProject project)
     {
         var typeAndDerivedTypes = project.WithDerivedTypes(type).ToList();
 
-        // The compiler copies the attributes of _Imports.razor to each component of its folder.
+        // The compiler copies the attributes of _Imports.razor to each component of its folder, so that class doesn't determine their role.
         if (typeAndDerivedTypes.Exists(Frameworks.IsIncomplete) || type.Name == "_Imports")
             return null;
 
+        // [Idempotent] has an effect only on endpoints, so for that attribute, the endpoint checks below take precedence.
         var isRequest = typeAndDerivedTypes.Exists(Frameworks.IsRequest);
         if (isRequest && attribute is not AttributeKind.Idempotent)
             return Place.Request;
@@ -34,8 +35,13 @@ internal sealed class TypePlaces(AnalyzedProject project)
             return project.Names.ContainsAny("IMessageLocks", "ReadsLockAttributes") ? null : Place.Endpoint;
         if (CopiesAttributesOfUnknownTypes())
             return null;
-        if (isRequest)
-            return Place.Request;
+
+        return isRequest ? Place.Request : ClassifyOtherType(type, typeAndDerivedTypes, isFastEndpointRequest);
+    }
+
+    // Classifies a type that is neither a MediatR request nor a known endpoint. Returns null if it might still be one of them.
+    private Place? ClassifyOtherType(INamedTypeSymbol type, List<INamedTypeSymbol> typeAndDerivedTypes, bool isFastEndpointRequest)
+    {
         if (typeAndDerivedTypes.Exists(Frameworks.IsNotification))
             return Place.Notification;
         if (typeAndDerivedTypes.Exists(Frameworks.IsRequestHandler))
@@ -53,6 +59,7 @@ internal sealed class TypePlaces(AnalyzedProject project)
         return isFastEndpointRequest ? Place.FastEndpointRequest : ClassifyByMembers(type);
     }
 
+    // A type that consists of data is assumed to be a message, and a type that has only methods is assumed to be a service.
     private static Place ClassifyByMembers(INamedTypeSymbol type)
     {
         var members = type.WithBaseTypes()
@@ -73,7 +80,7 @@ internal sealed class TypePlaces(AnalyzedProject project)
         || Frameworks.IsHub(type)
         || Frameworks.IsGrpcService(type)
         || Frameworks.IsFastEndpoint(type)
-        || GetCopiedTypes().Any(copied => LockingTypes.AreSame(FindTypeOfOperand(copied), type));
+        || GetAttributeSources().Any(source => LockingTypes.AreSame(ResolveTypeOf(source), type));
 
     private bool MightBeEndpoint(INamedTypeSymbol type) =>
         Frameworks.IsNamedController(type)
@@ -82,21 +89,26 @@ internal sealed class TypePlaces(AnalyzedProject project)
         || type.GetMembers().OfType<IMethodSymbol>().Any(Frameworks.HasRoute)
         || (project.Exports(type) && type.WithSupertypes().Any(super => super.NameEndsWith("Endpoint", "Endpoints")));
 
+    private bool CopiesAttributesOfUnknownTypes() => GetAttributeSources().Any(IsUnknownType) || DelegateUses.MapsByReflection(project.Names);
+
     // The EndpointType property of FastEndpoints is exempt, because it always refers to a FastEndpoints endpoint class.
-    private bool CopiesAttributesOfUnknownTypes() =>
-        GetCopiedTypes().Any(copied => FindTypeOfOperand(copied) is null && SourceNames.GetUnqualified(copied)?.Identifier.ValueText != "EndpointType")
-        || DelegateUses.MapsByReflection(project.Names);
+    private bool IsUnknownType(ExpressionSyntax source) =>
+        ResolveTypeOf(source) is null && SourceNames.GetUnqualified(source)?.Identifier.ValueText != "EndpointType";
 
     // WithLockAttributesOf copies the attributes of a type to an endpoint. Returns the expression that specifies the type in each call.
-    private IEnumerable<ExpressionSyntax> GetCopiedTypes()
+    private IEnumerable<ExpressionSyntax> GetAttributeSources()
     {
         foreach (var name in project.Names.Find("WithLockAttributesOf"))
         {
             var call = SourceNames.GetQualified(name).Parent as InvocationExpressionSyntax;
-            yield return call?.ArgumentList.Arguments.LastOrDefault()?.Expression ?? name;
+            var argument = call?.ArgumentList.Arguments.LastOrDefault()?.Expression;
+
+            // Without an argument, as in a method group, the name is returned. It's treated as an unknown type.
+            yield return argument ?? name;
         }
     }
 
-    private INamedTypeSymbol? FindTypeOfOperand(ExpressionSyntax argument) =>
+    // Returns T for typeof(T), and null for any other expression.
+    private INamedTypeSymbol? ResolveTypeOf(ExpressionSyntax argument) =>
         argument is TypeOfExpressionSyntax typeOf && project.Names.Bind(typeOf.Type) is [INamedTypeSymbol type] ? type : null;
 }

@@ -8,10 +8,7 @@ internal sealed class AnalyzedProject(Compilation compilation)
 {
     private readonly Lazy<Library[]> _libraries = new(() => [.. Library.FindAll(compilation)]);
 
-    private readonly Lazy<ILookup<ISymbol, INamedTypeSymbol>> _derivedTypes = new(() =>
-        GetTypes(compilation.Assembly.GlobalNamespace)
-            .SelectMany(type => type.BaseType.WithBaseTypes().Select(parent => (Parent: parent.OriginalDefinition, Type: type)))
-            .ToLookup(ISymbol (pair) => pair.Parent, pair => pair.Type, SymbolEqualityComparer.Default));
+    private readonly Lazy<ILookup<ISymbol, INamedTypeSymbol>> _derivedTypes = new(() => GroupTypesByBaseType(compilation.Assembly));
 
     public IAssemblySymbol Assembly => compilation.Assembly;
 
@@ -32,13 +29,30 @@ internal sealed class AnalyzedProject(Compilation compilation)
         type.IsSealed || type.IsStatic ? [type] : _derivedTypes.Value[type].Prepend(type);
 
     /// <summary>Determines whether the type is the request of a FastEndpoints <c>Endpoint&lt;TRequest, …&gt;</c> in this project.</summary>
-    public bool IsRequestOfFastEndpoint(INamedTypeSymbol type) =>
-        compilation.GetTypeByMetadataName("FastEndpoints.Endpoint`2") is { } endpoint
-        && _derivedTypes.Value[endpoint].SelectMany(TypeNames.WithBaseTypes)
-            .Any(parent => LockingTypes.AreSame(parent, endpoint) && LockingTypes.AreSame(parent.TypeArguments[0], type));
+    public bool IsRequestOfFastEndpoint(INamedTypeSymbol type)
+    {
+        if (compilation.GetTypeByMetadataName("FastEndpoints.Endpoint`2") is not { } endpoint)
+            return false;
+
+        var requestTypes = _derivedTypes.Value[endpoint]
+            .SelectMany(TypeNames.WithBaseTypes)
+            .Where(baseType => LockingTypes.AreSame(baseType, endpoint))
+            .Select(baseType => baseType.TypeArguments[0]);
+        return requestTypes.Any(requestType => LockingTypes.AreSame(requestType, type));
+    }
 
     /// <summary>Determines whether this project is a library, and the symbol is accessible to the projects that reference it.</summary>
     public bool Exports(ISymbol symbol) => !IsExecutable && IsVisible(symbol);
+
+    // Lists each type under all of its direct and indirect base types.
+    private static ILookup<ISymbol, INamedTypeSymbol> GroupTypesByBaseType(IAssemblySymbol assembly)
+    {
+        var pairs =
+            from type in GetTypes(assembly.GlobalNamespace)
+            from baseType in type.BaseType.WithBaseTypes()
+            select (BaseType: baseType.OriginalDefinition, DerivedType: type);
+        return pairs.ToLookup(ISymbol (pair) => pair.BaseType, pair => pair.DerivedType, SymbolEqualityComparer.Default);
+    }
 
     private static IEnumerable<INamedTypeSymbol> GetTypes(INamespaceOrTypeSymbol container) =>
         container.GetMembers().OfType<INamespaceOrTypeSymbol>()

@@ -51,7 +51,8 @@ internal sealed class Library
     private static bool UsesPackages(IAssemblySymbol assembly) =>
         assembly.Modules.SelectMany(module => module.ReferencedAssemblies).Any(referenced => Packages.Contains(referenced.Name));
 
-    // A build passes other projects as reference assemblies. They have no method bodies, and omit the references that only bodies need.
+    // A build passes other projects as reference assemblies. They omit the references that only method bodies need, so any of them might use
+    // RedisLocking without referencing it. The reference assemblies of .NET itself are excluded.
     private static bool IsUserReferenceAssembly(IAssemblySymbol assembly) =>
         assembly.Name.Split('.')[0] is not ("System" or "Microsoft" or "mscorlib" or "netstandard" or "WindowsBase")
         && assembly.HasAttribute("System.Runtime.CompilerServices.ReferenceAssemblyAttribute");

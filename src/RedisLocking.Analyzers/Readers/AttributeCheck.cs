@@ -37,17 +37,19 @@ internal sealed class AttributeCheck
         };
         if (place is null)
             return null;
+
+        // Without advice, RedisLocking reads the attribute here, provided that the application has registered the feature.
         if (place.GetAdvice(attribute) is not { } advice)
             return FindMissingRegistration(attribute, place, $"[{attribute}]", location);
         if (_customReaders.MightRead(attribute, place))
             return null;
 
-        var declare = $"declare [assembly: ReadsLockAttributes(AttributePlaces.{place.SuggestedDeclaration})]";
+        var declarationAdvice = $"declare [assembly: ReadsLockAttributes(AttributePlaces.{place.SuggestedDeclaration})]";
         var remedy = attribute switch
         {
-            not AttributeKind.Idempotent when place == Place.Message => $"{advice}, and {declare}",
+            not AttributeKind.Idempotent when place == Place.Message => $"{advice}, and {declarationAdvice}",
             AttributeKind.Fenced => advice,
-            _ => $"{advice}; if your own code reads it, {declare}",
+            _ => $"{advice}; if your own code reads it, {declarationAdvice}",
         };
         return Diagnostic.Create(Rules.UnreadAttribute, location, attribute, place.Name, remedy);
     }
@@ -63,13 +65,15 @@ internal sealed class AttributeCheck
             return null;
 
         var caller = model.GetEnclosingSymbol(call.SpanStart, context.CancellationToken) as IMethodSymbol;
-        return callee.GetAttributes()
-            .Select(applied => AttributeKinds.Find(applied.AttributeClass))
-            .OfType<AttributeKind>()
-            .Where(kind => _calls.IsUnprotected(call, callee, caller, kind) && !_customReaders.MightRead(kind, Place.Method))
-            .Select(kind => Diagnostic.Create(
-                Rules.UnreadAttribute, name.GetLocation(), kind, $"{callee.Name} in this call", "put it on the calling endpoint too"))
-            .FirstOrDefault();
+        foreach (var attribute in callee.GetAttributes())
+        {
+            if (AttributeKinds.Find(attribute.AttributeClass) is not { } kind)
+                continue;
+            if (_calls.IsUnprotected(call, callee, caller, kind) && !_customReaders.MightRead(kind, Place.Method))
+                return Diagnostic.Create(Rules.UnreadAttribute, name.GetLocation(), kind, $"{callee.Name} in this call", "put it on the calling endpoint too");
+        }
+
+        return null;
     }
 
     /// <summary>Returns RL0010, or null if some code might read the attribute.</summary>

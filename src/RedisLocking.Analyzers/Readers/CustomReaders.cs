@@ -5,7 +5,8 @@ using RedisLocking.Analyzers.Projects;
 namespace RedisLocking.Analyzers.Readers;
 
 /// <summary>
-/// Finds application code that reads the attributes, with or without <c>[ReadsLockAttributes]</c>. The run-time checks follow the same rules.
+/// Finds application code that reads <c>[Locked]</c>, <c>[Idempotent]</c> or <c>[Fenced]</c>, with or without <c>[ReadsLockAttributes]</c>.
+/// The run-time checks follow the same rules.
 /// </summary>
 internal sealed class CustomReaders(AnalyzedProject project, LockingTypes types)
 {
@@ -14,7 +15,7 @@ internal sealed class CustomReaders(AnalyzedProject project, LockingTypes types)
             .Select(library => library.Assembly)
             .Prepend(project.Assembly)
             .SelectMany(types.GetDeclaredPlaces)
-            .Aggregate(AttributePlaces.None, (all, places) => all | places));
+            .Aggregate(AttributePlaces.None, (combined, places) => combined | places));
 
     public bool MightRead(AttributeKind attribute, Place place)
     {

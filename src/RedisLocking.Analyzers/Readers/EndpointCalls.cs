@@ -8,36 +8,43 @@ namespace RedisLocking.Analyzers.Readers;
 /// <summary>Finds endpoints that call another endpoint's handler. Only the attributes of the endpoint that a request is routed to take effect.</summary>
 internal sealed class EndpointCalls(AnalyzedProject project, MethodPlaces methods)
 {
-    // The names of the functions that have an attribute. The three parents of its name are the attribute, its list, and the declaration.
     private readonly Lazy<HashSet<string?>> _attributedFunctionNames = new(() =>
-        [.. project.Names.Find(AttributeKinds.Names).Select(name => GetDeclaredName(SourceNames.GetQualified(name).Parent?.Parent?.Parent))]);
+        [.. project.Names.Find(AttributeKinds.Names).Select(GetAttributedFunctionName)]);
 
-    /// <summary>Determines whether any function with this name has one of the attributes.</summary>
+    /// <summary>Determines whether any function with this name has <c>[Locked]</c>, <c>[Idempotent]</c> or <c>[Fenced]</c>.</summary>
     public bool MightBeAttributed(string name) => _attributedFunctionNames.Value.Contains(name);
 
     /// <summary>Determines whether the call is in an endpoint that shows no sign of having equivalent protection or of opting out.</summary>
     public bool IsUnprotected(SyntaxNode call, IMethodSymbol callee, IMethodSymbol? caller, AttributeKind attribute)
     {
+        // If the call is in a lambda or a local function, the endpoint can be an enclosing function.
         while (caller is not null && methods.Find(caller, attribute) != Place.Endpoint)
             caller = caller.ContainingSymbol as IMethodSymbol;
         if (caller is null || methods.Find(callee, attribute) != Place.Endpoint)
             return false;
 
-        var require = attribute is AttributeKind.Idempotent ? "RequireIdempotency" : "RequireLock";
-        var disable = attribute is AttributeKind.Idempotent ? "DisableIdempotency" : "DisableLocking";
-        var owners = WithOverridden(caller).Concat<ISymbol>(project.WithDerivedTypes(caller.ContainingType).SelectMany(TypeNames.WithBaseTypes));
-        var hasAttribute = owners.SelectMany(owner => owner.GetAttributes())
-            .Any(applied => AttributeKinds.Find(applied.AttributeClass) == attribute || applied.AttributeClass?.Name == $"{disable}Attribute");
-        if (hasAttribute)
+        var requireName = attribute is AttributeKind.Idempotent ? "RequireIdempotency" : "RequireLock";
+        var disableName = attribute is AttributeKind.Idempotent ? "DisableIdempotency" : "DisableLocking";
+        if (HasAttributeOrOptsOut(caller, attribute, $"{disableName}Attribute") || MightAcquireLock(caller))
             return false;
 
-        var body = caller.DeclaringSyntaxReferences.SelectMany(reference => reference.GetSyntax().DescendantTokens());
-        var acquiresLock = body.Any(token => token.ValueText is "AcquireAsync" or "TryAcquireAsync" or "RunAsync" or "TryRunAsync" or "GuardAsync");
-        if (acquiresLock)
-            return false;
-
-        return !project.Names.Find(require, disable, "WithMetadata", "WithLockAttributesOf").Any(convention => MightApply(convention, call));
+        var conventions = project.Names.Find(requireName, disableName, "WithMetadata", "WithLockAttributesOf");
+        return !conventions.Any(convention => MightApply(convention, call));
     }
+
+    private bool HasAttributeOrOptsOut(IMethodSymbol endpoint, AttributeKind attribute, string optOutAttributeName)
+    {
+        var relatedTypes = project.WithDerivedTypes(endpoint.ContainingType).SelectMany(TypeNames.WithBaseTypes);
+        return WithOverridden(endpoint)
+            .Concat<ISymbol>(relatedTypes)
+            .SelectMany(owner => owner.GetAttributes())
+            .Any(applied => AttributeKinds.Find(applied.AttributeClass) == attribute || applied.AttributeClass?.Name == optOutAttributeName);
+    }
+
+    private static bool MightAcquireLock(IMethodSymbol endpoint) =>
+        endpoint.DeclaringSyntaxReferences
+            .SelectMany(reference => reference.GetSyntax().DescendantTokens())
+            .Any(token => token.ValueText is "AcquireAsync" or "TryAcquireAsync" or "RunAsync" or "TryRunAsync" or "GuardAsync");
 
     // A convention might apply to any endpoint, unless it's chained to a MapPost or similar call for a different handler.
     private static bool MightApply(SimpleNameSyntax convention, SyntaxNode call)
@@ -54,6 +61,13 @@ internal sealed class EndpointCalls(AnalyzedProject project, MethodPlaces method
 
     private static IEnumerable<IMethodSymbol> WithOverridden(IMethodSymbol method) =>
         method.OverriddenMethod is { } overridden ? WithOverridden(overridden).Prepend(method) : [method];
+
+    private static string? GetAttributedFunctionName(SimpleNameSyntax attributeName)
+    {
+        var attribute = SourceNames.GetQualified(attributeName).Parent;
+        var attributeList = attribute?.Parent;
+        return GetDeclaredName(attributeList?.Parent);
+    }
 
     private static string? GetDeclaredName(SyntaxNode? node) => node switch
     {

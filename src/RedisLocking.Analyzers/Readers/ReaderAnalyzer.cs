@@ -8,7 +8,10 @@ using RedisLocking.Analyzers.Projects;
 
 namespace RedisLocking.Analyzers.Readers;
 
-/// <summary>Reports RL0009 and RL0010 for the attributes and their equivalents in code. For speed, it compares names before it binds symbols.</summary>
+/// <summary>
+/// Reports RL0009 and RL0010 if <c>[Locked]</c>, <c>[Idempotent]</c>, <c>[Fenced]</c> or an equivalent in code has no effect. For speed, it
+/// compares names before it binds symbols.
+/// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class ReaderAnalyzer : DiagnosticAnalyzer
 {
@@ -40,7 +43,7 @@ internal sealed class ReaderAnalyzer : DiagnosticAnalyzer
         });
     }
 
-    // The compiler receives the code of a .razor file as generated code.
+    // The compiler receives the code of a .razor file as generated code, although the user wrote it. Its mapped path identifies it.
     private static bool IsWrittenByUser(SyntaxNodeAnalysisContext context) =>
         !context.IsGeneratedCode || context.Node.GetLocation().GetMappedLineSpan().Path.EndsWith(".razor", StringComparison.OrdinalIgnoreCase);
 

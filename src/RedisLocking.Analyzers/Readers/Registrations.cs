@@ -25,14 +25,26 @@ internal sealed class Registrations(AnalyzedProject project)
         if (advice is null)
             return null;
 
-        if (HasCallTo(HostBuilderExtensionsType, "AddRedisLocks"))
-            advice = project.References(package) ? null : $"add the package {package}";
-        else if (project.References("RedisLocking") && !project.Names.ContainsAny("AddRedisLocking", "AddInMemoryLocking"))
-            advice = project.References(package) ? "call builder.AddRedisLocks()" : $"call builder.AddRedisLocks(), and add the package {package}";
+        advice = PreferAddRedisLocks(advice, package);
 
         // A referenced library or a test host might make the registration.
         var mightBeRegisteredElsewhere = advice is not null && (project.Libraries.Count > 0 || project.HasTests);
         return mightBeRegisteredElsewhere ? null : advice;
+    }
+
+    // AddRedisLocks registers the features of all referenced packages. Returns null if it already covers this package, and the original advice
+    // if the application registers its lock provider in another way or can't call the method.
+    private string? PreferAddRedisLocks(string originalAdvice, string package)
+    {
+        var hasPackage = project.References(package);
+        if (HasCallTo(HostBuilderExtensionsType, "AddRedisLocks"))
+            return hasPackage ? null : $"add the package {package}";
+
+        var shouldCallAddRedisLocks = project.References("RedisLocking") && !project.Names.ContainsAny("AddRedisLocking", "AddInMemoryLocking");
+        if (!shouldCallAddRedisLocks)
+            return originalAdvice;
+
+        return hasPackage ? "call builder.AddRedisLocks()" : $"call builder.AddRedisLocks(), and add the package {package}";
     }
 
     private string? FindEndpointAdvice(AttributeKind attribute)

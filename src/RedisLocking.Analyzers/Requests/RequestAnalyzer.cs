@@ -36,7 +36,7 @@ internal sealed class RequestAnalyzer : DiagnosticAnalyzer
         // If the type inherits the attribute, it might be valid for other derived types, so diagnostics are reported on the type.
         var isInherited = types.FindLockedAttribute(type) is null;
         var typeLocation = type.Locations[0];
-        foreach (var inner in TemplateLiteral.FindAll(locked, "Inner", typeLocation, context.CancellationToken))
+        foreach (var inner in TemplateLiteral.FindInNamedArgument(locked, "Inner", typeLocation, context.CancellationToken))
         {
             var location = isInherited ? typeLocation : inner.Location;
             if (RequestPath.ValidateInner(type, inner.Text) is { } error)

@@ -9,6 +9,7 @@ namespace RedisLocking.Analyzers.Requests;
 /// <summary>Resolves a placeholder's path through properties, using the rules of <c>PlaceholderPath</c> in RedisLocking.Core.</summary>
 internal static class RequestPath
 {
+    /// <summary>Returns the error in a placeholder such as <c>{Order.Id}</c>, or null if its path might lead to a single value.</summary>
     public static PlaceholderError? Validate(INamedTypeSymbol request, LockPlaceholder placeholder)
     {
         if (PlaceholderSources.IsAvailableToMessages(placeholder.Source))
@@ -43,20 +44,25 @@ internal static class RequestPath
         if (GetReadableProperties(wrapper).FirstOrDefault(property => property.Name == inner) is not { } found)
             return $"refers to '{inner}'; {wrapper.Name} {ListProperties(wrapper)}";
 
-        // A request can derive from any of the application's unsealed types.
+        // A request can derive from any of the application's unsealed types, so those types are never reported.
         var type = UnwrapNullable(found.Type);
-        var isClosed = type.IsSealed || type is IArrayTypeSymbol || type.ContainingNamespace?.ToDisplayString().Split('.')[0] == nameof(System);
-        var isData = IsSingleValue(type)
-            || type.AllInterfaces.Prepend(type).Any(candidate => candidate.SpecialType is SpecialType.System_Collections_IEnumerable);
-        var isRequest = type is INamedTypeSymbol named
-            && (named.Is("MediatR.IBaseRequest", "MediatR.IStreamRequest", "RedisLocking.ILockedMessage")
-                || named.InheritsAttribute("RedisLocking.LockedAttribute"));
-        if (!isClosed || !isData || isRequest)
+        var isFrameworkType = type.ContainingNamespace?.ToDisplayString().Split('.')[0] == nameof(System);
+        var mightBeBaseOfRequest = !type.IsSealed && type is not IArrayTypeSymbol && !isFrameworkType;
+        var isValueOrCollection = IsSingleValue(type) || IsCollection(type);
+        if (mightBeBaseOfRequest || !isValueOrCollection || IsRequest(type))
             return null;
 
         var typeName = type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat);
         return $"refers to a {typeName}, which is never a request; specify the property that contains the request";
     }
+
+    private static bool IsCollection(ITypeSymbol type) =>
+        type.AllInterfaces.Prepend(type).Any(candidate => candidate.SpecialType is SpecialType.System_Collections_IEnumerable);
+
+    private static bool IsRequest(ITypeSymbol type) =>
+        type is INamedTypeSymbol named
+        && (named.Is("MediatR.IBaseRequest", "MediatR.IStreamRequest", "RedisLocking.ILockedMessage")
+            || named.InheritsAttribute("RedisLocking.LockedAttribute"));
 
     private static PlaceholderError CreateMissingPropertyError(
         LockPlaceholder placeholder, ITypeSymbol owner, string[] segments, int index, List<IPropertySymbol> properties)
@@ -85,11 +91,14 @@ internal static class RequestPath
 
     // The most derived type comes first, so that a property which hides another is found first. An interface also has the
     // properties of its base interfaces.
-    private static IEnumerable<IPropertySymbol> GetReadableProperties(ITypeSymbol type) =>
-        (type.TypeKind == TypeKind.Interface ? type.AllInterfaces.Prepend(type) : GetTypeHierarchy(type))
-        .SelectMany(owner => owner.GetMembers().OfType<IPropertySymbol>())
-        .Where(property => property is { IsStatic: false, IsIndexer: false, DeclaredAccessibility: Accessibility.Public })
-        .Where(property => property.GetMethod is { DeclaredAccessibility: Accessibility.Public });
+    private static IEnumerable<IPropertySymbol> GetReadableProperties(ITypeSymbol type)
+    {
+        var declaringTypes = type.TypeKind == TypeKind.Interface ? type.AllInterfaces.Prepend(type) : GetTypeHierarchy(type);
+        return declaringTypes
+            .SelectMany(owner => owner.GetMembers().OfType<IPropertySymbol>())
+            .Where(property => property is { IsStatic: false, IsIndexer: false, DeclaredAccessibility: Accessibility.Public })
+            .Where(property => property.GetMethod is { DeclaredAccessibility: Accessibility.Public });
+    }
 
     private static bool IsSingleValue(ITypeSymbol type) =>
         type.TypeKind is TypeKind.TypeParameter or TypeKind.Error

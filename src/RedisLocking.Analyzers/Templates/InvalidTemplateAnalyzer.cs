@@ -22,9 +22,10 @@ internal sealed class InvalidTemplateAnalyzer : DiagnosticAnalyzer
             if (LockingTypes.Find(start.Compilation) is not { } types)
                 return;
 
-            // Attributes are reported as object creations, except on lambdas and local functions.
+            // Roslyn presents attributes as object creations, except on lambdas and local functions, which therefore need a separate action.
             start.RegisterOperationAction(operation => Analyze(operation, types), OperationKind.ObjectCreation, OperationKind.Invocation);
-            start.RegisterOperationAction(operation => Report(operation, TemplateLiteral.FindKey(operation.Operation)), OperationKind.SimpleAssignment);
+            start.RegisterOperationAction(
+                operation => Report(operation, TemplateLiteral.FindKey(operation.Operation)), OperationKind.SimpleAssignment);
             start.RegisterOperationAction(operation => AnalyzeFunction(operation, types), OperationKind.AnonymousFunction, OperationKind.LocalFunction);
         });
     }
@@ -51,7 +52,7 @@ internal sealed class InvalidTemplateAnalyzer : DiagnosticAnalyzer
         if (types.FindLockedAttribute(symbol) is { } locked)
             Report(context, TemplateLiteral.FindAll(locked, context.Operation.Syntax.GetLocation(), context.CancellationToken));
         if (types.FindIdempotentAttribute(symbol) is { } idempotent)
-            Report(context, TemplateLiteral.FindAll(idempotent, "Key", context.Operation.Syntax.GetLocation(), context.CancellationToken));
+            Report(context, TemplateLiteral.FindInNamedArgument(idempotent, "Key", context.Operation.Syntax.GetLocation(), context.CancellationToken));
     }
 
     private static void Report(OperationAnalysisContext context, IEnumerable<TemplateLiteral> templates)

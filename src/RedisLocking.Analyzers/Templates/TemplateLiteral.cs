@@ -8,7 +8,7 @@ namespace RedisLocking.Analyzers.Templates;
 /// <summary>Represents a constant template in the source code, with its location.</summary>
 internal readonly record struct TemplateLiteral(string Text, Location Location)
 {
-    /// <summary>Gets a value indicating whether the template is an idempotency <c>Key</c>. Clients can send a key that the handler doesn't read.</summary>
+    /// <summary>Gets a value indicating whether the template is an idempotency <c>Key</c>.</summary>
     public bool IsKey { get; init; }
 
     /// <summary>Returns the templates in the arguments of <c>new LockedAttribute(…)</c>, <c>RequireLock(…)</c> or <c>LockTemplate.Parse(…)</c>.</summary>
@@ -29,12 +29,14 @@ internal readonly record struct TemplateLiteral(string Text, Location Location)
             yield break;
 
         var syntax = locked.ApplicationSyntaxReference?.GetSyntax(cancellationToken) as AttributeSyntax;
-        var written = syntax?.ArgumentList?.Arguments.Where(argument => argument.NameEquals is null).ToList();
+        var positionalArguments = syntax?.ArgumentList?.Arguments.Where(argument => argument.NameEquals is null).ToList();
         for (var index = 0; index < values.Length; index++)
         {
             if (values[index].Value is not string text)
                 continue;
-            var location = written?.Count == values.Length ? written[index].Expression.GetLocation() : fallbackLocation;
+
+            // The counts can differ if the templates are passed as an array. The arguments then don't correspond to the values.
+            var location = positionalArguments?.Count == values.Length ? positionalArguments[index].Expression.GetLocation() : fallbackLocation;
             yield return new TemplateLiteral(text, location.SourceTree == fallbackLocation.SourceTree ? location : fallbackLocation);
         }
     }
@@ -55,15 +57,16 @@ internal readonly record struct TemplateLiteral(string Text, Location Location)
     /// Returns the value of an attribute's named argument, such as <c>Key</c>. If the attribute is in a different file than
     /// <paramref name="fallbackLocation"/>, that location is used instead.
     /// </summary>
-    public static IEnumerable<TemplateLiteral> FindAll(AttributeData? attribute, string setting, Location fallbackLocation, CancellationToken cancellationToken)
+    public static IEnumerable<TemplateLiteral> FindInNamedArgument(
+        AttributeData? attribute, string argumentName, Location fallbackLocation, CancellationToken cancellationToken)
     {
-        if (attribute?.NamedArguments.FirstOrDefault(argument => argument.Key == setting).Value.Value is not string text)
+        if (attribute?.NamedArguments.FirstOrDefault(argument => argument.Key == argumentName).Value.Value is not string text)
             return [];
 
         var syntax = attribute.ApplicationSyntaxReference?.GetSyntax(cancellationToken) as AttributeSyntax;
-        var written = syntax?.ArgumentList?.Arguments.FirstOrDefault(argument => argument.NameEquals?.Name.Identifier.ValueText == setting)?.Expression;
-        var location = written is not null && written.SyntaxTree == fallbackLocation.SourceTree ? written.GetLocation() : fallbackLocation;
-        return [new TemplateLiteral(text, location) { IsKey = setting is "Key" }];
+        var value = syntax?.ArgumentList?.Arguments.FirstOrDefault(argument => argument.NameEquals?.Name.Identifier.ValueText == argumentName)?.Expression;
+        var location = value is not null && value.SyntaxTree == fallbackLocation.SourceTree ? value.GetLocation() : fallbackLocation;
+        return [new TemplateLiteral(text, location) { IsKey = argumentName is "Key" }];
     }
 
     private static IEnumerable<IOperation> GetElements(IOperation value) => value switch
