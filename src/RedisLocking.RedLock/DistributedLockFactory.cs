@@ -100,7 +100,8 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
         if (UsesOnlyDefaultWait(waitTime, retryTime))
             return AcquireWithDefaultWaitAsync(mutex, token);
 
-        return AcquireAsync(mutex, GetTotalWait(waitTime), retryTime < MinRetryTime ? MinRetryTime : retryTime, token);
+        var retryDelay = retryTime < MinRetryTime ? MinRetryTime : retryTime;
+        return AcquireWithRetriesAsync(mutex, GetTotalWait(waitTime), retryDelay, token);
     }
 
     /// <summary>Synchronously acquires the lock if it becomes available within <see cref="DefaultWait"/>.</summary>
@@ -141,7 +142,7 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
         return waitTime > MaxWait - extraWait ? Timeout.InfiniteTimeSpan : waitTime + extraWait;
     }
 
-    private async Task<IRedLock> AcquireAsync(IDistributedLock mutex, TimeSpan waitTime, TimeSpan retryTime, CancellationToken cancellationToken)
+    private async Task<IRedLock> AcquireWithRetriesAsync(IDistributedLock mutex, TimeSpan waitTime, TimeSpan retryDelay, CancellationToken cancellationToken)
     {
         var wait = new WaitBudget(_time, waitTime);
         while (true)
@@ -153,11 +154,12 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
             }
             catch (LockUnavailableException unavailable) when (!unavailable.IsOtherKind)
             {
-                if (wait.Remaining != Timeout.InfiniteTimeSpan && wait.Remaining <= retryTime)
+                var hasTimeForRetry = wait.Remaining == Timeout.InfiniteTimeSpan || wait.Remaining > retryDelay;
+                if (!hasTimeForRetry)
                     return new FailedRedLock(mutex.Name, RedLockStatus.NoQuorum);
             }
 
-            await Task.Delay(retryTime, _time, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(retryDelay, _time, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -168,19 +170,20 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
     private async Task<IRedLock> AcquireWithDefaultWaitAsync(IDistributedLock mutex, CancellationToken cancellationToken)
     {
         var clockMayBeFrozen = !_features.IsInRedis && DefaultWait > TimeSpan.Zero;
-        using var realTime = clockMayBeFrozen ? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken) : null;
+        using var realTimeLimit = clockMayBeFrozen ? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken) : null;
         try
         {
             try
             {
-                var attempt = mutex.TryAcquireAsync(DefaultWait, realTime?.Token ?? cancellationToken);
+                var attempt = mutex.TryAcquireAsync(DefaultWait, realTimeLimit?.Token ?? cancellationToken);
                 if (!attempt.IsCompleted)
-                    realTime?.CancelAfter(DefaultWait + FrozenClockTimeout);
+                    realTimeLimit?.CancelAfter(DefaultWait + FrozenClockTimeout);
                 var lease = await attempt.ConfigureAwait(false);
                 return ToRedLock(mutex, lease);
             }
             catch (Exception exception) when (exception is (LockOrderException or OperationCanceledException) && !cancellationToken.IsCancellationRequested)
             {
+                // The lock order doesn't allow a wait, or the real-time limit has elapsed.
                 var lease = await mutex.TryAcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
                 return ToRedLock(mutex, lease);
             }

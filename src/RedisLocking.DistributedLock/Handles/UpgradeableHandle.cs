@@ -10,7 +10,11 @@ internal sealed class UpgradeableHandle : SynchronizationHandle, IDistributedLoc
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _lost = new();
     private readonly ILockLease _mutexLease;
+
+    // The read lease, or null after the upgrade.
     private IReadWriteLease? _reader;
+
+    // The read lease before the upgrade, and the write lease after it.
     private ILockLease _current;
 
     /// <summary>Initializes a handle that owns both leases.</summary>

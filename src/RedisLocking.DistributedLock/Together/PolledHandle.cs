@@ -42,13 +42,14 @@ internal sealed class PolledHandle : PolledLease
         private TimeSpan _sentAt;
         private TimeSpan? _extendedAt;
 
-        /// <summary>Returns the earliest time at which the last successful call can have been sent.</summary>
-        public TimeSpan? Poll(Task<bool> latest, TimeSpan previousPoll)
+        /// <summary>Returns the earliest time at which the last successful call can have been sent, or null if no call has succeeded.</summary>
+        public TimeSpan? Poll(Task<bool> latestCall, TimeSpan previousPoll)
         {
-            if (latest != _call)
+            if (latestCall != _call)
             {
+                // The replaced call might have completed since the previous poll, so record its result before tracking the new call.
                 RecordResult();
-                _call = latest;
+                _call = latestCall;
                 _sentAt = previousPoll;
             }
 

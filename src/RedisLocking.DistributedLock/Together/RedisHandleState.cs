@@ -16,8 +16,9 @@ namespace RedisLocking.Together;
 /// </param>
 internal sealed record RedisHandleState(TimeSpan Expiry, TimeSpan Cadence, IReadOnlyCollection<Task<bool>> Calls)
 {
-    // The type names are constants, so that the trimmer preserves the reflected members.
     private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
+
+    // The type names are constants, so that the trimmer preserves the reflected members.
     private const string Namespace = "Medallion.Threading.Redis";
     private const string InnerHandleType = $"{Namespace}.RedLock.RedLockHandle, DistributedLock.Redis";
 
@@ -39,19 +40,25 @@ internal sealed record RedisHandleState(TimeSpan Expiry, TimeSpan Cadence, IRead
     /// <summary>Reads the state of the handle, or returns null if this version of the library doesn't have the expected fields.</summary>
     public static RedisHandleState? Read(IDistributedSynchronizationHandle handle)
     {
-        var inner = InnerFields.Select(field => Read(field, handle)).FirstOrDefault(value => value is not null);
+        var inner = InnerFields
+            .Select(field => ReadField(field, handle))
+            .FirstOrDefault(value => value is not null);
         if (ReadTime(ExpiryField, inner) is not { } expiry || ReadTime(CadenceField, inner) is not { } cadence)
             return null;
 
-        var callsByServer = Read(CallsField, inner) as IDictionary;
-        return callsByServer?.Values is IReadOnlyCollection<Task<bool>> { Count: > 0 } calls ? new RedisHandleState(expiry, cadence, calls) : null;
+        var callsByServer = ReadField(CallsField, inner) as IDictionary;
+        if (callsByServer?.Values is not IReadOnlyCollection<Task<bool>> { Count: > 0 } calls)
+            return null;
+
+        return new RedisHandleState(expiry, cadence, calls);
     }
 
-    private static object? Read(FieldInfo? field, object? owner) => field?.DeclaringType == owner?.GetType() ? field?.GetValue(owner) : null;
+    // Returns null if the field doesn't exist, or if the owner's type doesn't declare it.
+    private static object? ReadField(FieldInfo? field, object? owner) => field?.DeclaringType == owner?.GetType() ? field?.GetValue(owner) : null;
 
     private static TimeSpan? ReadTime(FieldInfo? field, object? owner)
     {
-        var value = Read(field, owner);
+        var value = ReadField(field, owner);
         if (value is null || TimeSpanProperty is null || value.GetType() != TimeSpanProperty.DeclaringType)
             return null;
 

@@ -44,15 +44,16 @@ internal sealed class AcquiredRedLock(IDistributedLock mutex, ILockLease firstLe
 
     private bool TryMarkDisposed()
     {
+        // The count no longer increases after disposal, so store its final value first.
         UpdateExtendCount();
         return Interlocked.Exchange(ref _isDisposed, 1) == 0;
     }
 
     private int UpdateExtendCount()
     {
-        var due = (int)(time.GetElapsedTime(_acquiredAt) / _lease.RenewalInterval);
-        if (due > _extensions && IsAcquired)
-            _extensions = due;
+        var dueRenewals = (int)(time.GetElapsedTime(_acquiredAt) / _lease.RenewalInterval);
+        if (dueRenewals > _extensions && IsAcquired)
+            _extensions = dueRenewals;
         return _extensions;
     }
 }

@@ -72,7 +72,8 @@ internal sealed class RecoveringLease : IAsyncDisposable
 
         providerLease.Lost.UnsafeRegister(OnLost, state: null);
 
-        // The threads that signal a loss must not run loggers. The recovery also must not inherit the leases of an async flow.
+        // The recovery runs on the thread pool, because it logs, and the threads that signal a loss must not run loggers. The execution context
+        // doesn't flow, so that the recovery doesn't inherit the leases of an async flow.
         void OnLost(object? state)
         {
             if (providerLease.IsLossUnintended)
@@ -82,7 +83,7 @@ internal sealed class RecoveringLease : IAsyncDisposable
 
     private async Task RecoverAsync(ILockLease lost)
     {
-        // Redis might still have the lost lease, for example on a minority of a quorum.
+        // Redis might still have the lost lease, for example on a minority of a quorum. Release it, so that it doesn't block the new one.
         await lost.DisposeAsync().ConfigureAwait(false);
 
         ILockLease? lease;

@@ -13,16 +13,17 @@ internal sealed class PolledRedLock(IRedLock redLock, TimeSpan expiry, TimeProvi
 {
     private const int PollsPerExpiry = 10;
 
-    private int _extensions = redLock.ExtendCount;
+    private int _extendCount = redLock.ExtendCount;
 
     protected override TimeSpan? Poll(TimeSpan previousPoll)
     {
         if (!redLock.IsAcquired)
             SignalLoss();
 
-        var before = _extensions;
-        _extensions = redLock.ExtendCount;
-        return _extensions == before ? null : previousPoll;
+        // The time of a new extension is unknown, so assume that it happened at the previous poll.
+        var previousExtendCount = _extendCount;
+        _extendCount = redLock.ExtendCount;
+        return _extendCount == previousExtendCount ? null : previousPoll;
     }
 
     protected override ValueTask ReleaseCoreAsync() => OldHandles.ReleaseAsync(redLock);
