@@ -7,14 +7,14 @@ namespace RedisLocking.Cli.Commands;
 /// <summary>Implements <c>redislock acquire --key K</c>, which acquires a lease that outlives this process.</summary>
 internal sealed class AcquireCommand
 {
-    private readonly LockOptions _lock = new();
+    private readonly LockOptions _lockOptions = new();
 
     public Command Create(CommandHost host)
     {
         var command = new Command("acquire", "Acquires a lock and prints the lease handle for renew and release");
-        foreach (var option in _lock.Options)
+        foreach (var option in _lockOptions.Options)
             command.Add(option);
-        host.SetAction(command, (parsed, backend, report) => AcquireAsync(_lock.Read(parsed), backend, report, host.Clock));
+        host.SetAction(command, (parsed, backend, report) => AcquireAsync(_lockOptions.Read(parsed), backend, report, host.Clock));
         return command.WithExamples(
             "REDISLOCK_LEASE=$(redislock acquire --key import --ttl 10m) && export REDISLOCK_LEASE",
             "redislock acquire --key import --ttl 10m --wait 1m --json");

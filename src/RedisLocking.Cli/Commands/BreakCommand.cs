@@ -28,7 +28,7 @@ internal sealed class BreakCommand
         }
 
         var current = await backend.FindLockAsync(name, CancellationToken.None).ConfigureAwait(false);
-        if (current is not { Holders: [var first, ..] })
+        if (current is not { Holders: [var firstHolder, ..] })
             throw CreateNotHeldException(name);
         if (!skipPrompt)
         {
@@ -37,8 +37,8 @@ internal sealed class BreakCommand
                 return ExitCodes.Success;
         }
 
-        // The user confirmed the release for the holders that were shown. With --yes, it applies to any holder.
-        var result = await backend.BreakAsync(name, first.LeaseId, CancellationToken.None).ConfigureAwait(false);
+        // The user confirmed the release only for the holders that were shown. If the holder has changed, the lock is released only with --yes.
+        var result = await backend.BreakAsync(name, firstHolder.LeaseId, CancellationToken.None).ConfigureAwait(false);
         if (result is null)
         {
             if (!skipPrompt)

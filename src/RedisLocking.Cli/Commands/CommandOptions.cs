@@ -42,10 +42,11 @@ internal sealed class CommandOptions(string example)
             throw CommandException.Usage($"{parsed.CommandResult.Command.Name} needs a command after --, as in: {example}");
         var request = readLock(parsed);
         var grace = CommonLeaseOptions.GetDuration(parsed, _grace, LeaseTimes.GetDefaultGrace(request.Ttl));
-        if (grace > LeaseTimes.GetMaxGrace(request.Ttl))
+        var maxGrace = LeaseTimes.GetMaxGrace(request.Ttl);
+        if (grace > maxGrace)
         {
             throw CommandException.Usage(
-                $"--grace must be at most half of the TTL, {DurationText.Format(LeaseTimes.GetMaxGrace(request.Ttl))} of {DurationText.Format(request.Ttl)}, "
+                $"--grace must be at most half of the TTL, {DurationText.Format(maxGrace)} of {DurationText.Format(request.Ttl)}, "
                 + $"but is '{parsed.GetValue(_grace)}'. "
                 + "The command must exit before another caller can acquire the lock.");
         }

@@ -103,22 +103,42 @@ internal sealed class ConnectionOptions
     /// <summary>Returns the store that the command line specifies. If it specifies none, the environment variables are used.</summary>
     private (string? Redis, string? Server) SelectStore(ParseResult parsed)
     {
-        (string? Redis, string? Server) fromArguments = (parsed.GetValue(_redis), parsed.GetValue(_server));
-        var chosen = fromArguments is (null, null) ? (GetVariable("REDISLOCK_REDIS"), GetVariable("REDISLOCK_SERVER")) : fromArguments;
-        var error = chosen switch
+        var redis = parsed.GetValue(_redis);
+        var server = parsed.GetValue(_server);
+        if (redis is not null && server is not null)
+            throw CommandException.Usage("--redis and --server cannot be used together. Specify either a Redis server or a lock service.");
+
+        if (redis is null && server is null)
         {
-            (not null, not null) when fromArguments is (null, null) =>
-                "REDISLOCK_REDIS and REDISLOCK_SERVER are both set. Set only one of them: a Redis server, or a lock service.",
-            (not null, not null) => "--redis and --server cannot be used together. Specify either a Redis server or a lock service.",
-            (_, not null) when parsed.GetValue(_prefix) is not null => "--prefix is for a Redis server. A lock service has its own prefix.",
-            (_, not null) when parsed.GetValue(_passwordFile) is not null => "--password-file is for a Redis server. A lock service takes --api-key.",
-            (not null, _) when parsed.GetValue(_apiKey) is not null =>
-                "--api-key is for a lock service (--server); the password of a Redis server is a part of its connection string, password=…",
-            _ => null,
-        };
-        if (error is not null)
-            throw CommandException.Usage(error);
-        return chosen;
+            redis = GetVariable("REDISLOCK_REDIS");
+            server = GetVariable("REDISLOCK_SERVER");
+            if (redis is not null && server is not null)
+                throw CommandException.Usage("REDISLOCK_REDIS and REDISLOCK_SERVER are both set. Set only one of them: a Redis server, or a lock service.");
+        }
+
+        if (server is not null)
+            ThrowIfRedisOptionIsSet(parsed);
+        else if (redis is not null)
+            ThrowIfServiceOptionIsSet(parsed);
+
+        return (redis, server);
+    }
+
+    private void ThrowIfRedisOptionIsSet(ParseResult parsed)
+    {
+        if (parsed.GetValue(_prefix) is not null)
+            throw CommandException.Usage("--prefix is for a Redis server. A lock service has its own prefix.");
+        if (parsed.GetValue(_passwordFile) is not null)
+            throw CommandException.Usage("--password-file is for a Redis server. A lock service takes --api-key.");
+    }
+
+    private void ThrowIfServiceOptionIsSet(ParseResult parsed)
+    {
+        if (parsed.GetValue(_apiKey) is not null)
+        {
+            throw CommandException.Usage(
+                "--api-key is for a lock service (--server); the password of a Redis server is a part of its connection string, password=…");
+        }
     }
 
     private IEnumerable<string> GetWarnings(ParseResult parsed, RedisLockOptions options)
@@ -128,7 +148,7 @@ internal sealed class ConnectionOptions
         if (SettingValue.GetPrefixWarning("--prefix (or REDISLOCK_PREFIX)", options.KeyPrefix) is { } prefixWarning)
             yield return prefixWarning;
 
-        // .NET applications read environment variables case-insensitively.
+        // .NET applications read environment variables case-insensitively, so check the uppercase spelling too.
         var applicationPrefix = GetVariable(ApplicationPrefixVariable) ?? GetVariable(ApplicationPrefixVariable.ToUpperInvariant());
         var usesDefaultPrefix = GetValue(parsed, _prefix, "REDISLOCK_PREFIX") is null;
         if (usesDefaultPrefix && applicationPrefix is not null && applicationPrefix != options.KeyPrefix)
@@ -173,11 +193,14 @@ internal sealed class ConnectionOptions
         return timeout.Value;
     }
 
-    private static Uri ParseServerAddress(string server) =>
-        Uri.TryCreate(server, UriKind.Absolute, out var address) && address.Scheme is "http" or "https"
-            ? address
-            : throw CommandException.Usage(
-                $"--server (or REDISLOCK_SERVER) is an address such as https://locks.example.org; {SettingValue.FormatForMessage(server)} is not.");
+    private static Uri ParseServerAddress(string server)
+    {
+        if (Uri.TryCreate(server, UriKind.Absolute, out var address) && address.Scheme is "http" or "https")
+            return address;
+
+        throw CommandException.Usage(
+            $"--server (or REDISLOCK_SERVER) is an address such as https://locks.example.org; {SettingValue.FormatForMessage(server)} is not.");
+    }
 
     private static string? GetValue(ParseResult parsed, Option<string> option, string variable) => parsed.GetValue(option) ?? GetVariable(variable);
 

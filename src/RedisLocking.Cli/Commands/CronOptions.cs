@@ -75,7 +75,7 @@ internal sealed class CronOptions
             throw CommandException.Usage(string.Create(CultureInfo.InvariantCulture, $"--attempts must be 1 or more, but is {attempts}."));
 
         var crontab = new Crontab(cron, zone ?? DefaultZone);
-        var scheduler = ReadScheduler(application ?? GetDefaultApplication(command)) with { Schedule = crontab.Text };
+        var scheduler = CreateScheduler(application ?? GetDefaultApplication(command)) with { Schedule = crontab.Text };
         return new JobRequest(crontab.GetOccurrence(now), attempts ?? JobOptions.DefaultMaxAttempts, scheduler);
     }
 
@@ -102,7 +102,7 @@ internal sealed class CronOptions
         }
     }
 
-    private static JobScheduler ReadScheduler(string application)
+    private static JobScheduler CreateScheduler(string application)
     {
         try
         {

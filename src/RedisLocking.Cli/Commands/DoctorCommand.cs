@@ -25,30 +25,34 @@ internal sealed class DoctorCommand
     public Command Create(CommandHost host)
     {
         var command = new Command("doctor", "Tests each feature on your Redis server, checks its settings, and recommends changes") { _storePrefix, _strict };
-        host.SetAction(command, async (parsed, report) =>
-        {
-            var redisOptions = host.Connection.CreateRedisOptions(parsed);
-            await using var examination = new Examination(redisOptions, parsed.GetValue(_storePrefix) ?? DefaultStorePrefix, host.Clock);
-            using var interruption = new Interruption();
-            try
-            {
-                var diagnosis = await report.RunWithStatusAsync("examining…", () => examination.RunAsync(interruption.Token));
-                Show(diagnosis, report);
-                if (interruption.Token.IsCancellationRequested)
-                    return interruption.ExitCode;
-                var failureThreshold = parsed.GetValue(_strict) ? Status.Unknown : Status.Failed;
-                return diagnosis.Status >= failureThreshold ? ExitCodes.CheckFailed : ExitCodes.Success;
-            }
-            catch (Exception) when (interruption.Token.IsCancellationRequested)
-            {
-                return report.Fail(WithCleanup(new Failure("interrupted", "The examination was interrupted.", interruption.ExitCode), examination));
-            }
-            catch (Exception error)
-            {
-                return report.Fail(WithCleanup(Failure.From(error), examination));
-            }
-        });
+        host.SetAction(command, (parsed, report) => ExamineAsync(parsed, report, host));
         return command.WithExamples("redislock doctor", "redislock doctor --prefix shop --strict --json");
+    }
+
+    private async Task<int> ExamineAsync(ParseResult parsed, Report report, CommandHost host)
+    {
+        var redisOptions = host.Connection.CreateRedisOptions(parsed);
+        await using var examination = new Examination(redisOptions, parsed.GetValue(_storePrefix) ?? DefaultStorePrefix, host.Clock);
+        using var interruption = new Interruption();
+        try
+        {
+            var diagnosis = await report.RunWithStatusAsync("examining…", () => examination.RunAsync(interruption.Token));
+            Show(diagnosis, report);
+            if (interruption.Token.IsCancellationRequested)
+                return interruption.ExitCode;
+
+            var failureThreshold = parsed.GetValue(_strict) ? Status.Unknown : Status.Failed;
+            return diagnosis.Status >= failureThreshold ? ExitCodes.CheckFailed : ExitCodes.Success;
+        }
+        catch (Exception) when (interruption.Token.IsCancellationRequested)
+        {
+            var failure = new Failure("interrupted", "The examination was interrupted.", interruption.ExitCode);
+            return report.Fail(AppendCleanupResult(failure, examination));
+        }
+        catch (Exception error)
+        {
+            return report.Fail(AppendCleanupResult(Failure.From(error), examination));
+        }
     }
 
     private static void Show(Diagnosis diagnosis, Report report)
@@ -59,6 +63,11 @@ internal sealed class DoctorCommand
             report.WriteResult(diagnosis, DiagnosisJson.Default.Diagnosis, () => DiagnosisText.FormatLines(diagnosis));
     }
 
-    private static Failure WithCleanup(Failure failure, Examination examination) =>
-        examination.CleanupResult is { } cleaned ? failure with { Message = $"{failure.Message} {cleaned.Summary} {cleaned.Advice}".TrimEnd() } : failure;
+    private static Failure AppendCleanupResult(Failure failure, Examination examination)
+    {
+        if (examination.CleanupResult is not { } cleanup)
+            return failure;
+
+        return failure with { Message = $"{failure.Message} {cleanup.Summary} {cleanup.Advice}".TrimEnd() };
+    }
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Runtime.Versioning;
 using RedisLocking.Cli.Backends;
 using RedisLocking.Cli.Output;
 using RedisLocking.Cli.Running;
@@ -34,8 +33,12 @@ internal sealed class ElectCommand
 
     public Command Create(CommandHost host)
     {
-        var command = new Command(Name, "Waits to become the leader of an election, and runs a command while it is the leader") { _command.Argument };
-        foreach (var option in (IEnumerable<Option>)[_name, _value, .. _leaseOptions.Options, _command.Option, _once])
+        var command = new Command(Name, "Waits to become the leader of an election, and runs a command while it is the leader")
+        {
+            _command.Argument,
+        };
+        Option[] options = [_name, _value, .. _leaseOptions.Options, _command.Option, _once];
+        foreach (var option in options)
             command.Add(option);
         host.SetAction(command, (parsed, backend, report) => RunAsync(parsed, backend, report, host.Clock));
         return command.WithExamples(
@@ -43,20 +46,18 @@ internal sealed class ElectCommand
             "redislock elect --name billing --value http://10.0.0.7:8080 --ttl 10s --grace 3s -- ./serve --port 8080");
     }
 
-    private Task<int> RunAsync(ParseResult parsed, ILockBackend backend, Report report, TimeProvider clock) =>
-        OperatingSystem.IsWindows()
-            ? throw CommandOptions.CreateWindowsNotSupportedException(Name)
-            : RunAsync(_command.Read(parsed, Read), parsed.GetValue(_once), backend, report, clock);
-
-    [UnsupportedOSPlatform("windows")]
-    private static async Task<int> RunAsync(RunRequest request, bool once, ILockBackend backend, Report report, TimeProvider clock)
+    private async Task<int> RunAsync(ParseResult parsed, ILockBackend backend, Report report, TimeProvider clock)
     {
+        if (OperatingSystem.IsWindows())
+            throw CommandOptions.CreateWindowsNotSupportedException(Name);
+
+        var request = _command.Read(parsed, ReadLockRequest);
         await TtlValidator.ValidateAsync(backend, request.Lock, clock).ConfigureAwait(false);
-        using var run = new ElectedRun(backend, request, once, report, clock);
+        using var run = new ElectedRun(backend, request, exitsOnFailure: parsed.GetValue(_once), report, clock);
         return await run.RunAsync().ConfigureAwait(false);
     }
 
-    private LockRequest Read(ParseResult parsed)
+    private LockRequest ReadLockRequest(ParseResult parsed)
     {
         var (ttl, owner) = _leaseOptions.Read(parsed);
         return new LockRequest(

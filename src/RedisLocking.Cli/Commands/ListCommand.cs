@@ -23,7 +23,7 @@ internal sealed class ListCommand
         if (report.IsInteractive)
             TerminalLockTable.Write(locks);
         else if (report.IsJson)
-            report.WriteResult(locks, CommandJson.Default.IReadOnlyListLockView, () => "");
+            report.WriteJson(locks, CommandJson.Default.IReadOnlyListLockView);
         else
             LockLines.Write(locks, report.Output);
         return ExitCodes.Success;

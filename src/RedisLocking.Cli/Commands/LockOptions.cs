@@ -43,9 +43,9 @@ internal sealed class LockOptions
 
     private readonly CommonLeaseOptions _leaseOptions = new();
 
-    public IEnumerable<Option> Options => [_key, _wait, _mode, _permits, _minHold, .. _leaseOptions.Options];
-
     public LockOptions() => _mode.CompletionSources.Add("read", "write");
+
+    public IEnumerable<Option> Options => [_key, _wait, _mode, _permits, _minHold, .. _leaseOptions.Options];
 
     /// <summary>Reads the lock request.</summary>
     /// <exception cref="CommandException">A value is invalid or out of range.</exception>
@@ -62,15 +62,26 @@ internal sealed class LockOptions
         return new LockRequest(name, ttl, wait, owner, kind, permits) { MinHold = minHold };
     }
 
-    private (RequestKind Kind, int Permits) ReadKind(ParseResult parsed) => (parsed.GetValue(_mode), parsed.GetValue(_permits)) switch
+    private (RequestKind Kind, int Permits) ReadKind(ParseResult parsed)
     {
-        (null, null) => (RequestKind.Exclusive, 1),
-        (null, >= 1 and <= ILockProvider.MaxPermits and int permits) => (RequestKind.Permit, permits),
-        (null, var permits) =>
-            throw CommandException.Usage(string.Create(CultureInfo.InvariantCulture, $"--permits must be from 1 to 1,000,000, but is {permits}.")),
-        (_, not null) => throw CommandException.Usage("--mode and --permits cannot be used together. A lock is either a reader-writer lock or a semaphore."),
-        ("read", _) => (RequestKind.Read, 1),
-        ("write", _) => (RequestKind.Write, 1),
-        var (mode, _) => throw CommandException.Usage($"--mode must be read or write, but is '{mode}'."),
-    };
+        var mode = parsed.GetValue(_mode);
+        if (parsed.GetValue(_permits) is { } permits)
+        {
+            if (mode is not null)
+                throw CommandException.Usage("--mode and --permits cannot be used together. A lock is either a reader-writer lock or a semaphore.");
+            if (permits is < 1 or > ILockProvider.MaxPermits)
+                throw CommandException.Usage(string.Create(CultureInfo.InvariantCulture, $"--permits must be from 1 to 1,000,000, but is {permits}."));
+
+            return (RequestKind.Permit, permits);
+        }
+
+        var kind = mode switch
+        {
+            null => RequestKind.Exclusive,
+            "read" => RequestKind.Read,
+            "write" => RequestKind.Write,
+            _ => throw CommandException.Usage($"--mode must be read or write, but is '{mode}'."),
+        };
+        return (kind, Permits: 1);
+    }
 }

@@ -27,6 +27,8 @@ internal static class RedislockCommand
     public static async Task<int> InvokeAsync(IReadOnlyList<string> arguments, TimeProvider clock)
     {
         var host = new CommandHost(clock);
+
+        // Disable response files, so that an argument that starts with @ is used as it was typed.
         var parsed = Create(host).Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Errors is [var error, ..])
             return FailWithUsage(host, parsed, error.Message);

@@ -26,8 +26,11 @@ internal sealed class RenewCommand
 
         if (lease is null)
             throw CommandException.Lost("the lease is no longer valid. It expired, was released, or was force-released. Another caller might hold the lock.");
+
         report.WriteResult(
-            lease, CommandJson.Default.LeaseView, () => $"{lease.Name}: renewed, expires in {DurationText.Rounded(TimeSpan.FromSeconds(lease.ExpiresIn))}");
+            lease,
+            CommandJson.Default.LeaseView,
+            () => $"{lease.Name}: renewed, expires in {DurationText.Rounded(TimeSpan.FromSeconds(lease.ExpiresIn))}");
         return ExitCodes.Success;
     }
 }

@@ -23,7 +23,7 @@ internal sealed class WaitsCommand
         if (report.IsInteractive)
             WaitTable.Write(waits);
         else if (report.IsJson)
-            report.WriteResult(waits, CommandJson.Default.IReadOnlyListWaitView, () => "");
+            report.WriteJson(waits, CommandJson.Default.IReadOnlyListWaitView);
         else
             WaitTable.WriteLines(waits, report.Output);
         return ExitCodes.Success;

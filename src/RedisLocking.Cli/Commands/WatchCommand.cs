@@ -56,10 +56,10 @@ internal sealed class WatchCommand
     private static async Task WriteEventsAsync(IAsyncEnumerable<EventView> events, Report report)
     {
         await foreach (var lockEvent in events.ConfigureAwait(false))
-        {
-            report.WriteResult(
-                lockEvent, CommandJson.Default.EventView,
-                () => string.Join('\t', lockEvent.At.ToString("O"), lockEvent.Type, new LockName(lockEvent.Name), lockEvent.Owner));
-        }
+            report.WriteResult(lockEvent, CommandJson.Default.EventView, () => FormatEvent(lockEvent));
     }
+
+    // LockName escapes control characters, so that a tab or a line break in a name doesn't split the line.
+    private static string FormatEvent(EventView lockEvent) =>
+        string.Join('\t', lockEvent.At.ToString("O"), lockEvent.Type, new LockName(lockEvent.Name), lockEvent.Owner);
 }

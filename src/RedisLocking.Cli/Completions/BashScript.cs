@@ -41,9 +41,15 @@ internal static class BashScript
         return FormatCase(command.Name, [.. command.Arguments.SelectMany(GetLabels), .. GetOptionNames(command), .. GetNames(globalOptions)]);
     }
 
-    private static string FormatValueCase(Option option) => option.HelpName == "file"
-        ? $"        {option.Name}) compopt -o filenames 2>/dev/null; local IFS=$'\\n'; COMPREPLY=($(compgen -f -- \"$word\")); return ;;"
-        : FormatCase(string.Join('|', option.Aliases.Prepend(option.Name)), GetLabels(option), " return");
+    /// <summary>Formats the case that completes the value of an option, with file names or with the values that the option suggests.</summary>
+    private static string FormatValueCase(Option option)
+    {
+        if (option.HelpName == "file")
+            return $"        {option.Name}) compopt -o filenames 2>/dev/null; local IFS=$'\\n'; COMPREPLY=($(compgen -f -- \"$word\")); return ;;";
+
+        var namesPattern = string.Join('|', option.Aliases.Prepend(option.Name));
+        return FormatCase(namesPattern, GetLabels(option), suffix: " return");
+    }
 
     private static string FormatCase(string pattern, IEnumerable<string> words, string suffix = "") =>
         $"        {pattern}) COMPREPLY=($(compgen -W \"{string.Join(' ', words)}\" -- \"$word\"));{suffix} ;;";

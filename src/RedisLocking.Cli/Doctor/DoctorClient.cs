@@ -44,8 +44,6 @@ internal sealed class DoctorClient : IAsyncDisposable
     /// <summary>Gets a value indicating whether the keys of a call must be in one hash slot. It's known after the first reply.</summary>
     public bool HasSlots => _runner.Connection.Cluster.IsKnownToBeCluster;
 
-    private TimeSpan Deadline => _runner.Clock.Now + Timeout;
-
     /// <summary>Connects like <see cref="PingAsync"/>, but fails immediately if the cause is known, such as a failed authentication.</summary>
     /// <exception cref="StoreFailure">No primary responds.</exception>
     public async Task<IConnectionMultiplexer> ConnectAsync()
@@ -57,8 +55,7 @@ internal sealed class DoctorClient : IAsyncDisposable
         {
             var ping = PingAsync();
             await Task.WhenAny(ping, connection.OpenAsync());
-            var isSentinel = connection.Current?.GetServers().Any(server => server.ServerType == ServerType.Sentinel) == true;
-            var reason = isSentinel ? "the server is a Sentinel, so add serviceName=… to the connection string" : connection.Diagnosis;
+            var reason = FindKnownFailure(connection);
             if (reason is not null)
                 throw new StoreFailure(reason, mayHaveRun: false, innerException: null);
 
@@ -85,7 +82,7 @@ internal sealed class DoctorClient : IAsyncDisposable
     /// <exception cref="StoreFailure">The command was rejected or timed out.</exception>
     public Task<T> RunAsync<T>(Func<IConnectionMultiplexer, Task<T>> send)
     {
-        var deadline = Deadline;
+        var deadline = CreateDeadline();
         return _runner.RunAsync(send, (multiplexer, call) => _runner.WaitForReplyAsync(call(multiplexer), deadline), deadline);
     }
 
@@ -158,6 +155,15 @@ internal sealed class DoctorClient : IAsyncDisposable
 
     /// <summary>Determines whether the server replied with an error, or the connection string disables the command.</summary>
     public static bool IsRejection(Exception error) => error is RedisServerException or RedisCommandException;
+
+    private TimeSpan CreateDeadline() => _runner.Clock.Now + Timeout;
+
+    /// <summary>Returns the reason why the connection can't be used, or null if no reason is known.</summary>
+    private static string? FindKnownFailure(RedisConnection connection)
+    {
+        var isSentinel = connection.Current?.GetServers().Any(server => server.ServerType == ServerType.Sentinel) == true;
+        return isSentinel ? "the server is a Sentinel, so add serviceName=… to the connection string" : connection.Diagnosis;
+    }
 
     private static bool IsTransient(StoreFailure failure) => !failure.IsPermanent && !ConnectionRules.AreMissing(failure.Message);
 }

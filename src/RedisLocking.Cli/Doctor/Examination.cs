@@ -9,7 +9,7 @@ internal sealed class Examination : IAsyncDisposable
 {
     private readonly Sandbox _sandbox;
     private readonly DoctorClient _client;
-    private readonly SandboxCleaner _cleanup;
+    private readonly SandboxCleaner _cleaner;
 
     /// <summary>Initializes a run without connecting.</summary>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
@@ -18,7 +18,7 @@ internal sealed class Examination : IAsyncDisposable
     {
         _sandbox = new Sandbox(RedisLockOptionsRules.ValidateAndClone(options, _ => null), storePrefix, clock);
         _client = new DoctorClient(options, _sandbox.Keys, clock);
-        _cleanup = new SandboxCleaner(_client, _sandbox);
+        _cleaner = new SandboxCleaner(_client, _sandbox);
     }
 
     /// <summary>Gets the result of the cleanup, or null if the run stopped before it wrote anything.</summary>
@@ -31,19 +31,7 @@ internal sealed class Examination : IAsyncDisposable
         try
         {
             var topology = await Topology.DiscoverAsync(_client).WaitAsync(cancellationToken);
-            var serversVerdict = TopologyCheck.Check(topology);
-            var sentinelsVerdict = await SentinelCheck.CheckAsync(_client, topology).WaitAsync(cancellationToken);
-            List<Check> checks =
-            [
-                serversVerdict.ToCheck("servers"),
-                sentinelsVerdict.ToCheck("sentinels"),
-                CheckEach(topology.Responding, EvictionPolicyCheck.Check).ToCheck("eviction"),
-                CheckEach(topology.Responding, MemoryCheck.Check).ToCheck("memory"),
-                CheckEach(topology.Responding, PersistenceCheck.Check).ToCheck("persistence"),
-                CheckEach(topology.Primaries, primary => ReplicationCheck.Check(primary, topology.Setup == Topology.Cluster)).ToCheck("replicas"),
-                ClockCheck.Check(topology.Responding).ToCheck("clock"),
-                LatencyCheck.Check(topology.Primaries).ToCheck("latency"),
-            ];
+            var checks = await CheckServersAsync(topology, cancellationToken);
             try
             {
                 var permissionsVerdict = await new PermissionCheck(_client, _sandbox, topology).CheckAsync(cancellationToken);
@@ -54,11 +42,11 @@ internal sealed class Examination : IAsyncDisposable
             }
             finally
             {
-                CleanupResult = await _cleanup.RunAsync();
+                CleanupResult = await _cleaner.RunAsync();
             }
 
-            NodeView[] nodes = [.. topology.Nodes.Select(node => new NodeView(node.Address, node.IsPrimary ? "primary" : "replica", node.Version))];
-            return new Diagnosis(topology.Setup, nodes, [.. checks, CleanupResult!.ToCheck("cleanup")], _cleanup.RemainingKeys);
+            checks.Add(CleanupResult!.ToCheck("cleanup"));
+            return new Diagnosis(topology.Setup, [.. topology.Nodes.Select(CreateView)], checks, _cleaner.RemainingKeys);
         }
         catch (StoreFailure failure)
         {
@@ -69,5 +57,26 @@ internal sealed class Examination : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _client.DisposeAsync();
 
+    /// <summary>Runs the checks that only read from the servers, and therefore need no cleanup.</summary>
+    private async Task<List<Check>> CheckServersAsync(Topology topology, CancellationToken cancellationToken)
+    {
+        var serversVerdict = TopologyCheck.Check(topology);
+        var sentinelsVerdict = await SentinelCheck.CheckAsync(_client, topology).WaitAsync(cancellationToken);
+        var isCluster = topology.Setup == Topology.Cluster;
+        return
+        [
+            serversVerdict.ToCheck("servers"),
+            sentinelsVerdict.ToCheck("sentinels"),
+            CheckEach(topology.Responding, EvictionPolicyCheck.Check).ToCheck("eviction"),
+            CheckEach(topology.Responding, MemoryCheck.Check).ToCheck("memory"),
+            CheckEach(topology.Responding, PersistenceCheck.Check).ToCheck("persistence"),
+            CheckEach(topology.Primaries, primary => ReplicationCheck.Check(primary, isCluster)).ToCheck("replicas"),
+            ClockCheck.Check(topology.Responding).ToCheck("clock"),
+            LatencyCheck.Check(topology.Primaries).ToCheck("latency"),
+        ];
+    }
+
     private static Verdict CheckEach(IEnumerable<Node> nodes, Func<Node, Verdict> check) => Verdict.Combine(nodes.Select(node => (node.Address, check(node))));
+
+    private static NodeView CreateView(Node node) => new(node.Address, node.IsPrimary ? "primary" : "replica", node.Version);
 }

@@ -4,24 +4,24 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Cli.Doctor;
 
 /// <summary>
-/// Represents the key prefix of one run. It's nested under the channels of the user's prefix, so the documented ACL rules allow both its keys and its
-/// channels. The user's keys never start with it, and the user's listings don't match it.
+/// Represents the key prefix of one run, such as <c>locks:wake:doctor-1a2b3c4d</c>. It's nested under the channels of the user's prefix, so the documented
+/// ACL rules allow both its keys and its channels. The user's keys never start with it, and the user's listings don't match it.
 /// </summary>
 internal sealed class KeyArea
 {
     private const int MaxPrefixLength = 128;
 
-    private KeyArea(string userPrefix, string channels, string runId, string option)
+    private KeyArea(string userPrefix, string channelSegment, string runId, string optionName)
     {
-        Prefix = $"{userPrefix}:{channels}:doctor-{runId}";
+        Prefix = $"{userPrefix}:{channelSegment}:doctor-{runId}";
         KeyRule = $"~{KeySpace.EscapeGlob(userPrefix)}:*";
-        ChannelRule = $"&{KeySpace.EscapeGlob(userPrefix)}:{channels}:*";
+        ChannelRule = $"&{KeySpace.EscapeGlob(userPrefix)}:{channelSegment}:*";
         var hasValidLength = userPrefix.Length > 0 && Prefix.Length <= MaxPrefixLength;
         var hasInvalidCharacter = userPrefix.Any(character => character is '{' or '}' || char.IsControl(character));
         if (!hasValidLength || hasInvalidCharacter)
         {
             var maxLength = MaxPrefixLength - Prefix.Length + userPrefix.Length;
-            throw CommandException.Usage($"for doctor, {option} must have 1 to {maxLength} characters, without braces or control characters.");
+            throw CommandException.Usage($"for doctor, {optionName} must have 1 to {maxLength} characters, without braces or control characters.");
         }
     }
 

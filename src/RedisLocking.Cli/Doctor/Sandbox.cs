@@ -14,6 +14,7 @@ internal sealed class Sandbox : IAsyncDisposable
     /// <summary>The partition of the store. In Redis Cluster, the history requires one.</summary>
     public const string Partition = "doctor";
 
+    // These must match the keys that the Lua scripts derive from the key of a fencing token counter and from the key of a revision counter.
     private static readonly string[] CounterSuffixes = ["", ":member", ":held-off", ":promotion"];
     private static readonly string[] RevisionSuffixes = ["", ":index", ":history", ":changes", ":ends", ":leases", ":checked"];
 
@@ -53,6 +54,7 @@ internal sealed class Sandbox : IAsyncDisposable
     /// <summary>Gets the keys that the checks might have written so far. Keys with random names aren't included, but all of them have a TTL.</summary>
     public IReadOnlyCollection<string> KnownKeys => _keys;
 
+    /// <summary>Gets the provider that simulates the first process.</summary>
     public RedisLockProvider First => _first ??= CreateProvider(_ => { });
 
     /// <summary>Gets a provider with separate connections, which simulates a second process.</summary>
@@ -78,7 +80,7 @@ internal sealed class Sandbox : IAsyncDisposable
         return name;
     }
 
-    /// <summary>Returns the name of a lock that is stored on the given primary.</summary>
+    /// <summary>Registers a lock that is stored on the given primary, and returns its name.</summary>
     public LockName RegisterLockOn(Node primary) => RegisterLock(GetHashTag(primary));
 
     /// <summary>Adds the keys of a store entry to <see cref="KnownKeys"/>, and returns <paramref name="key"/>.</summary>
@@ -96,7 +98,7 @@ internal sealed class Sandbox : IAsyncDisposable
         return name;
     }
 
-    /// <summary>Returns a key on the given primary that no feature uses.</summary>
+    /// <summary>Registers and returns a key on the given primary that no feature uses.</summary>
     public RedisKey RegisterScratchKey(KeyArea area, Node primary)
     {
         var key = $"{area.Prefix}:scratch:{{{GetHashTag(primary)}}}";
@@ -123,7 +125,7 @@ internal sealed class Sandbox : IAsyncDisposable
             OperationDeadline = Timeout,
         };
 
-        // The tests store only integers, and the Native AOT build has no reflection-based JSON serialization.
+        // The Native AOT build has no reflection-based JSON serialization. The checks store only integers, which this context supports.
         options.SerializerOptions.TypeInfoResolver = DiagnosisJson.Default;
         return Track(new RedisVersionedStore(options, Clock));
     }
@@ -142,5 +144,6 @@ internal sealed class Sandbox : IAsyncDisposable
         return resource;
     }
 
+    // A primary has no slot outside Redis Cluster, where any tag will do.
     private static string GetHashTag(Node primary) => primary.Slot is { } slot ? HashSlot.GetTag(slot) : "0";
 }

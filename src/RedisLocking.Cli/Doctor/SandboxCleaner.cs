@@ -22,8 +22,8 @@ internal sealed class SandboxCleaner(DoctorClient client, Sandbox sandbox)
         await sandbox.DisposeAsync();
         try
         {
-            await DeleteAsync(sandbox.KnownKeys, wereFound: false);
-            var incompleteReason = await ScanAsync();
+            await DeleteAsync(sandbox.KnownKeys, areKnownToExist: false);
+            var incompleteReason = await ScanAndDeleteAsync();
             if (_remaining.Count > 0)
             {
                 var keyCount = Sentence.FormatCount(_remaining.Count, "key", "keys");
@@ -44,7 +44,7 @@ internal sealed class SandboxCleaner(DoctorClient client, Sandbox sandbox)
     }
 
     /// <summary>Deletes the keys that a scan finds. Returns the reason why the scan is incomplete, or null if it's complete.</summary>
-    private async Task<string?> ScanAsync()
+    private async Task<string?> ScanAndDeleteAsync()
     {
         var startedAt = sandbox.Clock.GetTimestamp();
         try
@@ -53,7 +53,7 @@ internal sealed class SandboxCleaner(DoctorClient client, Sandbox sandbox)
             {
                 await foreach (var page in client.ScanAsync(area.Pattern, PageSize))
                 {
-                    await DeleteAsync(page, wereFound: true);
+                    await DeleteAsync(page, areKnownToExist: true);
                     if (sandbox.Clock.GetElapsedTime(startedAt) > sandbox.CheckTimeout)
                         return "the server has too many keys to scan for others";
                 }
@@ -68,25 +68,25 @@ internal sealed class SandboxCleaner(DoctorClient client, Sandbox sandbox)
     }
 
     // Send one command for each key, because the keys are in different hash slots.
-    private async Task DeleteAsync(IEnumerable<string> keys, bool wereFound)
+    private async Task DeleteAsync(IEnumerable<string> keys, bool areKnownToExist)
     {
         var remaining = await Task.WhenAll(keys.Select(async key =>
         {
-            var remains = await RemainsAfterDeleteAsync(key, wereFound);
+            var remains = await RemainsAfterDeleteAsync(key, areKnownToExist);
             return remains ? key : null;
         }));
         _remaining.UnionWith(remaining.OfType<string>());
     }
 
     /// <summary>Tries to delete a key, and returns true if the key is known to remain.</summary>
-    private async Task<bool> RemainsAfterDeleteAsync(RedisKey key, bool wasFound)
+    private async Task<bool> RemainsAfterDeleteAsync(RedisKey key, bool isKnownToExist)
     {
         var deleteReply = await client.TryExecuteAsync("DEL", key);
         if (deleteReply is not null)
             return false;
 
         // A key that a scan found exists. Any other key might never have been written, for example if the user can't access its prefix.
-        if (wasFound)
+        if (isKnownToExist)
             return true;
 
         var existsReply = await client.TryExecuteAsync("EXISTS", key);

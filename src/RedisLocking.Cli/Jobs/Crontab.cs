@@ -36,20 +36,7 @@ internal sealed class Crontab
         {
             var schedule = CronSchedule.Parse(expression, zone);
             Text = schedule.Text;
-
-            // If both day fields are restricted, cron starts the job when either matches, whereas the library requires both to match. Kubernetes treats */5
-            // as restricted and cron doesn't, so the days of Kubernetes include the days of cron.
-            var fields = expression.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
-            if (fields is [.. var time, var day, var month, var weekday] && IsRestricted(day) && IsRestricted(weekday))
-            {
-                var byDayOfMonth = CronSchedule.Parse(string.Join(' ', [.. time, day, month, "*"]), zone);
-                var byDayOfWeek = CronSchedule.Parse(string.Join(' ', [.. time, "*", month, weekday]), zone);
-                _schedules = [byDayOfMonth, byDayOfWeek];
-            }
-            else
-            {
-                _schedules = [schedule];
-            }
+            _schedules = SplitByDayFields(expression, zone) ?? [schedule];
         }
         catch (FormatException exception)
         {
@@ -80,6 +67,24 @@ internal sealed class Crontab
         return new Occurrence(due, GetNextAfter(due) - due);
     }
 
+    /// <summary>
+    /// Returns one schedule for each day field if both are restricted, and otherwise null. For example, <c>0 2 1 * MON</c> becomes <c>0 2 1 * *</c> and
+    /// <c>0 2 * * MON</c>, because cron starts the job when either field matches, whereas the library requires both to match.
+    /// </summary>
+    private static CronSchedule[]? SplitByDayFields(string expression, string zone)
+    {
+        var fields = expression.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+        if (fields is not [.. var time, var day, var month, var weekday])
+            return null;
+        if (!IsRestricted(day) || !IsRestricted(weekday))
+            return null;
+
+        var byDayOfMonth = CronSchedule.Parse(string.Join(' ', [.. time, day, month, "*"]), zone);
+        var byDayOfWeek = CronSchedule.Parse(string.Join(' ', [.. time, "*", month, weekday]), zone);
+        return [byDayOfMonth, byDayOfWeek];
+    }
+
+    // Kubernetes treats */5 as restricted and cron doesn't. Follow Kubernetes, because its days then include the days of cron.
     private static bool IsRestricted(string field) => field is not ("*" or "?" or "*/1");
 
     /// <summary>
@@ -88,9 +93,12 @@ internal sealed class Crontab
     /// </summary>
     private DateTimeOffset? FindDueInRepeatedHour(DateTimeOffset now)
     {
+        // An early or late start can be just outside the repeated hour, so also try both ends of the time in which its occurrence can be due.
         foreach (var offset in (ReadOnlySpan<TimeSpan>)[TimeSpan.Zero, MaxEarlyStart, -MaxLateStart])
         {
-            if (_schedules[0].FindFirstInstance(now + offset) is { } first && FindDue(first - offset) is { } due)
+            if (_schedules[0].FindFirstInstance(now + offset) is not { } firstInstance)
+                continue;
+            if (FindDue(firstInstance - offset) is { } due)
                 return due;
         }
 
@@ -100,13 +108,13 @@ internal sealed class Crontab
     private DateTimeOffset? FindDue(DateTimeOffset now)
     {
         var latest = _schedules.Max(candidate => candidate.GetLatest(now));
-        DateTimeOffset? last = now - latest < MaxLateStart ? latest : null;
+        DateTimeOffset? justPassed = now - latest < MaxLateStart ? latest : null;
         var next = GetNextAfter(now);
 
         // A late start that is misread as an early one loses its occurrence, so only the last tenth of an interval counts as early.
-        var earlyWindow = last is null ? MaxEarlyStart : Durations.Min(MaxEarlyStart, (next - last.Value) / 10);
+        var earlyWindow = justPassed is null ? MaxEarlyStart : Durations.Min(MaxEarlyStart, (next - justPassed.Value) / 10);
         var isEarly = next - now <= earlyWindow;
-        return isEarly ? next : last;
+        return isEarly ? next : justPassed;
     }
 
     private DateTimeOffset GetNextAfter(DateTimeOffset time) => _schedules.Min(candidate => candidate.GetNext(time));

@@ -17,7 +17,7 @@ internal sealed record JobConflict(string Message, bool IsOtherJob)
             return null;
 
         var isOtherApplication = !other.IsSameApplication(job.Scheduler);
-        var isOtherSchedule = other.Schedule is { } schedule && CronSchedule.TryParseText(job.Scheduler.Schedule!)?.IsSameAs(schedule) == false;
+        var isOtherSchedule = HasDifferentSchedule(job.Scheduler, other);
         if (!isOtherApplication && !isOtherSchedule)
             return null;
 
@@ -27,6 +27,19 @@ internal sealed record JobConflict(string Message, bool IsOtherJob)
             isOtherApplication && isOtherSchedule);
     }
 
-    private static string Describe(JobScheduler scheduler) =>
-        JobSchedulers.GetDisplayName(scheduler) + (scheduler.Schedule is { } schedule ? $" at {schedule}" : "");
+    /// <summary>Determines whether the schedules differ. Returns false if the other scheduler has none, or if this job's schedule can't be parsed.</summary>
+    private static bool HasDifferentSchedule(JobScheduler scheduler, JobScheduler other)
+    {
+        if (other.Schedule is not { } otherSchedule)
+            return false;
+
+        var schedule = CronSchedule.TryParseText(scheduler.Schedule!);
+        return schedule?.IsSameAs(otherSchedule) == false;
+    }
+
+    private static string Describe(JobScheduler scheduler)
+    {
+        var name = JobSchedulers.GetDisplayName(scheduler);
+        return scheduler.Schedule is null ? name : $"{name} at {scheduler.Schedule}";
+    }
 }

@@ -25,14 +25,17 @@ internal sealed class LeaseRenewal(ILockBackend backend, AcquiredLease lease, Le
         TimedOut,
     }
 
+    /// <summary>Gets the time since the TTL was last set, by the monotonic clock or the wall clock, whichever has advanced further.</summary>
+    public TimeSpan Elapsed => Durations.Max(clock.GetElapsedTime(_ttlStart.Timestamp), clock.GetUtcNow() - _ttlStart.WallClock);
+
     /// <summary>Renews the lease until it's lost or about to be lost. Returns null if canceled, because an exception would delay the release.</summary>
     public async Task<LeaseLoss?> RenewUntilLostAsync(CancellationToken cancellationToken)
     {
-        var next = times.RenewAt;
+        var nextRenewalAt = times.RenewAt;
         var reason = "no renewal succeeded";
         while (true)
         {
-            var isDue = await WaitUntilAsync(next, cancellationToken).ConfigureAwait(false);
+            var isDue = await WaitUntilAsync(nextRenewalAt, cancellationToken).ConfigureAwait(false);
             if (cancellationToken.IsCancellationRequested)
                 return null;
             if (!isDue)
@@ -43,16 +46,16 @@ internal sealed class LeaseRenewal(ILockBackend backend, AcquiredLease lease, Le
             {
                 var result = await RenewInTimeAsync(cancellationToken).ConfigureAwait(false);
                 if (result == RenewalResult.TimedOut)
-                    continue;
+                    continue; // The command must be stopped now, so the next iteration reports the loss.
                 if (result == RenewalResult.Lost)
                     return new LeaseLoss("it was taken away, or its TTL has passed", times.Grace);
                 _ttlStart = sentAt;
-                next = times.RenewAt;
+                nextRenewalAt = times.RenewAt;
             }
             catch (Exception exception) when (exception is LockUnavailableException or CommandException)
             {
                 reason = exception.Message;
-                next = Elapsed + times.RetryDelay;
+                nextRenewalAt = Elapsed + times.RetryDelay;
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {
@@ -60,9 +63,6 @@ internal sealed class LeaseRenewal(ILockBackend backend, AcquiredLease lease, Le
             }
         }
     }
-
-    /// <summary>Gets the time since the TTL was last set, by the monotonic clock or the wall clock, whichever has advanced further.</summary>
-    public TimeSpan Elapsed => Durations.Max(clock.GetElapsedTime(_ttlStart.Timestamp), clock.GetUtcNow() - _ttlStart.WallClock);
 
     /// <summary>
     /// Waits until <see cref="Elapsed"/> reaches <paramref name="dueTime"/>. Returns false if canceled, or if the command must be stopped first.

@@ -29,11 +29,11 @@ internal sealed class Bench(ILockBackend first, ILockBackend second, TimeProvide
         {
             return await RepeatAsync(duration, async () =>
             {
-                var sent = clock.GetTimestamp();
+                var sentAt = clock.GetTimestamp();
                 var isRenewed = await first.RenewAsync(lease.Handle, cancellationToken).ConfigureAwait(false);
                 if (!isRenewed)
                     throw CreateLostException();
-                return clock.GetElapsedTime(sent);
+                return clock.GetElapsedTime(sentAt);
             }).ConfigureAwait(false);
         }
         finally
@@ -54,11 +54,11 @@ internal sealed class Bench(ILockBackend first, ILockBackend second, TimeProvide
                 var waiting = AcquireAsync(waiter, cancellationToken);
                 await WaitUntilQueuedAsync(holder, cancellationToken).ConfigureAwait(false);
 
-                var released = clock.GetTimestamp();
+                var releasedAt = clock.GetTimestamp();
                 await holder.ReleaseAsync(held.Handle, CancellationToken.None).ConfigureAwait(false);
                 held = await waiting.ConfigureAwait(false);
                 (holder, waiter) = (waiter, holder);
-                return clock.GetElapsedTime(released);
+                return clock.GetElapsedTime(releasedAt);
             }).ConfigureAwait(false);
         }
         finally

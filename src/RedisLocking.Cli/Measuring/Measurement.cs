@@ -32,7 +32,8 @@ internal sealed record Measurement(Percentiles RoundTrip, Percentiles HandOff, d
                     In production, do not go below 3s, because one slow call can take 2s.
         """;
 
-    public static double GetMinTtl(double slowRoundTrip) => CommonTtls.FirstOrDefault(step => step >= SlowRoundTrips * slowRoundTrip, CommonTtls[^1]);
+    /// <summary>Returns the shortest common TTL that is long enough for the given round-trip time, or else the longest. Both are in seconds.</summary>
+    public static double GetMinTtl(double slowRoundTrip) => CommonTtls.FirstOrDefault(ttl => ttl >= SlowRoundTrips * slowRoundTrip, CommonTtls[^1]);
 
     private static string FormatSeconds(double seconds) => DurationText.Rounded(TimeSpan.FromSeconds(seconds));
 }

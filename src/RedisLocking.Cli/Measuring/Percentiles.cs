@@ -14,6 +14,9 @@ internal sealed record Percentiles(int Count, double P50, double P99)
     }
 
     // Use the nearest-rank method, so that the result is always a measured value.
-    private static double GetPercentile(List<TimeSpan> sorted, double fraction) =>
-        sorted[Math.Max((int)Math.Ceiling(fraction * sorted.Count), 1) - 1].TotalSeconds;
+    private static double GetPercentile(List<TimeSpan> sorted, double fraction)
+    {
+        var rank = Math.Max((int)Math.Ceiling(fraction * sorted.Count), 1);
+        return sorted[rank - 1].TotalSeconds;
+    }
 }

@@ -27,6 +27,9 @@ internal sealed class Report(bool json, TextWriter output, TextWriter error)
     /// <summary>Writes a result: the value as JSON, or the text.</summary>
     public void WriteResult<T>(T value, JsonTypeInfo<T> type, Func<string> text) => output.WriteLine(json ? Serialize(value, type) : text());
 
+    /// <summary>Writes a result as JSON, for a command that writes its text output itself.</summary>
+    public void WriteJson<T>(T value, JsonTypeInfo<T> type) => output.WriteLine(Serialize(value, type));
+
     /// <summary>
     /// Writes a JSON event to standard error, because the child process uses standard output. Without <c>--json</c>, the JSON code isn't even loaded,
     /// because loading it takes as long as a handoff between two machines.

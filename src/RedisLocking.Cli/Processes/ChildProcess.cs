@@ -30,12 +30,16 @@ internal sealed class ChildProcess
     {
         var arguments = OriginalBytes.GetArguments(command.Arguments);
         var environment = OriginalBytes.GetVariables(CreateEnvironment(variables));
-        using var spawn = new ProcessSpawner().WithDefaultAction(Posix.Pipe);
-        var (pid, error, exited) = spawn.Start(command.Path, arguments, environment);
+        using var spawner = new ProcessSpawner().WithDefaultAction(Posix.Pipe);
+        var (pid, error, exited) = spawner.Start(command.Path, arguments, environment);
 
         // Run a script without a #! line in the shell, as execvp does.
         if (error == Posix.ExecFormatError)
-            (pid, error, exited) = spawn.Start("/bin/sh", [.. OriginalBytes.Encode(["sh", command.Path]), .. arguments.Skip(1)], environment);
+        {
+            List<byte[]> shellArguments = [.. OriginalBytes.Encode(["sh", command.Path]), .. arguments.Skip(1)];
+            (pid, error, exited) = spawner.Start("/bin/sh", shellArguments, environment);
+        }
+
         if (error == Posix.NoSuchFile)
         {
             throw new CommandException(

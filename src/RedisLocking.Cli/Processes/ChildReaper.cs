@@ -15,8 +15,8 @@ internal static class ChildReaper
     private const int NoHang = 1;
 
     private static readonly Lock Gate = new();
-    private static readonly Dictionary<int, TaskCompletionSource<int>> Started = [];
-    private static bool _isWaiting;
+    private static readonly Dictionary<int, TaskCompletionSource<int>> ExitsByPid = [];
+    private static bool _isThreadRunning;
 
     /// <summary>Starts a process.</summary>
     /// <returns>The process ID, an errno or 0, and a task for the exit code. If a signal terminated the process, it's 128 plus the signal number.</returns>
@@ -30,10 +30,10 @@ internal static class ChildReaper
                 return (pid, error, Task.FromResult(0));
 
             var exited = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
-            Started[pid] = exited;
-            if (!_isWaiting)
+            ExitsByPid[pid] = exited;
+            if (!_isThreadRunning)
                 new Thread(WaitForAll) { IsBackground = true, Name = "Child process reaper" }.Start();
-            _isWaiting = true;
+            _isThreadRunning = true;
             return (pid, error, exited.Task);
         }
     }
@@ -50,14 +50,14 @@ internal static class ChildReaper
                     (pid, status) = Wait(NoHang); // A child might have been started in the meantime.
                 if (pid < 0)
                 {
-                    _isWaiting = false;
-                    foreach (var missed in Started.Values)
+                    _isThreadRunning = false;
+                    foreach (var missed in ExitsByPid.Values)
                         missed.SetException(new InvalidOperationException($"The exit of a child process was missed: {Marshal.GetLastPInvokeErrorMessage()}."));
-                    Started.Clear();
+                    ExitsByPid.Clear();
                     return;
                 }
 
-                if (Started.Remove(pid, out var exited))
+                if (ExitsByPid.Remove(pid, out var exited))
                     exited.SetResult(ToExitCode(status));
             }
         }

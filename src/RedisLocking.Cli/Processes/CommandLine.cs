@@ -16,17 +16,23 @@ internal sealed record CommandLine(string Path, IReadOnlyList<string> Arguments)
     public static CommandLine Find(IReadOnlyList<string> arguments)
     {
         var name = arguments[0];
-        var found = GetCandidatePaths(name).Where(File.Exists).ToList();
-        if (found.Find(IsExecutable) is { } path)
+        var existingFiles = GetCandidatePaths(name).Where(File.Exists).ToList();
+        if (existingFiles.Find(IsExecutable) is { } path)
             return new CommandLine(path, arguments);
-        throw found.Count > 0 || Directory.Exists(name) ? CreateNotExecutableException(name) : CreateNotFoundException(name);
+        if (existingFiles.Count > 0 || Directory.Exists(name))
+            throw CreateNotExecutableException(name);
+
+        throw CreateNotFoundException(name);
     }
 
     public static CommandException CreateNotExecutableException(string name) =>
         new(ExitCodes.NotExecutable, "not-executable", $"'{name}' is not executable.");
 
-    public static CommandException CreateNotFoundException(string name) =>
-        new(ExitCodes.NotFound, "not-found", $"command '{name}' was not found{(name.Contains('/', StringComparison.Ordinal) ? "" : " in PATH")}.");
+    public static CommandException CreateNotFoundException(string name)
+    {
+        var location = name.Contains('/', StringComparison.Ordinal) ? "" : " in PATH";
+        return new(ExitCodes.NotFound, "not-found", $"command '{name}' was not found{location}.");
+    }
 
     private static IEnumerable<string> GetCandidatePaths(string name)
     {

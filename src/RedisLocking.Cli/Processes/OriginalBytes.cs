@@ -13,10 +13,10 @@ internal static class OriginalBytes
     public static List<byte[]> GetArguments(IReadOnlyList<string> arguments)
     {
         var bytes = Encode(arguments);
-        if (!HasReplacement(arguments))
+        if (!arguments.Any(HasReplacementCharacter))
             return bytes;
 
-        var originals = Read("/proc/self/cmdline");
+        var originals = ReadNullTerminatedEntries("/proc/self/cmdline");
         if (originals is null || originals.Count < arguments.Count)
             return bytes;
 
@@ -34,16 +34,16 @@ internal static class OriginalBytes
     public static List<byte[]> GetVariables(IReadOnlyList<string> variables)
     {
         var bytes = Encode(variables);
-        if (!HasReplacement(variables))
+        if (!variables.Any(HasReplacementCharacter))
             return bytes;
 
-        var originals = Read("/proc/self/environ");
+        var originals = ReadNullTerminatedEntries("/proc/self/environ");
         if (originals is null)
             return bytes;
 
         for (var index = 0; index < bytes.Count; index++)
         {
-            if (!variables[index].Contains('\uFFFD', StringComparison.Ordinal))
+            if (!HasReplacementCharacter(variables[index]))
                 continue;
 
             if (originals.Find(entry => HaveSameAscii(entry, bytes[index])) is { } original)
@@ -55,26 +55,25 @@ internal static class OriginalBytes
 
     public static List<byte[]> Encode(IReadOnlyList<string> values) => [.. values.Select(static text => Encoding.UTF8.GetBytes(text))];
 
-    private static bool HasReplacement(IReadOnlyList<string> values) => values.Any(static text => text.Contains('\uFFFD', StringComparison.Ordinal));
+    private static bool HasReplacementCharacter(string text) => text.Contains('\uFFFD', StringComparison.Ordinal);
 
     // Compare only the ASCII bytes, because decoders produce different numbers of replacement characters for invalid bytes.
     private static bool HaveSameAscii(byte[] left, byte[] right) => left.Where(Ascii.IsValid).SequenceEqual(right.Where(Ascii.IsValid));
 
-    private static List<byte[]>? Read(string file)
+    private static List<byte[]>? ReadNullTerminatedEntries(string file)
     {
         if (!File.Exists(file))
             return null;
 
-        // Each entry is null-terminated.
-        var all = File.ReadAllBytes(file);
+        var content = File.ReadAllBytes(file);
         List<byte[]> entries = [];
         var start = 0;
-        var end = Array.IndexOf(all, (byte)0);
+        var end = Array.IndexOf(content, (byte)0);
         while (end >= 0)
         {
-            entries.Add(all[start..end]);
+            entries.Add(content[start..end]);
             start = end + 1;
-            end = Array.IndexOf(all, (byte)0, start);
+            end = Array.IndexOf(content, (byte)0, start);
         }
 
         return entries;

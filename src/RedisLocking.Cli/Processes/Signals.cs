@@ -30,12 +30,14 @@ internal sealed class Signals : IDisposable
         var listener = new Signals();
         foreach (var signal in signals.Where(signal => !ignored.Contains(signal)))
         {
-            listener._registrations.Add(PosixSignalRegistration.Create((PosixSignal)signal, context =>
+            var registration = PosixSignalRegistration.Create((PosixSignal)signal, context =>
             {
                 context.Cancel = true;
                 received(signal);
-            }));
+            });
+            listener._registrations.Add(registration);
         }
+
         foreach (var signal in Suppressed)
             listener._registrations.Add(PosixSignalRegistration.Create(signal, context => context.Cancel = true));
         return listener;
@@ -47,7 +49,7 @@ internal sealed class Signals : IDisposable
             registration.Dispose();
     }
 
-    // In the SigIgn mask, bit n - 1 represents signal n. Only Linux provides the mask.
+    // Only Linux reports the ignored signals, in a line such as "SigIgn: 0000000000001000". Bit n - 1 represents signal n.
     private static HashSet<int> GetIgnored()
     {
         const string prefix = "SigIgn:";

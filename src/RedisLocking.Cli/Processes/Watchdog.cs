@@ -28,19 +28,20 @@ internal sealed class Watchdog : IDisposable
     public static Watchdog Start()
     {
         var pipe = new AnonymousPipeServerStream(PipeDirection.Out, HandleInheritability.None);
-        using var spawn = new ProcessSpawner().WithInput(pipe.ClientSafePipeHandle).WithAllSignalsBlocked();
-        var (_, error, _) = spawn.Start("/bin/sh", OriginalBytes.Encode(["sh", "-c", Script]), OriginalBytes.Encode(["PATH=/usr/bin:/bin"]));
+        using var spawner = new ProcessSpawner().WithInput(pipe.ClientSafePipeHandle).WithAllSignalsBlocked();
+        var error = spawner.Start("/bin/sh", OriginalBytes.Encode(["sh", "-c", Script]), OriginalBytes.Encode(["PATH=/usr/bin:/bin"])).Error;
         pipe.DisposeLocalCopyOfClientHandle();
-        if (error == 0)
+        if (error != 0)
         {
-            // The first write triggers JIT compilation, so that the time-critical write in Guard is fast.
-            var watchdog = new Watchdog(pipe);
-            watchdog.WriteLine("ready");
-            return watchdog;
+            pipe.Dispose();
+            throw new InvalidOperationException(
+                $"/bin/sh, which stops the command if redislock is killed, could not be started (errno {error.ToString(CultureInfo.InvariantCulture)}).");
         }
-        pipe.Dispose();
-        throw new InvalidOperationException(
-            $"/bin/sh, which stops the command if redislock is killed, could not be started (errno {error.ToString(CultureInfo.InvariantCulture)}).");
+
+        // The first write triggers JIT compilation, so that the time-critical write in Guard is fast.
+        var watchdog = new Watchdog(pipe);
+        watchdog.WriteLine("ready");
+        return watchdog;
     }
 
     /// <summary>Ensures that the given process group doesn't outlive redislock.</summary>

@@ -23,12 +23,18 @@ internal sealed class LockEventPoller(Func<CancellationToken, IAsyncEnumerable<L
     }
 
     /// <summary>Returns the differences between two polls. Ended leases come first, because in a handoff one lease ends before the next starts.</summary>
-    private static IEnumerable<EventView> GetChanges(Dictionary<string, EventView> previous, Dictionary<string, EventView> current, DateTimeOffset at) =>
-    [
-        .. previous.Where(pair => !current.ContainsKey(pair.Key)).Select(pair => pair.Value with { Type = "ended", At = at }),
-        .. current.Where(pair => !previous.ContainsKey(pair.Key)).Select(pair => pair.Value with { At = at }),
-    ];
+    private static IEnumerable<EventView> GetChanges(Dictionary<string, EventView> previous, Dictionary<string, EventView> current, DateTimeOffset at)
+    {
+        var ended = previous
+            .Where(pair => !current.ContainsKey(pair.Key))
+            .Select(pair => pair.Value with { Type = "ended", At = at });
+        var acquired = current
+            .Where(pair => !previous.ContainsKey(pair.Key))
+            .Select(pair => pair.Value with { At = at });
+        return [.. ended, .. acquired];
+    }
 
+    /// <summary>Returns a <c>granted</c> event for each current lease, by lease ID. The time of the events isn't set yet.</summary>
     private async Task<Dictionary<string, EventView>> PollAsync(CancellationToken cancellationToken)
     {
         var leases = new Dictionary<string, EventView>(StringComparer.Ordinal);

@@ -17,7 +17,8 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock)
     public async Task<AcquiredLease?> AcquireAsync(LockRequest request, CancellationToken cancellationToken)
     {
         var startedAt = clock.GetTimestamp();
-        bool HasTimeLeft() => request.Wait < TimeSpan.Zero || clock.GetElapsedTime(startedAt) < request.Wait;
+        var waitsForever = request.Wait < TimeSpan.Zero;
+        bool HasTimeLeft() => waitsForever || clock.GetElapsedTime(startedAt) < request.Wait;
 
         // The first attempt doesn't wait. If Redis doesn't respond to it, the command fails immediately, because the address might be wrong.
         var remaining = TimeSpan.Zero;
@@ -43,7 +44,7 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock)
                     throw;
             }
 
-            remaining = request.Wait < TimeSpan.Zero ? Timeout.InfiniteTimeSpan : request.Wait - clock.GetElapsedTime(startedAt);
+            remaining = waitsForever ? Timeout.InfiniteTimeSpan : request.Wait - clock.GetElapsedTime(startedAt);
         }
 
         return null;

@@ -58,16 +58,14 @@ internal sealed class ElectedRun(ILockBackend backend, RunRequest request, bool 
                 var leadership = await leased.AcquireAsync().ConfigureAwait(false);
                 if (leadership is not null)
                     return leadership;
-                continue;
             }
             catch (Exception failure) when (!exitsOnFailure && IsTransient(failure))
             {
                 if (!hasReported)
                     report.WriteNote($"{failure.Message} Retrying.");
                 hasReported = true;
+                await Task.Delay(RetryDelay, clock, _signals.StopRequested).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
-
-            await Task.Delay(RetryDelay, clock, _signals.StopRequested).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return null;

@@ -21,7 +21,12 @@ internal sealed class ExclusiveRun(ILockBackend backend, RunRequest request, Rep
         using var leased = new LeasedCommand(backend, request, _signals, report, clock);
         var lease = await leased.AcquireAsync().ConfigureAwait(false);
         if (lease is null)
-            return _signals.StopSignal is { } signal ? ExitCodes.FromSignal(signal) : throw Conflicts.CreateException(request.Lock);
+        {
+            if (_signals.StopSignal is { } signal)
+                return ExitCodes.FromSignal(signal);
+
+            throw Conflicts.CreateException(request.Lock);
+        }
 
         var result = await leased.RunAsync(lease).ConfigureAwait(false);
         return result.Lost is null ? result.ExitCode : throw result.Lost;

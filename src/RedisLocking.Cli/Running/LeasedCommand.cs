@@ -47,7 +47,7 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
             if (lease is null)
                 return null;
             var waited = clock.GetElapsedTime(requestedAt).TotalSeconds;
-            report.WriteEvent(new RunEvent("acquired", lease.Name.Value, lease.Token, Waited: waited), static () => RunJson.Default.RunEvent);
+            WriteEvent(new RunEvent("acquired", lease.Name.Value, lease.Token, Waited: waited));
             return lease;
         }
         catch (OperationCanceledException) when (signals.StopSignal is not null)
@@ -80,19 +80,21 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
         if (loss is not null)
             return await StopAsync(lease, child, loss).ConfigureAwait(false);
 
-        // If this process was paused, it can observe the exit of the command before the timer of the lease fires.
-        var exitedInTime = renewal.Elapsed < request.Times.Ttl;
+        // If this process was paused, it can observe the exit of the command before the timer of the lease fires, so check the TTL here too.
+        var exitedWithinTtl = renewal.Elapsed < request.Times.Ttl;
         var exitCode = await child.Exited.ConfigureAwait(false);
         signals.OnChildExited();
-        report.WriteEvent(new RunEvent("ended", lease.Name.Value, lease.Token, ExitCode: exitCode), static () => RunJson.Default.RunEvent);
+        WriteEvent(new RunEvent("ended", lease.Name.Value, lease.Token, ExitCode: exitCode));
 
-        // A command that was signaled to stop can leave its work unfinished and still exit with 0.
+        // A command that was signaled to stop can leave its work unfinished and still exit with 0, so the job must not be recorded as complete.
         if (attempt is not null && exitCode == 0 && signals.StopSignal is { } signal)
             exitCode = ExitCodes.FromSignal(signal);
+
         var state = await FinishAsync(lease, attempt, exitCode).ConfigureAwait(false);
-        var wasHeld = state == LeaseState.Unknown ? exitedInTime : state == LeaseState.Valid;
+        var wasHeld = state == LeaseState.Valid || (state == LeaseState.Unknown && exitedWithinTtl);
         if (wasHeld)
             return new RunResult(exitCode);
+
         throw CommandException.Lost(
             $"{request.Lock.LeaseDescription} was lost before the command exited with {exitCode.ToString(CultureInfo.InvariantCulture)}. "
             + "Another caller might have held it in the meantime.");
@@ -164,18 +166,20 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
     private static async Task<LeaseLoss?> RenewWhileRunningAsync(LeaseRenewal renewal, ChildProcess child)
     {
         using var cancellation = new CancellationTokenSource();
-        var lost = renewal.RenewUntilLostAsync(cancellation.Token);
-        var first = await Task.WhenAny(child.Exited, lost).ConfigureAwait(false);
-        if (first == lost)
-            return await lost.ConfigureAwait(false);
+        var renewing = renewal.RenewUntilLostAsync(cancellation.Token);
+        var completed = await Task.WhenAny(child.Exited, renewing).ConfigureAwait(false);
+        if (completed == renewing)
+            return await renewing.ConfigureAwait(false);
+
         await cancellation.CancelAsync().ConfigureAwait(false);
-        await ((Task)lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)renewing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return null;
     }
 
+    /// <summary>Terminates the command because its lease is lost or about to be lost.</summary>
     private async Task<RunResult> StopAsync(AcquiredLease lease, ChildProcess child, LeaseLoss loss)
     {
-        report.WriteEvent(new RunEvent("lost", lease.Name.Value, lease.Token, Why: loss.Reason), static () => RunJson.Default.RunEvent);
+        WriteEvent(new RunEvent("lost", lease.Name.Value, lease.Token, Why: loss.Reason));
         report.WriteNote($"{request.Lock.LeaseDescription} is lost: {loss.Reason}. Stopping the command.");
         var exitedInTime = await ProcessGroup.TerminateAsync(child, loss.Remaining, clock).ConfigureAwait(false);
         var exitCode = await child.Exited.ConfigureAwait(false);
@@ -184,4 +188,6 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
         var message = $"{request.Lock.LeaseDescription} was lost, and the command {outcome} ({exitCode.ToString(CultureInfo.InvariantCulture)}).";
         return new RunResult(exitCode, CommandException.Lost(message));
     }
+
+    private void WriteEvent(RunEvent runEvent) => report.WriteEvent(runEvent, static () => RunJson.Default.RunEvent);
 }

@@ -38,46 +38,52 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
     public async Task<int> RunAsync()
     {
         using var listener = Signals.Listen(Signals.Forwarded, _signals.OnReceived);
-        var status = await TryReadAsync().ConfigureAwait(false);
+        var status = await TryReadInitialStatusAsync().ConfigureAwait(false);
         if (status is not null)
         {
             // A late host must not wait for the run of a later occurrence.
-            if (status.GetFinalOutcome(Due) is { } settled)
-                return Skip(settled, status);
+            if (status.GetFinalOutcome(Due) is { } finalOutcome)
+                return SkipOrThrow(finalOutcome, status);
             await WaitUntilDueAsync(status.Now).ConfigureAwait(false);
         }
 
         using var leased = new LeasedCommand(backend, request, _signals, report, clock);
+
+        // If the store has never responded, its address might be wrong, so a failed acquisition isn't retried.
         var retryTimeout = status is null ? TimeSpan.Zero : Wait;
         AcquiredLease? lease = null;
         if (_signals.StopSignal is null)
             lease = await RetryAsync(leased.AcquireAsync, retryTimeout).ConfigureAwait(false);
 
-        if (lease is null)
-        {
-            if (_signals.StopSignal is { } signal)
-                return ExitCodes.FromSignal(signal);
+        if (lease is not null)
+            return await RunUnderLeaseAsync(leased, lease).ConfigureAwait(false);
+        if (_signals.StopSignal is { } signal)
+            return ExitCodes.FromSignal(signal);
 
-            return await HandleNotRunAsync().ConfigureAwait(false);
-        }
+        return await HandleNotRunAsync().ConfigureAwait(false);
+    }
 
-        status = await TryReadLastAttemptAsync().ConfigureAwait(false);
+    /// <summary>Starts an attempt and runs the command, unless the job record rejects the attempt. Returns the exit code.</summary>
+    private async Task<int> RunUnderLeaseAsync(LeasedCommand leased, AcquiredLease lease)
+    {
+        var previousStatus = await TryReadLastAttemptAsync().ConfigureAwait(false);
         var start = await BeginAsync(leased, lease).ConfigureAwait(false);
         if (start.Rejection == JobOutcome.Superseded)
             return await HandleNotRunAsync().ConfigureAwait(false);
         if (start.Rejection is { } rejection)
-            return Skip(rejection, status);
-        if (JobConflict.Find(Name, job, status) is { } conflict)
+            return SkipOrThrow(rejection, previousStatus);
+        if (JobConflict.Find(Name, job, previousStatus) is { } conflict)
             Warn($"job '{Name}' takes over {job.Occurrence} from another job, which is then not tried again. {conflict.Message}");
 
-        var result = await leased.RunAsync(lease, new JobAttempt(backend.Jobs, lease, job.Occurrence, start.Attempt, clock)).ConfigureAwait(false);
+        var attempt = new JobAttempt(backend.Jobs, lease, job.Occurrence, start.Attempt, clock);
+        var result = await leased.RunAsync(lease, attempt).ConfigureAwait(false);
         return result.Lost is null ? result.ExitCode : throw result.Lost;
     }
 
     /// <summary>
     /// Reads the job record. Returns null in a long outage, because the wait for the lock might outlast it, and the record is checked again under the lock.
     /// </summary>
-    private async Task<JobStatus?> TryReadAsync()
+    private async Task<JobStatus?> TryReadInitialStatusAsync()
     {
         try
         {
@@ -125,7 +131,8 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
         }
         finally
         {
-            if (start.Attempt == 0)
+            var hasStarted = start.Attempt != 0;
+            if (!hasStarted)
                 await leased.ReleaseAsync(lease).ConfigureAwait(false);
         }
     }
@@ -139,20 +146,31 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
     {
         var status = await backend.Jobs.ReadAsync(Name, CancellationToken.None).ConfigureAwait(false);
         if (status.LastStarted == Due || status.LastCompleted >= Due)
-            return Skip(status.GetFinalOutcome(Due) ?? JobOutcome.Busy, status, mayBeMissed: status.LastCompleted > Due);
-        throw status.LastStarted > Due
-            ? new CommandException(ExitCodes.Conflict, "conflict", $"job '{Name}' was not completed for {job.Occurrence}, and a later occurrence has started.")
-            : Conflicts.CreateException(request.Lock);
+            return SkipOrThrow(status.GetFinalOutcome(Due) ?? JobOutcome.Busy, status, mayBeMissed: status.LastCompleted > Due);
+        if (status.LastStarted > Due)
+        {
+            throw new CommandException(
+                ExitCodes.Conflict, "conflict", $"job '{Name}' was not completed for {job.Occurrence}, and a later occurrence has started.");
+        }
+
+        throw Conflicts.CreateException(request.Lock);
     }
 
-    private int Skip(JobOutcome outcome, JobStatus? status, bool mayBeMissed = false)
+    /// <summary>Reports that this host skips the occurrence, and returns the exit code.</summary>
+    /// <param name="outcome">The reason why the occurrence doesn't run.</param>
+    /// <param name="status">The job record, or null if it couldn't be read.</param>
+    /// <param name="mayBeMissed">Whether a later occurrence has completed, so that the record no longer shows whether this one ran.</param>
+    /// <exception cref="CommandException">A different job uses the same key, or the occurrence has no attempts left.</exception>
+    private int SkipOrThrow(JobOutcome outcome, JobStatus? status, bool mayBeMissed = false)
     {
-        var conflict = JobConflict.Find(Name, job, status);
-        var warning = conflict is null ? null : $"job '{Name}' did not run this command for {job.Occurrence}. {conflict.Message}";
-        if (conflict is { IsOtherJob: true })
-            throw new CommandException(ExitCodes.Conflict, "conflict", warning!);
-        if (warning is not null)
-            Warn(warning);
+        if (JobConflict.Find(Name, job, status) is { } conflict)
+        {
+            var conflictMessage = $"job '{Name}' did not run this command for {job.Occurrence}. {conflict.Message}";
+            if (conflict.IsOtherJob)
+                throw new CommandException(ExitCodes.Conflict, "conflict", conflictMessage);
+
+            Warn(conflictMessage);
+        }
 
         var (reason, message) = outcome switch
         {

@@ -35,10 +35,11 @@ internal sealed class EventStream(ServiceClient client, TimeSpan timeout, TimePr
         {
             return await events.MoveNextAsync().ConfigureAwait(false);
         }
-        catch (Exception error) when (
-            error is IOException or HttpRequestException or TimeoutException or JsonException && !cancellationToken.IsCancellationRequested)
+        catch (Exception error) when (IsStreamFailure(error) && !cancellationToken.IsCancellationRequested)
         {
             throw client.Unavailable(ServiceClient.AnyLock, $"aborted the event stream ({error.Message})", error);
         }
     }
+
+    private static bool IsStreamFailure(Exception error) => error is IOException or HttpRequestException or TimeoutException or JsonException;
 }

@@ -22,7 +22,7 @@ internal sealed partial class NameGuard(ServiceClient client)
         LockName name, HttpRequestMessage request, TimeSpan timeout, Func<HttpResponseMessage, ProblemBody?, CancellationToken, Task<T>> read,
         CancellationToken cancellationToken)
     {
-        // Verify a fragile name in advance, because the "held" and "free" responses don't contain the name, and a forced release can't be undone.
+        // If a proxy might change the name, verify it in advance: the "held" and "free" responses don't contain it, and a forced release can't be undone.
         if (FragileNameRegex().IsMatch(name.Value) && !_verified.ContainsKey(name))
         {
             await VerifyNameAsync(name, timeout, cancellationToken).ConfigureAwait(false);
@@ -32,6 +32,7 @@ internal sealed partial class NameGuard(ServiceClient client)
         return await SendAsync(name, request, timeout, read, cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Sends a request, and throws if its response is for a different name. A lease that was acquired for that name is released.</summary>
     private Task<T> SendAsync<T>(
         LockName name, HttpRequestMessage request, TimeSpan timeout, Func<HttpResponseMessage, ProblemBody?, CancellationToken, Task<T>> read,
         CancellationToken cancellationToken)
@@ -49,7 +50,8 @@ internal sealed partial class NameGuard(ServiceClient client)
                 return await read(response, problem, token).ConfigureAwait(false);
 
             // If a proxy reduces a name such as "/" to nothing, the response is the list of all locks, which has no name.
-            var nameIfMissing = GetProbePath(name) is null ? name.Value : "";
+            var isChangedByNormalization = GetProbePath(name) is not null;
+            var nameIfMissing = isChangedByNormalization ? "" : name.Value;
             var receivedName = body.Name ?? nameIfMissing;
             if (receivedName == name.Value)
                 return await read(response, problem, token).ConfigureAwait(false);
@@ -73,11 +75,19 @@ internal sealed partial class NameGuard(ServiceClient client)
         if (status == HttpStatusCode.OK)
             throw CreateNameChangedException($"would receive a different name than '{name}'");
 
-        Task<HttpStatusCode> ReadStatusAsync(HttpResponseMessage response, ProblemBody? problem, CancellationToken token) =>
-            ServiceClient.IsTransient(response.StatusCode) ? throw client.Unexpected(name, response, problem) : Task.FromResult(response.StatusCode);
+        Task<HttpStatusCode> ReadStatusAsync(HttpResponseMessage response, ProblemBody? problem, CancellationToken token)
+        {
+            if (ServiceClient.IsTransient(response.StatusCode))
+                throw client.Unexpected(name, response, problem);
+
+            return Task.FromResult(response.StatusCode);
+        }
     }
 
-    /// <summary>Returns a path that a proxy normalizes in the same way as the name, or null if the name has no dot segment or empty inner segment.</summary>
+    /// <summary>
+    /// Returns a path that becomes <c>v1/service</c> if a proxy normalizes it in the same way as the name. Returns null unless the name has a dot segment, as
+    /// in <c>a/../b</c>, or an empty segment before its last one, as in <c>a//b</c>.
+    /// </summary>
     private static string? GetProbePath(LockName name)
     {
         var segments = name.Value.Split('/');

@@ -34,8 +34,7 @@ internal static class RetryPolicy
             {
                 return await send().ConfigureAwait(false);
             }
-            catch (LockUnavailableException failure) when (
-                failure.InnerException is TransientResponseException or HttpRequestException or IOException or OperationCanceledException)
+            catch (LockUnavailableException failure) when (IsTransient(failure))
             {
                 var retryAfter = (failure.InnerException as TransientResponseException)?.RetryAfter;
                 var delay = Durations.Clamp(retryAfter ?? backoff, backoff, MaxRetryAfter);
@@ -55,9 +54,17 @@ internal static class RetryPolicy
     public static bool IsTimeout(LockUnavailableException failure) => failure.InnerException is OperationCanceledException;
 
     /// <summary>Determines whether the failure gives no evidence that a server exists at the address.</summary>
-    public static bool IsUnreachable(LockUnavailableException failure) => IsTimeout(failure) || failure.InnerException is HttpRequestException
+    public static bool IsUnreachable(LockUnavailableException failure)
     {
-        HttpRequestError: HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError
-            or HttpRequestError.InvalidResponse,
-    };
+        if (failure.InnerException is not HttpRequestException requestFailure)
+            return IsTimeout(failure);
+
+        return requestFailure.HttpRequestError is HttpRequestError.NameResolutionError
+            or HttpRequestError.ConnectionError
+            or HttpRequestError.SecureConnectionError
+            or HttpRequestError.InvalidResponse;
+    }
+
+    private static bool IsTransient(LockUnavailableException failure) =>
+        failure.InnerException is TransientResponseException or HttpRequestException or IOException or OperationCanceledException;
 }

@@ -29,7 +29,7 @@ internal sealed class ServiceAcquisition(
     private static readonly TimeSpan LongOutage = TimeSpan.FromMinutes(1);
 
     private readonly long _startedAt = clock.GetTimestamp();
-    private bool _wasReached;
+    private bool _hasReachedServer;
     private bool _hasReportedOutage;
 
     private TimeSpan RemainingWait =>
@@ -86,8 +86,8 @@ internal sealed class ServiceAcquisition(
         long? inProgressSince = null;
         while (true)
         {
-            var result = await RetryPolicy.SendAsync(SendOrResendAsync, ShouldRetry, clock, cancellationToken).ConfigureAwait(false);
-            _wasReached = true;
+            var result = await RetryPolicy.SendAsync(SendOrResendAsync, shouldRetry: OnRequestFailed, clock, cancellationToken).ConfigureAwait(false);
+            _hasReachedServer = true;
             if (result is not AcquireResult.InProgress)
                 return result;
 
@@ -95,18 +95,9 @@ internal sealed class ServiceAcquisition(
             var inProgressFor = clock.GetElapsedTime(inProgressSince.Value);
             if (inProgressFor >= DisconnectDetectionTime)
             {
-                if (acquireRequest.Wait > TimeSpan.Zero && RemainingWait > TimeSpan.Zero)
-                {
-                    // The record outlives a killed service instance and a Redis restart. If the original request were still waiting, it would have acquired
-                    // a free lock, so a new request can acquire one without causing a second lease.
-                    var immediateResult = await SendNewRequestAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
-                    if (immediateResult is AcquireResult.Acquired)
-                        return immediateResult;
-                }
-                else if (acquireRequest.Wait > TimeSpan.Zero || inProgressFor >= timeout)
-                {
-                    return new AcquireResult.Inconclusive(client.Unavailable(request.Name, "does not complete the request"));
-                }
+                var outcome = await TryResolveStalledRequestAsync(acquireRequest, inProgressFor, cancellationToken).ConfigureAwait(false);
+                if (outcome is not null)
+                    return outcome;
             }
 
             await Task.Delay(inProgressFor < DisconnectDetectionTime ? RetryDelay : PollInterval, clock, cancellationToken).ConfigureAwait(false);
@@ -118,6 +109,27 @@ internal sealed class ServiceAcquisition(
             hasBeenSent = true;
             return SendAsync(acquireRequest, isRetry, cancellationToken);
         }
+    }
+
+    /// <summary>
+    /// Handles a request that the service still reports as in progress, although it has had time to detect the disconnect. Returns null if the request
+    /// should be sent again.
+    /// </summary>
+    private async Task<AcquireResult?> TryResolveStalledRequestAsync(AcquireRequest acquireRequest, TimeSpan inProgressFor, CancellationToken cancellationToken)
+    {
+        var hasWait = acquireRequest.Wait > TimeSpan.Zero;
+        if (hasWait && RemainingWait > TimeSpan.Zero)
+        {
+            // The idempotency record of a request outlives a killed service instance and a Redis restart. If the original request were still waiting, it
+            // would have acquired a free lock, so a new request can acquire one without causing a second lease.
+            var immediateResult = await SendNewRequestAsync(wait: TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
+            return immediateResult as AcquireResult.Acquired;
+        }
+
+        if (hasWait || inProgressFor >= timeout)
+            return new AcquireResult.Inconclusive(client.Unavailable(request.Name, "does not complete the request"));
+
+        return null;
     }
 
     private async Task<AcquireResult> SendAsync(AcquireRequest acquireRequest, bool isRetry, CancellationToken cancellationToken)
@@ -153,7 +165,7 @@ internal sealed class ServiceAcquisition(
                 return new AcquireResult.Held();
             case (HttpStatusCode.Conflict, "request-in-progress"):
                 return new AcquireResult.InProgress();
-            case (HttpStatusCode.NotFound, _) when _wasReached:
+            case (HttpStatusCode.NotFound, _) when _hasReachedServer:
                 throw client.NoRoute(request.Name);
             case (HttpStatusCode.Gone, "lease-gone"):
                 return CreateLostResult();
@@ -181,7 +193,7 @@ internal sealed class ServiceAcquisition(
 
         try
         {
-            return await RetryPolicy.SendAsync(RenewAsync, ShouldRetry, clock, cancellationToken).ConfigureAwait(false);
+            return await RetryPolicy.SendAsync(RenewAsync, shouldRetry: OnRequestFailed, clock, cancellationToken).ConfigureAwait(false);
         }
         catch
         {
@@ -194,24 +206,31 @@ internal sealed class ServiceAcquisition(
             var renewed = new AcquireResult.Acquired(acquired.Lease with { TtlStart = clock.GetTimestamp() });
             var message = new HttpRequestMessage(HttpMethod.Put, ServicePaths.Lease(new LeaseHandle(acquired.Lease.Handle)));
             return client.CallAsync(
-                request.Name, message, timeout, (response, problem, _) => Task.FromResult<AcquireResult>(response switch
-                {
-                    { IsSuccessStatusCode: true } => renewed,
-                    { StatusCode: HttpStatusCode.Gone } => CreateLostResult(),
-                    _ => throw client.Unexpected(request.Name, response, problem),
-                }),
-                CancellationToken.None);
+                request.Name, message, timeout, (response, problem, _) => Task.FromResult(ReadRenewal(renewed, response, problem)), CancellationToken.None);
         }
     }
 
-    private bool ShouldRetry(LockUnavailableException failure, TimeSpan outage)
+    private AcquireResult ReadRenewal(AcquireResult.Acquired renewed, HttpResponseMessage response, ProblemBody? problem)
     {
-        _wasReached |= !RetryPolicy.IsUnreachable(failure);
+        if (response.IsSuccessStatusCode)
+            return renewed;
+        if (response.StatusCode == HttpStatusCode.Gone)
+            return CreateLostResult();
+
+        throw client.Unexpected(request.Name, response, problem);
+    }
+
+    /// <summary>Records a failed request, and returns whether to retry it. The first retry after the outage has reached the timeout is reported.</summary>
+    private bool OnRequestFailed(LockUnavailableException failure, TimeSpan outage)
+    {
+        _hasReachedServer |= !RetryPolicy.IsUnreachable(failure);
         if (outage < timeout)
             return true;
-        var isLongOutageFatal = !_wasReached || request.FailsOnLongOutage;
+
+        var isLongOutageFatal = !_hasReachedServer || request.FailsOnLongOutage;
         if (RemainingWait == TimeSpan.Zero || (outage >= LongOutage && isLongOutageFatal))
             return false;
+
         if (!_hasReportedOutage)
             writeNote($"{failure.Message} Retrying.");
         _hasReportedOutage = true;

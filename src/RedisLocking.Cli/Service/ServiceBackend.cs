@@ -27,7 +27,8 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
         return lease is not null;
     }
 
-    public Task<LeaseView?> FindAsync(string handle, CancellationToken cancellationToken) => SendLeaseRequestAsync(HttpMethod.Get, handle, cancellationToken);
+    public Task<LeaseView?> FindAsync(string handle, CancellationToken cancellationToken) =>
+        SendLeaseRequestAsync(HttpMethod.Get, handle, cancellationToken);
 
     public Task<bool> ReleaseAsync(string handle, CancellationToken cancellationToken)
     {

@@ -36,7 +36,7 @@ internal sealed class ServiceClient : IDisposable
     /// <param name="request">The request.</param>
     /// <param name="timeout">The timeout.</param>
     /// <param name="read">
-    /// Reads the response. It can treat a problem as a normal result, and throws the exception from <see cref="Unexpected"/> for any other problem.
+    /// Reads the response. It can treat a problem as a normal result, and throws the exception from <see cref="Unexpected"/> for the others.
     /// </param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="LockUnavailableException">The service or its store didn't respond.</exception>
@@ -120,7 +120,8 @@ internal sealed class ServiceClient : IDisposable
     /// <summary>
     /// Creates the exception for a 404 from an address that worked before. It comes from a proxy without ready backends, or from an old service instance.
     /// </summary>
-    public LockUnavailableException NoRoute(LockName name) => Unavailable(name, "returned 404", new TransientResponseException(retryAfter: null));
+    public LockUnavailableException NoRoute(LockName name) =>
+        Unavailable(name, "returned 404", new TransientResponseException(retryAfter: null));
 
     /// <summary>Creates the exception for a response that isn't a valid result.</summary>
     public Exception Unexpected(LockName name, HttpResponseMessage response, ProblemBody? problem) => (response.StatusCode, problem) switch
@@ -138,8 +139,8 @@ internal sealed class ServiceClient : IDisposable
         (HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.UnprocessableEntity, _) =>
             CommandException.Usage($"the lock service at {Address} rejected the request: {problem.Text}"),
         (HttpStatusCode.NotFound, { Code: not "not-found" }) => Unavailable(name, "has no such route, so it might not be a lock service"),
-        (HttpStatusCode.InsufficientStorage, _) =>
-            Unavailable(name, $"reports that Redis is out of memory: {problem.Text}", new TransientResponseException(response.Headers.RetryAfter?.Delta)),
+        (HttpStatusCode.InsufficientStorage, _) => Unavailable(
+            name, $"reports that Redis is out of memory: {problem.Text}", new TransientResponseException(response.Headers.RetryAfter?.Delta)),
         var (status, _) when IsTransient(status) =>
             Unavailable(name, $"returned {(int)status}: {problem.Text}", new TransientResponseException(response.Headers.RetryAfter?.Delta)),
         var (status, _) => Unavailable(name, $"returned {(int)status}: {problem.Text}"),

@@ -18,10 +18,10 @@ internal sealed class ServiceJobs(ServiceClient client, TimeSpan timeout) : IJob
         async Task<JobStatus> ReadStatusAsync(HttpResponseMessage response, ProblemBody? problem, CancellationToken token)
         {
             if (problem is not null)
-                throw Unexpected(name, response, problem);
+                throw CreateReadException(name, response, problem);
 
             var status = await response.Content.ReadFromJsonAsync(ServiceJson.Default.JobStatus, token).ConfigureAwait(false);
-            return status ?? throw Unexpected(name, response, problem: null);
+            return status ?? throw CreateReadException(name, response, problem: null);
         }
     }
 
@@ -52,9 +52,11 @@ internal sealed class ServiceJobs(ServiceClient client, TimeSpan timeout) : IJob
     public Task CancelAsync(AcquiredLease lease, int attempt) =>
         PostAsync(lease, "cancel", new JobStepBody(Attempt: attempt), (response, _) => Task.FromResult(response.IsSuccessStatusCode));
 
-    private static string GetBeginPath(JobScheduler scheduler) =>
-        $"begin?application={Uri.EscapeDataString(scheduler.Application)}"
-        + (scheduler.Schedule is { } schedule ? $"&schedule={Uri.EscapeDataString(schedule)}" : "");
+    private static string GetBeginPath(JobScheduler scheduler)
+    {
+        var path = $"begin?application={Uri.EscapeDataString(scheduler.Application)}";
+        return scheduler.Schedule is { } schedule ? $"{path}&schedule={Uri.EscapeDataString(schedule)}" : path;
+    }
 
     /// <summary>Posts a job operation. <paramref name="read"/> receives a successful response, or the 410 for a lease that is no longer valid.</summary>
     private Task<T> PostAsync<T>(AcquiredLease lease, string step, JobStepBody body, Func<HttpResponseMessage, CancellationToken, Task<T>> read)
@@ -69,12 +71,19 @@ internal sealed class ServiceJobs(ServiceClient client, TimeSpan timeout) : IJob
         {
             if (problem is null || response.StatusCode == HttpStatusCode.Gone)
                 return read(response, token);
-            throw response.StatusCode == HttpStatusCode.NotFound ? client.NoRoute(lease.Name) : client.Unexpected(lease.Name, response, problem);
+            if (response.StatusCode == HttpStatusCode.NotFound)
+                throw client.NoRoute(lease.Name);
+
+            throw client.Unexpected(lease.Name, response, problem);
         }
     }
 
-    private Exception Unexpected(LockName name, HttpResponseMessage response, ProblemBody? problem) => response.StatusCode == HttpStatusCode.NotFound
-        ? CommandException.Usage(
-            $"--cron needs a lock service that supports jobs, and the one at {client.Address} does not. Upgrade all of its instances, or use --redis.")
-        : client.Unexpected(name, response, problem);
+    private Exception CreateReadException(LockName name, HttpResponseMessage response, ProblemBody? problem)
+    {
+        if (response.StatusCode != HttpStatusCode.NotFound)
+            return client.Unexpected(name, response, problem);
+
+        return CommandException.Usage(
+            $"--cron needs a lock service that supports jobs, and the one at {client.Address} does not. Upgrade all of its instances, or use --redis.");
+    }
 }

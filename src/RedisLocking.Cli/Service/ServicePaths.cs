@@ -17,6 +17,7 @@ internal static class ServicePaths
 
     public static string Lease(LeaseHandle handle) => "v1/leases/" + handle.Value;
 
+    /// <summary>Determines whether the path of a request contains the lock name, which a proxy might change.</summary>
     public static bool HasName(HttpRequestMessage request, LockName name)
     {
         var path = request.RequestUri!.OriginalString.Split('?')[0];

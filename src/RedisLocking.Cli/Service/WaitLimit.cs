@@ -14,7 +14,7 @@ internal sealed class WaitLimit
         if (wait == TimeSpan.Zero || status != HttpStatusCode.BadRequest || problem is null)
             return false;
 
-        if (problem.MaxWait is >= 0 and var seconds && seconds < wait.TotalSeconds)
+        if (problem.MaxWait is { } seconds && seconds >= 0 && seconds < wait.TotalSeconds)
         {
             MaxWait = TimeSpan.FromMilliseconds(Math.Floor(seconds * TimeSpan.MillisecondsPerSecond));
             return true;

@@ -49,30 +49,36 @@ internal sealed class Withdrawal(ServiceClient client, TimeSpan timeout, TimePro
     {
         // Send the same key without a wait. The service rejects it if it has a record of the original request, and otherwise responds immediately.
         var probe = request with { Lock = request.Lock with { MinHold = TimeSpan.Zero }, Wait = TimeSpan.Zero };
-        var (handle, code) = await SendAsync(probe, timeout, cancellationToken).ConfigureAwait(false);
-        try
+        var outcome = await SendAsync(probe, timeout, cancellationToken).ConfigureAwait(false);
+        if (outcome.ProblemCode == "idempotency-mismatch")
         {
-            if (code == "idempotency-mismatch")
-                (handle, code) = await SendAsync(request, Durations.Min(timeout, ResendTimeout), cancellationToken).ConfigureAwait(false);
-        }
-        catch (LockUnavailableException failure) when (RetryPolicy.IsTimeout(failure))
-        {
-            return false;
+            try
+            {
+                outcome = await SendAsync(request, Durations.Min(timeout, ResendTimeout), cancellationToken).ConfigureAwait(false);
+            }
+            catch (LockUnavailableException failure) when (RetryPolicy.IsTimeout(failure))
+            {
+                return false;
+            }
         }
 
-        if (handle is not null)
-            await client.TryReleaseAsync(request.Lock.Name, handle, timeout).ConfigureAwait(false);
-        return code != "request-in-progress";
+        if (outcome.Handle is not null)
+            await client.TryReleaseAsync(request.Lock.Name, outcome.Handle, timeout).ConfigureAwait(false);
+        return outcome.ProblemCode != "request-in-progress";
     }
 
-    private Task<(string? Handle, string? Code)> SendAsync(AcquireRequest request, TimeSpan requestTimeout, CancellationToken cancellationToken) =>
+    private Task<Outcome> SendAsync(AcquireRequest request, TimeSpan requestTimeout, CancellationToken cancellationToken) =>
         client.CallAsync(request.Lock.Name, request.ToMessage(), requestTimeout, ReadAsync, cancellationToken);
 
-    private static async Task<(string? Handle, string? Code)> ReadAsync(HttpResponseMessage response, ProblemBody? problem, CancellationToken cancellationToken)
+    private static async Task<Outcome> ReadAsync(HttpResponseMessage response, ProblemBody? problem, CancellationToken cancellationToken)
     {
         if (problem is not null)
-            return (null, problem.Code);
+            return new Outcome(Handle: null, problem.Code);
+
         var body = await response.Content.ReadFromJsonAsync(ServiceJson.Default.GrantedBody, cancellationToken).ConfigureAwait(false);
-        return (body?.Lease, null);
+        return new Outcome(body?.Lease, ProblemCode: null);
     }
+
+    /// <summary>Represents the response to an acquire request: the handle of the lease, or the code of the problem.</summary>
+    private sealed record Outcome(string? Handle, string? ProblemCode);
 }

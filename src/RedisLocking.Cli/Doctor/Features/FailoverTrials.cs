@@ -8,6 +8,10 @@ internal sealed class FailoverTrials(Sandbox sandbox)
     // The minimum allowed value of RestartHoldOff.
     private static readonly TimeSpan HoldOff = TimeSpan.FromSeconds(1);
 
+    // These phrases must match the library's exception messages.
+    private const string UnacknowledgedPhrase = "replicas acknowledged it within";
+    private const string HoldOffPhrase = "grants nothing for another";
+
     private RedisLockProvider? _providerWithAcks;
 
     public async Task<Verdict> ReplicaAcksAsync(Node primary, CancellationToken cancellationToken)
@@ -23,7 +27,7 @@ internal sealed class FailoverTrials(Sandbox sandbox)
             {
                 await using var lease = await _providerWithAcks.Mutex(sandbox.RegisterLockOn(primary)).AcquireAsync(sandbox.Timeout, cancellationToken);
             }
-            catch (LockUnavailableException rejection) when (rejection.Message.Contains("replicas acknowledged it within", StringComparison.Ordinal))
+            catch (LockUnavailableException rejection) when (rejection.Message.Contains(UnacknowledgedPhrase, StringComparison.Ordinal))
             {
                 lateCount++;
             }
@@ -52,7 +56,7 @@ internal sealed class FailoverTrials(Sandbox sandbox)
             await using var early = await Expect.AcquiredAsync(mutex, cancellationToken);
             throw new InvalidOperationException("The server did not apply the restart hold-off.");
         }
-        catch (LockUnavailableException rejection) when (rejection.Message.Contains("grants nothing for another", StringComparison.Ordinal))
+        catch (LockUnavailableException rejection) when (rejection.Message.Contains(HoldOffPhrase, StringComparison.Ordinal))
         {
             // Wait 10% longer, because the server measures the time with its clock.
             await Task.Delay(HoldOff * 1.1, sandbox.Clock, cancellationToken);

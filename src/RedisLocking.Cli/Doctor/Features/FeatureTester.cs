@@ -6,9 +6,10 @@ namespace RedisLocking.Cli.Doctor;
 /// <summary>Tests the features sequentially, and converts their failures to verdicts.</summary>
 internal sealed class FeatureTester(Sandbox sandbox, DoctorClient client, IReadOnlyList<Node> primaries, CancellationToken cancellationToken)
 {
-    private const string Mutex = "mutex";
-    private const string Waiting = "waiting";
-    private const string Values = "values";
+    // The IDs of the checks that other checks depend on.
+    private const string MutexId = "mutex";
+    private const string ValuesId = "values";
+
     private const string TimeoutAdvice = "Run this again with a longer --timeout.";
 
     private readonly List<Check> _checks = [];
@@ -22,31 +23,34 @@ internal sealed class FeatureTester(Sandbox sandbox, DoctorClient client, IReadO
         var locks = new LockTrials(sandbox);
         var failover = new FailoverTrials(sandbox);
         var store = new StoreTrials(sandbox);
-        await AddAsync(
-            Mutex, [], () => Verdict.CheckNodesAsync(primaries, primary => TestAsync(token => locks.MutexAsync(primary, token), isEssential: true)));
-        await AddAsync(Waiting, [Mutex], () => EvaluateAsync(new WaitingTrial(sandbox, client).RunAsync, isEssential: true));
-        await AddAsync("read-write", [Mutex], () => TestAsync(locks.ReadWriteAsync));
-        await AddAsync("semaphore", [Mutex], () => TestAsync(locks.SemaphoreAsync));
-        await AddAsync("all-of", [Mutex], () => TestAsync(locks.AllOfAsync));
-        await AddAsync("detached", [Mutex], () => TestAsync(locks.DetachedAsync));
-        await AddAsync("election", [Mutex], () => TestAsync(locks.ElectionAsync));
-        await AddAsync("session", [Mutex], () => TestAsync(locks.SessionAsync));
-        await AddAsync("administration", [Mutex], () => TestAsync(locks.AdministrationAsync, scansAllKeys: true));
-        await AddAsync("answers", [Mutex], () => TestAsync(locks.StoredResponsesAsync));
-        await AddAsync(
+        await RunCheckAsync(
+            MutexId,
+            dependencies: [],
+            () => Verdict.CheckNodesAsync(primaries, primary => TestAsync(token => locks.MutexAsync(primary, token), isEssential: true)));
+        await RunCheckAsync("waiting", [MutexId], () => EvaluateAsync(new WaitingTrial(sandbox, client).RunAsync, isEssential: true));
+        await RunCheckAsync("read-write", [MutexId], () => TestAsync(locks.ReadWriteAsync));
+        await RunCheckAsync("semaphore", [MutexId], () => TestAsync(locks.SemaphoreAsync));
+        await RunCheckAsync("all-of", [MutexId], () => TestAsync(locks.AllOfAsync));
+        await RunCheckAsync("detached", [MutexId], () => TestAsync(locks.DetachedAsync));
+        await RunCheckAsync("election", [MutexId], () => TestAsync(locks.ElectionAsync));
+        await RunCheckAsync("session", [MutexId], () => TestAsync(locks.SessionAsync));
+        await RunCheckAsync("administration", [MutexId], () => TestAsync(locks.AdministrationAsync, scansAllKeys: true));
+        await RunCheckAsync("answers", [MutexId], () => TestAsync(locks.StoredResponsesAsync));
+        await RunCheckAsync(
             "replica-acks",
-            [Mutex],
+            [MutexId],
             () => Verdict.CheckNodesAsync(primaries, primary => EvaluateAsync(token => failover.ReplicaAcksAsync(primary, token))));
-        await AddAsync("restart-hold-off", [Mutex], () => TestAsync(failover.RestartHoldOffAsync));
-        await AddAsync(Values, [], () => TestAsync(store.ValuesAsync));
-        await AddAsync("listing", [Values], () => TestAsync(store.ListingAsync, scansAllKeys: true));
-        await AddAsync("lifetimes", [Values, Mutex], () => TestAsync(store.LifetimesAsync));
-        await AddAsync("history", [Values], () => TestAsync(store.HistoryAsync));
-        await AddAsync("sequence", [Values], () => TestAsync(store.SequenceAsync));
+        await RunCheckAsync("restart-hold-off", [MutexId], () => TestAsync(failover.RestartHoldOffAsync));
+        await RunCheckAsync(ValuesId, dependencies: [], () => TestAsync(store.ValuesAsync));
+        await RunCheckAsync("listing", [ValuesId], () => TestAsync(store.ListingAsync, scansAllKeys: true));
+        await RunCheckAsync("lifetimes", [ValuesId, MutexId], () => TestAsync(store.LifetimesAsync));
+        await RunCheckAsync("history", [ValuesId], () => TestAsync(store.HistoryAsync));
+        await RunCheckAsync("sequence", [ValuesId], () => TestAsync(store.SequenceAsync));
         return _checks;
     }
 
-    private async Task AddAsync(string id, string[] dependencies, Func<Task<Verdict>> check)
+    /// <summary>Runs a check and records its result. The check is skipped unless all checks with the IDs in <paramref name="dependencies"/> passed.</summary>
+    private async Task RunCheckAsync(string id, string[] dependencies, Func<Task<Verdict>> check)
     {
         var failedDependency = _checks.Find(previous => previous.Status != Status.Ok && dependencies.Contains(previous.Id, StringComparer.Ordinal));
         if (failedDependency is not null)
@@ -59,13 +63,17 @@ internal sealed class FeatureTester(Sandbox sandbox, DoctorClient client, IReadO
         _checks.Add(verdict.ToCheck(id));
     }
 
-    private Task<Verdict> TestAsync(Func<CancellationToken, Task> trial, bool isEssential = false, bool scansAllKeys = false) => EvaluateAsync(
-        async token =>
+    /// <summary>Calls <see cref="EvaluateAsync"/> for a test that returns no verdict, and passes unless it throws.</summary>
+    private Task<Verdict> TestAsync(Func<CancellationToken, Task> trial, bool isEssential = false, bool scansAllKeys = false)
+    {
+        return EvaluateAsync(RunTrialAsync, isEssential, scansAllKeys);
+
+        async Task<Verdict> RunTrialAsync(CancellationToken token)
         {
             await trial(token);
             return Succeeded;
-        },
-        isEssential, scansAllKeys);
+        }
+    }
 
     /// <summary>Runs a feature test with a time limit, and returns its verdict.</summary>
     /// <param name="trial">Uses the feature.</param>

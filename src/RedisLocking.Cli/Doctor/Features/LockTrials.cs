@@ -41,7 +41,7 @@ internal sealed class LockTrials(Sandbox sandbox)
         await Expect.ReleaseAsync(second);
     }
 
-    // The names are in different hash slots.
+    // The names are in different hash slots, so that the test also covers locks across slots in Redis Cluster.
     public async Task AllOfAsync(CancellationToken cancellationToken)
     {
         var nameA = sandbox.RegisterLock("all-of:a");

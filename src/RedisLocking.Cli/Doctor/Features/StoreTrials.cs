@@ -14,6 +14,8 @@ internal sealed class StoreTrials(Sandbox sandbox)
         var key = sandbox.RegisterEntry("value");
         var first = await Store.PutAsync(key, 1, Expected.Absent, cancellationToken);
         await Store.PutAsync(key, 2, first.Version, cancellationToken);
+
+        // The second write has outdated the first version, so this transaction must write nothing.
         await Store.Txn().If(Compare.Version(key).Equal(first.Version)).Then(Op.Put(key, 3)).CommitAsync(cancellationToken);
         var value = await Store.GetValueAsync<int>(key, cancellationToken);
         Expect.That(value == 2, "A write with an outdated version was not rejected.");

@@ -10,27 +10,27 @@ internal sealed class WaitingTrial(Sandbox sandbox, DoctorClient client)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
 
-    private readonly TaskCompletionSource _message = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _notified = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public async Task<Verdict> RunAsync(CancellationToken cancellationToken)
     {
         var name = sandbox.RegisterLock("waiting");
         var channel = await GetWaiterChannelAsync(name, cancellationToken);
-        var rejection = await client.FindRejectionAsync(multiplexer => multiplexer.GetSubscriber().SubscribeAsync(channel, (_, _) => _message.TrySetResult()));
+        var rejection = await client.FindRejectionAsync(multiplexer => multiplexer.GetSubscriber().SubscribeAsync(channel, (_, _) => _notified.TrySetResult()));
         var isListening = rejection is null;
         await HandOffAsync(name, cancellationToken);
         if (isListening)
-            await _message.Task.WaitAsync(sandbox.Timeout, sandbox.Clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _notified.Task.WaitAsync(sandbox.Timeout, sandbox.Clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         cancellationToken.ThrowIfCancellationRequested();
-        return _message.Task.IsCompleted
+        return _notified.Task.IsCompleted
             ? FeatureTester.Succeeded
             : Verdict.Warning(
                 "A waiter acquires the lock, but is not notified. It detects the handoff by polling, up to 250 ms later.",
                 $"Allow SUBSCRIBE, and PUBLISH in scripts: {sandbox.LockArea.ChannelRule} +subscribe +unsubscribe +publish +pubsub");
     }
 
-    // The second-to-last segment of a lease ID identifies the channel of its provider.
+    // The second-to-last segment of a lease ID identifies the channel of its provider, so acquire a lease only to read its ID.
     private async Task<RedisChannel> GetWaiterChannelAsync(LockName name, CancellationToken cancellationToken)
     {
         await using var lease = await Expect.AcquiredAsync(sandbox.Second.Mutex(name), cancellationToken);

@@ -22,5 +22,5 @@ internal sealed record NodeView(string Address, string Role, string? Version);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(Diagnosis))]
-[JsonSerializable(typeof(int))]
+[JsonSerializable(typeof(int))] // The type of the values that the checks write to the versioned store.
 internal sealed partial class DiagnosisJson : JsonSerializerContext;

@@ -28,16 +28,16 @@ internal sealed record Verdict(Status Status, string Summary, string? Advice = n
         if (groups is [var only])
             return only.Key;
 
-        var worst = groups[0].Key.Status;
-        var hasProblem = worst > Status.Ok;
-        var shown = groups.Where(group => !hasProblem || group.Key.Status > Status.Ok).ToList();
+        var worstStatus = groups[0].Key.Status;
+        var hasProblem = worstStatus > Status.Ok;
+        var shown = hasProblem ? groups.FindAll(group => group.Key.Status > Status.Ok) : groups;
         var advice = shown
             .Select(group => group.Key.Advice)
             .OfType<string>()
             .Distinct(StringComparer.Ordinal)
             .ToList();
         var summary = string.Join(' ', shown.Select(group => $"On {FormatNodes([.. group])}: {group.Key.Summary}"));
-        return new(worst, summary, advice.Count == 0 ? null : string.Join(' ', advice));
+        return new(worstStatus, summary, advice.Count == 0 ? null : string.Join(' ', advice));
     }
 
     /// <summary>Runs an asynchronous check on each node sequentially, and combines the verdicts.</summary>
@@ -55,6 +55,10 @@ internal sealed record Verdict(Status Status, string Summary, string? Advice = n
 
     public Check ToCheck(string id) => new(id, Status, Summary, Advice);
 
-    private static string FormatNodes(IReadOnlyList<string> nodes) =>
-        string.Join(", ", nodes.Take(MaxListedNodes)) + (nodes.Count > MaxListedNodes ? $" and {nodes.Count - MaxListedNodes} more" : "");
+    private static string FormatNodes(IReadOnlyList<string> addresses)
+    {
+        var listed = string.Join(", ", addresses.Take(MaxListedNodes));
+        var omittedCount = addresses.Count - MaxListedNodes;
+        return omittedCount > 0 ? $"{listed} and {omittedCount} more" : listed;
+    }
 }

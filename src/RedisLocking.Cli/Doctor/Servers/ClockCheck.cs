@@ -19,19 +19,19 @@ internal static class ClockCheck
         if (known.Count == 0)
             return CreateUnknownVerdict(nodes[0]);
 
-        var leading = known.MaxBy(node => node.Offset.Ahead - node.Offset.Error);
-        var lagging = known.MinBy(node => node.Offset.Ahead + node.Offset.Error);
-        var difference = leading.Offset.Ahead - lagging.Offset.Ahead;
-        if (difference - leading.Offset.Error - lagging.Offset.Error > Tolerance)
+        var leading = known.MaxBy(node => node.Offset.MinAhead);
+        var lagging = known.MinBy(node => node.Offset.MaxAhead);
+        if (leading.Offset.MinAhead - lagging.Offset.MaxAhead > Tolerance)
         {
+            var difference = leading.Offset.Ahead - lagging.Offset.Ahead;
             return Verdict.Warning(
                 $"The clock of {leading.Address} is {DurationText.Rounded(difference)} ahead of the clock of {lagging.Address}. "
                 + "After a failover, locks can expire early and fencing tokens can decrease.",
                 Advice);
         }
 
-        var (address, offset) = known.MaxBy(node => node.Offset.Ahead.Duration() - node.Offset.Error);
-        if (offset.Ahead.Duration() - offset.Error > Tolerance)
+        var (address, offset) = known.MaxBy(node => node.Offset.MinDifference);
+        if (offset.MinDifference > Tolerance)
         {
             var direction = offset.Ahead > TimeSpan.Zero ? "ahead of" : "behind";
             return Verdict.Warning(
@@ -43,7 +43,7 @@ internal static class ClockCheck
         if (nodes.FirstOrDefault(node => node.Clock is null) is { } unmeasured)
             return CreateUnknownVerdict(unmeasured);
 
-        var maxOffset = known.Max(node => node.Offset.Ahead.Duration() + node.Offset.Error);
+        var maxOffset = known.Max(node => node.Offset.MaxDifference);
         var subject = known.Count == 1 ? "The server is" : "All servers are";
         return Verdict.Ok($"{subject} within {DurationText.Rounded(maxOffset)} of this machine.");
     }

@@ -5,8 +5,9 @@ namespace RedisLocking.Cli.Doctor;
 /// <summary>Describes the ACL rules that <c>doctor</c> needs to connect. Without them, the permission check can't run and report them.</summary>
 internal static class ConnectionRules
 {
-    public static bool AreMissing(string failure) =>
-        failure.Contains(LoginFailure.HandshakeRejected, StringComparison.Ordinal) || failure.Contains("NOPERM", StringComparison.Ordinal);
+    /// <summary>Determines whether the message of a failure indicates that the user lacks one of these rules.</summary>
+    public static bool AreMissing(string failureMessage) =>
+        failureMessage.Contains(LoginFailure.HandshakeRejected, StringComparison.Ordinal) || failureMessage.Contains("NOPERM", StringComparison.Ordinal);
 
     /// <summary>Returns the commands that add all of these rules, because the first error hides the other missing rules.</summary>
     public static string GetAdvice(DoctorClient client)

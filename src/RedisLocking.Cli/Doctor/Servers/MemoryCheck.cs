@@ -14,14 +14,16 @@ internal static class MemoryCheck
     {
         if (node.Info.Count == 0)
             return Verdict.Unknown("INFO does not report how much memory is in use.", "Look it up in the metrics of your server or service.");
-        if (node.MemoryLimit is not (> 0 and var limit))
+        var limit = node.MemoryLimit ?? 0;
+        if (limit <= 0)
             return Verdict.Ok("The server reports no memory limit.");
 
-        // Redis excludes its replication and AOF buffers when it compares the usage with maxmemory.
-        var uncounted = Node.ParseNumber(node.Info.GetValueOrDefault("mem_not_counted_for_evict")) ?? 0;
-        if (Node.ParseNumber(node.Info.GetValueOrDefault("used_memory")) - uncounted is not { } used)
+        if (Node.ParseNumber(node.Info.GetValueOrDefault("used_memory")) is not { } allocated)
             return Verdict.Skipped("The server does not report the memory in use.");
 
+        // Redis excludes its replication and AOF buffers when it compares the usage with maxmemory, so exclude them here too.
+        var buffers = Node.ParseNumber(node.Info.GetValueOrDefault("mem_not_counted_for_evict")) ?? 0;
+        var used = allocated - buffers;
         var percent = used * 100 / limit;
         var usage = string.Create(CultureInfo.InvariantCulture, $"{percent} % of maxmemory ({limit / 1024.0 / 1024:0.#} MB) is in use.");
         if (percent < NearlyFullPercent)

@@ -46,21 +46,25 @@ internal sealed class MissingRules(IReadOnlyList<TriedCommand> tried)
         if (isSubscribeRejected && !rules.Contains("+unsubscribe", StringComparer.Ordinal))
             rules.Add("+unsubscribe");
 
-        var allowedPatterns = tried
-            .Where(result => result.Missing is null && FullAccessCommands.Contains(result.Command, StringComparer.Ordinal))
-            .Select(result => result.Pattern);
-        var hiddenPatterns = tried
-            .Where(result => result.Missing is not null)
-            .Select(result => result.Pattern)
-            .Except(allowedPatterns.Concat(rules), StringComparer.Ordinal)
-            .OfType<string>();
-
-        // Redis rejects an entire ACL SETUSER that adds a pattern to allkeys or allchannels, so these patterns get separate commands.
-        var patternCommands = hiddenPatterns
+        // Redis rejects an entire ACL SETUSER that adds a pattern to allkeys or allchannels, so patterns that it didn't report get separate commands.
+        var patternCommands = GetUnverifiedPatterns(rules)
             .GroupBy(pattern => pattern.StartsWith('~') ? "allkeys" : "allchannels", StringComparer.Ordinal)
             .Select(group => $"unless the user has {group.Key}, also: {FormatSetUser(group)}");
         return string.Join("; ", patternCommands.Prepend(FormatSetUser(rules)));
 
         string FormatSetUser(IEnumerable<string> aclRules) => $"ACL SETUSER {user} {string.Join(' ', aclRules)}";
+    }
+
+    /// <summary>Returns the key and channel patterns of rejected commands that are neither known to be allowed nor known to be missing.</summary>
+    private IEnumerable<string> GetUnverifiedPatterns(IEnumerable<string> missingRules)
+    {
+        var allowedPatterns = tried
+            .Where(result => result.Missing is null && FullAccessCommands.Contains(result.Command, StringComparer.Ordinal))
+            .Select(result => result.Pattern);
+        return tried
+            .Where(result => result.Missing is not null)
+            .Select(result => result.Pattern)
+            .Except(allowedPatterns.Concat(missingRules), StringComparer.Ordinal)
+            .OfType<string>();
     }
 }

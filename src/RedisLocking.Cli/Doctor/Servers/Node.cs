@@ -58,13 +58,14 @@ internal sealed record Node(EndPoint EndPoint, bool IsPrimary)
     {
         var host = fields.GetValueOrDefault("ip", "");
         var port = fields.GetValueOrDefault("port");
-        return EndPointCollection.TryParse(host.Contains(':', StringComparison.Ordinal) ? $"[{host}]:{port}" : $"{host}:{port}");
+        var isIPv6 = host.Contains(':', StringComparison.Ordinal);
+        return EndPointCollection.TryParse(isIPv6 ? $"[{host}]:{port}" : $"{host}:{port}");
     }
 
-    /// <summary>Parses name-value pairs. Parts without the separator are skipped.</summary>
-    public static IReadOnlyDictionary<string, string> ParsePairs(IEnumerable<string> parts, char separator) =>
-        parts
-            .Select(part => part.Split(separator, 2))
+    /// <summary>Parses name-value pairs, such as <c>port=6379</c> or <c>role:master</c>. Entries without the separator are skipped.</summary>
+    public static IReadOnlyDictionary<string, string> ParsePairs(IEnumerable<string> entries, char separator) =>
+        entries
+            .Select(entry => entry.Split(separator, 2))
             .Where(pair => pair.Length == 2)
             .DistinctBy(pair => pair[0], StringComparer.Ordinal)
             .ToDictionary(pair => pair[0], pair => pair[1], StringComparer.Ordinal);
@@ -73,4 +74,17 @@ internal sealed record Node(EndPoint EndPoint, bool IsPrimary)
 /// <summary>Represents how far the clock of a server is ahead of this machine's clock.</summary>
 /// <param name="Ahead">The estimate. It is negative if the server is behind.</param>
 /// <param name="Error">The maximum error of the estimate, which is half of the round-trip time.</param>
-internal readonly record struct ClockOffset(TimeSpan Ahead, TimeSpan Error);
+internal readonly record struct ClockOffset(TimeSpan Ahead, TimeSpan Error)
+{
+    /// <summary>Gets the lowest value that the true offset can have.</summary>
+    public TimeSpan MinAhead => Ahead - Error;
+
+    /// <summary>Gets the highest value that the true offset can have.</summary>
+    public TimeSpan MaxAhead => Ahead + Error;
+
+    /// <summary>Gets a lower bound for the difference between the two clocks, in either direction.</summary>
+    public TimeSpan MinDifference => Ahead.Duration() - Error;
+
+    /// <summary>Gets an upper bound for the difference between the two clocks, in either direction.</summary>
+    public TimeSpan MaxDifference => Ahead.Duration() + Error;
+}

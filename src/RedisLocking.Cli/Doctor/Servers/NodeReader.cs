@@ -16,7 +16,7 @@ internal sealed class NodeReader(IServer server, DoctorClient client)
     {
         try
         {
-            var roundTrips = await PingAsync();
+            var roundTrips = await MeasureRoundTripsAsync();
             var clock = await ReadClockAsync();
             var info = await ReadInfoAsync();
             var settings = await ReadSettingsAsync();
@@ -28,7 +28,7 @@ internal sealed class NodeReader(IServer server, DoctorClient client)
         }
     }
 
-    private async Task<List<TimeSpan>> PingAsync()
+    private async Task<List<TimeSpan>> MeasureRoundTripsAsync()
     {
         // The first ping is discarded, because it includes JIT compilation.
         var times = new List<TimeSpan>();
@@ -60,8 +60,11 @@ internal sealed class NodeReader(IServer server, DoctorClient client)
             var sentAt = client.Clock.GetUtcNow();
             var startedAt = client.Clock.GetTimestamp();
             var time = await server.TimeAsync();
-            var half = client.Clock.GetElapsedTime(startedAt) / 2;
-            return new ClockOffset(time - (sentAt + half).UtcDateTime, half);
+
+            // Assume that the server read its clock halfway through the round trip.
+            var halfRoundTrip = client.Clock.GetElapsedTime(startedAt) / 2;
+            var localTime = (sentAt + halfRoundTrip).UtcDateTime;
+            return new ClockOffset(Ahead: time - localTime, Error: halfRoundTrip);
         }
     }
 
@@ -72,7 +75,7 @@ internal sealed class NodeReader(IServer server, DoctorClient client)
         return Node.ParsePairs(lines, ':');
     }
 
-    // Before Redis 7, CONFIG GET accepts only one name.
+    // Before Redis 7, CONFIG GET accepts only one name, so each setting is queried separately.
     private async Task<Dictionary<string, string>> ReadSettingsAsync()
     {
         var settings = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -86,6 +89,7 @@ internal sealed class NodeReader(IServer server, DoctorClient client)
         return settings;
     }
 
+    /// <summary>Runs a query with a timeout. Returns the default value if the command is rejected.</summary>
     private async Task<T?> TryQueryAsync<T>(Func<Task<T>> query)
     {
         try

@@ -10,7 +10,7 @@ namespace RedisLocking.Cli.Doctor;
 internal sealed class PermissionCheck(DoctorClient client, Sandbox sandbox, Topology topology)
 {
     private const string ReplicaAdvice = "Each server has its own users, so change the replicas too.";
-    private const string Name = "rights";
+    private const string ChannelSuffix = "rights";
 
     public async Task<Verdict> CheckAsync(CancellationToken cancellationToken)
     {
@@ -75,28 +75,36 @@ internal sealed class PermissionCheck(DoctorClient client, Sandbox sandbox, Topo
 
     private async Task<TriedCommand> TestCommandAsync(Node primary, Permissions permissions, string[] words)
     {
+        var command = words[0];
         var area = permissions.IsForStore ? sandbox.StoreArea : sandbox.LockArea;
-        var channel = RedisChannel.Literal($"{area.Prefix}:{Name}");
-        object[] arguments = [.. words.Skip(1).Select(word => word switch
+        var channel = RedisChannel.Literal($"{area.Prefix}:{ChannelSuffix}");
+        object[] arguments = [.. words.Skip(1).Select(ReplacePlaceholder)];
+        var rejection = await client.FindRejectionAsync(SendAsync);
+        var pattern = GetPatternRule(words, area);
+        var missingRule = GetMissingRule(rejection, command, pattern ?? area.KeyRule);
+        return new TriedCommand(permissions, command, pattern, missingRule);
+
+        object ReplacePlaceholder(string word) => word switch
         {
             "KEY" => (object)sandbox.RegisterScratchKey(area, primary),
             "CHANNEL" => channel.ToString(),
             "PATTERN" => area.Pattern,
             _ => word,
-        })];
-        var rejection = await client.FindRejectionAsync(multiplexer => words[0] switch
+        };
+
+        Task SendAsync(IConnectionMultiplexer multiplexer)
         {
-            "subscribe" => multiplexer.GetSubscriber().SubscribeAsync(channel, static (_, _) => { }),
-            "unsubscribe" => multiplexer.GetSubscriber().UnsubscribeAsync(channel),
+            if (command == "subscribe")
+                return multiplexer.GetSubscriber().SubscribeAsync(channel, static (_, _) => { });
+            if (command == "unsubscribe")
+                return multiplexer.GetSubscriber().UnsubscribeAsync(channel);
 
             // In Redis Cluster, the client routes a command by its key. A command without a key must be sent to the node explicitly.
-            _ when primary.Slot is not null && !words.Contains("KEY", StringComparer.Ordinal) =>
-                multiplexer.GetServer(primary.EndPoint).ExecuteAsync(words[0], arguments),
-            _ => multiplexer.GetDatabase().ExecuteAsync(words[0], arguments, ScriptRunner.OnPrimary),
-        });
+            if (primary.Slot is not null && !words.Contains("KEY", StringComparer.Ordinal))
+                return multiplexer.GetServer(primary.EndPoint).ExecuteAsync(command, arguments);
 
-        var pattern = GetPatternRule(words, area);
-        return new TriedCommand(permissions, words[0], pattern, GetMissingRule(rejection, words[0], pattern ?? area.KeyRule));
+            return multiplexer.GetDatabase().ExecuteAsync(command, arguments, ScriptRunner.OnPrimary);
+        }
     }
 
     private static string? GetPatternRule(string[] words, KeyArea area)
@@ -111,6 +119,8 @@ internal sealed class PermissionCheck(DoctorClient client, Sandbox sandbox, Topo
         // Redis checks the ACL first, so a command that fails with any other error is allowed.
         if (error is null || !error.StartsWith("NOPERM", StringComparison.Ordinal))
             return null;
+
+        // Only the error for a denied command, as opposed to a key or a channel, reads "... has no permissions to run the 'get' command".
         return error.Contains(" to run ", StringComparison.Ordinal) ? $"+{command}" : patternRule;
     }
 }

@@ -28,6 +28,7 @@ internal sealed record Permissions(string Purpose, string Commands)
     /// <summary>Gets a value indicating whether every lock requires the commands.</summary>
     public bool IsEssential { get; init; }
 
+    /// <summary>Gets a value indicating whether the commands use the prefix of the versioned store instead of the prefix of the locks.</summary>
     public bool IsForStore { get; init; }
 
     /// <summary>Gets a value indicating whether only a primary with replicas needs the commands.</summary>

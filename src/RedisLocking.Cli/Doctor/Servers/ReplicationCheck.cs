@@ -32,7 +32,7 @@ internal static class ReplicationCheck
         if (isCluster)
             return Verdict.Ok($"{replicas}. {AsyncReplicationNote}");
 
-        // INFO has this field only if both settings are in effect.
+        // INFO has this field only if min-replicas-to-write and min-replicas-max-lag are both in effect, so it's evidence even without CONFIG.
         if (required > 0 || primary.Info.ContainsKey("min_slaves_good_slaves"))
             return Verdict.Ok($"{replicas}, and min-replicas-to-write is set. {AsyncReplicationNote}");
         return required is null

@@ -1,3 +1,4 @@
+using System.Net;
 using RedisLocking.Cli.Values;
 using RedisLocking.Connections;
 using RedisLocking.Scripting;
@@ -19,7 +20,11 @@ internal static class SentinelCheck
         if (client.Options.ServiceName is not { Length: > 0 } service)
             return Verdict.Skipped("The connection string specifies no Sentinels.");
 
-        var verdicts = await Task.WhenAll(ClientOptions.GetSentinels(client.Options).Select(async sentinel =>
+        var sentinels = ClientOptions.GetSentinels(client.Options);
+        var verdicts = await Task.WhenAll(sentinels.Select(CheckSentinelAsync));
+        return Verdict.Combine(verdicts);
+
+        async Task<(string Address, Verdict Verdict)> CheckSentinelAsync(EndPoint sentinel)
         {
             var verdict = await client.QueryServerAsync<Verdict>(
                 ClientOptions.ForSentinel(client.Options, sentinel),
@@ -28,8 +33,7 @@ internal static class SentinelCheck
                 "The Sentinel does not respond, or does not monitor the service.",
                 "Check that it is running and that the user has +@connection there, or remove it from the connection string.");
             return (EndPointFormatter.Format(sentinel), verdict);
-        }));
-        return Verdict.Combine(verdicts);
+        }
     }
 
     /// <summary>Evaluates the state that one Sentinel reports.</summary>

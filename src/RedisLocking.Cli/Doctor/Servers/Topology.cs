@@ -44,20 +44,24 @@ internal sealed record Topology(string Setup, IReadOnlyList<Node> Nodes)
 
     private static async Task<Topology> DiscoverClusterAsync(DoctorClient client, IServer[] servers)
     {
-        var cluster = servers.FirstOrDefault(server => server is { IsConnected: true, ClusterConfiguration: not null })?.ClusterConfiguration
-            ?? throw CommandException.Unavailable($"The Cluster does not list its nodes. The Redis user needs +cluster. {ConnectionRules.GetAdvice(client)}");
-        var members = cluster.Nodes.Where(node => node.EndPoint is not null && (node.IsReplica || node.Slots.Count > 0)).ToList();
-        var nodes = await Task.WhenAll(members.Select(member =>
-        {
-            var node = new Node(member.EndPoint!, !member.IsReplica) { Slot = member.Slots.Count > 0 ? member.Slots[0].From : null };
+        var cluster = servers.FirstOrDefault(server => server is { IsConnected: true, ClusterConfiguration: not null })?.ClusterConfiguration;
+        if (cluster is null)
+            throw CommandException.Unavailable($"The Cluster does not list its nodes. The Redis user needs +cluster. {ConnectionRules.GetAdvice(client)}");
 
-            // The client can respond before it has connected to all nodes that it has discovered.
-            return Array.Find(servers, server => server.EndPoint.Equals(member.EndPoint)) is { IsConnected: true } server
-                ? new NodeReader(server, client).ReadAsync(node)
-                : ReadDirectlyAsync(client, node);
-        }));
+        var members = cluster.Nodes.Where(node => node.EndPoint is not null && (node.IsReplica || node.Slots.Count > 0)).ToList();
+        var nodes = await Task.WhenAll(members.Select(member => ReadClusterMemberAsync(client, servers, member)));
         var servedSlots = members.SelectMany(member => member.Slots).Sum(range => range.To - range.From + 1);
         return new(Cluster, Sort(nodes)) { UnservedSlots = Scripting.HashSlot.Count - servedSlots };
+    }
+
+    private static Task<Node> ReadClusterMemberAsync(DoctorClient client, IServer[] servers, ClusterNode member)
+    {
+        int? firstSlot = member.Slots.Count > 0 ? member.Slots[0].From : null;
+        var node = new Node(member.EndPoint!, IsPrimary: !member.IsReplica) { Slot = firstSlot };
+
+        // The client might not have connected to every node that it has discovered yet, so fall back to a separate connection.
+        var server = Array.Find(servers, candidate => candidate.EndPoint.Equals(member.EndPoint));
+        return server is { IsConnected: true } ? new NodeReader(server, client).ReadAsync(node) : ReadDirectlyAsync(client, node);
     }
 
     private static async Task<Topology> DiscoverPrimaryAsync(DoctorClient client, IServer[] servers)
@@ -70,7 +74,7 @@ internal sealed record Topology(string Setup, IReadOnlyList<Node> Nodes)
         if (string.IsNullOrEmpty(client.Options.ServiceName))
             return new(client.HasSlots ? Sharded : Single, Sort(nodes));
 
-        // Only with Sentinel do clients connect to the replica addresses that a primary lists. In a managed service, they can be private.
+        // The replica addresses that a primary lists are examined only with Sentinel, where clients use them. In a managed service, they can be private.
         var replicas = nodes
             .SelectMany(node => node.Replicas)
             .Select(Node.ParseEndPoint)
