@@ -13,16 +13,16 @@ internal sealed class ForcedReleaseHandler(LeaseHost host, Func<LockEntry, LockS
     public void OnForcedRelease(ForcedReleaseMessage message)
     {
         if (message.Database is null)
-            _ = CheckAsync(message);
+            _ = RenewIfRevokedAsync(message);
         else
             host.OnForcedRelease(message.LockKey, message.Token);
     }
 
     /// <summary>
-    /// Checks the lock in Redis first, because the message might refer to a lock with the same name in another logical database. The check is
-    /// read-only, because a renewal would modify the key and abort a transaction that watches it.
+    /// Handles a message that doesn't specify its logical database, and so might refer to another lock with the same name. The entries are renewed
+    /// only if a read-only check confirms the loss, because a successful renewal would modify the key and abort a transaction that watches it.
     /// </summary>
-    private async Task CheckAsync(ForcedReleaseMessage message)
+    private async Task RenewIfRevokedAsync(ForcedReleaseMessage message)
     {
         var entries = host.FindEntries(message.LockKey)
             .Where(entry => entry.Lease is { } lease && lease.FencingToken < message.Token)
@@ -33,7 +33,8 @@ internal sealed class ForcedReleaseHandler(LeaseHost host, Func<LockEntry, LockS
         {
             // A forced release revokes all leases on a lock, so checking one of them is enough.
             var remainingMilliseconds = await getStore(first).CheckAsync(first.Keys, first.Id).ConfigureAwait(false);
-            if (remainingMilliseconds >= 0)
+            var isStillHeld = remainingMilliseconds >= 0;
+            if (isStillHeld)
                 return;
 
             // Redis rejects the renewals, which marks the entries as lost.

@@ -10,18 +10,19 @@ namespace RedisLocking.Administration;
 /// </summary>
 internal static class HolderReply
 {
-    /// <summary>Parses the holders.</summary>
-    /// <param name="parts">The reply.</param>
+    /// <summary>Parses the holders at the end of a reply of the form <c>[…, id, expiresAt, id, expiresAt]</c>.</summary>
+    /// <param name="reply">The elements of the reply.</param>
     /// <param name="start">The index of the first ID. Each ID is followed by the expiration time of its lease.</param>
     /// <param name="now">The current time on the Redis clock, in milliseconds.</param>
-    public static IReadOnlyList<LockHolder> Read(RedisResult[] parts, int start, long now)
+    public static IReadOnlyList<LockHolder> Read(RedisResult[] reply, int start, long now)
     {
-        var holders = new LockHolder[(parts.Length - start) / 2];
+        const int ElementsPerHolder = 2;
+        var holders = new LockHolder[(reply.Length - start) / ElementsPerHolder];
         for (var index = 0; index < holders.Length; index++)
         {
-            var position = start + (2 * index);
-            var leaseId = (string)parts[position]!;
-            var expiresAt = ParseMilliseconds(parts[position + 1]);
+            var position = start + (ElementsPerHolder * index);
+            var leaseId = (string)reply[position]!;
+            var expiresAt = ParseMilliseconds(reply[position + 1]);
             holders[index] = ParseHolder(leaseId, expiresAt, now);
         }
 
@@ -47,6 +48,6 @@ internal static class HolderReply
         return new QueuedWaiter(parsed.Owner, parsed.Machine, parsed.ProcessId, KindSuffix.GetMode(id), parsed.Since);
     }
 
-    // Redis 5 formats scores above about 2^53 with an exponent. These scores are integers far below that.
+    // An expiration time can be the score of a sorted set, which is a double. The conversion is exact, because the value is far below 2^53.
     private static long ParseMilliseconds(RedisResult score) => (long)double.Parse((string)score!, CultureInfo.InvariantCulture);
 }

@@ -7,8 +7,8 @@ using StackExchange.Redis;
 namespace RedisLocking.Administration;
 
 /// <summary>
-/// Scans the keys of all primaries. Each step is bounded, so that Redis can serve other clients in between. A key that exists for the entire scan is
-/// returned at least once, even if its slot is migrated or its server is replaced (see <see cref="ScanCursor"/>).
+/// Scans the keys of all primaries. Each step is one bounded SCAN command, so that Redis can serve other clients in between. A key that exists for
+/// the entire scan is returned at least once, even if its slot is migrated or its server is replaced (see <see cref="ScanCursor"/>).
 /// </summary>
 internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
 {
@@ -26,8 +26,10 @@ internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
     private const int SourceIdDigits = 12;
 
     private readonly Lock _gate = new();
+
+    // Connection change counts are comparable only within this instance, so they're tagged with a random ID (see IdentifyByConnection).
     private readonly string _sourceId = RandomNumberGenerator.GetHexString(SourceIdDigits, lowercase: true);
-    private Task _nextChange = Task.CompletedTask;
+    private Task _nextConnectionChange = Task.CompletedTask;
     private long _connectionChangeCount;
 
     /// <summary>Returns a page with approximately the requested number of matching keys, or fewer.</summary>
@@ -41,38 +43,51 @@ internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
     private async Task<ScanPage> ReadPageAsync(IConnectionMultiplexer client, string pattern, ScanCursor cursor, int size, TimeSpan deadline)
     {
         var keys = new HashSet<string>(StringComparer.Ordinal);
-        var steps = 0;
+        var stepCount = 0;
         var hasAllSlots = false;
-        while (!IsFull() && !cursor.Pending.IsEmpty)
+        while (!IsPageFull() && !cursor.Pending.IsEmpty)
         {
             var slot = cursor.NextSlot;
             var server = await ScannedServer.ForSlotAsync(runner, client, slot, deadline).ConfigureAwait(false);
-
-            // The runner retries a NoPrimaryException until the deadline.
             var stateBefore = await server.ReadStateAsync(IdentifyByConnection).ConfigureAwait(false);
-            cursor = cursor.BeginSteps(stateBefore) ?? throw new NoPrimaryException(
-                string.Create(CultureInfo.InvariantCulture, $"no node has all keys of hash slot {slot}, because it is being moved"));
-            if (cursor.Restarts > MaxRestarts)
-                throw new StoreFailure("the servers changed repeatedly while their keys were scanned", mayHaveRun: false, innerException: null);
+            cursor = BeginStepsOrThrow(cursor, stateBefore, slot);
 
             var position = cursor.Position;
             do
             {
-                // Each step scans more keys, because a page needs many steps only if few keys match.
-                steps++;
-                var count = Math.Min(Math.Max(size - keys.Count, MinKeysPerStep) * steps, MaxKeysPerStep);
+                stepCount++;
+                var count = GetKeysPerStep(missingKeyCount: size - keys.Count, stepCount);
                 position = await server.ScanAsync(position, pattern, count, keys).ConfigureAwait(false);
             }
-            while (position != ScanCursor.Start && !IsFull());
+            while (position != ScanCursor.Start && !IsPageFull());
 
-            var state = await server.ReadStateAsync(IdentifyByConnection).ConfigureAwait(false);
-            cursor = cursor.EndSteps(position, state);
-            hasAllSlots = SlotSet.All.Except(state.Slots).IsEmpty;
+            // Read the state again, because the steps count only for the slots that the same server process owned throughout.
+            var stateAfter = await server.ReadStateAsync(IdentifyByConnection).ConfigureAwait(false);
+            cursor = cursor.EndSteps(position, stateAfter);
+            hasAllSlots = SlotSet.All.Except(stateAfter.Slots).IsEmpty;
         }
 
-        return new ScanPage(keys, cursor.Pending.IsEmpty ? null : cursor, MayHideShards: hasAllSlots && runner.IsCluster());
+        var nextCursor = cursor.Pending.IsEmpty ? null : cursor;
+        return new ScanPage(keys, nextCursor, MayHideShards: hasAllSlots && runner.IsCluster());
 
-        bool IsFull() => steps >= MaxStepsPerPage || keys.Count >= size;
+        bool IsPageFull() => stepCount >= MaxStepsPerPage || keys.Count >= size;
+    }
+
+    private static ScanCursor BeginStepsOrThrow(ScanCursor cursor, ServerState state, int slot)
+    {
+        // The runner retries a NoPrimaryException until the deadline, which gives the migration time to complete.
+        var serverCursor = cursor.BeginSteps(state) ?? throw new NoPrimaryException(
+            string.Create(CultureInfo.InvariantCulture, $"no node has all keys of hash slot {slot}, because it is being moved"));
+        if (serverCursor.Restarts > MaxRestarts)
+            throw new StoreFailure("the servers changed repeatedly while their keys were scanned", mayHaveRun: false, innerException: null);
+        return serverCursor;
+    }
+
+    // Later steps scan more keys, because a page needs many steps only if few keys match.
+    private static int GetKeysPerStep(int missingKeyCount, int stepCount)
+    {
+        var baseCount = Math.Max(missingKeyCount, MinKeysPerStep);
+        return Math.Min(baseCount * stepCount, MaxKeysPerStep);
     }
 
     /// <summary>
@@ -83,9 +98,9 @@ internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
     {
         lock (_gate)
         {
-            if (_nextChange.IsCompleted)
+            if (_nextConnectionChange.IsCompleted)
             {
-                _nextChange = runner.Connection.NextChangeAsync();
+                _nextConnectionChange = runner.Connection.NextChangeAsync();
                 _connectionChangeCount++;
             }
 

@@ -20,8 +20,9 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
     private const string AllNames = "*";
     private const string AnyLease = "";
 
-    // The status that a force-release script returns if it ran after its deadline.
-    private const long TooLate = -2;
+    // A force-release script replies with [token, now, holderCount, id, expiresAt, ...], or with a single status instead of the token.
+    private const long NotHeldStatus = 0;
+    private const long DeadlinePassedStatus = -2;
 
     private readonly KeyScan _scan = new(runner, operationDeadline);
     private readonly ReportStore _reports = new(runner, operationDeadline);
@@ -33,10 +34,9 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         try
         {
             var (now, replies) = await InspectAsync([runner.Keys.ForLock(name)], ILockAdministration.MaxWaiters).ConfigureAwait(false);
-            var info = Read(name, replies[0], now, out var failure);
-            if (failure is not null)
-                throw failure;
-            return info;
+            if (FindForeignDataFailure(replies[0]) is { } foreignDataFailure)
+                throw foreignDataFailure;
+            return ParseLockInfo(name, replies[0], now);
         }
         catch (StoreFailure failure)
         {
@@ -47,20 +47,26 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
     public ValueTask<LockPage> ListAsync(string prefix = "", string? cursor = null, int size = 100, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        var from = ValidatePage(cursor, size);
-        return cancellationToken.IsCancellationRequested
-            ? ValueTask.FromCanceled<LockPage>(cancellationToken)
-            : ListCoreAsync(prefix, runner.Keys.GetLockPattern(prefix), runner.Keys.TryParseLockKey, info => info.HolderCount > 0, from, size);
+        ValidatePageSize(size);
+        var from = ParseCursor(cursor);
+        if (cancellationToken.IsCancellationRequested)
+            return ValueTask.FromCanceled<LockPage>(cancellationToken);
+
+        var pattern = runner.Keys.GetLockPattern(prefix);
+        return ListCoreAsync(prefix, pattern, runner.Keys.TryParseLockKey, filter: info => info.HolderCount > 0, from, size);
     }
 
     /// <summary>Lists the locks that have waiters. Only queue keys are matched, so a lock without waiters is scanned but never read.</summary>
     public ValueTask<LockPage> ListWaitedForAsync(string prefix = "", string? cursor = null, int size = 100, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        var from = ValidatePage(cursor, size);
-        return cancellationToken.IsCancellationRequested
-            ? ValueTask.FromCanceled<LockPage>(cancellationToken)
-            : ListCoreAsync(prefix, runner.Keys.GetQueuePattern(prefix), runner.Keys.TryParseQueueKey, info => info.Waiters > 0, from, size);
+        ValidatePageSize(size);
+        var from = ParseCursor(cursor);
+        if (cancellationToken.IsCancellationRequested)
+            return ValueTask.FromCanceled<LockPage>(cancellationToken);
+
+        var pattern = runner.Keys.GetQueuePattern(prefix);
+        return ListCoreAsync(prefix, pattern, runner.Keys.TryParseQueueKey, filter: info => info.Waiters > 0, from, size);
     }
 
     public async ValueTask<IReadOnlyList<LockWait>> ListWaitsAsync(CancellationToken cancellationToken = default)
@@ -78,32 +84,36 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
     }
 
     public ValueTask<ForcedRelease?> ForceReleaseAsync(LockName name, CancellationToken cancellationToken = default) =>
-        ForceAsync(name, AnyLease, cancellationToken);
+        ForceReleaseCoreAsync(name, AnyLease, cancellationToken);
 
     public ValueTask<ForcedRelease?> ForceReleaseFromAsync(LockName name, string leaseId, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(leaseId);
-        return ForceAsync(name, leaseId, cancellationToken);
+        return ForceReleaseCoreAsync(name, leaseId, cancellationToken);
     }
 
-    private async ValueTask<ForcedRelease?> ForceAsync(LockName name, string leaseId, CancellationToken cancellationToken)
+    private async ValueTask<ForcedRelease?> ForceReleaseCoreAsync(LockName name, string leaseId, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(name);
         cancellationToken.ThrowIfCancellationRequested();
         var keys = runner.Keys.ForLock(name);
         try
         {
-            // A store returns a negative value for a lock of the other family. The lock type can change between two attempts, but not indefinitely.
+            // A store returns a negative status for a lock of the other family, so try both. If both do, the lock type changed between the two
+            // calls, so start again.
             while (true)
             {
                 foreach (var store in stores)
                 {
                     var reply = await ForceWithDeadlineAsync(store, keys, leaseId).ConfigureAwait(false);
-                    var token = (long)reply[0];
-                    if (token == 0)
+                    var tokenOrStatus = (long)reply[0];
+                    if (tokenOrStatus == NotHeldStatus)
                         return null;
-                    if (token > 0)
-                        return new ForcedRelease(name, HolderReply.Read(reply, start: 3, now: (long)reply[1]), new FencingToken(token));
+                    if (tokenOrStatus < 0)
+                        continue;
+
+                    var holders = HolderReply.Read(reply, start: 3, now: (long)reply[1]);
+                    return new ForcedRelease(name, holders, new FencingToken(tokenOrStatus));
                 }
             }
         }
@@ -119,66 +129,60 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
     /// </summary>
     private async Task<RedisResult[]> ForceWithDeadlineAsync(LockStore store, LockKeys keys, string leaseId)
     {
+        // Inspect the lock only to read the Redis clock.
         var (serverNow, _) = await InspectAsync([keys], maxWaiters: 0).ConfigureAwait(false);
         var deadline = runner.Clock.Now + operationDeadline;
         try
         {
             var serverDeadline = serverNow + (long)operationDeadline.TotalMilliseconds;
             var reply = await store.ForceAsync(keys, ILockAdministration.MaxHolders, leaseId, serverDeadline, deadline).ConfigureAwait(false);
-            if ((long)reply[0] == TooLate)
+            if ((long)reply[0] == DeadlinePassedStatus)
                 throw runner.CreateTimeoutFailure(mayHaveRun: false);
             return reply;
         }
         catch (StoreFailure failure) when (failure.MayHaveRun)
         {
-            // Loop, because a timer can fire a few milliseconds early.
-            var remaining = deadline - runner.Clock.Now;
-            while (remaining > TimeSpan.Zero)
-            {
-                await Task.Delay(remaining + TimeSpan.FromMilliseconds(1), runner.Clock.Provider).ConfigureAwait(false);
-                remaining = deadline - runner.Clock.Now;
-            }
-
+            await DelayUntilAsync(deadline).ConfigureAwait(false);
             throw;
         }
     }
 
-    private static ScanCursor ValidatePage(string? cursor, int size)
+    private async Task DelayUntilAsync(TimeSpan deadline)
+    {
+        // Loop, because a timer can fire a few milliseconds early.
+        var remaining = deadline - runner.Clock.Now;
+        while (remaining > TimeSpan.Zero)
+        {
+            await Task.Delay(remaining + TimeSpan.FromMilliseconds(1), runner.Clock.Provider).ConfigureAwait(false);
+            remaining = deadline - runner.Clock.Now;
+        }
+    }
+
+    private static void ValidatePageSize(int size)
     {
         if (size is < 1 or > ILockAdministration.MaxPageSize)
             throw new ArgumentOutOfRangeException(nameof(size), size, "The page size must be between 1 and 1,000.");
-        return cursor is null ? ScanCursor.First : ScanCursor.Parse(cursor);
     }
+
+    private static ScanCursor ParseCursor(string? cursor) => cursor is null ? ScanCursor.First : ScanCursor.Parse(cursor);
 
     private async ValueTask<LockPage> ListCoreAsync(
         string prefix, string pattern, Func<string, LockKeys?> parseKey, Func<LockInfo, bool> filter, ScanCursor from, int size)
     {
         try
         {
-            var (found, next, _) = await _scan.GetPageAsync(pattern, from, size).ConfigureAwait(false);
+            var page = await _scan.GetPageAsync(pattern, from, size).ConfigureAwait(false);
 
             // Filter by prefix again, because Garnet matches patterns case-insensitively.
-            var keys = found
+            var keys = page.Keys
                 .Select(parseKey)
                 .OfType<LockKeys>()
                 .Where(candidate => candidate.Name.Value.StartsWith(prefix, StringComparison.Ordinal))
                 .ToArray();
-            var locks = new List<LockInfo>(keys.Length);
-
-            // In a Cluster, each lock is read separately, because a script can access only one hash slot.
             var isCluster = runner.Connection.Cluster.IsKnownToBeCluster;
-            foreach (var chunk in keys.Chunk(isCluster ? 1 : MaxLocksPerCall))
-            {
-                var (now, replies) = await InspectAsync(chunk, maxWaiters: 0).ConfigureAwait(false);
-                for (var index = 0; index < chunk.Length; index++)
-                {
-                    var info = Read(chunk[index].Name, replies[index], now, failure: out _);
-                    if (info is not null && filter(info))
-                        locks.Add(info);
-                }
-            }
-
-            return new LockPage(locks, isCluster ? next?.ToString() : next?.ToLegacyString());
+            var locks = await ReadLocksAsync(keys, filter, isCluster).ConfigureAwait(false);
+            var nextCursor = isCluster ? page.Next?.ToString() : page.Next?.ToLegacyString();
+            return new LockPage(locks, nextCursor);
         }
         catch (StoreFailure failure)
         {
@@ -186,45 +190,80 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         }
     }
 
-    private async Task<(long Now, RedisResult[] Locks)> InspectAsync(IReadOnlyList<LockKeys> locks, int maxWaiters)
+    /// <summary>Reads the locks that match the filter. A key with foreign data is skipped, so that it doesn't fail the entire listing.</summary>
+    private async Task<List<LockInfo>> ReadLocksAsync(LockKeys[] keys, Func<LockInfo, bool> filter, bool isCluster)
+    {
+        var locks = new List<LockInfo>(keys.Length);
+
+        // In a Cluster, each lock is read separately, because a script can access only one hash slot.
+        var locksPerCall = isCluster ? 1 : MaxLocksPerCall;
+        foreach (var chunk in keys.Chunk(locksPerCall))
+        {
+            var (now, replies) = await InspectAsync(chunk, maxWaiters: 0).ConfigureAwait(false);
+            for (var index = 0; index < chunk.Length; index++)
+            {
+                if (FindForeignDataFailure(replies[index]) is not null)
+                    continue;
+
+                var info = ParseLockInfo(chunk[index].Name, replies[index], now);
+                if (info is not null && filter(info))
+                    locks.Add(info);
+            }
+        }
+
+        return locks;
+    }
+
+    /// <summary>Runs <c>inspect.lua</c>, and returns the time on the Redis clock in milliseconds and one reply for each lock.</summary>
+    private async Task<(long Now, RedisResult[] Replies)> InspectAsync(IReadOnlyList<LockKeys> locks, int maxWaiters)
     {
         await Task.WhenAll(locks.Select(keys => background.WaitAsync(keys.Name))).ConfigureAwait(false);
         var result = await runner.RunAsync(
             AdministrationScripts.Inspect,
-            cluster =>
-            [
-                .. locks.Select(keys => (RedisKey)keys.LockBytes),
-                .. locks.Select(keys => keys.QueueBytes),
-                .. locks.Where(_ => cluster).Select(keys => runner.GetCounterKey(keys.Name, cluster)),
-            ],
+            isCluster => GetInspectKeys(locks, isCluster),
             [ILockAdministration.MaxHolders, maxWaiters],
             runner.Clock.Now + operationDeadline).ConfigureAwait(false);
         var reply = (RedisResult[])result!;
         return ((long)reply[0], reply[1..]);
     }
 
-    /// <summary>
-    /// Parses the state of a lock. Returns null if the lock has no holders or waiters, or if its key contains foreign data, which also sets
-    /// <paramref name="failure"/>.
-    /// </summary>
-    private static LockInfo? Read(LockName name, RedisResult reply, long now, out StoreFailure? failure)
+    private RedisKey[] GetInspectKeys(IReadOnlyList<LockKeys> locks, bool isCluster)
     {
-        // Administration/inspect.lua defines the format of the reply.
-        var parts = (RedisResult[])reply!;
-        var waiters = (long)parts[0];
-        failure = waiters < 0 ? ServerErrors.FromScriptError((string)parts[1]!) : null;
-        if (failure is not null)
+        RedisKey[] scriptKeys = [.. locks.Select(keys => (RedisKey)keys.LockBytes), .. locks.Select(keys => keys.QueueBytes)];
+        if (!isCluster)
+            return scriptKeys;
+        return [.. scriptKeys, .. locks.Select(keys => runner.GetCounterKey(keys.Name, isCluster))];
+    }
+
+    /// <summary>
+    /// Returns a failure if the reply for a lock is <c>[-1, message]</c>, which indicates that its key contains data that this version didn't write.
+    /// </summary>
+    private static StoreFailure? FindForeignDataFailure(RedisResult reply)
+    {
+        var fields = (RedisResult[])reply!;
+        var isError = (long)fields[0] < 0;
+        return isError ? ServerErrors.FromScriptError((string)fields[1]!) : null;
+    }
+
+    /// <summary>
+    /// Parses a reply of the form <c>[waiterCount, holderCount, permits, [waiterId, …], holderId, expiresAt, …]</c>. Returns null if the lock has no
+    /// holders or waiters.
+    /// </summary>
+    private static LockInfo? ParseLockInfo(LockName name, RedisResult reply, long now)
+    {
+        var fields = (RedisResult[])reply!;
+        var waiterCount = (long)fields[0];
+        var holderCount = (int)fields[1];
+        var permits = (int)fields[2];
+        if (holderCount == 0 && waiterCount == 0)
             return null;
 
-        var count = (int)parts[1];
-        var permits = (int)parts[2];
-        if (count == 0 && waiters == 0)
-            return null;
-        var holders = HolderReply.Read(parts, start: 4, now);
+        var holders = HolderReply.Read(fields, start: 4, now);
         var type = holders.Count == 0 ? LockType.Mutex : KindSuffix.GetLockType(holders[0].LeaseId);
-        return new LockInfo(name, type, holders, count, (int)waiters, permits == 0 ? null : permits)
+        int? semaphorePermits = permits == 0 ? null : permits;
+        return new LockInfo(name, type, holders, holderCount, (int)waiterCount, semaphorePermits)
         {
-            Queue = HolderReply.ReadWaiters((RedisResult[])parts[3]!),
+            Queue = HolderReply.ReadWaiters((RedisResult[])fields[3]!),
         };
     }
 

@@ -19,7 +19,8 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
     /// <summary>The SCAN cursor that indicates both the start and the end of a scan.</summary>
     public const string Start = "0";
 
-    // The legacy format can't store the server's run ID. If a caller passes back the same string instance, this table still provides it.
+    // The legacy format can't store the server's run ID. If a caller passes back the same string instance, this table provides the full cursor,
+    // so that the scan can still detect that the server was replaced.
     private static readonly ConditionalWeakTable<string, ScanCursor> LegacyCursors = [];
 
     public static ScanCursor First { get; } = new(SlotSet.All);
@@ -34,7 +35,7 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
         if (LegacyCursors.TryGetValue(cursor, out var known))
             return known;
 
-        var parsed = TryParse(cursor.Split('~')) ?? TryParseLegacy(cursor);
+        var parsed = TryParseCurrent(cursor) ?? TryParseLegacy(cursor);
         if (parsed is null)
         {
             throw new ArgumentException(
@@ -53,6 +54,7 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
         if (slots.IsEmpty)
             return null;
 
+        // If a server's scan was in progress, it can't be continued, which counts as a restart.
         var restarts = Server is null ? Restarts : Restarts + 1;
         return new ScanCursor(Pending, current with { Slots = slots }, Start, restarts);
     }
@@ -62,7 +64,11 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
     {
         if (TryContinueOn(current) is not { } continued)
             return new ScanCursor(Pending, Restarts: Restarts + 1);
-        return position == Start ? new ScanCursor(Pending.Except(continued.Slots)) : this with { Server = continued, Position = position };
+
+        var isServerComplete = position == Start;
+        if (isServerComplete)
+            return new ScanCursor(Pending.Except(continued.Slots));
+        return this with { Server = continued, Position = position };
     }
 
     /// <summary>
@@ -76,35 +82,47 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
         return text;
     }
 
+    /// <summary>Formats the cursor as <c>restarts~pending</c>, followed by <c>~slots~node~runSource~runId~position</c> during a server's scan.</summary>
     public override string ToString() => Server is { } server
         ? string.Create(CultureInfo.InvariantCulture, $"{Restarts}~{Pending}~{server.Slots}~{server.Node}~{server.Run.Source}~{server.Run.Id}~{Position}")
         : string.Create(CultureInfo.InvariantCulture, $"{Restarts}~{Pending}");
 
-    private static ScanCursor? TryParse(string[] parts)
+    /// <summary>Parses the result of <see cref="ToString"/>. Returns null for any other string.</summary>
+    private static ScanCursor? TryParseCurrent(string cursor)
     {
-        if (parts.Length < 2 || !int.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var restarts))
+        if (cursor.Split('~') is not [var restartsText, var pendingText, .. var serverFields])
             return null;
-        if (SlotSet.TryParse(parts[1]) is not { IsEmpty: false } pending)
+        if (!int.TryParse(restartsText, NumberStyles.None, CultureInfo.InvariantCulture, out var restarts))
             return null;
-        return parts[2..] switch
-        {
-            [] => new ScanCursor(pending, Restarts: restarts),
-            [var text, var node, var source, var id, var position] when SlotSet.TryParse(text) is { IsEmpty: false } slots && IsPosition(position) =>
-                new ScanCursor(pending, new ServerState(node, slots, new ServerRun(source, id)), position, restarts),
-            _ => null,
-        };
+        if (SlotSet.TryParse(pendingText) is not { IsEmpty: false } pending)
+            return null;
+        if (serverFields.Length == 0)
+            return new ScanCursor(pending, Restarts: restarts);
+
+        if (serverFields is not [var slotsText, var node, var runSource, var runId, var position])
+            return null;
+        if (SlotSet.TryParse(slotsText) is not { IsEmpty: false } slots || !IsPosition(position))
+            return null;
+
+        var server = new ServerState(node, slots, new ServerRun(runSource, runId));
+        return new ScanCursor(pending, server, position, restarts);
     }
 
-    // The legacy format contains the node and the position. For a Cluster, that doesn't identify the completed slots, so the scan restarts.
+    /// <summary>Parses <c>node.position</c>, where the node is the 40-character ID of a Cluster node or a hyphen, as in <c>-.1792</c>.</summary>
     private static ScanCursor? TryParseLegacy(string cursor)
     {
         var match = LegacyCursorRegex().Match(cursor);
         var position = match.Groups["position"].Value;
         if (!match.Success || !IsPosition(position))
             return null;
-        if (!cursor.StartsWith('-'))
+
+        // A legacy cursor for a Cluster doesn't identify the completed slots, so the scan restarts.
+        var isFromCluster = !cursor.StartsWith('-');
+        if (isFromCluster)
             return First;
-        return First with { Server = new ServerState(ServerState.OnlyNode, SlotSet.All, ServerRun.Unknown), Position = position };
+
+        var server = new ServerState(ServerState.OnlyNode, SlotSet.All, ServerRun.Unknown);
+        return First with { Server = server, Position = position };
     }
 
     private static bool IsPosition(string text) => ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out _);
@@ -112,10 +130,14 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
     /// <summary>Returns the server with the slots that it still owns, or null if <see cref="Position"/> is no longer valid on it.</summary>
     private ServerState? TryContinueOn(ServerState current)
     {
-        if (Server is not { } before || before.Node != current.Node || !before.Run.MayBeSameAs(current.Run))
+        if (Server is not { } previous)
             return null;
 
-        var slots = before.Slots.Intersect(current.Slots);
+        var isSameProcess = previous.Node == current.Node && previous.Run.MayBeSameAs(current.Run);
+        if (!isSameProcess)
+            return null;
+
+        var slots = previous.Slots.Intersect(current.Slots);
         return slots.IsEmpty ? null : current with { Slots = slots };
     }
 

@@ -10,14 +10,17 @@ namespace RedisLocking.Administration;
 /// </summary>
 internal sealed partial class ScannedServer
 {
-    // StackExchange.Redis 3.x sends SCAN to a specific server only if a database is specified. Version 2.8 doesn't have or need this overload.
-    private static readonly SendInDatabase? ExecuteInDatabase = typeof(IServer)
+    // StackExchange.Redis 3.x sends SCAN to a specific server only if a database is specified. Version 2.8 doesn't have or need this overload,
+    // so it's found by reflection, and is null with that version.
+    private static readonly ExecuteInDatabaseMethod? ExecuteInDatabase = typeof(IServer)
         .GetMethod(nameof(IServer.ExecuteAsync), [typeof(int?), typeof(string), typeof(ICollection<object>), typeof(CommandFlags)])
-        ?.CreateDelegate<SendInDatabase>();
+        ?.CreateDelegate<ExecuteInDatabaseMethod>();
 
     private readonly ScriptRunner _runner;
     private readonly IDatabase _database;
     private readonly TimeSpan _deadline;
+
+    // The Cluster node to scan, or null if commands are sent to the only endpoint.
     private IServer? _node;
 
     private ScannedServer(ScriptRunner runner, IDatabase database, IServer? node, TimeSpan deadline)
@@ -28,37 +31,40 @@ internal sealed partial class ScannedServer
         _deadline = deadline;
     }
 
-    private delegate Task<RedisResult> SendInDatabase(IServer server, int? database, string command, ICollection<object> arguments, CommandFlags flags);
+    private delegate Task<RedisResult> ExecuteInDatabaseMethod(
+        IServer server, int? database, string command, ICollection<object> arguments, CommandFlags flags);
 
-    /// <summary>Finds the server that currently owns a slot. The client's slot map can be stale, but a call with a key is redirected.</summary>
+    /// <summary>Finds the server that currently owns a slot.</summary>
     public static async Task<ScannedServer> ForSlotAsync(ScriptRunner runner, IConnectionMultiplexer client, int slot, TimeSpan deadline)
     {
         var database = client.GetDatabase();
         if (!runner.IsCluster())
             return new ScannedServer(runner, database, node: null, deadline);
+
+        // The client's slot map can be stale, so find the node through a call with a key, which Redis redirects to the slot's owner.
         var keyInSlot = runner.Keys.GetSlotCounter(slot, cluster: true);
         var endPoint = await runner.WaitForReplyAsync(database.IdentifyEndpointAsync(keyInSlot, ScriptRunner.OnPrimary), deadline).ConfigureAwait(false);
         return new ScannedServer(runner, database, client.GetServer(endPoint!), deadline);
     }
 
-    /// <summary>Reads the server's state. Call this method before the first step.</summary>
+    /// <summary>Reads the server's state. It must be read before the first <see cref="ScanAsync"/>, because it determines where SCAN is sent.</summary>
     /// <param name="identifyByConnection">Identifies the server process if the server doesn't report its run ID.</param>
     public async Task<ServerState> ReadStateAsync(Func<ServerRun> identifyByConnection)
     {
         var runId = await ReadRunIdAsync().ConfigureAwait(false);
         var run = runId is null ? identifyByConnection() : new ServerRun(ServerRun.Server, runId);
-        try
+        if (_node is { } node)
         {
-            if (_node is not null)
+            try
             {
                 var clusterNodes = await DescribeAsync("CLUSTER", "NODES").ConfigureAwait(false);
                 return ServerState.FromClusterNodes(clusterNodes, run);
             }
-        }
-        catch (RedisServerException error) when (!ServerErrors.IsTransient(error) && !ServerErrors.IsMissingPermission(error) && !MayHaveOtherNodes(_node!))
-        {
-            // The endpoint has hash slots, but doesn't expose its shards.
-            _node = null;
+            catch (RedisServerException error) when (IsUnsupportedCommand(error) && !MayHaveOtherNodes(node))
+            {
+                // The endpoint has hash slots, but doesn't expose its shards, so scan it as a single server.
+                _node = null;
+            }
         }
 
         return new ServerState(ServerState.OnlyNode, SlotSet.All, run);
@@ -73,15 +79,26 @@ internal sealed partial class ScannedServer
         return (string)reply[0]!;
     }
 
-    private static bool MayHaveOtherNodes(IServer node) =>
-        node.ServerType == ServerType.Cluster && node.ClusterConfiguration?.Nodes.Count(clusterNode => clusterNode.Slots.Count > 0) != 1;
+    private static bool IsUnsupportedCommand(RedisServerException error) => !ServerErrors.IsTransient(error) && !ServerErrors.IsMissingPermission(error);
 
+    private static bool MayHaveOtherNodes(IServer node)
+    {
+        if (node.ServerType != ServerType.Cluster)
+            return false;
+
+        // The count is null if the client doesn't know the topology, in which case other nodes might exist.
+        var shardCount = node.ClusterConfiguration?.Nodes.Count(clusterNode => clusterNode.Slots.Count > 0);
+        return shardCount != 1;
+    }
+
+    /// <summary>Returns the <c>run_id</c> field of <c>INFO server</c>, or null if the server doesn't provide it.</summary>
     private async Task<string?> ReadRunIdAsync()
     {
         try
         {
             var info = await DescribeAsync("INFO", "server").ConfigureAwait(false);
-            return RunIdRegex().Match(info) is { Success: true } found ? found.Groups["id"].Value : null;
+            var match = RunIdRegex().Match(info);
+            return match.Success ? match.Groups["id"].Value : null;
         }
         catch (RedisServerException error) when (!ServerErrors.IsTransient(error))
         {
@@ -89,17 +106,18 @@ internal sealed partial class ScannedServer
         }
     }
 
-    private async Task<string> DescribeAsync(string command, string part)
+    /// <summary>Returns the reply to a command that describes the server, such as <c>INFO server</c> or <c>CLUSTER NODES</c>.</summary>
+    private async Task<string> DescribeAsync(string command, string subcommand)
     {
         try
         {
-            var reply = await SendAsync(command, [part]).ConfigureAwait(false);
+            var reply = await SendAsync(command, [subcommand]).ConfigureAwait(false);
             return (string)reply!;
         }
         catch (RedisCommandException error) when (!ServerErrors.IsTransient(error))
         {
             // The client doesn't allow the command, so run it in a script.
-            var arguments = ScriptRunner.GetEvalArguments(AdministrationScripts.Describe, [], [command, part]);
+            var arguments = ScriptRunner.GetEvalArguments(AdministrationScripts.Describe, [], [command, subcommand]);
             var reply = await SendAsync("EVAL", arguments).ConfigureAwait(false);
             return (string)reply!;
         }

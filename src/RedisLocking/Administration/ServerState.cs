@@ -11,7 +11,8 @@ internal sealed record ServerState(string Node, SlotSet Slots, ServerRun Run)
     /// <summary>The node ID for an endpoint that scans all keys, even if it has shards behind it.</summary>
     public const string OnlyNode = "-";
 
-    // The indexes of the fields in a line of CLUSTER NODES.
+    // The indexes of the fields in a line of CLUSTER NODES, such as "07c3… 10.0.0.1:6379@16379 myself,master - 0 0 1 connected 0-5460 7000".
+    private const int IdIndex = 0;
     private const int AddressIndex = 1;
     private const int FlagsIndex = 2;
     private const int FirstSlotIndex = 8;
@@ -25,24 +26,42 @@ internal sealed record ServerState(string Node, SlotSet Slots, ServerRun Run)
             .Where(node => node.Length >= FirstSlotIndex)
             .ToList();
 
-        // A proxy might not mark any line as "myself", or it might have one line for each shard behind its address.
+        // A proxy might not mark any line as "myself".
         var self = nodes.Find(node => node[FlagsIndex].Contains("myself", StringComparison.Ordinal)) ?? FindOnlyNodeWithSlots(nodes);
         if (self is null)
             return new ServerState(OnlyNode, SlotSet.None, run);
 
-        var shards = nodes.Where(node => node == self || (node[AddressIndex] == self[AddressIndex] && node[FlagsIndex] == "master"));
+        // A proxy might have one line for each shard behind its address.
+        var shards = nodes.Where(node => node == self || IsPrimaryAt(node, self[AddressIndex]));
         var slotFields = shards.SelectMany(node => node[FirstSlotIndex..]).ToList();
+        return new ServerState(self[IdIndex], ParseStableSlots(slotFields), run);
+    }
 
+    private static bool IsPrimaryAt(string[] node, string address) => node[AddressIndex] == address && node[FlagsIndex] == "master";
+
+    /// <summary>Returns the slots in fields such as <c>0-5460</c> and <c>7000</c>, except for those that are being migrated.</summary>
+    private static SlotSet ParseStableSlots(List<string> slotFields)
+    {
         // [7->-id] is a slot that is migrating from this node. [7-<-id] is a slot that is being imported, and isn't in the node's ranges yet.
         var migrationMarks = slotFields.Where(text => text.StartsWith('['));
-        var migrating = SlotSet.Create(migrationMarks.Select(mark => ParseSlot(mark[1..].Split('-')[0])));
+        var migrating = SlotSet.Create(migrationMarks.Select(ParseMigratingSlot));
 
         var ranges = slotFields.Where(text => !text.StartsWith('['));
         var owned = SlotSet.Create(ranges.SelectMany(ParseRange));
-        return new ServerState(self[0], owned.Except(migrating), run);
+        return owned.Except(migrating);
     }
 
-    private static string[]? FindOnlyNodeWithSlots(List<string[]> nodes) => nodes.FindAll(node => node.Length > FirstSlotIndex) is [var only] ? only : null;
+    private static string[]? FindOnlyNodeWithSlots(List<string[]> nodes)
+    {
+        var nodesWithSlots = nodes.FindAll(node => node.Length > FirstSlotIndex);
+        return nodesWithSlots.Count == 1 ? nodesWithSlots[0] : null;
+    }
+
+    private static int ParseMigratingSlot(string mark)
+    {
+        var withoutBracket = mark[1..];
+        return ParseSlot(withoutBracket.Split('-')[0]);
+    }
 
     private static IEnumerable<int> ParseRange(string range)
     {
@@ -64,8 +83,9 @@ internal readonly record struct ServerRun(string Source, string Id)
 {
     public const string Server = "run";
 
+    /// <summary>Gets a value without a source, which <see cref="MayBeSameAs"/> matches with any process.</summary>
     public static ServerRun Unknown { get; } = new("", "");
 
-    /// <summary>Determines whether both values might identify the same process. IDs from different sources can't be compared.</summary>
+    /// <summary>Determines whether both values might identify the same process. IDs from different sources are assumed to match.</summary>
     public bool MayBeSameAs(ServerRun other) => Source != other.Source || Id == other.Id;
 }

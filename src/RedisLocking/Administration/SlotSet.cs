@@ -59,9 +59,11 @@ internal sealed class SlotSet
     public override string ToString()
     {
         var bytes = new byte[ByteCount];
-        var packed = new byte[BrotliEncoder.GetMaxCompressedLength(ByteCount)];
         _slots.CopyTo(bytes, 0);
-        BrotliEncoder.TryCompress(bytes, packed, out var length, quality: 2, window: 12);
-        return Base64Url.EncodeToString(packed.AsSpan(0, length));
+
+        // Compression can't fail, because the buffer has the maximum length. A window of 2^12 bytes covers the entire bitmap.
+        var compressed = new byte[BrotliEncoder.GetMaxCompressedLength(ByteCount)];
+        _ = BrotliEncoder.TryCompress(bytes, compressed, out var length, quality: 2, window: 12);
+        return Base64Url.EncodeToString(compressed.AsSpan(0, length));
     }
 }
