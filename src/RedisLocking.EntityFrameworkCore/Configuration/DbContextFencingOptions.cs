@@ -52,7 +52,7 @@ public sealed class DbContextFencingOptions
     /// </summary>
     public bool RemoveOldRows { get; set; }
 
-    /// <summary>Gets whether the options come from <c>AddFence</c>, which also adds the tables to the model.</summary>
+    /// <summary>Gets a value indicating whether the options come from <c>AddFence</c>, which also adds the tables to the model.</summary>
     internal bool IsRecommended { get; init; }
 
     /// <summary>Gets or sets the detector of <c>[Fenced]</c> and <c>GuardAsync</c>, or null if the setup already implies that they are used.</summary>
@@ -71,10 +71,12 @@ public sealed class DbContextFencingOptions
     }
 
     /// <summary>Returns the idle limit for a transaction under the lease, or null if there is no limit.</summary>
-    internal static TimeSpan? GetIdleLimit(ILockLease lease, TimeSpan? option)
+    /// <param name="lease">The lease that guards the transaction.</param>
+    /// <param name="configuredLimit">The limit that the application set, or null to derive it from the lease's TTL.</param>
+    internal static TimeSpan? GetIdleLimit(ILockLease lease, TimeSpan? configuredLimit)
     {
-        if (option is not null)
-            return option == Timeout.InfiniteTimeSpan ? null : option;
+        if (configuredLimit is not null)
+            return configuredLimit == Timeout.InfiniteTimeSpan ? null : configuredLimit;
 
         if (lease.Ttl is not { } ttl)
             return LeaseOptions.DefaultTtl;

@@ -17,9 +17,10 @@ internal sealed class GuardUsage
     /// <summary>Gets the instance that inspects every assembly of the process, including those that are loaded later.</summary>
     public static GuardUsage InProcess => Shared.Value;
 
-    /// <summary>Gets whether any inspected assembly might use <c>[Fenced]</c> or <c>GuardAsync</c>.</summary>
+    /// <summary>Gets a value indicating whether any inspected assembly might use <c>[Fenced]</c> or <c>GuardAsync</c>.</summary>
     public bool IsPossible => _isPossible;
 
+    /// <summary>Sets <see cref="IsPossible"/> if the assembly might use <c>[Fenced]</c> or <c>GuardAsync</c>.</summary>
     public void Inspect(Assembly assembly)
     {
         if (_isPossible || assembly.IsDynamic)
@@ -39,6 +40,8 @@ internal sealed class GuardUsage
     private static GuardUsage WatchProcess()
     {
         var usage = new GuardUsage();
+
+        // Subscribe first, so that an assembly that loads during the loop isn't missed.
         AppDomain.CurrentDomain.AssemblyLoad += (_, loaded) => usage.Inspect(loaded.LoadedAssembly);
         foreach (var assembly in AppDomain.CurrentDomain.GetAssemblies())
             usage.Inspect(assembly);

@@ -10,22 +10,23 @@ internal static partial class FencingLog
     /// <summary>The category of the events that don't belong to a request.</summary>
     public const string Category = "RedisLocking.Fencing";
 
-    private const string OwnTransactions =
+    private const string OwnTransactionsAdvice =
         "remove [Fenced], and use AddFence<TContext>() or GuardOwnTransactions alone. That fences only under [Locked], and not under [Idempotent]";
 
     [LoggerMessage(101, LogLevel.Warning,
         "{Request} commits a transaction of {Context} inside its fenced transaction. That commit only releases a savepoint, so an event or an email "
-        + "that follows it might announce data that is never committed. To commit immediately, " + OwnTransactions)]
+        + "that follows it might announce data that is never committed. To commit immediately, " + OwnTransactionsAdvice)]
     public static partial void InnerCommit(ILogger logger, string request, string context);
 
     [LoggerMessage(102, LogLevel.Warning,
         "{Request} returned an error response, so its fenced transaction discards what it has written with {Context}, such as a count of failed "
-        + "logins. To keep such writes, " + OwnTransactions)]
+        + "logins. To keep such writes, " + OwnTransactionsAdvice)]
     public static partial void WritesDiscarded(ILogger logger, string request, string context);
 
     [LoggerMessage(103, LogLevel.Warning,
         "{Request} sends raw SQL through a second {Context}, outside of its fenced transaction. If that SQL writes, the fence does not cover it. "
-        + "Use the context of the request's scope")]
+        + "Use the context of the request's scope",
+        EventName = "RawSqlBeside")]
     public static partial void RawSqlBeside(ILogger logger, string request, string context);
 
     [LoggerMessage(104, LogLevel.Warning,
@@ -41,7 +42,8 @@ internal static partial class FencingLog
 
     [LoggerMessage(106, LogLevel.Warning,
         "{Request} writes with {Context} under a read lock or a semaphore permit. Such a write is not fenced, because concurrent holders would "
-        + "reject each other's fencing tokens. Use a mutex or a write lock")]
+        + "reject each other's fencing tokens. Use a mutex or a write lock",
+        EventName = "ManyHolders")]
     public static partial void ManyHolders(ILogger logger, string request, string context);
 
     [LoggerMessage(107, LogLevel.Warning,
@@ -58,7 +60,8 @@ internal static partial class FencingLog
     [LoggerMessage(110, LogLevel.Warning,
         "{Request} writes with {Context} after a read for which no fencing token was recorded, so a previous holder might have written in between. "
         + "The read used a read-only connection, was in a transaction that was rolled back, or followed SQL that changed the schema without EF Core. "
-        + "Read the data that you change through the context that writes it, after its tenant is selected")]
+        + "Read the data that you change through the context that writes it, after its tenant is selected",
+        EventName = "ReadUnclaimed")]
     public static partial void ReadUnclaimed(ILogger logger, string request, string context);
 
     [LoggerMessage(111, LogLevel.Warning,
@@ -68,7 +71,8 @@ internal static partial class FencingLog
     public static partial void ConnectionOpened(ILogger logger, string request, string context);
 
     [LoggerMessage(112, LogLevel.Warning,
-        "{Request} sends SQL through {Context} to a database without the fence table, so that SQL is not fenced. Add a migration, and apply it")]
+        "{Request} sends SQL through {Context} to a database without the fence table, so that SQL is not fenced. Add a migration, and apply it",
+        EventName = "NoFenceTable")]
     public static partial void NoFenceTable(ILogger logger, string request, string context);
 
     [LoggerMessage(113, LogLevel.Warning,

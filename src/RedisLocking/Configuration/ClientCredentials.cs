@@ -14,6 +14,7 @@ internal readonly record struct ClientCredentials(
     /// <summary>Gets a value indicating whether a new client might get different credentials than the previous one.</summary>
     public bool CanChange => !AreFromConnectionString || GetReloadedLogin() is not null;
 
+    /// <summary>Gets a value indicating whether the connection string is the only source of the credentials.</summary>
     public bool AreFromConnectionString => PasswordFile is null && ConfigureClient is null;
 
     /// <summary>Gets the source of the password, for use in messages.</summary>

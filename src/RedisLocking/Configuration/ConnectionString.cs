@@ -21,7 +21,8 @@ internal static partial class ConnectionString
     private const string PasswordOption = "password=";
     private const int DefaultPort = 6379;
 
-    /// <inheritdoc cref="Parse"/>
+    /// <summary>Parses a connection string like <see cref="Parse"/>, and returns only the options for the client.</summary>
+    /// <exception cref="FormatException">The string is invalid or ambiguous.</exception>
     public static ConfigurationOptions Read(string text) => Parse(text).Options;
 
     /// <summary>Parses a connection string. Surrounding quotes and a byte order mark are ignored.</summary>
@@ -36,11 +37,17 @@ internal static partial class ConnectionString
             var isUrl = unquoted.Contains("://", StringComparison.Ordinal) && SchemePattern().IsMatch(unquoted);
             return isUrl ? ParseUrl(unquoted) : ParseList(unquoted);
         }
-        catch (FormatException) when (unquoted != text.Trim() && ParseOrNull(text) is { EndPoints.Count: > 0 })
+        catch (FormatException) when (IsAcceptedWithQuotes(text, unquoted))
         {
             // The client accepts the quoted string as a host name. For compatibility, the application starts, and each call fails.
             return new ParsedConnectionString(new ConfigurationOptions(), IsMalformed: true);
         }
+    }
+
+    private static bool IsAcceptedWithQuotes(string text, string unquoted)
+    {
+        var hadQuotes = unquoted != text.Trim();
+        return hadQuotes && ParseOrNull(text) is { EndPoints.Count: > 0 };
     }
 
     private static ParsedConnectionString ParseUrl(string text)
@@ -57,21 +64,26 @@ internal static partial class ConnectionString
         if (uri.Query.Length > 0 || uri.Fragment.Length > 0)
             throw new FormatException("its URL has a query or a fragment. To specify more settings, use the form 'host:6379,option=value'.");
 
-        // In 'redis://host,password=a@b', the end of the password is parsed as the host.
+        // In 'redis://host,password=a@b', the end of the password is parsed as the host. Discard everything, so that it isn't sent to the DNS server.
         if (uri.UserInfo.Contains($",{PasswordOption}", StringComparison.OrdinalIgnoreCase))
             return new ParsedConnectionString(new ConfigurationOptions(), IsMalformed: true);
 
         var options = new ConfigurationOptions { Ssl = uri.Scheme == "rediss", DefaultDatabase = ParseDatabase(uri) };
         options.EndPoints.Add(uri.DnsSafeHost, uri.IsDefaultPort ? DefaultPort : uri.Port);
+        ApplyUserInfo(options, uri.UserInfo);
+        return new(options, IsMalformed: false);
+    }
 
-        // A password without a user name belongs to the user 'default'. Older servers without users accept it too.
-        var credentials = uri.UserInfo.Split(':', 2);
+    /// <summary>Applies the part of a URL that precedes the host: <c>user</c>, <c>user:password</c> or <c>:password</c>.</summary>
+    private static void ApplyUserInfo(ConfigurationOptions options, string userInfo)
+    {
+        // Omit the user 'default', because a password alone has the same effect and also works with older servers that have no users.
+        var credentials = userInfo.Split(':', 2);
         var user = Uri.UnescapeDataString(credentials[0]);
         if (user is not ("" or "default"))
             options.User = user;
         if (credentials is [_, var password])
             options.Password = Uri.UnescapeDataString(password);
-        return new(options, IsMalformed: false);
     }
 
     private static int? ParseDatabase(Uri uri) => uri.AbsolutePath switch
@@ -88,43 +100,61 @@ internal static partial class ConnectionString
     private static ParsedConnectionString ParseList(string text)
     {
         var parts = text.Split(',');
-        var passwordAt = Array.FindIndex(parts, static part => part.TrimStart().StartsWith(PasswordOption, StringComparison.OrdinalIgnoreCase));
-        if (passwordAt < 0)
+        var passwordIndex = Array.FindIndex(parts, static part => part.TrimStart().StartsWith(PasswordOption, StringComparison.OrdinalIgnoreCase));
+        if (passwordIndex < 0)
             return ParseWithClient(text);
 
-        var passwordStart = parts[passwordAt].TrimStart()[PasswordOption.Length..];
-        var end = passwordAt + 1;
-        var hasOpenQuote = passwordStart.StartsWith('"') && !passwordStart.TrimEnd().EndsWith('"');
-        var closingQuoteAt = hasOpenQuote ? Array.FindIndex(parts, end, static part => part.TrimEnd().EndsWith('"')) : -1;
-        if (closingQuoteAt > 0)
+        // A quoted password, as in 'password="a,b"', extends to the closing quote.
+        var closingQuoteIndex = FindClosingQuote(parts, passwordIndex);
+        if (closingQuoteIndex >= 0)
         {
-            var quotedPassword = string.Join(',', [passwordStart, .. parts[end..(closingQuoteAt + 1)]]).TrimEnd();
-            return ParseWithPassword(parts, passwordAt, closingQuoteAt + 1, quotedPassword[1..^1]);
+            var quotedParts = passwordIndex..(closingQuoteIndex + 1);
+            var quotedPassword = JoinPassword(parts[quotedParts]);
+            return ParseWithPassword(parts, quotedParts, quotedPassword[1..^1]);
         }
 
-        // The parts up to the next option are either servers or the rest of the password.
-        while (end < parts.Length && !parts[end].Contains('='))
-            end++;
-        var followingParts = parts[(passwordAt + 1)..end]
+        // The parts up to the next option are either servers, as in 'password=a,host:6379', or the rest of the password, as in 'password=a,b!'.
+        var nextOptionIndex = passwordIndex + 1;
+        while (nextOptionIndex < parts.Length && !parts[nextOptionIndex].Contains('='))
+            nextOptionIndex++;
+        var followingParts = parts[(passwordIndex + 1)..nextOptionIndex]
             .Select(part => part.Trim())
             .Where(part => part.Length > 0)
             .ToList();
         if (followingParts.TrueForAll(IsServer))
             return ParseWithClient(text);
-        if (followingParts.TrueForAll(static part => HostNamePattern().IsMatch(part) || IsServer(part)))
+
+        var isAmbiguous = followingParts.TrueForAll(static part => HostNamePattern().IsMatch(part) || IsServer(part));
+        if (isAmbiguous)
         {
             throw new FormatException(
                 "the text after the password's comma could be a server or the rest of the password. "
                 + "Write a password with a comma in quotes, 'host:6379,password=\"…\"', and a server with its port.");
         }
 
-        var password = string.Join(',', [passwordStart, .. parts[(passwordAt + 1)..end]]).TrimEnd();
-        return ParseWithPassword(parts, passwordAt, end, password);
+        var passwordParts = passwordIndex..nextOptionIndex;
+        return ParseWithPassword(parts, passwordParts, JoinPassword(parts[passwordParts]));
     }
 
-    private static ParsedConnectionString ParseWithPassword(string[] parts, int passwordAt, int passwordEnd, string password)
+    /// <summary>Returns the index of the later part that closes the password's opening quote, or -1 if there is no such part.</summary>
+    private static int FindClosingQuote(string[] parts, int passwordIndex)
     {
-        var parsed = ParseWithClient(string.Join(',', [.. parts[..passwordAt], .. parts[passwordEnd..]]));
+        var firstFragment = GetPasswordValue(parts[passwordIndex]);
+        var hasOpenQuote = firstFragment.StartsWith('"') && !firstFragment.EndsWith('"');
+        if (!hasOpenQuote)
+            return -1;
+        return Array.FindIndex(parts, passwordIndex + 1, static part => part.TrimEnd().EndsWith('"'));
+    }
+
+    private static string JoinPassword(string[] passwordParts) => GetPasswordValue(string.Join(',', passwordParts));
+
+    private static string GetPasswordValue(string option) => option.Trim()[PasswordOption.Length..];
+
+    /// <summary>Lets the client parse all parts except for those of the password, and then sets the password.</summary>
+    private static ParsedConnectionString ParseWithPassword(string[] parts, Range passwordParts, string password)
+    {
+        string[] otherParts = [.. parts[..passwordParts.Start], .. parts[passwordParts.End..]];
+        var parsed = ParseWithClient(string.Join(',', otherParts));
         parsed.Options.Password = password;
         return parsed;
     }

@@ -18,8 +18,10 @@ internal static class MalformedServers
     public static bool Remove(ConfigurationOptions options, string text)
     {
         var entries = text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        var hasUserInfo = entries.Any(entry => !IsOption(entry) && entry.Contains('@') && !IsValid(EndPointCollection.TryParse(entry)));
+        var hasUserInfo = entries.Any(HasUserInfo);
         var foundMalformedEntry = false;
+
+        // In "host,password=a,b", "b" might belong to the password. In "password=a,host", no server precedes the password, so "host" is kept.
         var followsPassword = false;
         List<EndPoint> servers = [];
         foreach (var entry in entries)
@@ -33,7 +35,8 @@ internal static class MalformedServers
 
             // If a password contains commas, its fragments look like host names without a port.
             var endPoint = EndPointCollection.TryParse(entry);
-            var mightBeFragment = endPoint is DnsEndPoint { Port: 0 } && (hasUserInfo || foundMalformedEntry || followsPassword);
+            var isHostWithoutPort = endPoint is DnsEndPoint { Port: 0 };
+            var mightBeFragment = isHostWithoutPort && (hasUserInfo || foundMalformedEntry || followsPassword);
             if (IsValid(endPoint) && !mightBeFragment)
                 servers.Add(endPoint!);
             else
@@ -45,20 +48,26 @@ internal static class MalformedServers
         return foundMalformedEntry;
     }
 
+    // Detects credentials in front of a server, as in "user:password@host".
+    private static bool HasUserInfo(string entry) => !IsOption(entry) && entry.Contains('@') && !IsValid(EndPointCollection.TryParse(entry));
+
     private static bool IsValid(EndPoint? endPoint) => endPoint switch
     {
         IPEndPoint => true,
         DnsEndPoint { Host: var host } => host.All(IsHostCharacter) && !host.Equals(PasswordKeyword, StringComparison.OrdinalIgnoreCase),
-        UnixDomainSocketEndPoint => endPoint.ToString() is ['/' or '@', ..] || !endPoint.ToString()!.Contains('@'),
+        UnixDomainSocketEndPoint => IsValidSocketPath(endPoint.ToString()!),
         _ => false,
     };
+
+    // An absolute path or an abstract socket name ("@name") can contain '@'. In any other path, it suggests "password@host".
+    private static bool IsValidSocketPath(string path) => path is ['/' or '@', ..] || !path.Contains('@');
 
     private static void RemoveMalformedParts(ConfigurationOptions options, List<EndPoint> servers)
     {
         foreach (var endPoint in options.EndPoints.Except(servers).ToList())
             options.EndPoints.Remove(endPoint);
 
-        // These options appear in messages.
+        // These options appear in messages, so they must not contain a password.
         options.ServiceName = RemovePassword(options.ServiceName);
         options.ClientName = RemovePassword(options.ClientName);
         options.SslHost = RemovePassword(options.SslHost);

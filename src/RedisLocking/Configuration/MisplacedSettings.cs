@@ -15,28 +15,45 @@ internal static class MisplacedSettings
     // "RedisLock" is omitted, because applications often use that name for the settings of another library.
     private static readonly string[] SimilarSectionNames = ["RedisLocks", nameof(RedisLockOptions), $"{Section}Options"];
 
-    /// <summary>Returns a warning for each misplaced setting whose value isn't in effect. The application might have bound such a section itself.</summary>
-    public static IEnumerable<string> GetWarnings(IConfiguration configuration, RedisLockOptions options) =>
-        from entry in configuration.GetChildren()
-        from candidate in GetCandidates(entry)
-        from definition in RedisLockSection.Definitions
-        where definition.Name.Equals(candidate.OptionName, StringComparison.OrdinalIgnoreCase)
-        where candidate.Setting.Value is { Length: > 0 } value && !IsInEffect(value, GetOptionValue(options, definition.Name))
-        select $"{candidate.Setting.Path} is ignored, because AddRedisLocks reads the {Section} section. "
-            + $"Rename it to {Section}:{definition.Name}, or to {Section}__{definition.Name} if it is an environment variable.";
+    /// <summary>Returns a warning for each misplaced setting whose value isn't in effect.</summary>
+    public static IEnumerable<string> GetWarnings(IConfiguration configuration, RedisLockOptions options)
+    {
+        foreach (var (setting, candidateName) in configuration.GetChildren().SelectMany(GetCandidates))
+        {
+            var optionName = FindOptionName(candidateName);
+            if (optionName is null || setting.Value is not { Length: > 0 } value)
+                continue;
 
+            // If the option already has this value, the application might have bound the section itself.
+            if (IsInEffect(value, GetOptionValue(options, optionName)))
+                continue;
+
+            yield return $"{setting.Path} is ignored, because AddRedisLocks reads the {Section} section. "
+                + $"Rename it to {Section}:{optionName}, or to {Section}__{optionName} if it is an environment variable.";
+        }
+    }
+
+    private static string? FindOptionName(string candidateName) =>
+        RedisLockSection.Definitions.FirstOrDefault(definition => definition.Name.Equals(candidateName, StringComparison.OrdinalIgnoreCase))?.Name;
+
+    /// <summary>Returns the settings in a top-level entry that might be meant for the section, each with the option name that its key suggests.</summary>
     private static IEnumerable<(IConfigurationSection Setting, string OptionName)> GetCandidates(IConfigurationSection entry)
     {
         if (entry.Key.Equals(Section, StringComparison.OrdinalIgnoreCase))
             return [];
 
-        // Two edits would also match unrelated sections, such as RedisLogging.
+        // Allow only one typo, because two would also match unrelated sections, such as RedisLogging.
         var name = RemoveSeparators(entry.Key);
         var isSimilarSection = SimilarSectionNames.Contains(name, StringComparer.OrdinalIgnoreCase) || Spelling.IsWithinOneEdit(name, Section);
         if (isSimilarSection)
             return entry.GetChildren().Select(child => (child, RemoveSeparators(child.Key)));
 
-        return name.StartsWith(Section, StringComparison.OrdinalIgnoreCase) ? [(entry, name[Section.Length..])] : [];
+        if (!name.StartsWith(Section, StringComparison.OrdinalIgnoreCase))
+            return [];
+
+        // In a key such as RedisLocking_Ttl, the option name follows the section name.
+        var optionName = name[Section.Length..];
+        return [(entry, optionName)];
     }
 
     private static string RemoveSeparators(string key) => string.Concat(key.Where(char.IsLetterOrDigit));

@@ -31,7 +31,7 @@ internal static class PasswordFile
     {
         try
         {
-            Read(path);
+            _ = Read(path); // Throws if the file is invalid.
             return null;
         }
         catch (FormatException error)
@@ -46,6 +46,8 @@ internal static class PasswordFile
         {
             // The sharing flags let other processes write or replace the open file on Windows. The reader detects a byte order mark.
             using var reader = new StreamReader(new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
+
+            // Read one extra character, so that the caller can detect a file that is too long.
             var text = new char[MaxLength + 1];
             var length = reader.ReadBlock(text);
             return new string(text, 0, length);
@@ -60,6 +62,8 @@ internal static class PasswordFile
     {
         if (error is FileNotFoundException or DirectoryNotFoundException)
             return $"the file '{path}' does not exist.";
-        return Directory.Exists(path) ? $"'{path}' is a folder; it must be a file." : $"the file '{path}' cannot be read ({error.Message.TrimEnd('.')}).";
+        if (Directory.Exists(path))
+            return $"'{path}' is a folder; it must be a file.";
+        return $"the file '{path}' cannot be read ({error.Message.TrimEnd('.')}).";
     }
 }

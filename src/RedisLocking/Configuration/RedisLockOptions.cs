@@ -212,6 +212,7 @@ public sealed class RedisLockOptions : IRedisOptions
     /// <summary>Gets or sets the turn length that applies if neither <see cref="MaxTurn"/> nor <see cref="LocalPassBudget"/> is set.</summary>
     internal TimeSpan DefaultMaxTurn { get; set; }
 
+    /// <summary>Gets <see cref="MaxTurn"/> with its default applied, or zero if locks aren't passed within the process.</summary>
     internal TimeSpan EffectiveMaxTurn
     {
         get
@@ -235,6 +236,7 @@ public sealed class RedisLockOptions : IRedisOptions
 
     internal ClientCredentials Credentials => new(PasswordFile, ConfigureClient, ((IRedisOptions)this).FindReloadedLogin);
 
+    /// <summary>Gets <see cref="RestartHoldOff"/> or its default for a quorum. It applies only if <see cref="UsesHoldOff"/> is true.</summary>
     internal TimeSpan EffectiveHoldOff => RestartHoldOff ?? TimeSpan.FromMinutes(1);
 
     internal bool UsesHoldOff => Quorum is { Count: > 0 } || RestartHoldOff is not null;

@@ -8,7 +8,7 @@ internal static class RedisLockOptionsRules
     private const int MaxPrefixLength = 128;
     private const int MaxReplicas = 8;
 
-    // This is the handoff window. A lock that was handed off is reserved at least this long, regardless of its TTL.
+    // A lock that was handed off is reserved for the handoff window of one second, regardless of its TTL, so the hold-off must cover that window.
     private static readonly TimeSpan MinHoldOff = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MinDeadline = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan MaxPassBudget = TimeSpan.FromSeconds(10);
@@ -17,48 +17,10 @@ internal static class RedisLockOptionsRules
     public static List<string> FindErrors(RedisLockOptions options)
     {
         var errors = new List<string>();
-        if (options.Ttl < LeaseOptions.MinTtl || options.Ttl > LeaseOptions.MaxTtl)
-            errors.Add($"{nameof(options.Ttl)} is {options.Ttl}; it must be between 100 ms and 24 h.");
-        if (options.MaxHold < LeaseOptions.MinTtl)
-            errors.Add($"{nameof(options.MaxHold)} is {options.MaxHold}; it must be at least 100 ms, or null for no limit.");
-        if (options.OperationDeadline < MinDeadline || options.OperationDeadline > MaxDeadline)
-            errors.Add($"{nameof(options.OperationDeadline)} is {options.OperationDeadline}; it must be between 10 ms and 1 min.");
-        if (options.MaxOutage < TimeSpan.Zero)
-            errors.Add($"{nameof(options.MaxOutage)} is {options.MaxOutage}; it must be 0 or more.");
-        if (options.LocalPassBudget < TimeSpan.Zero || options.LocalPassBudget > MaxPassBudget)
-            errors.Add($"{nameof(options.LocalPassBudget)} is {options.LocalPassBudget}; it must be between 0 and 10 s.");
-        if (options.MaxTurn < TimeSpan.Zero || options.MaxTurn > MaxPassBudget)
-            errors.Add($"{nameof(options.MaxTurn)} is {options.MaxTurn}; it must be between 0 and 10 s.");
-        if (!IsValidPrefix(options.KeyPrefix))
-            errors.Add($"{nameof(options.KeyPrefix)} must be 1 to 128 characters without braces and control characters.");
-        if (options.ConnectionString is { } connection && ValidateConnectionString(connection) is { } connectionError)
-            errors.Add($"{nameof(options.ConnectionString)} cannot be used: {connectionError}");
-        if (options.PasswordFile is { } path && PasswordFile.Validate(path) is { } fileError)
-            errors.Add($"{nameof(options.PasswordFile)} cannot be used: {fileError}");
-        if (options.ReplicaAcks is < 0 or > MaxReplicas)
-            errors.Add($"{nameof(options.ReplicaAcks)} is {options.ReplicaAcks}; it must be between 0 and {MaxReplicas}.");
-        if (options is { ReplicaAcks: not 0, Quorum.Count: > 0 })
-            errors.Add($"{nameof(options.ReplicaAcks)} is set with {nameof(options.Quorum)}, whose servers have no replicas.");
-        if (options.Quorum?.Count is not (0 or 3 or 5 or 7 or 9))
-            errors.Add($"{nameof(options.Quorum)} has {options.Quorum?.Count ?? 0} servers; it must have 3, 5, 7 or 9, or none.");
-        foreach (var server in options.Quorum ?? [])
-        {
-            if (ValidateConnectionString(server) is { } serverError)
-                errors.Add($"{nameof(options.Quorum)} cannot be used. For one server, {serverError}");
-        }
-
-        if (options is { Quorum.Count: > 0, ConnectionString: not null })
-            errors.Add($"{nameof(options.Quorum)} and {nameof(options.ConnectionString)} are both set; set one.");
-        if (options.RestartHoldOff < LeaseOptions.MinTtl || options.RestartHoldOff > LeaseOptions.MaxTtl)
-            errors.Add($"{nameof(options.RestartHoldOff)} is {options.RestartHoldOff}; it must be between 100 ms and 24 h.");
-        if (options is { Quorum: null or { Count: 0 } } && options.RestartHoldOff < MinHoldOff)
-        {
-            errors.Add($"{nameof(options.RestartHoldOff)} is {options.RestartHoldOff}; without {nameof(options.Quorum)} it must be at least 1 s, "
-                + "because a lock that is handed off is reserved for its next holder that long.");
-        }
-
-        if (options.UsesHoldOff && options.Ttl > options.EffectiveHoldOff)
-            errors.Add($"{nameof(options.Ttl)} is {options.Ttl}; it must be at most {nameof(options.RestartHoldOff)}, {options.EffectiveHoldOff}.");
+        AddDurationErrors(options, errors);
+        AddConnectionErrors(options, errors);
+        AddQuorumErrors(options, errors);
+        AddHoldOffErrors(options, errors);
         if (DeadlockOptionsRules.Validate(options.Deadlocks) is { } deadlockError)
             errors.Add(deadlockError);
         return errors;
@@ -89,7 +51,7 @@ internal static class RedisLockOptionsRules
             return "it is empty.";
         try
         {
-            ConnectionString.Parse(connectionString);
+            _ = ConnectionString.Parse(connectionString); // Throws if the string is invalid.
             return null;
         }
         catch (FormatException error)
@@ -98,6 +60,67 @@ internal static class RedisLockOptionsRules
         }
     }
 
-    private static bool IsValidPrefix(string? prefix) =>
-        prefix is { Length: > 0 and <= MaxPrefixLength } && !prefix.Any(character => character is '{' or '}' || char.IsControl(character));
+    private static void AddDurationErrors(RedisLockOptions options, List<string> errors)
+    {
+        if (options.Ttl < LeaseOptions.MinTtl || options.Ttl > LeaseOptions.MaxTtl)
+            errors.Add($"{nameof(options.Ttl)} is {options.Ttl}; it must be between 100 ms and 24 h.");
+        if (options.MaxHold < LeaseOptions.MinTtl)
+            errors.Add($"{nameof(options.MaxHold)} is {options.MaxHold}; it must be at least 100 ms, or null for no limit.");
+        if (options.OperationDeadline < MinDeadline || options.OperationDeadline > MaxDeadline)
+            errors.Add($"{nameof(options.OperationDeadline)} is {options.OperationDeadline}; it must be between 10 ms and 1 min.");
+        if (options.MaxOutage < TimeSpan.Zero)
+            errors.Add($"{nameof(options.MaxOutage)} is {options.MaxOutage}; it must be 0 or more.");
+        if (options.LocalPassBudget < TimeSpan.Zero || options.LocalPassBudget > MaxPassBudget)
+            errors.Add($"{nameof(options.LocalPassBudget)} is {options.LocalPassBudget}; it must be between 0 and 10 s.");
+        if (options.MaxTurn < TimeSpan.Zero || options.MaxTurn > MaxPassBudget)
+            errors.Add($"{nameof(options.MaxTurn)} is {options.MaxTurn}; it must be between 0 and 10 s.");
+    }
+
+    private static void AddConnectionErrors(RedisLockOptions options, List<string> errors)
+    {
+        if (!IsValidPrefix(options.KeyPrefix))
+            errors.Add($"{nameof(options.KeyPrefix)} must be 1 to 128 characters without braces and control characters.");
+        if (options.ConnectionString is { } connection && ValidateConnectionString(connection) is { } connectionError)
+            errors.Add($"{nameof(options.ConnectionString)} cannot be used: {connectionError}");
+        if (options.PasswordFile is { } path && PasswordFile.Validate(path) is { } fileError)
+            errors.Add($"{nameof(options.PasswordFile)} cannot be used: {fileError}");
+        if (options.ReplicaAcks is < 0 or > MaxReplicas)
+            errors.Add($"{nameof(options.ReplicaAcks)} is {options.ReplicaAcks}; it must be between 0 and {MaxReplicas}.");
+    }
+
+    private static void AddQuorumErrors(RedisLockOptions options, List<string> errors)
+    {
+        if (options is { ReplicaAcks: not 0, Quorum.Count: > 0 })
+            errors.Add($"{nameof(options.ReplicaAcks)} is set with {nameof(options.Quorum)}, whose servers have no replicas.");
+        if (options.Quorum?.Count is not (0 or 3 or 5 or 7 or 9))
+            errors.Add($"{nameof(options.Quorum)} has {options.Quorum?.Count ?? 0} servers; it must have 3, 5, 7 or 9, or none.");
+        foreach (var server in options.Quorum ?? [])
+        {
+            if (ValidateConnectionString(server) is { } serverError)
+                errors.Add($"{nameof(options.Quorum)} cannot be used. For one server, {serverError}");
+        }
+
+        if (options is { Quorum.Count: > 0, ConnectionString: not null })
+            errors.Add($"{nameof(options.Quorum)} and {nameof(options.ConnectionString)} are both set; set one.");
+    }
+
+    private static void AddHoldOffErrors(RedisLockOptions options, List<string> errors)
+    {
+        if (options.RestartHoldOff < LeaseOptions.MinTtl || options.RestartHoldOff > LeaseOptions.MaxTtl)
+            errors.Add($"{nameof(options.RestartHoldOff)} is {options.RestartHoldOff}; it must be between 100 ms and 24 h.");
+
+        var hasQuorum = options.Quorum is { Count: > 0 };
+        if (!hasQuorum && options.RestartHoldOff < MinHoldOff)
+        {
+            errors.Add($"{nameof(options.RestartHoldOff)} is {options.RestartHoldOff}; without {nameof(options.Quorum)} it must be at least 1 s, "
+                + "because a lock that is handed off is reserved for its next holder that long.");
+        }
+
+        if (options.UsesHoldOff && options.Ttl > options.EffectiveHoldOff)
+            errors.Add($"{nameof(options.Ttl)} is {options.Ttl}; it must be at most {nameof(options.RestartHoldOff)}, {options.EffectiveHoldOff}.");
+    }
+
+    private static bool IsValidPrefix(string? prefix) => prefix is { Length: > 0 and <= MaxPrefixLength } && !prefix.Any(IsForbiddenInPrefix);
+
+    private static bool IsForbiddenInPrefix(char character) => character is '{' or '}' || char.IsControl(character);
 }

@@ -10,19 +10,25 @@ internal static class RedisLockSection
     public const string DefaultName = "RedisLocking";
 
     /// <summary>Gets the settings that the section can contain.</summary>
-    public static IReadOnlyList<SettingDefinition> Definitions { get; } = [.. SettingDefinition.FromProperties(typeof(RedisLockOptions)).Select(AddChildren)];
+    public static IReadOnlyList<SettingDefinition> Definitions { get; } =
+        [.. SettingDefinition.FromProperties(typeof(RedisLockOptions)).Select(WithNestedSettings)];
 
     /// <summary>Binds a section to the options, and records its warnings in them.</summary>
     /// <exception cref="Microsoft.Extensions.Options.OptionsValidationException">A value can't be converted to the type of its option.</exception>
     public static void Bind(IConfiguration section, RedisLockOptions options)
     {
         // A section with a different name, such as Redis, often contains the settings of a cache as well.
-        var isShared = !DefaultName.Equals((section as IConfigurationSection)?.Key, StringComparison.OrdinalIgnoreCase);
+        var sectionName = (section as IConfigurationSection)?.Key;
+        var isShared = !DefaultName.Equals(sectionName, StringComparison.OrdinalIgnoreCase);
         var (values, warnings) = OptionsSection.Read<RedisLockOptions>(section, Definitions, isShared);
         values.Bind(options);
         options.SettingWarnings = [.. options.SettingWarnings, .. warnings];
     }
 
-    private static SettingDefinition AddChildren(SettingDefinition definition) =>
-        definition.Type == typeof(DeadlockOptions) ? definition with { Children = SettingDefinition.FromProperties(typeof(DeadlockOptions)) } : definition;
+    private static SettingDefinition WithNestedSettings(SettingDefinition definition)
+    {
+        if (definition.Type != typeof(DeadlockOptions))
+            return definition;
+        return definition with { Children = SettingDefinition.FromProperties(typeof(DeadlockOptions)) };
+    }
 }

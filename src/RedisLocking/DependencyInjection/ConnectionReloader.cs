@@ -21,7 +21,7 @@ internal sealed class ConnectionReloader(IRedisOptions original, ReloadedLogins 
     private readonly string[] _connectionStrings = [.. original.ConnectionStrings];
     private readonly string _keyPrefix = original.KeyPrefix;
 
-    // A single change can raise multiple notifications, and so can later changes to unrelated settings.
+    // Prevents duplicate warnings, because a single change can raise multiple notifications, and so can later changes to unrelated settings.
     private string? _lastWarning;
 
     /// <summary>Handles a reload. This method doesn't throw, because it runs on the thread that reloads the application's configuration.</summary>
@@ -31,12 +31,13 @@ internal sealed class ConnectionReloader(IRedisOptions original, ReloadedLogins 
         {
             try
             {
-                var changedSettings = Apply_NeedsGate(readOptions());
+                var reloaded = readOptions();
+                var changedSettings = Apply_NeedsGate(reloaded);
                 WarnOnce_NeedsGate(changedSettings, logger.RestartRequired);
             }
             catch (Exception error)
             {
-                // The application's own callback might have included a secret in its exception.
+                // Log only the type of other exceptions, because the application's callback might have included a secret in the message.
                 var reason = error is OptionsValidationException ? error.Message : $"Reading the options threw {error.GetType().Name}.";
                 WarnOnce_NeedsGate(reason, logger.ReloadedSettingsInvalid);
             }
@@ -51,16 +52,24 @@ internal sealed class ConnectionReloader(IRedisOptions original, ReloadedLogins 
         var isConnectionChanged = reloadedServers.Count != _connectionStrings.Length;
         foreach (var connectionString in _connectionStrings)
         {
-            // The password for one server must never be sent to another.
+            // Match servers by address, because the password for one server must never be sent to another.
             var server = ConnectionString.Read(connectionString);
             var reloadedServer = reloadedServers.Find(candidate => HaveSameAddress(candidate, server));
-            if (reloadedServer is not null && logins.Update(connectionString, reloadedServer))
+            if (reloadedServer is null)
+            {
+                isConnectionChanged = true;
+                continue;
+            }
+
+            var isLoginChanged = logins.Update(connectionString, reloadedServer);
+            if (isLoginChanged)
                 LogReloadedCredentials(server);
 
-            isConnectionChanged |= reloadedServer is null || FormatOtherOptions(reloadedServer) != FormatOtherOptions(server);
+            isConnectionChanged |= FormatWithoutEndPointsAndLogin(reloadedServer) != FormatWithoutEndPointsAndLogin(server);
         }
 
-        return (isConnectionChanged, isPrefixChanged: reloaded.KeyPrefix != _keyPrefix) switch
+        var isPrefixChanged = reloaded.KeyPrefix != _keyPrefix;
+        return (isConnectionChanged, isPrefixChanged) switch
         {
             (true, true) => "the Redis connection string and KeyPrefix",
             (true, false) => "the Redis connection string",
@@ -69,6 +78,7 @@ internal sealed class ConnectionReloader(IRedisOptions original, ReloadedLogins 
         };
     }
 
+    /// <summary>Logs a warning unless it repeats the previous one. Null indicates that the problem is resolved, so a recurrence is logged again.</summary>
     private void WarnOnce_NeedsGate(string? warning, Action<string> log)
     {
         if (warning is not null && warning != _lastWarning)
@@ -85,7 +95,7 @@ internal sealed class ConnectionReloader(IRedisOptions original, ReloadedLogins 
     private static bool HaveSameAddress(ConfigurationOptions first, ConfigurationOptions second) =>
         first.EndPoints.ToHashSet().SetEquals(second.EndPoints) && first.ServiceName == second.ServiceName && first.Ssl == second.Ssl;
 
-    private static string FormatOtherOptions(ConfigurationOptions options)
+    private static string FormatWithoutEndPointsAndLogin(ConfigurationOptions options)
     {
         var copy = options.Clone();
         copy.EndPoints.Clear();

@@ -18,7 +18,8 @@ internal sealed class ConnectionStringCheck(IServiceProvider services, IOptionsM
     public Task StartAsync(CancellationToken cancellationToken)
     {
         var isMissing = options.CurrentValue is { ConnectionString: null, Quorum.Count: 0 };
-        if (isMissing && !BuildTime.IsGeneratingDocument && !TestHost.HasTestServer(services))
+        var mustCheckProvider = isMissing && !BuildTime.IsGeneratingDocument && !TestHost.HasTestServer(services);
+        if (mustCheckProvider)
             _ = services.GetService<ILockProvider>(); // This throws only if the Redis provider is still the registered one.
         return Task.CompletedTask;
     }

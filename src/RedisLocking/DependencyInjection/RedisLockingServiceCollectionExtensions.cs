@@ -25,6 +25,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// </remarks>
 public static class RedisLockingServiceCollectionExtensions
 {
+    private static readonly Action<RedisLockOptions> KeepDefaults = static _ => { };
+
     /// <summary>
     /// Registers <see cref="ILockProvider"/> as a singleton. It uses <see cref="RedisLockOptions.ConnectionString"/> if that is set, otherwise the
     /// registered <see cref="IConnectionMultiplexer"/>, and otherwise <c>ConnectionStrings:Redis</c> from the configuration. The host connects at
@@ -32,7 +34,7 @@ public static class RedisLockingServiceCollectionExtensions
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddRedisLocking(this IServiceCollection services, Action<RedisLockOptions>? configure = null) =>
-        services.AddProvider(key: null, options => options.Configure(configure ?? (static _ => { })), connection: null);
+        services.AddProvider(key: null, builder => builder.Configure(configure ?? KeepDefaults), connection: null);
 
     /// <summary>
     /// Registers <see cref="ILockProvider"/> as a singleton with a dedicated Redis connection. The host connects at startup, and waits at most
@@ -44,7 +46,7 @@ public static class RedisLockingServiceCollectionExtensions
     [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddRedisLocking(
         this IServiceCollection services, string connectionString, Action<RedisLockOptions>? configure = null) =>
-        services.AddProvider(key: null, options => options.Configure(WithConnectionString(connectionString, configure)), connection: null);
+        services.AddProvider(key: null, builder => builder.Configure(WithConnectionString(connectionString, configure)), connection: null);
 
     /// <summary>
     /// Registers <see cref="ILockProvider"/> as a singleton that uses an application-managed connection. The host connects at startup, and waits
@@ -60,7 +62,7 @@ public static class RedisLockingServiceCollectionExtensions
         this IServiceCollection services, Func<IServiceProvider, IConnectionMultiplexer> connection, Action<RedisLockOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(connection);
-        return services.AddProvider(key: null, options => options.Configure(configure ?? (static _ => { })), connection);
+        return services.AddProvider(key: null, builder => builder.Configure(configure ?? KeepDefaults), connection);
     }
 
     /// <summary>
@@ -71,7 +73,7 @@ public static class RedisLockingServiceCollectionExtensions
     public static IServiceCollection AddRedisLocking(this IServiceCollection services, IConfiguration section)
     {
         ArgumentNullException.ThrowIfNull(section);
-        return services.AddProvider(key: null, options => ReadSection(options, section), connection: null);
+        return services.AddProvider(key: null, builder => ReadSection(builder, section), connection: null);
     }
 
     /// <summary>
@@ -82,7 +84,7 @@ public static class RedisLockingServiceCollectionExtensions
         this IServiceCollection services, object key, string connectionString, Action<RedisLockOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return services.AddProvider(key, options => options.Configure(WithConnectionString(connectionString, configure)), connection: null);
+        return services.AddProvider(key, builder => builder.Configure(WithConnectionString(connectionString, configure)), connection: null);
     }
 
     /// <summary>
@@ -94,7 +96,7 @@ public static class RedisLockingServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(connection);
-        return services.AddProvider(key, options => options.Configure(configure ?? (static _ => { })), connection);
+        return services.AddProvider(key, builder => builder.Configure(configure ?? KeepDefaults), connection);
     }
 
     /// <summary>
@@ -105,40 +107,51 @@ public static class RedisLockingServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(section);
-        return services.AddProvider(key, options => ReadSection(options, section), connection: null);
+        return services.AddProvider(key, builder => ReadSection(builder, section), connection: null);
     }
 
+    /// <summary>Registers a provider together with its options and the services that depend on it.</summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="key">The service key, or null for the default provider.</param>
+    /// <param name="configure">A callback that adds the sources of the options.</param>
+    /// <param name="connection">The factory of an application-managed connection, if any.</param>
+    /// <param name="connectionName">The name under <c>ConnectionStrings</c> that <c>AddRedisLocks</c> requires, or null if none is required.</param>
     internal static IServiceCollection AddProvider(
         this IServiceCollection services, object? key, Action<OptionsBuilder<RedisLockOptions>> configure,
         Func<IServiceProvider, IConnectionMultiplexer>? connection, string? connectionName = null)
     {
         ArgumentNullException.ThrowIfNull(services);
-        var name = key is null ? Options.Options.DefaultName : OptionsName.FromKey(key);
-        var optionsBuilder = services.AddOptions<RedisLockOptions>(name)
+        var optionsName = key is null ? Options.Options.DefaultName : OptionsName.FromKey(key);
+        var optionsBuilder = services.AddOptions<RedisLockOptions>(optionsName)
             .PostConfigure<IServiceProvider>(static (options, services) => options.DevelopmentHelp ??= DevelopmentHost.IsDevelopment(services))
             .AddSettingsMonitor()
             .ValidateOnStart();
         configure(optionsBuilder);
 
-        services.AddSingleton<IValidateOptions<RedisLockOptions>>(new RedisLockOptionsValidator(name));
+        services.AddSingleton<IValidateOptions<RedisLockOptions>>(new RedisLockOptionsValidator(optionsName));
         AttributeGuards.Add(services);
         StartupConnector.Add<ILockProvider>(services, key);
-        services.AddSingleton(provider => new ProviderCreation(key, MayBlockOrFail(provider, name, hasFactory: connection is not null, connectionName)));
+        var hasFactory = connection is not null;
+        services.AddSingleton(provider => new ProviderCreation(key, MayBlockOrFail(provider, optionsName, hasFactory, connectionName)));
         if (key is null)
         {
-            services.AddSingleton<ILockProvider>(
-                provider => StartupConnector.Track(provider, CreateMonitoredProvider(provider, key, name, connection, connectionName)));
+            services.AddSingleton<ILockProvider>(CreateTrackedProvider);
             services.AddSingleton(provider => GetAdministration(provider.GetRequiredService<ILockProvider>()));
             ProviderServices.Add(services, provider => GetResponseStore(provider.GetRequiredService<ILockProvider>()));
         }
         else
         {
-            services.AddKeyedSingleton<ILockProvider>(
-                key, (provider, _) => StartupConnector.Track(provider, CreateMonitoredProvider(provider, key, name, connection, connectionName)));
+            services.AddKeyedSingleton<ILockProvider>(key, (provider, _) => CreateTrackedProvider(provider));
             services.AddKeyedSingleton(key, (provider, _) => GetAdministration(provider.GetRequiredKeyedService<ILockProvider>(key)));
         }
 
         return services;
+
+        ILockProvider CreateTrackedProvider(IServiceProvider serviceProvider)
+        {
+            var locks = CreateMonitoredProvider(serviceProvider, key, optionsName, connection, connectionName);
+            return StartupConnector.Track(serviceProvider, locks);
+        }
     }
 
     private static void ReadSection(OptionsBuilder<RedisLockOptions> builder, IConfiguration section)
@@ -160,26 +173,31 @@ public static class RedisLockingServiceCollectionExtensions
     private static string GetWrapperAdvice(ILockProvider locks) =>
         locks is IServiceProvider ? "" : $" If it wraps another provider, implement {nameof(IServiceProvider)} and forward the call to that provider.";
 
-    // Determines whether creating the provider might run the application's code to get a connection, which can block or throw.
-    private static bool MayBlockOrFail(IServiceProvider services, string name, bool hasFactory, string? connectionName)
+    // Determines whether creating the provider might block or throw, because it gets the connection from the application's code, or because the
+    // required connection string is missing.
+    private static bool MayBlockOrFail(IServiceProvider services, string optionsName, bool hasFactory, string? connectionName)
     {
-        var options = services.GetRequiredService<IOptionsMonitor<RedisLockOptions>>().Get(name);
-        var isRegistered = services.GetService<IServiceProviderIsService>()?.IsService(typeof(IConnectionMultiplexer)) is true;
-        var mightUseApplicationClient = (isRegistered || connectionName is not null) && options.ConnectionString is null;
-        return options.Quorum.Count == 0 && (hasFactory || mightUseApplicationClient);
+        var options = services.GetRequiredService<IOptionsMonitor<RedisLockOptions>>().Get(optionsName);
+        var isClientRegistered = services.GetService<IServiceProviderIsService>()?.IsService(typeof(IConnectionMultiplexer)) is true;
+        if (options.Quorum.Count > 0)
+            return false;
+
+        var usesRegisteredClient = options.ConnectionString is null && isClientRegistered;
+        var lacksRequiredConnectionString = options.ConnectionString is null && connectionName is not null;
+        return hasFactory || usesRegisteredClient || lacksRequiredConnectionString;
     }
 
     private static ILockProvider CreateMonitoredProvider(
-        IServiceProvider services, object? key, string name, Func<IServiceProvider, IConnectionMultiplexer>? connection, string? connectionName)
+        IServiceProvider services, object? key, string optionsName, Func<IServiceProvider, IConnectionMultiplexer>? connection, string? connectionName)
     {
-        var options = services.GetRequiredService<IOptionsMonitor<RedisLockOptions>>().Get(name);
+        var options = services.GetRequiredService<IOptionsMonitor<RedisLockOptions>>().Get(optionsName);
         var settings = services.GetRequiredService<SettingsMonitor<RedisLockOptions>>();
-        settings.LogWarnings(name, options);
+        settings.LogWarnings(optionsName, options);
 
-        // If the options have no connection string, CreateProvider might assign the default one.
+        // Check this first, because CreateProvider might assign the default connection string to the options.
         var hadConnectionString = options.ConnectionString is not null || options.Quorum.Count > 0;
         var provider = CreateProvider(services, key, options, connection, connectionName);
-        settings.MonitorReloads(name, options, usesDefaultConnectionString: !hadConnectionString);
+        settings.MonitorReloads(optionsName, options, usesDefaultConnectionString: !hadConnectionString);
         return provider;
     }
 
@@ -210,6 +228,7 @@ public static class RedisLockingServiceCollectionExtensions
 
     private static Action<RedisLockOptions> WithConnectionString(string connectionString, Action<RedisLockOptions>? configure)
     {
+        // The application's configuration might be missing while the build generates its OpenAPI document.
         if (!BuildTime.IsGeneratingDocument)
             ArgumentNullException.ThrowIfNull(connectionString);
         return options =>

@@ -50,7 +50,8 @@ public static class RedisLocksHostBuilderExtensions
         this IHostApplicationBuilder builder, string? connectionName = "Redis", Action<RedisLockOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        Add(builder.Services, ValidateConnectionName(connectionName), configure);
+        ValidateConnectionName(connectionName);
+        AddServices(builder.Services, connectionName, configure);
         return builder;
     }
 
@@ -58,39 +59,40 @@ public static class RedisLocksHostBuilderExtensions
     public static IHostBuilder AddRedisLocks(this IHostBuilder builder, string? connectionName = "Redis", Action<RedisLockOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var name = ValidateConnectionName(connectionName);
+        ValidateConnectionName(connectionName);
         AttributeGuards.PrepareAdapters();
-        return builder.ConfigureServices((_, services) => Add(services, name, configure));
+        return builder.ConfigureServices((_, services) => AddServices(services, connectionName, configure));
     }
 
     // The message doesn't include the argument, because a connection string might contain a password.
-    private static string? ValidateConnectionName(string? connectionName)
+    private static void ValidateConnectionName(string? connectionName)
     {
-        var isValid = connectionName is null || (!string.IsNullOrWhiteSpace(connectionName) && !connectionName.AsSpan().ContainsAny(":,="));
-        if (!isValid)
+        if (connectionName is null)
+            return;
+
+        var looksLikeConnectionString = connectionName.AsSpan().ContainsAny(":,=");
+        if (looksLikeConnectionString || string.IsNullOrWhiteSpace(connectionName))
         {
             throw new ArgumentException(
                 "AddRedisLocks takes the name of a connection string, such as \"Redis\" for ConnectionStrings:Redis in the configuration. "
                 + "To specify the connection string itself, write AddRedisLocks(configure: options => options.ConnectionString = …).",
                 nameof(connectionName));
         }
-
-        return connectionName;
     }
 
-    private static void Add(IServiceCollection services, string? connectionName, Action<RedisLockOptions>? configure)
+    private static void AddServices(IServiceCollection services, string? connectionName, Action<RedisLockOptions>? configure)
     {
-        services.AddProvider(key: null, options => Configure(options, connectionName, configure), connection: null, connectionName);
+        services.AddProvider(key: null, builder => AddOptionSources(builder, connectionName, configure), connection: null, connectionName);
 
         // Insert the default first, so that the application can override it before or after this call.
-        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<LockPolicies>>(
-            new ConfigureOptions<LockPolicies>(static policies => policies.AcceptAnyValue = true)));
+        var defaultPolicies = new ConfigureOptions<LockPolicies>(static policies => policies.AcceptAnyValue = true);
+        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<LockPolicies>>(defaultPolicies));
         if (connectionName is not null)
             services.AddHostedService<ConnectionStringCheck>();
         AttributeGuards.AddAdapters(services);
     }
 
-    private static void Configure(OptionsBuilder<RedisLockOptions> builder, string? connectionName, Action<RedisLockOptions>? configure)
+    private static void AddOptionSources(OptionsBuilder<RedisLockOptions> builder, string? connectionName, Action<RedisLockOptions>? configure)
     {
         builder.Configure<IConfiguration>((options, configuration) =>
         {
@@ -107,7 +109,7 @@ public static class RedisLocksHostBuilderExtensions
 
     private static void BindSection(RedisLockOptions options, IConfiguration configuration)
     {
-        // The binder calls every property setter, even if the section lacks the key, so restore the flag afterward.
+        // The binder calls every property setter, even if the section lacks the key, so it would always set IsLocalPassBudgetSet.
         var section = configuration.GetSection(RedisLockSection.DefaultName);
         var isBudgetSet = options.IsLocalPassBudgetSet || section[nameof(options.LocalPassBudget)] is not null;
         RedisLockSection.Bind(section, options);

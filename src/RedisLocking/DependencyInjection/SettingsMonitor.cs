@@ -44,6 +44,7 @@ internal sealed class SettingsMonitor<[DynamicallyAccessedMembers(DynamicallyAcc
     /// </param>
     public void MonitorReloads(string name, TOptions options, bool usesDefaultConnectionString = false)
     {
+        // Without a connection string, the application manages the connection, so there is no login to reload.
         if (options.ConnectionStrings.Count == 0)
             return;
 
@@ -53,8 +54,9 @@ internal sealed class SettingsMonitor<[DynamicallyAccessedMembers(DynamicallyAcc
         if (configuration is not null)
             _subscriptions.Enqueue(ChangeToken.OnChange(configuration.GetReloadToken, reloader.Reload));
 
-        // A section that was passed to the registration can belong to a different configuration.
-        foreach (var source in services.GetServices<IOptionsChangeTokenSource<TOptions>>().Where(source => source.Name == name))
+        // A section that was passed to the registration can belong to a different configuration, so monitor it separately.
+        var changeSources = services.GetServices<IOptionsChangeTokenSource<TOptions>>();
+        foreach (var source in changeSources.Where(source => source.Name == name))
             _subscriptions.Enqueue(ChangeToken.OnChange(source.GetChangeToken, reloader.Reload));
 
         IRedisOptions ReadOptions()

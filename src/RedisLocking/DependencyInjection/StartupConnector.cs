@@ -22,8 +22,10 @@ internal sealed class StartupConnector(IServiceProvider services) : IHostedServi
     public static void Add<TService>(IServiceCollection services, object? key)
     {
         services.TryAddSingleton(static _ => new CreatedServices());
-        services.AddSingleton(new StartupService(provider => key is null ? provider.GetService<TService>() : provider.GetKeyedService<TService>(key)));
+        services.AddSingleton(new StartupService(Resolve));
         services.AddHostedService<StartupConnector>();
+
+        object? Resolve(IServiceProvider provider) => key is null ? provider.GetService<TService>() : provider.GetKeyedService<TService>(key);
     }
 
     /// <summary>Records a service that a registration has created, and returns it.</summary>
@@ -39,9 +41,14 @@ internal sealed class StartupConnector(IServiceProvider services) : IHostedServi
         if (BuildTime.IsGeneratingDocument)
             return;
 
-        // Use the thread pool, because the application's factory might block while it connects.
-        var attempts = services.GetServices<StartupService>()
-            .Select(startupService => IgnoreFailureAsync(Task.Run(() => ConnectAsync(startupService), cancellationToken)));
+        List<Task> attempts = [];
+        foreach (var startupService in services.GetServices<StartupService>())
+        {
+            // Use the thread pool, because the application's factory might block while it connects.
+            var attempt = Task.Run(() => ResolveAndConnectAsync(startupService), cancellationToken);
+            attempts.Add(IgnoreFailureAsync(attempt));
+        }
+
         var connecting = Task.WhenAll(attempts);
         await IgnoreFailureAsync(connecting.WaitAsync(MaxStartupDelay, TimeProvider.System, cancellationToken)).ConfigureAwait(false);
     }
@@ -58,9 +65,10 @@ internal sealed class StartupConnector(IServiceProvider services) : IHostedServi
             await runner.OpenAsync(runner.Clock.Now + MaxStartupDelay).ConfigureAwait(false);
     }
 
-    private Task ConnectAsync(StartupService startupService)
+    private Task ResolveAndConnectAsync(StartupService startupService)
     {
-        startupService.Resolve(services);
+        // The result might be the application's wrapper. The instances to connect are those that its factories pass to Track.
+        _ = startupService.Resolve(services);
         List<Task> connecting = [];
         var created = services.GetRequiredService<CreatedServices>().Services;
         while (created.TryDequeue(out var service))
@@ -68,6 +76,7 @@ internal sealed class StartupConnector(IServiceProvider services) : IHostedServi
         return Task.WhenAll(connecting);
     }
 
+    /// <summary>Represents a service that is resolved at startup.</summary>
     private sealed record StartupService(Func<IServiceProvider, object?> Resolve);
 
     /// <summary>Holds the services of one container that aren't connected yet.</summary>

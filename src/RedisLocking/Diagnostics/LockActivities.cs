@@ -32,7 +32,7 @@ internal static class LockActivities
         activity?.SetStatus(ActivityStatusCode.Error, failure.Message);
     }
 
-    // Starting and stopping a span calls the application's listeners.
+    // Starting and stopping a span calls the application's listeners, which might block or throw. A time-critical thread therefore creates no spans.
     private static Scope Start(string operation, LockName name, string kind)
     {
         if (!Source.HasListeners() || TimeCritical.IsActive || kind == LockKinds.Unmeasured)

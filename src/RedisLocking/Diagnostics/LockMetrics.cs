@@ -67,7 +67,7 @@ internal sealed class LockMetrics : IDisposable
         _victims = _meter.CreateCounter<long>("redislocking.deadlock.victims", "{wait}", "Waits that were aborted to break a cycle, by kind.");
         _locksPerCall = _meter.CreateHistogram(
             "redislocking.call.locks", "{lock}", "Locks that shared a script call, by operation.", advice: LocksPerCall);
-        ZeroCounts.Register(_meter, AddZeros);
+        ZeroCounts.Register(_meter, AddZerosToAllCounters);
     }
 
     public bool MeasuresWaits => _acquisitions.Enabled || _waits.Enabled;
@@ -114,7 +114,8 @@ internal sealed class LockMetrics : IDisposable
             _meter.Dispose();
     }
 
-    private void AddZeros()
+    /// <summary>Adds 0 to each counter series, for the reason that <see cref="ZeroCounts"/> explains.</summary>
+    private void AddZerosToAllCounters()
     {
         _writer.Add(_swept, 0, tags: default);
         foreach (var kind in LockKinds.All)

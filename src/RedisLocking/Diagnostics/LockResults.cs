@@ -12,7 +12,11 @@ internal static class LockResults
     public const string Cancelled = "cancelled";
 
     public const string Released = "released";
+
+    /// <summary>The lease no longer held the lock when it was released.</summary>
     public const string NotOurs = "not_ours";
+
+    /// <summary>The lock entry was replaced by an upgrade or a downgrade.</summary>
     public const string Exchanged = "exchanged";
 
     public const string Renewed = "renewed";
@@ -20,6 +24,8 @@ internal static class LockResults
 
     public const string Local = "local";
     public const string Remote = "remote";
+
+    /// <summary>The waiter found the handoff by polling, rather than through a message.</summary>
     public const string Promoted = "promoted";
 
     public const string Expired = "expired";

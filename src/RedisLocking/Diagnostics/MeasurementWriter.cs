@@ -37,6 +37,7 @@ internal sealed class MeasurementWriter
             Write(histogram, value, tags);
     }
 
+    // This is a separate method, so that Record doesn't allocate the closure when it writes immediately.
     private void RecordLater<T>(Histogram<T> histogram, T value, MeasurementTags tags)
         where T : struct => _queue.Add(() => Write(histogram, value, tags));
 
@@ -44,9 +45,12 @@ internal sealed class MeasurementWriter
     {
         lock (_gate)
         {
+            // A single queued call writes all sums, so only the first count needs to queue it.
             if (_sums.Count == 0)
                 _queue.Add(WriteSums, mayDrop: false);
-            _sums[(counter, tags)] = _sums.GetValueOrDefault((counter, tags)) + count;
+
+            var series = (counter, tags);
+            _sums[series] = _sums.GetValueOrDefault(series) + count;
         }
     }
 
@@ -66,6 +70,7 @@ internal sealed class MeasurementWriter
     private static void Write<T>(Instrument<T> instrument, T value, MeasurementTags tags)
         where T : struct
     {
+        // The names of unused tags are null, but the slice removes those tags.
         ReadOnlySpan<KeyValuePair<string, object?>> pairs = [new(tags.Name!, tags.Value), new(tags.SecondName!, tags.SecondValue)];
         pairs = pairs[..tags.Count];
         try

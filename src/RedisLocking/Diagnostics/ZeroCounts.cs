@@ -12,7 +12,7 @@ internal static class ZeroCounts
 {
     private const string InstrumentName = "redislocking.zero_counts";
 
-    // A factory returns the same meter to all providers, and the meter retains each callback for its entire lifetime.
+    // Each meter is registered only once, because a factory returns the same meter to all providers, and the meter never releases a callback.
     private static readonly ConditionalWeakTable<Meter, Action> Registered = [];
 
     /// <summary>Registers a callback that runs whenever a listener collects the meter's observable instruments.</summary>

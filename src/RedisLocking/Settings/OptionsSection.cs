@@ -9,6 +9,9 @@ namespace RedisLocking.Settings;
 internal sealed record OptionsSection(IConfiguration Values, IReadOnlyList<string> Warnings)
 {
     /// <summary>Checks a section. Only a value that the binder would also reject is an error.</summary>
+    /// <param name="section">The section.</param>
+    /// <param name="definitions">The settings that the section can contain.</param>
+    /// <param name="isShared"><see langword="true"/> if the section might also contain the settings of other components.</param>
     /// <exception cref="OptionsValidationException">A value can't be converted to the type of its option.</exception>
     public static OptionsSection Read<TOptions>(IConfiguration section, IReadOnlyList<SettingDefinition> definitions, bool isShared)
     {
@@ -19,17 +22,18 @@ internal sealed record OptionsSection(IConfiguration Values, IReadOnlyList<strin
         if (errors.Length > 0)
             throw new OptionsValidationException(Options.DefaultName, typeof(TOptions), errors);
 
-        // The remaining kinds are harmless, or belong to the application.
+        // Other kinds of problem aren't reported, because they're harmless or concern the application's settings.
         var warnings = GetMessages(
             reader, static kind => kind is SettingProblemKind.Ignored or SettingProblemKind.MissingUnit or SettingProblemKind.Suspicious);
-        return new OptionsSection(Override(section, reader.NormalizedValues), warnings);
+        var values = WithReplacedValues(section, reader.NormalizedValues);
+        return new OptionsSection(values, warnings);
     }
 
     private static string[] GetMessages(SectionReader reader, Func<SettingProblemKind, bool> filter) =>
         [.. reader.Problems.Where(problem => filter(problem.Kind)).Select(problem => problem.Message)];
 
     // Returns a copy, because the application's configuration must not change.
-    private static IConfiguration Override(IConfiguration section, IReadOnlyDictionary<string, string?> values)
+    private static IConfiguration WithReplacedValues(IConfiguration section, IReadOnlyDictionary<string, string?> values)
     {
         if (values.Count == 0)
             return section;

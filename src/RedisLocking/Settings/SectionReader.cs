@@ -10,7 +10,7 @@ namespace RedisLocking.Settings;
 /// </summary>
 internal sealed class SectionReader
 {
-    // In a shared section, short names such as Host and Port resemble each other by chance.
+    // Shorter names, such as Host and Port, resemble each other by chance, so they aren't suggested for the keys of a shared section.
     private const int MinDistinctiveNameLength = 5;
 
     private readonly List<SettingProblem> _problems = [];
@@ -24,7 +24,7 @@ internal sealed class SectionReader
     /// <summary>Reads a section, and adds the results to <see cref="Problems"/> and <see cref="NormalizedValues"/>.</summary>
     /// <param name="section">The section.</param>
     /// <param name="definitions">The settings that the section can contain.</param>
-    /// <param name="isShared">Whether the section might also contain the settings of other components.</param>
+    /// <param name="isShared"><see langword="true"/> if the section might also contain the settings of other components.</param>
     public void Read(IConfiguration section, IReadOnlyList<SettingDefinition> definitions, bool isShared = false)
     {
         foreach (var setting in section.GetChildren())
@@ -53,7 +53,9 @@ internal sealed class SectionReader
         }
         else if (FindFullName(setting.Key, names) is { } fullName)
         {
-            Report(isShared ? SettingProblemKind.Suspicious : SettingProblemKind.Ignored, setting, $"is unknown. Do you mean {fullName}?");
+            // In a shared section, the key might belong to another component.
+            var kind = isShared ? SettingProblemKind.Suspicious : SettingProblemKind.Ignored;
+            Report(kind, setting, $"is unknown. Do you mean {fullName}?");
         }
         else if (isShared)
         {
@@ -68,10 +70,10 @@ internal sealed class SectionReader
 
     /// <summary>Finds the name that a key abbreviates, such as <c>KeyPrefix</c> for <c>Prefix</c>.</summary>
     private static string? FindFullName(string key, string[] names) =>
-        key.Length >= MinDistinctiveNameLength ? Array.Find(names, name => EndsWithWords(name, key)) : null;
+        key.Length >= MinDistinctiveNameLength ? Array.Find(names, name => EndsWithWholeWords(name, key)) : null;
 
     // Only whole words match, so that an application's Locks section isn't mistaken for Deadlocks.
-    private static bool EndsWithWords(string name, string words) =>
+    private static bool EndsWithWholeWords(string name, string words) =>
         name.EndsWith(words, StringComparison.OrdinalIgnoreCase) && char.IsUpper(name[^words.Length]);
 
     private void ReadNestedSection(IConfigurationSection section, IReadOnlyList<SettingDefinition> children)
@@ -90,15 +92,27 @@ internal sealed class SectionReader
 
         foreach (var element in list.GetChildren())
         {
-            if (elementSettings is not null && HasChildren(element))
-                Read(element, elementSettings);
-            else if (elementSettings is not null)
-                Report(SettingProblemKind.Ignored, element, $"must have {ListNames(elementSettings)}.");
-            else if (element.Value is { } value)
-                ReadString(element, value);
+            if (elementSettings is null)
+                ReadStringElement(element);
             else
-                Report(SettingProblemKind.Ignored, element, "must be a string.");
+                ReadSectionElement(element, elementSettings);
         }
+    }
+
+    private void ReadStringElement(IConfigurationSection element)
+    {
+        if (element.Value is { } value)
+            ReadString(element, value);
+        else
+            Report(SettingProblemKind.Ignored, element, "must be a string.");
+    }
+
+    private void ReadSectionElement(IConfigurationSection element, IReadOnlyList<SettingDefinition> elementSettings)
+    {
+        if (HasChildren(element))
+            Read(element, elementSettings);
+        else
+            Report(SettingProblemKind.Ignored, element, $"must have {ListNames(elementSettings)}.");
     }
 
     private void ReadValue(IConfigurationSection setting, Type type, string originalValue)
@@ -124,7 +138,7 @@ internal sealed class SectionReader
             ReportInvalidValue(setting, $"one of {string.Join(", ", Enum.GetNames(type))}", value);
     }
 
-    // If an environment file was saved on Windows, each value ends with a carriage return.
+    // Removes the carriage return that follows each value of an environment file that was saved on Windows.
     private void ReadString(IConfigurationSection setting, string value)
     {
         if (!string.IsNullOrWhiteSpace(value))
