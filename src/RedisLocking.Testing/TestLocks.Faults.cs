@@ -36,8 +36,9 @@ public sealed partial class TestLocks
     /// <exception cref="InvalidOperationException">The lock is not held, so the call would test nothing. The message lists the held locks.</exception>
     public void Lose(LockName name)
     {
-        Validate(name);
-        if (LoseWhere(held => held == name))
+        ArgumentNullException.ThrowIfNull(name);
+        var wasHeld = LoseWhere(heldName => heldName == name);
+        if (wasHeld)
             return;
 
         var heldNames = Held is { Count: > 0 } names ? string.Join(", ", names) : "nothing";
@@ -48,7 +49,8 @@ public sealed partial class TestLocks
     /// <exception cref="InvalidOperationException">No lock is held, so the call would test nothing.</exception>
     public void Lose()
     {
-        if (!LoseWhere(_ => true))
+        var wasAnyHeld = LoseWhere(_ => true);
+        if (!wasAnyHeld)
             throw new InvalidOperationException("No lock is held, so none can be lost.");
     }
 

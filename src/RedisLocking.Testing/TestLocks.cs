@@ -120,9 +120,12 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
     /// </remarks>
     public IElection Election(LockName name, LeaseOptions? options = null)
     {
-        var inner = ToInnerOptions(ElectionOptions.Validate(name, options));
+        var innerOptions = ToInnerOptions(ElectionOptions.Validate(name, options));
         var provider = Inner;
-        return new TestElection(provider.Election(name, inner).Name, () => provider.Election(name, inner), options?.MaxHold, _store);
+
+        // Create one candidate now, so that the in-memory provider rejects invalid arguments in this call.
+        var candidate = provider.Election(name, innerOptions);
+        return new TestElection(candidate.Name, () => provider.Election(name, innerOptions), options?.MaxHold, _store);
     }
 
     /// <inheritdoc/>
@@ -132,17 +135,23 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
     /// <inheritdoc/>
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
-        var parts = MultiLockParts.Flatten<TestLock, TestStore>(locks, _store, static (part, store) => part.BelongsTo(store) && part.OnSessionLease is null);
+        var parts = MultiLockParts.Flatten<TestLock, TestStore>(locks, _store, IsLockOfProvider);
         ObjectDisposedException.ThrowIf(_store.IsDisposed, this);
-        return parts is [var only] ? only : new TestMultiLock(parts, _store.Inner.AllOf([.. parts.Select(part => part.Inner)]), _store);
+        if (parts is [var only])
+            return only;
+
+        var innerMultiLock = _store.Inner.AllOf([.. parts.Select(part => part.Inner)]);
+        return new TestMultiLock(parts, innerMultiLock, _store);
     }
 
     /// <inheritdoc/>
     public IDetachedLease Attach(LeaseHandle handle)
     {
-        var parts = LeaseHandleFormat.Read(handle);
+        var grants = LeaseHandleFormat.Read(handle);
         ObjectDisposedException.ThrowIf(_store.IsDisposed, this);
-        return parts is [var only] ? Attach(only) : new MultiLockDetachedLease([.. parts.Select(Attach)]);
+        if (grants is [var only])
+            return CreateDetachedLease(only);
+        return new MultiLockDetachedLease([.. grants.Select(CreateDetachedLease)]);
     }
 
     /// <inheritdoc/>
@@ -173,17 +182,22 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
         return ValueTask.CompletedTask;
     }
 
-    private TestDetachedLease Attach(DetachedGrant grant) =>
+    private static bool IsLockOfProvider(TestLock testLock, TestStore store) => testLock.BelongsTo(store) && testLock.OnSessionLease is null;
+
+    private TestDetachedLease CreateDetachedLease(DetachedGrant grant) =>
         grant.IsLeadership ? new TestDetachedLeadership(grant, _store) : new TestDetachedLease(grant, _store);
 
+    // A simulated holder acquires conflictingLock. It's null if that holder can acquire the same lock as the code under test.
     private TestLock CreateLock(IDistributedLock inner, IDistributedLock? conflictingLock, LeaseOptions? options, bool isSemaphore = false) =>
         new(inner, conflictingLock ?? inner, options?.MaxHold, isSemaphore, _store) { SharesHeld = options is { ShareHeld: true } };
 
     // This provider enforces MaxHold and ShareHeld itself, so they are removed from the inner options. The TTL is still reduced to MaxHold.
     private static LeaseOptions? ToInnerOptions(LeaseOptions? options)
     {
-        if (options?.MaxHold is not { } maxHold)
-            return options is { ShareHeld: true } ? options with { ShareHeld = false } : options;
+        if (options is null)
+            return null;
+        if (options.MaxHold is not { } maxHold)
+            return options.ShareHeld ? options with { ShareHeld = false } : options;
 
         var ttl = options.Ttl ?? LeaseOptions.DefaultTtl;
         return options with { Ttl = maxHold < ttl ? maxHold : ttl, MaxHold = null, ShareHeld = false };

@@ -40,8 +40,11 @@ internal sealed class TestAdministration(TestStore store) : ILockAdministration
         ArgumentNullException.ThrowIfNull(name);
         await SimulateCallAsync(name, cancellationToken).ConfigureAwait(false);
         var forced = await force().ConfigureAwait(false);
-        if (forced is not null) // Holders with a greater token acquired the lock after the forced release.
-            store.Lose(hold => hold.Name == name && hold.FencingToken < forced.FencingToken, "an administrator force-released the lock");
+        if (forced is null)
+            return null;
+
+        // A lease with a greater fencing token was acquired after the forced release, so it remains valid.
+        store.Lose(lease => lease.Name == name && lease.FencingToken < forced.FencingToken, "an administrator force-released the lock");
         return forced;
     }
 

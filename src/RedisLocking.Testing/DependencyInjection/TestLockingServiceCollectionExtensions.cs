@@ -36,9 +36,11 @@ public static class TestLockingServiceCollectionExtensions
         services.TryAddSingleton(new TestHost());
         services.RemoveAll<ILockProvider>();
         services.RemoveAll<ILockAdministration>();
+
+        // Replace the delegate that finds the provider's response store, rather than IAnswerStore, so that the application's store is still used.
         services.AddSingleton<Func<IServiceProvider, IAnswerStore>>(static provider => provider.GetRequiredService<TestLocks>().Answers);
 
-        // A container disposes objects that its factories created, but not objects that were passed to it.
+        // Register the test's provider as an instance, because the container would dispose it if a factory returned it.
         if (locks is not null)
         {
             return services

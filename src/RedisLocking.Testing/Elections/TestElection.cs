@@ -23,32 +23,33 @@ internal sealed class TestElection(LockName name, Func<IElection> createInner, T
     {
         cancellationToken.ThrowIfCancellationRequested();
         await store.SimulateCallAndRecordOutageAsync([Name], token: null, cancellationToken).ConfigureAwait(false);
-        await CreateCandidate("").AcquireForSimulatedHolderAsync().ConfigureAwait(false);
+        await ElectSimulatedHolderAsync().ConfigureAwait(false);
         return await createInner().GetLeaderAsync(cancellationToken).ConfigureAwait(false);
     }
 
     public override async IAsyncEnumerable<LeadershipChange> ObserveAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         var hasReported = false;
-        LeaderInfo? reported = null;
+        LeaderInfo? reportedLeader = null;
         while (true)
         {
             await WaitUntilAvailableAsync(cancellationToken).ConfigureAwait(false);
-            await CreateCandidate("").AcquireForSimulatedHolderAsync().ConfigureAwait(false);
+            await ElectSimulatedHolderAsync().ConfigureAwait(false);
             await foreach (var change in createInner().ObserveAsync(cancellationToken).ConfigureAwait(false))
             {
                 // The leader is unknown during an outage. The observer reads it again after the outage.
-                if (store.Faults.Find<OutageFault>(Name) is not null)
+                if (HasOutage())
                     break;
-                if (hasReported && Equals(change.Leader, reported))
+                if (hasReported && Equals(change.Leader, reportedLeader))
                     continue;
-                var next = new LeadershipChange(change.Leader, reported);
+
+                var next = new LeadershipChange(change.Leader, reportedLeader);
                 hasReported = true;
-                reported = change.Leader;
+                reportedLeader = change.Leader;
                 yield return next;
 
                 // Check again before the next read, because a read that starts during an outage could otherwise be reported just after it.
-                if (store.Faults.Find<OutageFault>(Name) is not null)
+                if (HasOutage())
                     break;
             }
         }
@@ -57,16 +58,17 @@ internal sealed class TestElection(LockName name, Func<IElection> createInner, T
     protected override async ValueTask<LockLease?> CampaignCoreAsync(string value, TimeSpan wait, CancellationToken cancellationToken) =>
         (LockLease?)await CreateCandidate(value).TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
 
-    private TestLock CreateCandidate(string value) => new(
-        new CandidateLock(Name, createInner, value),
-        new CandidateLock(Name, () => store.Inner.Election(Name), OtherLeader),
-        maxHold,
-        isSemaphore: false,
-        store,
-        onSessionLease)
+    private bool HasOutage() => store.Faults.Find<OutageFault>(Name) is not null;
+
+    // If the test holds the lock, the simulated holder becomes the leader. This candidate doesn't campaign, so its value is unused.
+    private ValueTask ElectSimulatedHolderAsync() => CreateCandidate(value: "").AcquireForSimulatedHolderAsync();
+
+    private TestLock CreateCandidate(string value)
     {
-        IsCampaign = true,
-    };
+        var candidate = new CandidateLock(Name, createInner, value);
+        var simulatedCandidate = new CandidateLock(Name, () => store.Inner.Election(Name), OtherLeader);
+        return new TestLock(candidate, simulatedCandidate, maxHold, isSemaphore: false, store, onSessionLease) { IsCampaign = true };
+    }
 
     private async ValueTask WaitUntilAvailableAsync(CancellationToken cancellationToken)
     {

@@ -1,13 +1,16 @@
 namespace RedisLocking.Testing.Faults;
 
 /// <summary>Represents a simulated fault that affects one lock or all locks until it's disposed.</summary>
+/// <param name="name">The name of the affected lock, or null for all locks.</param>
+/// <param name="faults">The table from which the fault removes itself.</param>
 internal class Fault(LockName? name, FaultTable faults) : IDisposable
 {
     public bool AppliesTo(LockName other) => name is null || name == other;
 
     public void Dispose()
     {
-        if (faults.Remove(this))
+        var wasActive = faults.Remove(this);
+        if (wasActive)
             OnEnded();
     }
 

@@ -10,11 +10,13 @@ namespace RedisLocking.Testing.Faults;
 internal sealed class HoldFault(LockName? name, FaultTable faults) : Fault(name, faults)
 {
     private readonly Lock _gate = new();
-    private List<ILockLease>? _leases = [];
+    private readonly List<ILockLease> _leases = [];
+    private bool _isRemoved;
 
     /// <summary>Gets a value indicating whether the simulated holder waits for the code under test, which is the victim.</summary>
     public bool IsDeadlock { get; init; }
 
+    /// <summary>Creates the exception for a cycle of two waits, between the specified lock and a fictitious one.</summary>
     public static LockDeadlockException CreateDeadlockException(LockName name)
     {
         return new([CreateWait(name, "another lock"), CreateWait("another lock", name)]);
@@ -56,11 +58,12 @@ internal sealed class HoldFault(LockName? name, FaultTable faults) : Fault(name,
 
     protected override void OnEnded()
     {
-        List<ILockLease> leases;
+        ILockLease[] leases;
         lock (_gate)
         {
-            leases = _leases!;
-            _leases = null;
+            _isRemoved = true;
+            leases = [.. _leases];
+            _leases.Clear();
         }
 
         // Ignore the MinHold of the code under test. In memory, the release completes synchronously.
@@ -73,14 +76,17 @@ internal sealed class HoldFault(LockName? name, FaultTable faults) : Fault(name,
     {
         lock (_gate)
         {
-            _leases?.Add(lease);
-            return _leases is not null;
+            if (_isRemoved)
+                return false;
+
+            _leases.Add(lease);
+            return true;
         }
     }
 
     private bool HasLeaseOf(LockName name)
     {
         lock (_gate)
-            return _leases?.Exists(lease => lease.Name == name) == true;
+            return _leases.Exists(lease => lease.Name == name);
     }
 }

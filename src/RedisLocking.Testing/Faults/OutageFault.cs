@@ -4,14 +4,15 @@ namespace RedisLocking.Testing.Faults;
 internal sealed class OutageFault(LockName? name, FaultTable faults) : Fault(name, faults)
 {
     private readonly Lock _gate = new();
-    private List<Action>? _pendingActions = [];
+    private readonly List<Action> _pendingActions = [];
+    private bool _isOver;
 
     /// <summary>Runs the action when the outage is over, or immediately if it's already over.</summary>
     public void RunWhenOver(Action action)
     {
         lock (_gate)
         {
-            if (_pendingActions is not null)
+            if (!_isOver)
             {
                 _pendingActions.Add(action);
                 return;
@@ -23,11 +24,12 @@ internal sealed class OutageFault(LockName? name, FaultTable faults) : Fault(nam
 
     protected override void OnEnded()
     {
-        List<Action> actions;
+        Action[] actions;
         lock (_gate)
         {
-            actions = _pendingActions!;
-            _pendingActions = null;
+            _isOver = true;
+            actions = [.. _pendingActions];
+            _pendingActions.Clear();
         }
 
         foreach (var action in actions)

@@ -20,6 +20,7 @@ internal sealed class TestDetachedHold(DetachedGrant grant, TestStore store) : I
     public bool Revoke(string reason)
     {
         // Convert it to a regular lease first, because a release through the handle would honor MinHold.
+        // In memory, both calls complete synchronously. The conversion fails if the lease has already expired.
         var attaching = _inner.HoldAsync().AsTask();
         if (attaching.IsCompletedSuccessfully)
             _ = LockLease.ReleaseUnusedAsync(attaching.Result).AsTask();

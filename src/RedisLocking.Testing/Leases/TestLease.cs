@@ -11,10 +11,12 @@ internal class TestLease : LockLease, ITestHold
 {
     private readonly ILockLease _inner;
     private readonly TestStore _store;
-    private readonly long _grantedAt;
-    private Alarm? _alarm;
+    private readonly long _acquiredAt;
+    private Alarm? _maxHoldAlarm;
+
+    // The reason for the loss. Only the first one is recorded.
     private string? _lossReason;
-    private bool _isProviderDisposed;
+    private bool _isLostWithProvider;
     private bool _isReleased;
 
     public TestLease(ILockLease inner, TimeSpan? maxHold, TestStore store)
@@ -22,7 +24,7 @@ internal class TestLease : LockLease, ITestHold
     {
         _inner = inner;
         _store = store;
-        _grantedAt = store.Time.GetTimestamp();
+        _acquiredAt = store.Time.GetTimestamp();
         MaxHold = maxHold;
     }
 
@@ -51,10 +53,10 @@ internal class TestLease : LockLease, ITestHold
         if (MaxHold is not { } maxHold)
             return;
 
-        _alarm = new Alarm(_store.Time, _grantedAt, maxHold, OnMaxHoldElapsed);
-        _alarm.Start();
+        _maxHoldAlarm = new Alarm(_store.Time, _acquiredAt, maxHold, OnMaxHoldElapsed);
+        _maxHoldAlarm.Start();
         if (!IsHeld)
-            _alarm.Dispose(); // The lease became invalid before this alarm was set.
+            _maxHoldAlarm.Dispose(); // The lease became invalid before this alarm was set.
     }
 
     /// <summary>Marks the lease as lost and releases the lock. Returns false if the lease was no longer held.</summary>
@@ -66,17 +68,18 @@ internal class TestLease : LockLease, ITestHold
     }
 
     /// <summary>
-    /// Marks the lease as lost. The lock remains held until the holder releases it, because the holder's code might still be running.
+    /// Marks the lease as lost because its provider is disposed. The lock remains held until the holder releases it, because the holder's code
+    /// might still be running.
     /// </summary>
     public void LoseWithProvider()
     {
-        _isProviderDisposed = IsHeld;
+        _isLostWithProvider = IsHeld;
         Revoke("its provider was disposed");
     }
 
     protected override bool IsExpired()
     {
-        if (MaxHold is not { } maxHold || _store.Time.GetElapsedTime(_grantedAt) < maxHold)
+        if (MaxHold is not { } maxHold || _store.Time.GetElapsedTime(_acquiredAt) < maxHold)
             return false;
 
         Interlocked.CompareExchange(ref _lossReason, FormatMaxHoldReason(maxHold), null);
@@ -97,13 +100,13 @@ internal class TestLease : LockLease, ITestHold
     protected override void OnEnded(bool lost)
     {
         _isReleased = !lost;
-        _alarm?.Dispose();
+        _maxHoldAlarm?.Dispose();
         _store.Remove(this);
         if (!lost)
             return;
 
         _store.History.Add(LockEventKind.Lost, Name, FencingToken);
-        if (!_isProviderDisposed)
+        if (!_isLostWithProvider)
             ReleaseInner(keepsMinHold: false);
     }
 
@@ -126,8 +129,10 @@ internal class TestLease : LockLease, ITestHold
 
     private async Task<bool> ReleaseCoreAsync()
     {
-        if (!_isReleased && !_isProviderDisposed)
-            return false; // The lease was lost before, and the lock is already free.
+        // After any other loss than the provider's disposal, OnEnded has already released the lock.
+        var isLockStillHeld = _isReleased || _isLostWithProvider;
+        if (!isLockStillHeld)
+            return false;
 
         // The alarm can be late, so check the clock to determine whether the lease has already expired.
         var expired = IsExpired();
@@ -153,7 +158,9 @@ internal class TestLease : LockLease, ITestHold
         else
             _ = ReleaseUnusedAsync(_inner).AsTask();
 
-        if (LeaseId.StartsWith(LeaseIdText.DetachedPrefix, StringComparison.Ordinal))
+        // Multiple callers can attach to the same detached lease. A release by one of them revokes the leases of the others.
+        var isAttachedThroughHandle = LeaseId.StartsWith(LeaseIdText.DetachedPrefix, StringComparison.Ordinal);
+        if (isAttachedThroughHandle)
             _store.LoseOthersAttached(LeaseId, except: this);
     }
 }

@@ -16,7 +16,7 @@ internal sealed class TestReadWriteLease(IReadWriteLease granted, TimeSpan? maxH
         UpgradeGuard.CheckUpgrade(this, wait);
         return cancellationToken.IsCancellationRequested
             ? ValueTask.FromCanceled<ILockLease?>(cancellationToken)
-            : FlowEntry.Add().CompleteAsync(UpgradeAsync(wait, cancellationToken));
+            : FlowEntry.Add().CompleteAsync(UpgradeCoreAsync(wait, cancellationToken));
     }
 
     public ValueTask<ILockLease> DowngradeAsync(CancellationToken cancellationToken = default)
@@ -27,13 +27,15 @@ internal sealed class TestReadWriteLease(IReadWriteLease granted, TimeSpan? maxH
             : FlowEntry.Add().CompleteAsync(DowngradeCoreAsync(cancellationToken));
     }
 
-    private async ValueTask<ILockLease?> UpgradeAsync(TimeSpan wait, CancellationToken cancellationToken)
+    private async ValueTask<ILockLease?> UpgradeCoreAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
         ThrowIfLost();
         await _store.SimulateCallAndRecordOutageAsync([Name], FencingToken, cancellationToken).ConfigureAwait(false);
         if (_store.Faults.Find<HoldFault>(Name) is { } otherHolder)
         {
             await otherHolder.AcquireReadLeaseAsync(_store.Inner.ReadLock(Name)).ConfigureAwait(false);
+
+            // The victim of a deadlock fails without waiting.
             if (otherHolder.IsDeadlock)
                 wait = TimeSpan.Zero;
         }

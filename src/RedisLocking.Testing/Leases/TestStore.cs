@@ -14,10 +14,9 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
     private volatile bool _isDisposed;
 
     /// <summary>Gets the provider that manages the locks and detects deadlocks. It's unaware of the simulated faults.</summary>
-    public InMemoryLockProvider Inner { get; } =
-        new(new() { Deadlocks = { Detect = deadlocks.Detect, SearchAfter = deadlocks.SearchAfter, QuickVictim = deadlocks.QuickVictim } }, time, loggers);
+    public InMemoryLockProvider Inner { get; } = CreateInner(time, deadlocks, loggers);
 
-    /// <summary>Gets the rules for the code under test. They do not apply to the holders that the test simulates.</summary>
+    /// <summary>Gets the deadlock prevention rules for the code under test. They don't apply to the holders that the test simulates.</summary>
     public FlowRules Rules { get; } = new(deadlocks, loggers.CreateLogger("RedisLocking.InMemory"));
 
     public TimeProvider Time => time;
@@ -70,11 +69,12 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
     }
 
     /// <summary>
-    /// Simulates a call like <see cref="SimulateCallOrThrowAsync"/>, and also records an outage in the history. Use it for calls that involve a
-    /// lease.
+    /// Simulates a call like <see cref="SimulateCallOrThrowAsync"/>, and also records an outage in the history. Acquire attempts don't use this
+    /// method, because they record their results themselves.
     /// </summary>
     /// <exception cref="LockUnavailableException">The store does not respond.</exception>
-    public async ValueTask SimulateCallAndRecordOutageAsync(IReadOnlyList<LockName> names, FencingToken? token, CancellationToken cancellationToken)
+    public async ValueTask SimulateCallAndRecordOutageAsync(
+        IReadOnlyList<LockName> names, FencingToken? token, CancellationToken cancellationToken)
     {
         var callResult = await SimulateCallAsync(names, cancellationToken).ConfigureAwait(false);
         if (callResult is not { } failure)
@@ -87,7 +87,7 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
     public static LockUnavailableException CreateUnavailableException(LockName name) =>
         new(name, $"The store is unavailable for lock '{name}', because the test is simulating an outage.");
 
-    /// <summary>Wraps a lease that was acquired from the in-memory provider.</summary>
+    /// <summary>Wraps a lease that was acquired from the in-memory provider, and records it as held.</summary>
     public TestLease WrapLease(ILockLease granted, TimeSpan? maxHold)
     {
         var lease = granted switch
@@ -100,7 +100,7 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
         return lease;
     }
 
-    /// <summary>Wraps a detached lease that the code under test has attached to.</summary>
+    /// <summary>Wraps a detached lease that the code under test has attached to, and records it as held.</summary>
     public TestLease Attach(ILockLease attached)
     {
         var lease = new TestLease(attached, maxHold: null, this);
@@ -132,7 +132,9 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
         return true;
     }
 
-    /// <summary>Marks all other leases that are attached to a released detached lease as lost.</summary>
+    /// <summary>Stops tracking a detached lease that was released, and marks the leases that are attached to it as lost.</summary>
+    /// <param name="leaseId">The ID of the detached lease.</param>
+    /// <param name="except">The attached lease that performed the release, or null if it was released through its handle.</param>
     public void LoseOthersAttached(string leaseId, TestLease? except)
     {
         RemoveDetached(leaseId);
@@ -142,13 +144,21 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
     /// <summary>Marks all matching leases as lost. Returns false if there were none.</summary>
     public bool Lose(Func<ITestHold, bool> matches, string reason)
     {
-        var lost = false;
+        var anyLost = false;
 
         // Process an attached lease before its handle, so that the loss is recorded for the attached lease.
-        foreach (var hold in Held.Where(matches).OrderBy(hold => hold is TestDetachedHold))
-            lost |= hold.Revoke(reason);
-        return lost;
+        var attachedFirst = Held.Where(matches).OrderBy(hold => hold is TestDetachedHold);
+        foreach (var hold in attachedFirst)
+            anyLost |= hold.Revoke(reason);
+        return anyLost;
     }
+
+    // Only the detection options are passed on. Rules applies the prevention options, so that they don't affect simulated holders.
+    private static InMemoryLockProvider CreateInner(TimeProvider time, DeadlockOptions deadlocks, ILoggerFactory loggers) =>
+        new(
+            options: new() { Deadlocks = { Detect = deadlocks.Detect, SearchAfter = deadlocks.SearchAfter, QuickVictim = deadlocks.QuickVictim } },
+            time,
+            loggers);
 
     private TestDetachedHold? RemoveDetached(string leaseId)
     {

@@ -7,9 +7,9 @@ namespace RedisLocking.Testing.Locks;
 
 /// <summary>Wraps a lock of the in-memory provider and applies the faults that the test configures.</summary>
 /// <param name="inner">The same lock in the in-memory provider.</param>
-/// <param name="conflictingLock">A lock in the in-memory provider that excludes this one.</param>
+/// <param name="conflictingLock">The lock in the in-memory provider that a simulated holder acquires to exclude this one.</param>
 /// <param name="maxHold">The maximum hold time of its leases.</param>
-/// <param name="isSemaphore">Whether one caller may hold the lock multiple times.</param>
+/// <param name="isSemaphore"><see langword="true"/> if one caller may hold the lock multiple times.</param>
 /// <param name="store">The shared state of this <see cref="TestLocks"/>.</param>
 /// <param name="onSessionLease">A delegate that is called for each lease if the lock belongs to a session.</param>
 internal sealed class TestLock(
@@ -28,7 +28,7 @@ internal sealed class TestLock(
     /// <summary>Gets the delegate that is called for each lease if the lock belongs to a session; otherwise, null.</summary>
     public Action<TestLease>? OnSessionLease => onSessionLease;
 
-    /// <summary>Wraps a lease of the in-memory provider.</summary>
+    /// <summary>Wraps a lease of the in-memory provider, and registers it with the store and with the session, if any.</summary>
     public TestLease WrapLease(ILockLease granted)
     {
         var lease = store.WrapLease(granted, maxHold);
@@ -54,7 +54,8 @@ internal sealed class TestLock(
             await store.SimulateCallOrThrowAsync([Name], cancellationToken).ConfigureAwait(false);
             await AcquireForSimulatedHolderAsync().ConfigureAwait(false);
 
-            var granted = await AcquireInnerAsync(GetRemainingWait(wait, startedAt), onConflict, cancellationToken).ConfigureAwait(false);
+            var remainingWait = GetRemainingWait(wait, startedAt);
+            var granted = await AcquireInnerAsync(remainingWait, onConflict, cancellationToken).ConfigureAwait(false);
             if (granted is not null)
                 return WrapLease(granted);
 
@@ -75,9 +76,13 @@ internal sealed class TestLock(
 
     private async ValueTask<ILockLease?> AcquireInnerAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
-        var isDeadlockVictim = wait != TimeSpan.Zero && !IsCampaign && store.Faults.Find<HoldFault>(Name) is { IsDeadlock: true };
-        if (isDeadlockVictim)
-            return onConflict == OnConflict.Throw ? throw HoldFault.CreateDeadlockException(Name) : null;
+        var canBeVictim = wait != TimeSpan.Zero && !IsCampaign;
+        if (canBeVictim && store.Faults.Find<HoldFault>(Name) is { IsDeadlock: true })
+        {
+            if (onConflict == OnConflict.Throw)
+                throw HoldFault.CreateDeadlockException(Name);
+            return null;
+        }
 
         if (Rules.MaySearchForDeadlock(wait))
             store.AddInnerLeasesToFlow();

@@ -18,6 +18,7 @@ internal sealed class TestMultiLock(TestLock[] locks, IDistributedLock inner, Te
 
         try
         {
+            // Always request an exception, because it identifies the conflicting lock for the history.
             return await base.AcquireCoreAsync(wait, OnConflict.Throw, cancellationToken).ConfigureAwait(false);
         }
         catch (LockConflictException conflict)
@@ -38,7 +39,7 @@ internal sealed class TestMultiLock(TestLock[] locks, IDistributedLock inner, Te
                 await part.AcquireForSimulatedHolderAsync().ConfigureAwait(false);
 
             var lease = await inner.AcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
-            return WrapLease(lease);
+            return WrapLeases(lease);
         }
         catch (LockConflictException conflict)
         {
@@ -51,6 +52,9 @@ internal sealed class TestMultiLock(TestLock[] locks, IDistributedLock inner, Te
         }
     }
 
-    private MultiLockAttempt WrapLease(ILockLease granted) =>
-        MultiLockAttempt.Acquired([.. granted.Parts.Select((part, index) => locks[index].WrapLease(part))]);
+    private MultiLockAttempt WrapLeases(ILockLease combinedLease)
+    {
+        var leases = combinedLease.Parts.Select((lease, index) => locks[index].WrapLease(lease));
+        return MultiLockAttempt.Acquired([.. leases]);
+    }
 }

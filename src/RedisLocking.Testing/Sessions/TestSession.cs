@@ -20,19 +20,19 @@ internal sealed class TestSession(ILockSession inner, InMemoryLockProvider provi
     public CancellationToken Lost => inner.Lost;
 
     public IDistributedLock Mutex(LockName name) =>
-        new TestLock(inner.Mutex(name), provider.Mutex(name), maxHold: null, isSemaphore: false, store, Add);
+        new TestLock(inner.Mutex(name), provider.Mutex(name), maxHold: null, isSemaphore: false, store, TrackLease);
 
     public IElection Election(LockName name)
     {
-        inner.Election(name); // Throws if the session is closed.
-        return new TestElection(name, () => inner.Election(name), maxHold: null, store, Add);
+        _ = inner.Election(name); // Throws if the session is closed.
+        return new TestElection(name, () => inner.Election(name), maxHold: null, store, TrackLease);
     }
 
     public IDistributedLock AllOf(params IReadOnlyList<IDistributedLock> locks)
     {
-        var parts = MultiLockParts.Flatten<TestLock, TestSession>(locks, this, static (part, session) => ReferenceEquals(part.OnSessionLease?.Target, session));
-        var all = inner.AllOf([.. parts.Select(part => part.Inner)]);
-        return parts is [var only] ? only : new TestMultiLock(parts, all, store);
+        var parts = MultiLockParts.Flatten<TestLock, TestSession>(locks, this, IsLockOfSession);
+        var innerMultiLock = inner.AllOf([.. parts.Select(part => part.Inner)]);
+        return parts is [var only] ? only : new TestMultiLock(parts, innerMultiLock, store);
     }
 
     public async ValueTask<bool> CloseAsync()
@@ -72,7 +72,10 @@ internal sealed class TestSession(ILockSession inner, InMemoryLockProvider provi
         }
     }
 
-    private void Add(TestLease lease)
+    // A session passes its TrackLease method to its locks, so the target of that delegate identifies the session.
+    private static bool IsLockOfSession(TestLock testLock, TestSession session) => ReferenceEquals(testLock.OnSessionLease?.Target, session);
+
+    private void TrackLease(TestLease lease)
     {
         lock (_gate)
         {
@@ -84,6 +87,7 @@ internal sealed class TestSession(ILockSession inner, InMemoryLockProvider provi
             }
         }
 
+        // The session was closed while the lock was being acquired, so revoke the lease immediately.
         lease.Close();
         _ = lease.RevokeAsync();
     }
