@@ -37,15 +37,17 @@ internal static class Providers
         await Eventually.BecomesTrueAsync(
             async () =>
             {
-                id = await TryLockAsync(locks, $"warm-up:{Guid.NewGuid():N}").WithTestTimeout();
+                id = await TryAcquireAndReleaseAsync(locks, $"warm-up:{Guid.NewGuid():N}").WithTestTimeout();
                 return id is not null;
             },
             "the provider is connected");
         return id!;
     }
 
-    public static async Task<bool> CanLockAsync(this ILockProvider locks, string name = "free") => await TryLockAsync(locks, name) is not null;
+    /// <summary>Determines whether a mutex can be acquired, by acquiring and releasing it.</summary>
+    public static async Task<bool> CanLockAsync(this ILockProvider locks, string name = "free") => await TryAcquireAndReleaseAsync(locks, name) is not null;
 
+    /// <summary>Determines whether Redis is available and grants locks, by acquiring and releasing a mutex.</summary>
     public static Task<bool> IsGrantingAsync(this RedisLockProvider locks) => locks.CanLockAsync("probe");
 
     /// <summary>Waits until the lease is lost, and returns the elapsed time.</summary>
@@ -60,7 +62,7 @@ internal static class Providers
 
     /// <summary>Acquires and releases a mutex.</summary>
     /// <returns>The ID of the released lease, or null if the lock is held or Redis is unavailable.</returns>
-    private static async Task<string?> TryLockAsync(ILockProvider locks, string name)
+    private static async Task<string?> TryAcquireAndReleaseAsync(ILockProvider locks, string name)
     {
         try
         {

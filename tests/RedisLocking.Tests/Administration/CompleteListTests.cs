@@ -35,6 +35,8 @@ public sealed class CompleteListTests
         // Client 2.8 recognizes a Valkey Cluster only with this protocol.
         await using var client = await ConnectAsync($"{cluster.ConnectionString},protocol=resp3");
         using var lister = Open(client);
+        const int MinMoves = 12;
+        const int MovesPerPage = 3;
         var found = new HashSet<string>(StringComparer.Ordinal);
         string? cursor = null;
         var moves = 0;
@@ -43,7 +45,10 @@ public sealed class CompleteListTests
             var page = await lister.Administration.ListAsync(cursor: cursor, size: 10);
             found.UnionWith(page.Locks.Select(info => info.Name.Value));
             cursor = page.Next;
-            foreach (var name in names.Except(found).Take(moves < 12 ? 3 : 0))
+
+            // Move locks that haven't been listed yet to the other node, where the listing could miss them.
+            var movesAfterThisPage = moves < MinMoves ? MovesPerPage : 0;
+            foreach (var name in names.Except(found).Take(movesAfterThisPage))
             {
                 var slot = await cluster.GetSlotAsync(name);
                 await UntilNodesAgreeAsync(cluster);
@@ -53,7 +58,7 @@ public sealed class CompleteListTests
         }
         while (cursor is not null);
 
-        moves.ShouldBeGreaterThanOrEqualTo(12);
+        moves.ShouldBeGreaterThanOrEqualTo(MinMoves);
         found.ShouldBe(names, ignoreOrder: true);
         (await ListAsync(locks)).ShouldBe(names, ignoreOrder: true);
     }
@@ -94,7 +99,8 @@ public sealed class CompleteListTests
             proxy.DropConnections();
         await Eventually.BecomesTrueAsync(() => locks.IsGrantingAsync(), "the new primary is found");
 
-        var found = first.Locks.Select(info => info.Name.Value).Union(await ListAsync(locks, first.Next.ShouldNotBeNull()));
+        var remainingNames = await ListAsync(locks, first.Next.ShouldNotBeNull());
+        var found = first.Locks.Select(info => info.Name.Value).Union(remainingNames);
         found.Where(name => name.StartsWith("order:", StringComparison.Ordinal)).ShouldBe(names, ignoreOrder: true);
     }
 
@@ -114,12 +120,16 @@ public sealed class CompleteListTests
         await using var server = await RedisServer.StartAsync();
         using var locks = Open(server.ConnectionString);
         var names = await HoldAsync(locks, 200);
-        var step = await server.CliAsync("SCAN", "0", "MATCH", "locks:{*}", "COUNT", "50");
+        var scan = await server.CliAsync("SCAN", "0", "MATCH", "locks:{*}", "COUNT", "50");
+        var scanCursor = scan.Items[0].Text;
+        var scannedNames = scan.Items[1].Texts.Select(key => key!["locks:{".Length..^1]);
 
-        var rest = await ListAsync(locks, $"-.{step.Items[0].Text}");
+        var rest = await ListAsync(locks, $"-.{scanCursor}");
 
         rest.Count.ShouldBeLessThan(200);
-        rest.Union(step.Items[1].Texts.Select(key => key!["locks:{".Length..^1])).ShouldBe(names, ignoreOrder: true);
+        rest.Union(scannedNames).ShouldBe(names, ignoreOrder: true);
+
+        // A cursor that refers to an unknown node restarts the listing.
         (await ListAsync(locks, $"{new string('a', 40)}.17")).ShouldBe(names, ignoreOrder: true);
     }
 

@@ -48,7 +48,8 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
     [Fact]
     public async Task Forced_release_notifies_every_process_attached_to_a_detached_lease()
     {
-        var handle = await (await _peer.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(Ttl).WithTestTimeout();
+        var lease = await _peer.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var handle = await lease.DetachAsync(Ttl).WithTestTimeout();
         await using var here = await _peer.Locks.Attach(handle).HoldAsync().WithTestTimeout();
         await using var there = await _administrator.Locks.Attach(handle).HoldAsync().WithTestTimeout();
 

@@ -26,7 +26,7 @@ public sealed class LegacyForcedReleaseTests : DedicatedRedisTestBase
         await administrator.SendAsync("SELECT", database.ToString(CultureInfo.InvariantCulture));
 
         await administrator.SendAsync("DEL", Key);
-        await PublishAsync(administrator, lease);
+        await PublishLegacyMessageAsync(administrator, lease);
 
         await lease.Lost.WaitForCancellationAsync();
     }
@@ -40,7 +40,7 @@ public sealed class LegacyForcedReleaseTests : DedicatedRedisTestBase
         var before = await Server.CountScriptsRunAsync();
 
         await using (var administrator = await Server.ConnectAsync())
-            await PublishAsync(administrator, lease);
+            await PublishLegacyMessageAsync(administrator, lease);
 
         await Server.UntilScriptRunAsync(before);
         await peer.Locks.Administration.FindAsync(Name).WithTestTimeout(); // Redis replies to this call after the previous check.
@@ -58,16 +58,18 @@ public sealed class LegacyForcedReleaseTests : DedicatedRedisTestBase
 
         var forced = (await peer.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout()).ShouldNotBeNull();
 
-        string[] messages = [(await holder.ReadAsync()).Texts[2]!, (await holder.ReadAsync()).Texts[2]!];
-        messages[0].ShouldBe($"v2 3 {forced.FencingToken} {Key}");
-        messages[0].Split(' ', 3)[0].ShouldNotBe("v1");
-        var parts = messages[1].Split(' ', 3);
+        // A Pub/Sub message consists of its type, its channel, and its payload.
+        var currentMessage = (await holder.ReadAsync()).Texts[2]!;
+        var legacyMessage = (await holder.ReadAsync()).Texts[2]!;
+        currentMessage.ShouldBe($"v2 3 {forced.FencingToken} {Key}");
+        currentMessage.Split(' ', 3)[0].ShouldNotBe("v1");
+        var parts = legacyMessage.Split(' ', 3);
         parts[0].ShouldBe("v1");
         FencingToken.Parse(parts[1], CultureInfo.InvariantCulture).ShouldBe(forced.FencingToken);
         parts[2].ShouldBe(Key);
     }
 
-    private static async Task PublishAsync(RespConnection administrator, ILockLease lease) =>
+    private static async Task PublishLegacyMessageAsync(RespConnection administrator, ILockLease lease) =>
         (await administrator.SendAsync("PUBLISH", Channel, $"v1 {lease.FencingToken.Value + 1} {Key}")).Number.ShouldBe(1);
 
     private async Task<Peer> OpenAsync(int database)

@@ -14,9 +14,14 @@ public sealed class ScanCursorTests
     [InlineData("a h:1@2 myself,master - 0 0 1 connected 0\nb h:1@2 master - 0 0 2 connected 3\nc h:1@2 master,fail - 0 0 2 disconnected 4\n", "0 3")]
     [InlineData("a h:1@2 master - 0 0 1 connected 0-1\nb h:3@4 slave a 0 0 1 connected\n", "0 1")]
     [InlineData("a h:1@2 master - 0 0 1 connected 0-1\nb h:3@4 master - 0 0 1 connected 2\n", "")]
-    public void Node_slots_are_those_that_the_node_owns_and_is_not_migrating(string clusterNodes, string slots) =>
-        ServerState.FromClusterNodes(clusterNodes, Run).Slots.ToString()
-            .ShouldBe(SlotSet.Create(slots.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(int.Parse)).ToString());
+    public void Node_slots_are_those_that_the_node_owns_and_is_not_migrating(string clusterNodes, string slots)
+    {
+        var expected = SlotSet.Create(slots.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(int.Parse));
+
+        var state = ServerState.FromClusterNodes(clusterNodes, Run);
+
+        state.Slots.ToString().ShouldBe(expected.ToString());
+    }
 
     [Fact]
     public void Scan_completes_only_the_slots_that_the_node_owned_throughout_the_scan()

@@ -9,7 +9,7 @@ namespace RedisLocking.Tests.Configuration;
 [Tier.System]
 public sealed class ConfigurationReloadTests : IAsyncLifetime
 {
-    private const string Key = "ConnectionStrings:Redis";
+    private const string ConnectionStringKey = "ConnectionStrings:Redis";
     private const int RestartRequiredEventId = 62;
     private const int ReloadInvalidEventId = 63;
 
@@ -23,8 +23,8 @@ public sealed class ConfigurationReloadTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 
     [Theory]
-    [InlineData(Key, "AddRedisLocks")]
-    [InlineData(Key, "AddRedisLocking")]
+    [InlineData(ConnectionStringKey, "AddRedisLocks")]
+    [InlineData(ConnectionStringKey, "AddRedisLocking")]
     [InlineData("RedisLocking:ConnectionString", "section")]
     public async Task Reconnect_uses_the_reloaded_password_and_the_lease_remains_valid(string key, string registration)
     {
@@ -40,6 +40,8 @@ public sealed class ConfigurationReloadTests : IAsyncLifetime
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired again");
         (await lease.ReleaseAsync()).ShouldBeTrue();
         host.Log.CountEvent(RestartRequiredEventId).ShouldBe(0);
+
+        // Every generated password contains this text, so the log must not.
         host.Log.Count("pass,word").ShouldBe(0);
     }
 
@@ -52,6 +54,7 @@ public sealed class ConfigurationReloadTests : IAsyncLifetime
         var options = host.Options;
         host.Services.GetRequiredService<SettingsMonitor<RedisLockOptions>>().MonitorReloads("", options);
 
+        // Swap the second and third servers, and change the password only for the second server.
         host.Reload($"RedisLocking:Quorum:1={servers[2]},password=old", $"RedisLocking:Quorum:2={servers[1]},password=new");
 
         var logins = options.Quorum.Select(server => options.Credentials.For(server).GetReloadedLogin()).ToList();
@@ -64,10 +67,10 @@ public sealed class ConfigurationReloadTests : IAsyncLifetime
     public async Task Reloaded_address_logs_one_warning_and_its_password_is_not_used()
     {
         await using var other = await RedisServer.StartAsync(new RedisServerOptions { Password = "of the other server" });
-        await using var host = new ConfiguredHost([$"{Key}={_server.ConnectionString}", "RedisLocking:OperationDeadline=20s"]);
+        await using var host = new ConfiguredHost([$"{ConnectionStringKey}={_server.ConnectionString}", "RedisLocking:OperationDeadline=20s"]);
         var locks = host.GetProvider();
 
-        host.Reload($"{Key}={other.ConnectionString}");
+        host.Reload($"{ConnectionStringKey}={other.ConnectionString}");
         host.Reload("Unrelated=1");
 
         host.Log.Lines.ShouldHaveSingleItem().ShouldContain("changed the Redis connection string. Restart the application");
@@ -77,13 +80,13 @@ public sealed class ConfigurationReloadTests : IAsyncLifetime
 
     [Theory]
     [InlineData("RedisLocking:KeyPrefix=shop", RestartRequiredEventId)]
-    [InlineData($"{Key}=SERVER,defaultDatabase=1", RestartRequiredEventId)]
-    [InlineData($"{Key}=", RestartRequiredEventId)]
-    [InlineData($"{Key}=redis://user:secret@", ReloadInvalidEventId)]
+    [InlineData($"{ConnectionStringKey}=SERVER,defaultDatabase=1", RestartRequiredEventId)]
+    [InlineData($"{ConnectionStringKey}=", RestartRequiredEventId)]
+    [InlineData($"{ConnectionStringKey}=redis://user:secret@", ReloadInvalidEventId)]
     [InlineData("RedisLocking:Ttl=soon", ReloadInvalidEventId)]
     public async Task Reload_that_cannot_be_applied_logs_a_warning_instead_of_throwing(string setting, int eventId)
     {
-        await using var host = new ConfiguredHost([$"{Key}={_server.Endpoint}"]);
+        await using var host = new ConfiguredHost([$"{ConnectionStringKey}={_server.Endpoint}"]);
         host.GetProvider();
 
         host.Reload(setting.Replace("SERVER", _server.Endpoint, StringComparison.Ordinal));
@@ -95,10 +98,10 @@ public sealed class ConfigurationReloadTests : IAsyncLifetime
     [Fact]
     public async Task Reload_with_equivalent_settings_changes_nothing()
     {
-        await using var host = new ConfiguredHost([$"{Key}={_server.Endpoint},password=same"]);
+        await using var host = new ConfiguredHost([$"{ConnectionStringKey}={_server.Endpoint},password=same"]);
         host.GetProvider();
 
-        host.Reload($"{Key}=\"password=same,{_server.Endpoint}\"", "Unrelated=1");
+        host.Reload($"{ConnectionStringKey}=\"password=same,{_server.Endpoint}\"", "Unrelated=1");
 
         host.Log.Lines.ShouldBeEmpty();
         host.Options.Credentials.For(host.Options.ConnectionString!).CanChange.ShouldBeFalse();

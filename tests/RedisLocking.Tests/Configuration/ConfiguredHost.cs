@@ -46,7 +46,10 @@ internal sealed class ConfiguredHost : IAsyncDisposable
 
     private void Set(string[] settings)
     {
-        foreach (var pair in settings.Select(setting => setting.Split('=', 2)))
-            _configuration[pair[0]] = pair[1];
+        foreach (var setting in settings)
+        {
+            var keyAndValue = setting.Split('=', 2);
+            _configuration[keyAndValue[0]] = keyAndValue[1];
+        }
     }
 }

@@ -26,15 +26,19 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
             ["Locks:Ttl"] = "00:00:10",
         }).Build();
 
-        await AssertProviderWorksAsync(services => services.AddRedisLocking(configuration.GetSection("Locks")), maxTtl: 10_000);
+        await AssertProviderWorksAsync(services => services.AddRedisLocking(configuration.GetSection("Locks")), maxTtlMilliseconds: 10_000);
     }
 
     [Fact]
     public async Task ReleaseInBackground_comes_from_a_configuration_section()
     {
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(
-            [new("ConnectionString", redis.Server.ConnectionString), new("KeyPrefix", _prefix),
-                new("OperationDeadline", "00:00:20"), new("ReleaseInBackground", "true")]).Build();
+        [
+            new("ConnectionString", redis.Server.ConnectionString),
+            new("KeyPrefix", _prefix),
+            new("OperationDeadline", "00:00:20"),
+            new("ReleaseInBackground", "true"),
+        ]).Build();
         await using var services = new ServiceCollection().AddRedisLocking(configuration).BuildServiceProvider();
 
         await using var lease = await services.GetRequiredService<ILockProvider>().Mutex("order:42").AcquireAsync(TimeSpan.Zero);
@@ -119,7 +123,7 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
         await Should.ThrowAsync<LockUnavailableException>(async () => await locks.Mutex("order:42").TryAcquireAsync());
     }
 
-    private async Task AssertProviderWorksAsync(Action<IServiceCollection> configureServices, int maxTtl = 30_000)
+    private async Task AssertProviderWorksAsync(Action<IServiceCollection> configureServices, int maxTtlMilliseconds = 30_000)
     {
         var builder = Host.CreateApplicationBuilder();
         configureServices(builder.Services);
@@ -127,7 +131,7 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
         {
             await host.StartAsync();
             var lease = await host.Services.GetRequiredService<ILockProvider>().Mutex("order:42").AcquireAsync(TestTimeouts.ServerCall);
-            (await redis.Server.CliAsync("PTTL", $"{_prefix}:{{order:42}}")).Number.ShouldBeInRange(1, maxTtl);
+            (await redis.Server.CliAsync("PTTL", $"{_prefix}:{{order:42}}")).Number.ShouldBeInRange(1, maxTtlMilliseconds);
             await lease.DisposeAsync();
             await host.StopAsync();
         }

@@ -23,6 +23,7 @@ public sealed class PasswordDisclosureTests(SpellingServerFixture redis) : IClas
         "redis-cli -h localhost -a PASSWORD", "redis://default:PASSWORD@SERVER,redis://default:PASSWORD@SERVER",
     ];
 
+    // Typical copy-and-paste errors. The @ is replaced with the connection string, and duplicate entries are drawn more often.
     private static readonly string[] Wrappers =
     [
         "@", "@", "\"@\"", "'@'", "\"@", "@\"", "\"\"@\"\"", "\u201C@\u201D", "`@`", "<@>", "\uFEFF@", " @\r\n",

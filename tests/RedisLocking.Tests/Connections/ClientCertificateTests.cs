@@ -31,6 +31,8 @@ public sealed class ClientCertificateTests : IDisposable
 
         await using var mutualTls = Open(Clients.LongDeadline, TrustAuthority, UseClientCertificate);
         await mutualTls.AcquireAndReleaseAsync();
+
+        // In CLIENT LIST, "sub" is the number of subscriptions of a connection.
         await Eventually.BecomesTrueAsync(
             async () => (await server.GetLibraryConnectionsAsync()).Any(line => !line.Contains(" sub=0 ", StringComparison.Ordinal)),
             "the Pub/Sub connection is subscribed");

@@ -32,24 +32,40 @@ internal static class Clients
 
     /// <summary>Waits until an acquire attempt fails with a message that contains the specified text.</summary>
     public static Task UntilUnavailableAsync(this ILockProvider locks, string text) => Eventually.BecomesTrueAsync(
-        async () => (await Should.ThrowAsync<LockUnavailableException>(() => locks.AcquireAndReleaseAsync())).Message.Contains(text, StringComparison.Ordinal),
+        async () =>
+        {
+            var failure = await Should.ThrowAsync<LockUnavailableException>(() => locks.AcquireAndReleaseAsync());
+            return failure.Message.Contains(text, StringComparison.Ordinal);
+        },
         $"the error contains '{text}'");
 
     /// <summary>Waits until the spare client is connected to the specified server.</summary>
     public static Task UntilSpareReachesAsync(this RedisConnection connection, RedisServer server) => Eventually.BecomesTrueAsync(
         async () =>
         {
-            var query = connection.Spare!.ConnectedClient?.GetServers()[0].InfoRawAsync("server") ?? Task.FromResult<string?>(null);
+            var spare = connection.Spare!.ConnectedClient;
+            if (spare is null)
+                return false;
+
+            // The query can fail while the client reconnects. The next poll then tries again.
+            var query = spare.GetServers()[0].InfoRawAsync("server");
             await ((Task)query).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return query.IsCompletedSuccessfully && ServerQuery.GetField(await query, "tcp_port") == $"{server.Port}";
         },
         "the spare client reaches the server");
 
     /// <summary>Returns the <c>CLIENT LIST</c> lines of the library-managed clients.</summary>
-    public static async Task<string[]> GetLibraryConnectionsAsync(this RedisServer server) =>
-        [.. (await server.CliAsync("CLIENT", "LIST")).Text!.Split('\n').Where(line => line.Contains(" name=RedisLocking ", StringComparison.Ordinal))];
+    public static async Task<string[]> GetLibraryConnectionsAsync(this RedisServer server)
+    {
+        var reply = await server.CliAsync("CLIENT", "LIST");
+        var lines = reply.Text!.Split('\n');
+        return [.. lines.Where(line => line.Contains(" name=RedisLocking ", StringComparison.Ordinal))];
+    }
 
-    /// <summary>Closes the connection that a <c>CLIENT LIST</c> line describes.</summary>
-    public static Task CloseAsync(this RedisServer server, string connection) =>
-        server.CliAsync("CLIENT", "KILL", "ID", connection.Split(' ')[0]["id=".Length..]);
+    /// <summary>Closes the connection that a <c>CLIENT LIST</c> line describes, such as <c>id=7 addr=127.0.0.1:50000</c>.</summary>
+    public static Task CloseAsync(this RedisServer server, string clientListLine)
+    {
+        var idField = clientListLine.Split(' ')[0];
+        return server.CliAsync("CLIENT", "KILL", "ID", idField["id=".Length..]);
+    }
 }

@@ -32,7 +32,8 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
             exception.GetBaseException().ShouldBeSameAs(thrown);
         }
 
-        calls.ShouldBeLessThanOrEqualTo(1 + (int)(2 * TimeProvider.System.GetElapsedTime(startedAt).TotalSeconds));
+        const int MaxRetriesPerSecond = 2;
+        calls.ShouldBeLessThanOrEqualTo(1 + (int)(MaxRetriesPerSecond * TimeProvider.System.GetElapsedTime(startedAt).TotalSeconds));
         Volatile.Write(ref isDown, false);
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired");
     }
@@ -47,7 +48,8 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
         await using var locks = Open(
             (_, cancellation) =>
             {
-                if (!firstCall.TrySetResult(cancellation))
+                var isFirstCall = firstCall.TrySetResult(cancellation);
+                if (!isFirstCall)
                     return Task.CompletedTask;
                 if (blocksItsThread)
                     unblock.Wait(CancellationToken.None);
@@ -100,8 +102,9 @@ public sealed class ConfigureClientTests(RedisServerFixture redis)
 
         await locks.AcquireAndReleaseAsync();
 
-        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{prefix}:wake:forced"))
-            .Items[1].Number == 1, "the provider is subscribed without the prefix");
+        await Eventually.BecomesTrueAsync(
+            async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{prefix}:wake:forced")).Items[1].Number == 1,
+            "the provider is subscribed without the prefix");
     }
 
     [Fact]

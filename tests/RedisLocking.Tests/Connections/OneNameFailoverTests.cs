@@ -49,6 +49,7 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
         (await held.ReleaseAsync()).ShouldBeTrue();
         (await waiting.WithTestTimeout()).FencingToken.ShouldBeGreaterThan(held.FencingToken);
 
+        // Returns the expiration time on the local clock. Unlike the remaining TTL, it changes only when the lease is renewed.
         async Task<long> GetExpirationAsync() => (await _redis.InitialReplica.CliAsync("PTTL", "locks:{a}")).Number + Environment.TickCount64;
     }
 

@@ -35,7 +35,8 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
     [InlineData(false)]
     public async Task Password_rotation_loses_no_lease_and_fails_no_call(bool fromFile)
     {
-        var pause = TimeSpan.FromSeconds(double.Parse(Environment.GetEnvironmentVariable("ROTATION_SECONDS") ?? "1.5", CultureInfo.InvariantCulture));
+        var rotationSeconds = Environment.GetEnvironmentVariable("ROTATION_SECONDS") ?? "1.5";
+        var pause = TimeSpan.FromSeconds(double.Parse(rotationSeconds, CultureInfo.InvariantCulture));
         await using var locks = Providers.Open(ConnectionString, options =>
         {
             options.Ttl = TimeSpan.FromSeconds(9);
@@ -76,6 +77,8 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
         await locks.UntilUnavailableAsync($"PasswordFile cannot be used: the file '{_password.FilePath}' does not exist");
         await _password.RotateAsync();
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired again");
+
+        // Every generated password contains this text, so the log must not.
         log.Count("pass,word").ShouldBe(0);
     }
 
@@ -150,8 +153,12 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
         await UntilSubscribedAsync();
 
         Task UntilSubscribedAsync() => Eventually.BecomesTrueAsync(
-            async () => (await _server.CliAsync("CLIENT", "LIST", "TYPE", "pubsub"))
-                .Text!.Contains($" user={RotatingPassword.User} ", StringComparison.Ordinal), "the provider is subscribed as the user");
+            async () =>
+            {
+                var subscribers = await _server.CliAsync("CLIENT", "LIST", "TYPE", "pubsub");
+                return subscribers.Text!.Contains($" user={RotatingPassword.User} ", StringComparison.Ordinal);
+            },
+            "the provider is subscribed as the user");
     }
 
     [Fact]

@@ -15,10 +15,12 @@ internal static class StuckClient
     {
         foreach (var endPoint in client.GetEndPoints())
         {
-            var bridge = GetFieldValue(GetFieldValue(client.GetServer(endPoint), "server"), "interactive");
+            var serverEndPoint = GetFieldValue(client.GetServer(endPoint), "server");
+            var bridge = GetFieldValue(serverEndPoint, "interactive");
             bridge.GetType().GetField("physical", NonPublicInstance)!.SetValue(bridge, null);
         }
 
+        // Verify that the client is stuck, because these private fields can change in any version of the client.
         client.IsConnected.ShouldBeTrue();
         var pingError = await Should.ThrowAsync<Exception>(() => client.GetDatabase().PingAsync());
         (pingError is RedisConnectionException or TaskCanceledException).ShouldBeTrue(pingError.ToString()); // Client 2.x cancels the call.

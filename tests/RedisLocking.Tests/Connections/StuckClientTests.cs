@@ -100,6 +100,7 @@ public sealed class StuckClientTests
         await Eventually.BecomesTrueAsync(
             async () =>
             {
+                // Observe and ignore a failure, because the next poll tries again.
                 await connection.OpenAsync().ContinueWith(static opening => opening.Exception, TaskScheduler.Default);
                 return connection.Current is { IsConnected: true };
             },

@@ -43,9 +43,9 @@ public sealed class ThreadedStreamTests : IAsyncLifetime
     {
         var stream = new ThreadedStream(_client);
         var buffer = new byte[1];
-        var ended = stream.ReadAsync(buffer).AsTask();
+        var pendingRead = stream.ReadAsync(buffer).AsTask();
         _server.Shutdown(SocketShutdown.Send);
-        (await ended.WithTestTimeout()).ShouldBe(0);
+        (await pendingRead.WithTestTimeout()).ShouldBe(0);
 
         await stream.DisposeAsync();
         await Should.ThrowAsync<ObjectDisposedException>(() => stream.ReadAsync(buffer).AsTask().WithTestTimeout());
@@ -80,14 +80,14 @@ public sealed class ThreadedStreamTests : IAsyncLifetime
 
     private static async Task<List<(int Value, bool OnPool)>> ReadAsync(ThreadedStream stream, int count)
     {
-        var read = new List<(int, bool)>();
+        var results = new List<(int, bool)>();
         var buffer = new byte[1];
-        while (read.Count < count)
+        while (results.Count < count)
         {
             (await stream.ReadAsync(buffer).ConfigureAwait(false)).ShouldBe(1);
-            read.Add((buffer[0], Thread.CurrentThread.IsThreadPoolThread));
+            results.Add((buffer[0], Thread.CurrentThread.IsThreadPoolThread));
         }
 
-        return read;
+        return results;
     }
 }

@@ -66,6 +66,8 @@ public sealed class DeadlockSearchTests
         var working = await HoldingFlow.StartAsync(() => locks.Mutex("b").AcquireAsync(LongWait));
         var holdsAnotherLock = wait is "is short" or "does not search";
         await using var held = holdsAnotherLock ? await locks.Mutex("a").AcquireAsync(LongWait) : null;
+
+        // Record every command in the slow log.
         await server.CliAsync("CONFIG", "SET", "slowlog-log-slower-than", "0");
 
         var requested = wait == "is for the first of multiple locks" ? locks.AllOf("b", "c") : locks.Mutex("b");
@@ -141,6 +143,7 @@ public sealed class DeadlockSearchTests
 
         RedisQuorumLockProvider Open()
         {
+            // Give each provider the servers in a different order, which must not affect the server that it uses for detection.
             servers.Reverse();
             var options = CreateOptions(connectionString: null);
             options.Quorum = servers.ConvertAll(server => server.ConnectionString);
@@ -162,6 +165,7 @@ public sealed class DeadlockSearchTests
     private static RedisLockOptions CreateOptions(string? connectionString) =>
         new() { ConnectionString = connectionString, OperationDeadline = TestTimeouts.ServerCall, Deadlocks = { SearchAfter = SearchAfter } };
 
+    /// <summary>Makes two providers acquire the locks "a" and "b" in opposite orders, and asserts that exactly one of their waits fails.</summary>
     private static async Task ShouldHaveOneVictimAsync<TProvider>(Func<TProvider> open)
         where TProvider : ILockProvider, IAsyncDisposable
     {

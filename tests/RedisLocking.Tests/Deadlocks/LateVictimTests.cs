@@ -7,6 +7,7 @@ namespace RedisLocking.Tests.Deadlocks;
 [Tier.System]
 public sealed class LateVictimTests
 {
+    // The JSON properties with which a wait reports that it doesn't use QuickVictim. Reports of the second release don't have them.
     private const string LateRule = """ "quick":false,"try":false,"due":null, """;
 
     private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
@@ -50,6 +51,7 @@ public sealed class LateVictimTests
         var (wait, _) = await CreateCycleAsync(server, locks, LateRule, TimeSpan.FromSeconds(10));
         await Eventually.BecomesTrueAsync(() => log.Count("Possible deadlock") > 0, "the cycle is found");
 
+        // Pause Redis past the end of the wait, so that detection can't fail the victim first.
         await server.CliAsync("CLIENT", "PAUSE", "12000");
 
         await Should.ThrowAsync<LockDeadlockException>(wait.WithTestTimeout());
@@ -58,6 +60,10 @@ public sealed class LateVictimTests
     private static RedisLockOptions CreateOptions(RedisServer server) =>
         new() { ConnectionString = server.ConnectionString, OperationDeadline = TestTimeouts.ServerCall };
 
+    /// <summary>
+    /// Creates a cycle between a local caller that holds "a" and waits for "b", and a simulated process that reports the opposite. Returns the local
+    /// wait and the lease that actually holds "b".
+    /// </summary>
     private static async Task<(Task<ILockLease> Wait, ILockLease Blocker)> CreateCycleAsync(
         RedisServer server, RedisLockProvider locks, string rule, TimeSpan wait)
     {

@@ -54,10 +54,15 @@ public sealed class WaitGraphTests
             .ShouldBe(isDue);
 
     [Fact]
-    public void Victim_that_is_not_due_does_not_hide_a_cycle_that_is_due() =>
-        FindCycles(CreateWait(1, "catalog", "a", rule: VictimRule.Late), CreateWait(2, "a", "catalog", rule: VictimRule.Late, due: 200),
-            CreateWait(3, "catalog", "a", rule: VictimRule.Late, due: 100))
-            .Single(cycle => cycle.IsDue(Now)).Victim.Id.Number.ShouldBe(3);
+    public void Victim_that_is_not_due_does_not_hide_a_cycle_that_is_due()
+    {
+        var cycles = FindCycles(
+            CreateWait(1, "catalog", "a", rule: VictimRule.Late),
+            CreateWait(2, "a", "catalog", rule: VictimRule.Late, due: 200),
+            CreateWait(3, "catalog", "a", rule: VictimRule.Late, due: 100));
+
+        cycles.Single(cycle => cycle.IsDue(Now)).Victim.Id.Number.ShouldBe(3);
+    }
 
     [Fact]
     public void Wait_of_a_provider_with_QuickVictim_is_chosen_as_the_victim_immediately()
@@ -105,15 +110,26 @@ public sealed class WaitGraphTests
     // Returns the waits that remain after each caller that can acquire its lock has done so and finished.
     private static List<WaitRecord> FindUnfinished(List<WaitRecord> waits)
     {
-        while (waits.Find(wait => waits.Count(other => other.Holds[0].Name == wait.Name) < wait.Permits) is { } finished)
+        while (waits.Find(CanAcquire) is { } finished)
             waits.Remove(finished);
+
         return waits;
+
+        bool CanAcquire(WaitRecord wait)
+        {
+            var holderCount = waits.Count(other => other.Holds[0].Name == wait.Name);
+            return holderCount < wait.Permits;
+        }
     }
 
     private static List<WaitCycle> FindCycles(params WaitRecord[] waits) => WaitGraph.FindCycles(waits, Now);
 
     private static long[] FindVictims(params WaitRecord[] waits) => [.. FindCycles(waits).Select(cycle => cycle.Victim.Id.Number)];
 
+    /// <summary>
+    /// Creates the wait of a caller that holds one lock and wants another. Times are in seconds. By default, the ID is also the start time and the
+    /// fencing token, so a greater ID is a younger wait.
+    /// </summary>
     private static WaitRecord CreateWait(
         int id, string holds, string wants, int? since = null, int confirmed = 100, int permits = 1, int? token = null,
         VictimRule rule = VictimRule.Quick, bool isTry = false, int? due = null)

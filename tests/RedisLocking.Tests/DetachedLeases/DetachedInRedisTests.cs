@@ -25,8 +25,8 @@ public sealed class DetachedInRedisTests : DedicatedRedisTestBase
     [Fact]
     public async Task Redis_stores_the_verifier_and_token_of_a_handle_but_not_its_secret()
     {
-        var handle = await (await _peer.Locks.Mutex("document:42", new LeaseOptions { Owner = "ann/1" }).AcquireAsync(TimeSpan.Zero).WithTestTimeout())
-            .DetachAsync(LongDuration).WithTestTimeout();
+        var lease = await _peer.Locks.Mutex("document:42", new LeaseOptions { Owner = "ann/1" }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var handle = await lease.DetachAsync(LongDuration).WithTestTimeout();
 
         var value = (await Server.CliAsync("GET", "locks:{document:42}")).Text!;
         value.ShouldMatch("^v1/~detached/0/ann%2F1/[0-9a-f]{32}/[0-9]+$");
@@ -52,7 +52,8 @@ public sealed class DetachedInRedisTests : DedicatedRedisTestBase
     [Fact]
     public async Task Transaction_can_be_guarded_by_a_lease_obtained_from_a_handle()
     {
-        var handle = await (await _peer.Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongDuration).WithTestTimeout();
+        var originalLease = await _peer.Locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var handle = await originalLease.DetachAsync(LongDuration).WithTestTimeout();
         await using var lease = await _others.Locks.Attach(handle).HoldAsync().WithTestTimeout();
         using var redis = await TransactionClient.ConnectAsync(Server);
 
@@ -66,12 +67,12 @@ public sealed class DetachedInRedisTests : DedicatedRedisTestBase
     [MemberData(nameof(LockKindData.All), MemberType = typeof(LockKindData))]
     public async Task Detached_lease_uses_the_requested_TTL_and_is_not_renewed_automatically(string kind)
     {
-        var handle = await (await _peer.Locks.CreateLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
-            .DetachAsync(TimeSpan.FromHours(1)).WithTestTimeout();
+        var lease = await _peer.Locks.CreateLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var handle = await lease.DetachAsync(TimeSpan.FromHours(1)).WithTestTimeout();
 
-        var first = (await _others.Locks.Attach(handle).CheckAsync().WithTestTimeout()).ShouldNotBeNull();
-        first.ShouldBeInRange(TimeSpan.FromMinutes(50), TimeSpan.FromHours(1));
-        await Eventually.BecomesTrueAsync(async () => await _others.Locks.Attach(handle).CheckAsync() < first, "the remaining time decreases");
+        var initialRemaining = (await _others.Locks.Attach(handle).CheckAsync().WithTestTimeout()).ShouldNotBeNull();
+        initialRemaining.ShouldBeInRange(TimeSpan.FromMinutes(50), TimeSpan.FromHours(1));
+        await Eventually.BecomesTrueAsync(async () => await _others.Locks.Attach(handle).CheckAsync() < initialRemaining, "the remaining time decreases");
         (await _others.Locks.Attach(handle).RenewAsync().WithTestTimeout()).ShouldBeTrue();
 
         (await _others.Locks.CreateConflictingLock(kind, "document:42").TryAcquireAsync()).ShouldBeNull();

@@ -18,8 +18,8 @@ public sealed class SecretTests
         await using (var locks = new RedisLockProvider(
             new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = TestTimeouts.ServerCall }, loggerFactory: log))
         {
-            handle = await (await locks.CreateLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
-                .DetachAsync(TimeSpan.FromMinutes(5)).WithTestTimeout();
+            var lease = await locks.CreateLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+            handle = await lease.DetachAsync(TimeSpan.FromMinutes(5)).WithTestTimeout();
             await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:wake:forced")).Items[1].Number == 1,
                 "the process is subscribed to forced releases");
             await using (var held = await locks.Attach(handle).HoldAsync().WithTestTimeout())

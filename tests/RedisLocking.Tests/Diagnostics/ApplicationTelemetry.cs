@@ -8,6 +8,8 @@ namespace RedisLocking.Tests.Diagnostics;
 internal sealed class ApplicationTelemetry : ILoggerFactory, ILogger
 {
     private readonly MeterListener _listener = new();
+
+    // Every log call and measurement waits for this task, so a pending task blocks them and a faulted task makes them throw.
     private volatile Task _fault = Task.CompletedTask;
     private TaskCompletionSource _blocked = new();
     private int _activeCalls;

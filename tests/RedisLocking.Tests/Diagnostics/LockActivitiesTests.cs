@@ -59,7 +59,7 @@ public sealed class LockActivitiesTests(RedisServerFixture redis)
         await using var second = Providers.Open(redis.Server, options => options.KeyPrefix = prefix);
         await (await second.Mutex("connect").AcquireAsync(TimeSpan.Zero)).DisposeAsync();
         Activity? waiterSpan = null;
-        using var spans = new ActivityListener
+        using var waiterSpanListener = new ActivityListener
         {
             ShouldListenTo = candidate => candidate.Name == "RedisLocking",
             ActivityStopped = span =>
@@ -69,7 +69,7 @@ public sealed class LockActivitiesTests(RedisServerFixture redis)
                     waiterSpan = span;
             },
         };
-        ActivitySource.AddActivityListener(spans);
+        ActivitySource.AddActivityListener(waiterSpanListener);
 
         var holderSpan = source.StartActivity("the holder's request").ShouldNotBeNull();
         var lease = await first.Mutex(name).AcquireAsync(TimeSpan.Zero);

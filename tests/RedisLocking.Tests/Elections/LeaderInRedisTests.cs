@@ -8,6 +8,8 @@ namespace RedisLocking.Tests.Elections;
 [Tier.Redis]
 public sealed class LeaderInRedisTests(RedisServerFixture redis)
 {
+    private const string TtlMilliseconds = "30000";
+
     private readonly string _prefix = Providers.NewPrefix();
 
     private RedisServer Server => redis.Server;
@@ -60,6 +62,8 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         await using var locks = Open();
         await using var leadership = await locks.Election("billing", new LeaseOptions { Ttl = TimeSpan.FromHours(1) })
             .CampaignAsync("server-1").WithTestTimeout();
+
+        // Shorten the TTL, so that a check that rewrote the key would increase it again.
         await Server.CliAsync("PEXPIRE", LockKey, "1800000");
 
         await Task.Delay(2500);
@@ -87,6 +91,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
             await Task.Delay(300);
         }
 
+        // Wait for longer than the TTL, so that only renewals keep the keys alive.
         await Task.Delay(3500);
         leadership.ThrowIfLost();
         (await locks.Election("billing").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("server-1");
@@ -98,6 +103,8 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
     {
         await using var locks = Open();
         await using var leadership = await locks.Election("billing").CampaignAsync("server-1").WithTestTimeout();
+
+        // Simulate a next holder that hasn't stored its value yet.
         await Server.CliAsync("SET", LockKey, leadership.LeaseId.Replace("/1", "/2", StringComparison.Ordinal), "PX", "60000");
 
         (await locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
@@ -122,8 +129,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         await using var leadership = await locks.Election("billing").CampaignAsync("1").WithTestTimeout();
         await leadership.ProclaimAsync("2").AsTask().WithTestTimeout();
 
-        var late = await Server.CliAsync(
-            "EVAL", ElectionScripts.Proclaim.Text, "2", LockKey, LeaderKey, leadership.LeaseId, $"{leadership.FencingToken}", "1", "1", "30000");
+        var late = await RunProclaimScriptAsync(leadership.LeaseId, leadership.FencingToken, revision: 1, value: "1");
 
         late.Number.ShouldBe(1);
         (await locks.Election("billing").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("2");
@@ -137,10 +143,9 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         var leadership = (IDetachedLeadership)locks.Attach(handle);
 
         // One process reserves a revision and times out before its proclamation arrives. Another process then proclaims a value.
-        var revision = (await Server.CliAsync("EVAL", ElectionScripts.ReserveRevision.Text, "2", LockKey, LeaderKey, leadership.LeaseId, "30000")).Number;
+        var revision = (await RunReserveRevisionScriptAsync(leadership.LeaseId)).Number;
         (await leadership.ProclaimAsync("3").WithTestTimeout()).ShouldBeTrue();
-        await Server.CliAsync(
-            "EVAL", ElectionScripts.Proclaim.Text, "2", LockKey, LeaderKey, leadership.LeaseId, $"{leadership.FencingToken}", $"{revision}", "2", "30000");
+        await RunProclaimScriptAsync(leadership.LeaseId, leadership.FencingToken, revision, value: "2");
 
         (await locks.Election("billing").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("3");
     }
@@ -153,7 +158,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         var leadership = (IDetachedLeadership)locks.Attach(handle);
         await Server.CliAsync("DEL", LeaderKey);
 
-        (await Server.CliAsync("EVAL", ElectionScripts.ReserveRevision.Text, "2", LockKey, LeaderKey, leadership.LeaseId, "30000")).Number.ShouldBe(1);
+        (await RunReserveRevisionScriptAsync(leadership.LeaseId)).Number.ShouldBe(1);
         (await locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
         (await Server.CliAsync("PTTL", LeaderKey)).Number.ShouldBeInRange(1, 60_000);
         (await leadership.ProclaimAsync("2").WithTestTimeout()).ShouldBeTrue();
@@ -187,6 +192,12 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         successor.LeaseId.ShouldNotBe(first.LeaseId);
         (await Server.CliAsync("HGET", LeaderKey, "id")).Text.ShouldBe(successor.LeaseId);
     }
+
+    private Task<RedisReply> RunProclaimScriptAsync(string leaseId, FencingToken token, long revision, string value) =>
+        Server.CliAsync("EVAL", ElectionScripts.Proclaim.Text, "2", LockKey, LeaderKey, leaseId, $"{token}", $"{revision}", value, TtlMilliseconds);
+
+    private Task<RedisReply> RunReserveRevisionScriptAsync(string leaseId) =>
+        Server.CliAsync("EVAL", ElectionScripts.ReserveRevision.Text, "2", LockKey, LeaderKey, leaseId, TtlMilliseconds);
 
     private RedisLockProvider Open() => Providers.Open(Server, options => options.KeyPrefix = _prefix);
 }

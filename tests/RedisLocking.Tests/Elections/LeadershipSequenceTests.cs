@@ -65,7 +65,8 @@ public sealed class LeadershipSequenceTests
             var isFirst = true;
             for (var step = 0; step < 30; step++)
             {
-                var observation = random.Next(4) == 0 ? null : CreateLeader(random.Next(1, 6), $"{random.Next(3)}", random.Next(1, 4));
+                var hasLeader = random.Next(4) != 0;
+                var observation = hasLeader ? CreateLeader(token: random.Next(1, 6), value: $"{random.Next(3)}", revision: random.Next(1, 4)) : null;
                 var change = sequence.Update(observation);
                 if (change is null)
                     continue;
@@ -85,6 +86,7 @@ public sealed class LeadershipSequenceTests
     private static Proclamation CreateLeader(long token, string value = "", long revision = 1) =>
         new(new LeaderInfo(value, new FencingToken(token), DateTimeOffset.UnixEpoch), revision);
 
+    /// <summary>Returns each reported change as the leader's token and value, such as "7 ready", or as "-" if there's no leader.</summary>
     private IEnumerable<string> GetChanges(params Proclamation?[] observations) =>
         [.. observations
             .Select(_sequence.Update)

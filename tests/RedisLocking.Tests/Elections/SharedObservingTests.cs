@@ -43,7 +43,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         _proxy.HoldReplies();
         var others = Enumerable.Range(0, 999).Select(_ => ObserveAsync("a")).ToList();
         _proxy.PassReplies();
-        IAsyncEnumerator<LeadershipChange>[] all = [first, .. await Task.WhenAll(others)];
+        IAsyncEnumerator<LeadershipChange>[] observers = [first, .. await Task.WhenAll(others)];
 
         for (var round = 0; round < 6; round++)
         {
@@ -52,7 +52,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
                 await NotifyAsync();
             else
                 _time.Advance(PollInterval);
-            (await Task.WhenAll(all.Select(ReadNextValueAsync))).ShouldAllBe(value => value == $"{round}");
+            (await Task.WhenAll(observers.Select(ReadNextValueAsync))).ShouldAllBe(value => value == $"{round}");
         }
 
         // Expect one or two reads for the new observers, one for each round, and one more if the client reports its second connection late.
@@ -83,6 +83,8 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         await using var waiting = await ObserveAsync("a");
         await using var slow = await ObserveAsync("a");
         var next = ReadNextValueAsync(waiting);
+
+        // This is the lease ID of a mutex rather than a leader, so the read fails with a lock kind mismatch.
         await Server.CliAsync("SET", LockKey, "v1/other/1/random/1");
         await HoldReadReplyAsync();
         await Server.CliAsync("DEL", LockKey);
@@ -190,6 +192,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         using var stop = new CancellationTokenSource();
         var (flowState, wasCanceled) = await Task.Run(async () =>
         {
+            // The value can be collected only if nothing retains the execution context of the first observer.
             var local = new AsyncLocal<object> { Value = new() };
             var first = _locks.Election("billing").ObserveAsync(stop.Token).GetAsyncEnumerator();
             await ReadNextValueAsync(first);
@@ -214,6 +217,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
     {
         var name = await Task.Run(async () =>
         {
+            // Copy the string, because a literal is interned and can't be collected.
             LockName billing = new string("billing");
             await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(async () =>
             {
@@ -263,7 +267,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
     /// <summary>Completes when Redis has executed a read whose reply the proxy is holding back.</summary>
     private async Task HoldReadReplyAsync()
     {
-        // Replies arrive in order, so after this call none of the counted reads is still in flight.
+        // Make one additional call, and include it in the count. Replies arrive in order, so no counted read is still in flight after it.
         var reads = await CountCallsAsync("evalsha") + 1;
         await _locks.Election("other").GetLeaderAsync().WithTestTimeout();
         _proxy.HoldReplies();
@@ -273,6 +277,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
 
     private async Task<int> CountCallsAsync(string command)
     {
+        // The relevant line has the form "cmdstat_evalsha:calls=3,usec=120,...".
         var statistics = (await Server.CliAsync("INFO", "commandstats")).Text!;
         var calls = statistics.Split($"cmdstat_{command}:calls=")[1].Split(',')[0];
         return int.Parse(calls, provider: null);

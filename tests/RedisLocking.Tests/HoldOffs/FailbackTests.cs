@@ -63,15 +63,15 @@ public sealed class FailbackTests : IAsyncLifetime
         await TakeOverAsync(_a, from: _b);
         await using var locks = Open(_a);
         await locks.InitializeAsync().WithTestTimeout();
-        var promoted = await GetReplicationFieldAsync(_a, "master_replid");
+        var idAfterPromotion = await GetReplicationFieldAsync(_a, "master_replid");
 
         await _a.CliAsync("CONFIG", "SET", "repl-backlog-ttl", "1");
-        await Eventually.BecomesTrueAsync(async () => await GetReplicationFieldAsync(_a, "master_replid") != promoted, "the backlog is freed");
+        await Eventually.BecomesTrueAsync(async () => await GetReplicationFieldAsync(_a, "master_replid") != idAfterPromotion, "the backlog is freed");
         await AcquireAndReleaseAsync(_a);
 
-        var freed = await GetReplicationFieldAsync(_a, "master_replid");
-        await FollowAsync(_b, _a);
-        (await GetReplicationFieldAsync(_a, "master_replid")).ShouldNotBe(freed);
+        var idAfterBacklogFreed = await GetReplicationFieldAsync(_a, "master_replid");
+        await ReplicateAsync(_b, _a);
+        (await GetReplicationFieldAsync(_a, "master_replid")).ShouldNotBe(idAfterBacklogFreed);
         await AcquireAndReleaseAsync(_a);
     }
 
@@ -79,30 +79,38 @@ public sealed class FailbackTests : IAsyncLifetime
     public async Task Promoted_server_that_an_earlier_release_admitted_continues_to_grant_locks()
     {
         await TakeOverAsync(_a, from: _b);
-        var run = RedisInfo.ParseFields(await _a.CliAsync("INFO", "server"))["run_id"];
-        await _a.CliAsync("MSET", "locks:token", "5", "locks:token:member", run);
+        var runId = RedisInfo.ParseFields(await _a.CliAsync("INFO", "server"))["run_id"];
+        await _a.CliAsync("MSET", "locks:token", "5", "locks:token:member", runId);
 
         await AcquireAndReleaseAsync(_a);
 
-        (await _a.CliAsync("GET", "locks:token:member")).Text.ShouldBe(run);
+        (await _a.CliAsync("GET", "locks:token:member")).Text.ShouldBe(runId);
         await TakeOverAsync(_b, from: _a);
         await TakeOverAsync(_a, from: _b);
         await ShouldBeHeldOffAsync(_a);
     }
 
+    /// <summary>Copies the data of another server by replicating it, and then promotes the server to a primary.</summary>
     private static async Task TakeOverAsync(RedisServer server, RedisServer from)
     {
-        await FollowAsync(server, from);
+        await ReplicateAsync(server, from);
         await server.CliAsync("REPLICAOF", "NO", "ONE");
     }
 
-    private static async Task FollowAsync(RedisServer replica, RedisServer primary)
+    private static async Task ReplicateAsync(RedisServer replica, RedisServer primary)
     {
         await replica.CliAsync(["REPLICAOF", .. primary.Endpoint.Split(':')]);
         await Eventually.BecomesTrueAsync(
             async () =>
-                await GetReplicationFieldAsync(replica, "master_link_status") == "up"
-                && await GetReplicationFieldAsync(replica, "master_repl_offset") == await GetReplicationFieldAsync(primary, "master_repl_offset"),
+            {
+                var linkStatus = await GetReplicationFieldAsync(replica, "master_link_status");
+                if (linkStatus != "up")
+                    return false;
+
+                var replicaOffset = await GetReplicationFieldAsync(replica, "master_repl_offset");
+                var primaryOffset = await GetReplicationFieldAsync(primary, "master_repl_offset");
+                return replicaOffset == primaryOffset;
+            },
             "the replica has the data");
     }
 
@@ -111,6 +119,7 @@ public sealed class FailbackTests : IAsyncLifetime
 
     private static async Task ExpireHoldOffAsync(RedisServer server)
     {
+        // The marker has the form "run ID/expiration time". Move the expiration time into the past.
         var marker = (await server.CliAsync("GET", "locks:token:held-off")).Text!;
         await server.CliAsync("SET", "locks:token:held-off", marker.Split('/')[0] + "/0");
     }

@@ -111,8 +111,9 @@ public sealed class RestartHoldOffTests
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { AppendOnly = true, ExtraArguments = ["--appendfsync", "always"] });
         await using var locks = await OpenInitializedAsync(server);
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var detached = locks.Attach(
-            await (await locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(TimeSpan.FromSeconds(20)).WithTestTimeout());
+        var documentLease = await locks.Mutex("document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var handle = await documentLease.DetachAsync(TimeSpan.FromSeconds(20)).WithTestTimeout();
+        var detached = locks.Attach(handle);
         await server.RestartAsync();
 
         await using var others = Open(server);
@@ -151,6 +152,8 @@ public sealed class RestartHoldOffTests
             (await server.CliAsync("EXISTS", key)).Number.ShouldBe(0);
             waiting.IsCompletedSuccessfully.ShouldBeFalse();
             await ExpireHoldOffAsync(server);
+
+            // The waiter either failed during the hold-off or acquires the lock now. Both outcomes are valid.
             await waiting.ContinueWith(_ => { }, TaskScheduler.Default).WithTestTimeout();
             if (waiting.IsCompletedSuccessfully)
                 await (await waiting).DisposeAsync();
@@ -180,7 +183,8 @@ public sealed class RestartHoldOffTests
         await using var lease = await locks.Mutex("a").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         (await Should.ThrowAsync<ArgumentException>(() => lease.DetachAsync(TimeSpan.FromHours(1)).WithTestTimeout())).Message.ShouldContain("RestartHoldOff");
         lease.ThrowIfLost();
-        var handle = await (await withoutHoldOff.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(TimeSpan.FromHours(1)).WithTestTimeout();
+        var unrestrictedLease = await withoutHoldOff.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var handle = await unrestrictedLease.DetachAsync(TimeSpan.FromHours(1)).WithTestTimeout();
         Should.Throw<ArgumentException>(() => locks.Attach(handle)).Message.ShouldContain("RestartHoldOff");
         (await withoutHoldOff.Attach(handle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
@@ -238,9 +242,13 @@ public sealed class RestartHoldOffTests
     /// <summary>Simulates the end of the hold-off by moving its stored expiration time into the past.</summary>
     private static async Task ExpireHoldOffAsync(RedisServer server)
     {
-        var marker = (await server.CliAsync("GET", "locks:token:held-off")).Text!.Split('/');
-        long.Parse(marker[1], CultureInfo.InvariantCulture).ShouldBeGreaterThan(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        await server.CliAsync("SET", "locks:token:held-off", marker[0] + "/0");
+        // The marker has the form "run ID/expiration time in Unix milliseconds".
+        var marker = await server.CliAsync("GET", "locks:token:held-off");
+        var fields = marker.Text!.Split('/');
+        var runId = fields[0];
+        var expiresAt = long.Parse(fields[1], CultureInfo.InvariantCulture);
+        expiresAt.ShouldBeGreaterThan(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        await server.CliAsync("SET", "locks:token:held-off", runId + "/0");
     }
 
     private static async Task<RedisLockProvider> OpenInitializedAsync(RedisServer server)

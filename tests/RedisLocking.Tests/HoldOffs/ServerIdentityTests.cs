@@ -54,6 +54,7 @@ public sealed class ServerIdentityTests : IAsyncLifetime
     [Fact]
     public async Task Membership_markers_match_those_written_by_a_script_that_can_call_INFO()
     {
+        // A direct connection can call INFO in scripts. If the markers of the two providers differed, an acquire would be held off.
         await using var direct = Open(Server.ConnectionString);
 
         await AcquireAndReleaseAsync(direct);
@@ -69,8 +70,10 @@ public sealed class ServerIdentityTests : IAsyncLifetime
         var client = await runner.OpenAsync(clock.Now + ReplyTimeout);
         var script = RedisScript.LoadGranting(HoldOffDuration, "Mutexes/acquire.lua");
 
+        const int TtlMilliseconds = 60_000;
+        const int TokenCount = 1;
         var failure = await Should.ThrowAsync<StoreFailure>(
-            () => runner.Identity.RunAsync(client, "locks:token", [60_000, 1, "v1/a/1/b/1"], SendAsync, clock.Now + (3 * ReplyTimeout)));
+            () => runner.Identity.RunAsync(client, "locks:token", [TtlMilliseconds, TokenCount, "v1/a/1/b/1"], SendAsync, clock.Now + (3 * ReplyTimeout)));
 
         (await Server.CliAsync("EXISTS", "locks:{order:42}")).Number.ShouldBe(1, "the script treated the server as a member");
         failure.Message.ShouldContain("restarted or promoted during the call");

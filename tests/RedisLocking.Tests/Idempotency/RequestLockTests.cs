@@ -52,12 +52,15 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
             (lease is null).ShouldBe(holder is not null);
             foreach (var (record, found) in records.Zip(attempt.Records.ShouldNotBeNull()))
             {
+                // The separate calls use a second record, which is the model for the record that the combined call uses.
                 var model = new LockName($"model of {record.Name}");
                 var expected = lease is null
                     ? await _others.Answers.FindAsync(model)
                     : await _others.Answers.BeginAsync(model, lease.FencingToken, record.Request, Day);
                 Describe(found).ShouldBe(Describe(expected));
                 Describe(await _others.Answers.FindAsync(record.Name)).ShouldBe(Describe(expected));
+
+                // About one in five records of an acquired lock gets a stored response.
                 if (lease is null || random.Next(5) > 0)
                     continue;
                 foreach (var name in (LockName[])[record.Name, model])

@@ -52,14 +52,14 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
         var lease = await AcquireAsync();
 
         var cut = _network.CutAfterNextRequestContaining(RecordKey);
-        (await Records.BeginAsync(lease, Monday, 1, scheduler: null, default).WithTestTimeout()).ShouldBe(JobStart.Started(1));
+        (await Records.BeginAsync(lease, Monday, maxAttempts: 1, scheduler: null, CancellationToken.None).WithTestTimeout()).ShouldBe(JobStart.Started(1));
         await cut.WithTestTimeout();
         cut = _network.CutAfterNextRequestContaining(RecordKey);
-        (await Records.CompleteAsync(lease, Monday, default).WithTestTimeout()).ShouldBeTrue();
+        (await Records.CompleteAsync(lease, Monday, CancellationToken.None).WithTestTimeout()).ShouldBeTrue();
         await cut.WithTestTimeout();
 
         await Server.CliAsync("DEL", LockKey);
-        (await Records.CompleteAsync(lease, Monday, default).WithTestTimeout()).ShouldBeTrue();
+        (await Records.CompleteAsync(lease, Monday, CancellationToken.None).WithTestTimeout()).ShouldBeTrue();
         (await GetStatusAsync()).Attempts.ShouldBe(1);
     }
 
@@ -68,21 +68,21 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
     {
         var mutex = _locks.Mutex("report");
         var first = await SeparateAsyncFlow.RunAsync(() => mutex.AcquireAsync(TimeSpan.Zero).AsTask());
-        await Records.BeginAsync(JobLease.From(first), Monday, 3, scheduler: null, default);
+        await Records.BeginAsync(JobLease.From(first), Monday, maxAttempts: 3, scheduler: null, CancellationToken.None);
         var waiting = mutex.AcquireAsync(Timeout.InfiniteTimeSpan).AsTask();
         await first.ReleaseAsync();
         var late = JobLease.From(first);
         var second = JobLease.From(await waiting.WithTestTimeout());
         second.LeaseId.ShouldBe(late.LeaseId + ".1");
-        (await Records.BeginAsync(second, Monday, 3, scheduler: null, default)).ShouldBe(JobStart.Started(2));
+        (await Records.BeginAsync(second, Monday, maxAttempts: 3, scheduler: null, CancellationToken.None)).ShouldBe(JobStart.Started(2));
 
-        await Should.ThrowAsync<LockLostException>(() => Records.BeginAsync(late, Monday, 3, scheduler: null, default).AsTask());
-        (await Records.CompleteAsync(late, Monday, default)).ShouldBeFalse();
-        await Records.CancelAsync(late, 2, default);
+        await Should.ThrowAsync<LockLostException>(() => Records.BeginAsync(late, Monday, maxAttempts: 3, scheduler: null, CancellationToken.None).AsTask());
+        (await Records.CompleteAsync(late, Monday, CancellationToken.None)).ShouldBeFalse();
+        await Records.CancelAsync(late, attempt: 2, CancellationToken.None);
 
         (await GetStatusAsync()).Attempts.ShouldBe(2);
-        (await Records.CompleteAsync(second, Monday, default)).ShouldBeTrue();
-        (await Records.CompleteAsync(late, Monday, default)).ShouldBeFalse();
+        (await Records.CompleteAsync(second, Monday, CancellationToken.None)).ShouldBeTrue();
+        (await Records.CompleteAsync(late, Monday, CancellationToken.None)).ShouldBeFalse();
     }
 
     [Fact]
@@ -90,10 +90,10 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
     {
         await Should.ThrowAsync<IOException>(() => _locks.Job("report").RunOnceAsync(Monday, (_, _) => throw new IOException()));
         var lease = await AcquireAsync();
-        await Records.BeginAsync(lease, Monday, 3, scheduler: null, default);
+        await Records.BeginAsync(lease, Monday, maxAttempts: 3, scheduler: null, CancellationToken.None);
 
-        await Records.CancelAsync(lease, 2, default);
-        await Records.CancelAsync(lease, 2, default);
+        await Records.CancelAsync(lease, attempt: 2, CancellationToken.None);
+        await Records.CancelAsync(lease, attempt: 2, CancellationToken.None);
 
         (await GetStatusAsync()).Attempts.ShouldBe(1);
     }
@@ -119,6 +119,7 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
 
         (await call.WithTestTimeout()).ShouldBe(JobOutcome.Completed);
 
+        // Each entry of the ACL log starts with "count" and the number of rejections that it represents.
         async Task<long> CountRejectionsAsync() => (await Server.CliAsync("ACL", "LOG")).Items.Sum(entry => entry.Items[1].Number);
     }
 
@@ -151,5 +152,5 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
 
     private async Task<JobLease> AcquireAsync() => JobLease.From(await _locks.Mutex("report").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
 
-    private Task<JobStatus> GetStatusAsync() => Records.ReadAsync("report", default).WithTestTimeout();
+    private Task<JobStatus> GetStatusAsync() => Records.ReadAsync("report", CancellationToken.None).WithTestTimeout();
 }

@@ -92,6 +92,8 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
     {
         var unblock = new TaskCompletionSource();
         var lostTokens = await HoldAsync(200, name => _locks.Mutex(name));
+
+        // The callback of every tenth lease blocks. All other callbacks must still run.
         var notified = lostTokens.Where((_, index) => index % 10 != 0).Select(token => token.WaitForCancellationAsync()).ToArray();
         foreach (var token in lostTokens.Where((_, index) => index % 10 == 0))
             token.Register(unblock.Task.Wait);
@@ -137,6 +139,7 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
         (await closing.WithTestTimeout()).ShouldBeTrue();
     }
 
+    /// <summary>Acquires the specified number of locks, and returns the <c>Lost</c> token of each lease.</summary>
     private static Task<CancellationToken[]> HoldAsync(int count, Func<LockName, IDistributedLock> createLock)
     {
         var acquisitions = Enumerable.Range(0, count).Select(async index =>

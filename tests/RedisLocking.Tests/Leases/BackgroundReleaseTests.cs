@@ -90,6 +90,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     [InlineData("writer")]
     public async Task Next_acquire_of_the_same_lock_is_sent_before_the_reply_to_the_release_arrives(string kind)
     {
+        // Load the scripts first, so that each step is a single call.
         await (await TryAcquireAsync(kind))!.ReleaseAsync();
         var lease = (await TryAcquireAsync(kind))!;
         var before = _network.ScriptCalls;
@@ -162,8 +163,11 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
                 // Calls that must be resent can be reordered.
                 if (worker == 0 && round % 10 == 0)
                     await Server.CliAsync("SCRIPT", "FLUSH");
-                var wanted = worker % 4 == 3 ? _locks.Mutex($"own:{worker}") : _locks.Semaphore(Name, Workers * 3 / 4);
-                await (await wanted.AcquireAsync(TimeSpan.Zero)).DisposeAsync();
+
+                // Every fourth worker has a dedicated mutex. The others share a semaphore with one permit for each of them.
+                var requested = worker % 4 == 3 ? _locks.Mutex($"own:{worker}") : _locks.Semaphore(Name, Workers * 3 / 4);
+                var lease = await requested.AcquireAsync(TimeSpan.Zero);
+                await lease.DisposeAsync();
             }
         }))).WithTestTimeout();
 
@@ -183,11 +187,15 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     [Fact]
     public async Task Queries_from_the_same_process_do_not_find_a_disposed_holder_or_leader()
     {
-        (await OvertakeAsync((await TryAcquireAsync("mutex"))!, () => _locks.Administration.FindAsync(Name).AsTask())).ShouldBeNull();
-        (await OvertakeAsync((await TryAcquireAsync("leader"))!, () => _locks.Election(Name).GetLeaderAsync().AsTask())).ShouldBeNull();
+        var holder = (await TryAcquireAsync("mutex"))!;
+        (await OvertakeAsync(holder, () => _locks.Administration.FindAsync(Name).AsTask())).ShouldBeNull();
+
+        var queriedLeader = (await TryAcquireAsync("leader"))!;
+        (await OvertakeAsync(queriedLeader, () => _locks.Election(Name).GetLeaderAsync().AsTask())).ShouldBeNull();
 
         await using var changes = _locks.Election(Name).ObserveAsync().GetAsyncEnumerator();
-        (await OvertakeAsync((await TryAcquireAsync("leader"))!, () => changes.MoveNextAsync().AsTask())).ShouldBeTrue();
+        var observedLeader = (await TryAcquireAsync("leader"))!;
+        (await OvertakeAsync(observedLeader, () => changes.MoveNextAsync().AsTask())).ShouldBeTrue();
         changes.Current.Leader.ShouldBeNull();
     }
 
@@ -294,10 +302,10 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
             await Server.CliAsync("SCRIPT", "LOAD", script.Text);
         _network.HoldRequests();
         await lease.DisposeAsync();
-        var called = call();
+        var pendingCall = call();
         await Task.Delay(20);
         _network.PassRequests();
-        return await called.WithTestTimeout();
+        return await pendingCall.WithTestTimeout();
     }
 
     private async Task<ILockLease?> TryAcquireAsync(string kind, string name = Name) => kind switch

@@ -21,6 +21,8 @@ public sealed class BlockedThreadPoolTests
         await server.CliAsync("DEL", "locks:{run}", "locks:{two}");
 
         var lost = new List<string>();
+
+        // The worker prints "lost NAME TIMESTAMP" for each lost lease, and then "ended".
         for (var line = await worker.NextLineAsync(); line != "ended"; line = await worker.NextLineAsync())
             lost.Add(line.Split(' ')[1]);
 

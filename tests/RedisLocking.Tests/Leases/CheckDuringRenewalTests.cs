@@ -17,8 +17,12 @@ namespace RedisLocking.Tests.Leases;
 [Tier.Unit]
 public sealed class CheckDuringRenewalTests : IDisposable
 {
+    private const long RenewedReply = 1;
+
     private static readonly TimeSpan Ttl = TimeSpan.FromHours(1);
-    private static readonly TimeSpan Slot = TimeSpan.FromMilliseconds(10);
+
+    // Long enough for the timing wheel to fire an entry that is due.
+    private static readonly TimeSpan TimerDelay = TimeSpan.FromMilliseconds(10);
 
     private readonly ManualTime _time = new();
     private readonly MonotonicClock _clock;
@@ -51,17 +55,17 @@ public sealed class CheckDuringRenewalTests : IDisposable
     public void Check_that_becomes_due_during_a_renewal_is_sent_right_after_it(bool hasReply)
     {
         RequestCheck();
-        _store.Sent.ShouldBe(1);
+        _store.SentCount.ShouldBe(1);
         RequestCheck();
-        _store.Sent.ShouldBe(1);
+        _store.SentCount.ShouldBe(1);
 
         CompleteRenewal(hasReply);
-        _time.Advance(Slot);
+        _time.Advance(TimerDelay);
 
-        _store.Sent.ShouldBe(2);
+        _store.SentCount.ShouldBe(2);
         CompleteRenewal(hasReply);
-        _time.Advance(Slot);
-        _store.Sent.ShouldBe(2);
+        _time.Advance(TimerDelay);
+        _store.SentCount.ShouldBe(2);
     }
 
     [Theory]
@@ -70,28 +74,28 @@ public sealed class CheckDuringRenewalTests : IDisposable
     public void Check_that_becomes_due_while_the_reply_is_handled_is_still_sent(bool hasReply)
     {
         RequestCheck();
-        var sent = _store.SentAt(_entry);
+        var sentAt = _store.SentAt(_entry);
         _time.Advance(TimeSpan.FromSeconds(2));
         _store.WhileHandled = RequestCheck;
 
         CompleteRenewal(hasReply);
         if (hasReply)
-            _entry.ExpiresAt.ShouldBe(LeaseClock.GetDeadline(sent, Ttl), "the TTL is measured from when the successful call was sent");
-        _time.Advance(Slot);
+            _entry.ExpiresAt.ShouldBe(LeaseClock.GetDeadline(sentAt, Ttl), "the TTL is measured from when the successful call was sent");
+        _time.Advance(TimerDelay);
 
-        _store.Sent.ShouldBe(2);
+        _store.SentCount.ShouldBe(2);
     }
 
     private void RequestCheck()
     {
         _entry.RenewSoon();
-        _time.Advance(Slot);
+        _time.Advance(TimerDelay);
     }
 
     private void CompleteRenewal(bool hasReply)
     {
         if (hasReply)
-            _entry.OnReply(1);
+            _entry.OnReply(RenewedReply);
         else
             _entry.OnFailure(new StoreFailure("the client was closed", mayHaveRun: false, innerException: null));
     }
@@ -101,7 +105,7 @@ public sealed class CheckDuringRenewalTests : IDisposable
     {
         private TimeSpan _sentAt;
 
-        public int Sent { get; private set; }
+        public int SentCount { get; private set; }
 
         /// <summary>
         /// Gets or sets an action that runs once while a reply is being handled, when the entry reads <see cref="Kind"/> to count the renewal.
@@ -129,7 +133,7 @@ public sealed class CheckDuringRenewalTests : IDisposable
 
         public void Send(BatchedCall call)
         {
-            Sent++;
+            SentCount++;
             _sentAt = clock.Now;
         }
 

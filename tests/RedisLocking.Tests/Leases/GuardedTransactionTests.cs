@@ -96,7 +96,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeFalse();
 
         (await GetWrittenValueAsync()).ShouldBeNull();
-        (await (await CreateGuardedAsync(next)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
+        (await ExecuteGuardedAsync(next)).ShouldBeTrue();
         (await GetWrittenValueAsync()).ShouldBe(next.FencingToken.ToString());
     }
 
@@ -131,13 +131,13 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     {
         await using var locks = Open();
         await using var others = Open();
-        await using var more = Open();
+        await using var third = Open();
         await using var lease = await AcquireAsync(locks);
         using var cancellation = new CancellationTokenSource();
         var before = others.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
         await Server.UntilQueuedAsync(Key);
         var transaction = await CreateGuardedAsync(lease);
-        var after = more.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
+        var after = third.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
         await Server.UntilQueuedAsync(Key, entries: 2);
 
         (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
@@ -157,7 +157,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         var waitLoop = WaitRepeatedlyAsync(others, done.Token);
 
         for (var round = 0; round < 200; round++)
-            (await (await CreateGuardedAsync(lease)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue($"round {round}");
+            (await ExecuteGuardedAsync(lease)).ShouldBeTrue($"round {round}");
 
         await done.CancelAsync();
         (await waitLoop.WithTestTimeout()).ShouldBeGreaterThan(0);
@@ -177,7 +177,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
 
         held.LeaseId.ShouldNotStartWith(lease.LeaseId);
         (await late.ExecuteAsync().WithTestTimeout()).ShouldBeFalse();
-        (await (await CreateGuardedAsync(held)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
+        (await ExecuteGuardedAsync(held)).ShouldBeTrue();
     }
 
     [Fact]
@@ -190,7 +190,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         await using var passed = await next.WithTestTimeout();
         passed.LeaseId.ShouldStartWith(first.LeaseId);
 
-        (await (await CreateGuardedAsync(passed)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
+        (await ExecuteGuardedAsync(passed)).ShouldBeTrue();
     }
 
     [Fact]
@@ -207,6 +207,8 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
                 if (ttl > previousTtl)
                     return true;
                 previousTtl = ttl;
+
+                // If the key has expired instead, stop waiting and let the assertion below fail.
                 return ttl < 0;
             },
             "the lease was renewed");
@@ -245,7 +247,7 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         await using var other = await locks.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var both = Substitute.For<ILockLease>();
         both.Parts.Returns([first, other]);
-        (await (await CreateGuardedAsync(both)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
+        (await ExecuteGuardedAsync(both)).ShouldBeTrue();
 
         var transaction = await CreateGuardedAsync(both);
         await Server.CliAsync("DEL", $"{_prefix}:{{order:43}}");
@@ -291,12 +293,19 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
 
     private static Task<ILockLease> AcquireAsync(RedisLockProvider locks) => locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
+    /// <summary>Creates a guarded transaction that writes the lease's fencing token to <see cref="WrittenKey"/> when it's executed.</summary>
     private async Task<ITransaction> CreateGuardedAsync(ILockLease lease)
     {
         var transaction = Database.CreateTransaction();
         await lease.GuardAsync(transaction).WithTestTimeout();
         _ = transaction.StringSetAsync(WrittenKey, lease.FencingToken.Value);
         return transaction;
+    }
+
+    private async Task<bool> ExecuteGuardedAsync(ILockLease lease)
+    {
+        var transaction = await CreateGuardedAsync(lease);
+        return await transaction.ExecuteAsync().WithTestTimeout();
     }
 
     private async Task<string?> GetWrittenValueAsync() => (await Server.CliAsync("GET", WrittenKey)).Text;

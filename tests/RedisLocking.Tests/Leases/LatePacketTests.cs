@@ -33,6 +33,7 @@ public sealed class LatePacketTests : LostReplyTestBase
             _ => [PermitScripts.Default.Renew.Text, "1", Key],
         };
 
+        // Renew and pin with a TTL of one minute, which is shorter than the lease's. The last byte of the reply is 1 if the lease is held.
         (await Server.CliAsync(["EVAL", .. call, "60000", entry.Id])).Text.ShouldEndWith("\u0001");
         (await entry.Owner.PinAsync(entry, TimeSpan.FromMinutes(1)).WithTestTimeout()).ShouldBeTrue();
 

@@ -25,13 +25,13 @@ public sealed class MinHoldTests : LostReplyTestBase
         await lease.DisposeAsync();
         var scripts = kind == "mutex" ? MutexScripts.Default : PermitScripts.Default;
         var id = lease.LeaseId;
-        var hour = "3600000";
+        var hourInMilliseconds = "3600000";
         string[] keyArguments = ["3", Key, $"{Key}:queue", "locks:token"];
         string[][] calls =
         [
-            [scripts.Renew.Text, "1", Key, hour, id],
-            [scripts.Extend.Text, .. keyArguments, id, hour, "1"],
-            [scripts.ReleaseWithMinHold.Text, .. keyArguments, id, "1000", "locks:wake:", LeaseIdText.ToReleasedId(id), hour, "0"],
+            [scripts.Renew.Text, "1", Key, hourInMilliseconds, id],
+            [scripts.Extend.Text, .. keyArguments, id, hourInMilliseconds, "1"],
+            [scripts.ReleaseWithMinHold.Text, .. keyArguments, id, "1000", "locks:wake:", LeaseIdText.ToReleasedId(id), hourInMilliseconds, "0"],
             [scripts.Leave.Text, .. keyArguments, id, "1000", "locks:wake:"],
             [scripts.Release.Text, "3", "locks:token", Key, $"{Key}:queue", "1000", "locks:wake:", id],
         ];

@@ -21,6 +21,8 @@ public sealed class MixedTtlTests
         foreach (var (number, ttl) in ttls.Index())
         {
             leases.Add(await CreateLock(peer.Locks, kind, $"n{number}", new LeaseOptions { Ttl = ttl }).AcquireAsync(TimeSpan.Zero).WithTestTimeout());
+
+            // Shorten the key's TTL to 10 minutes, so that a longer TTL shows that the lease was renewed.
             await server.CliAsync("PEXPIRE", $"locks:{{n{number}}}", "600000");
         }
 

@@ -28,10 +28,10 @@ public sealed class AllOfInProcessesTests(ITestOutputHelper output)
             // A worker finishes only when all its tasks have finished, which shows that there's no deadlock.
             var histories = await Task.WhenAll(workers.Select(worker => worker.GetHistoryAsync()));
 
-            var all = histories.SelectMany(history => history).ToArray();
+            var intervals = histories.SelectMany(history => history).ToArray();
             histories.ShouldAllBe(history => history.Count >= 8);
-            all.ShouldBeExclusive(_ => true);
-            output.WriteLine($"{all.Length} acquisitions of both locks");
+            intervals.ShouldBeExclusive(_ => true);
+            output.WriteLine($"{intervals.Length} acquisitions of both locks");
             await server.UntilNothingIsLeftAsync();
         }
         finally

@@ -57,15 +57,15 @@ public sealed class MultiLockWaitTests : DedicatedRedisTestBase
 
     [Theory]
     [MemberData(nameof(ClockReads))]
-    public async Task Wait_that_times_out_between_two_queues_returns_null(int read)
+    public async Task Wait_that_times_out_between_two_queues_returns_null(int readNumber)
     {
         await using var last = await _others.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var first = await _interruptedLocks.Mutex("a").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = _interruptedLocks.AllOf("b", "a").TryAcquireAsync(WaitTimeout).AsTask();
 
-        _time.InterruptAtRead(read, () => _time.Advance(WaitTimeout));
+        _time.InterruptAtRead(readNumber, () => _time.Advance(WaitTimeout));
         await first.DisposeAsync().AsTask().WithTestTimeout();
-        await UntilInterruptedOrQueuedAsync("b");
+        await EnsureInterruptedAsync("b");
 
         (await waiting.WithTestTimeout()).ShouldBeNull();
         await UntilFreeAsync("a");
@@ -73,16 +73,16 @@ public sealed class MultiLockWaitTests : DedicatedRedisTestBase
 
     [Theory]
     [MemberData(nameof(ClockReads))]
-    public async Task Wait_that_is_canceled_between_two_queues_throws(int read)
+    public async Task Wait_that_is_canceled_between_two_queues_throws(int readNumber)
     {
         using var cancellation = new CancellationTokenSource();
         await using var last = await _others.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var first = await _interruptedLocks.Mutex("a").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = _interruptedLocks.AllOf("b", "a").TryAcquireAsync(WaitTimeout, cancellation.Token).AsTask();
 
-        _time.InterruptAtRead(read, cancellation.Cancel);
+        _time.InterruptAtRead(readNumber, cancellation.Cancel);
         await first.DisposeAsync().AsTask().WithTestTimeout();
-        await UntilInterruptedOrQueuedAsync("b");
+        await EnsureInterruptedAsync("b");
 
         await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
         await UntilFreeAsync("a");
@@ -107,7 +107,7 @@ public sealed class MultiLockWaitTests : DedicatedRedisTestBase
         async Task WorkAsync(int worker)
         {
             var random = new Random(worker);
-            var all = worker % 2 == 0 ? _locks.AllOf("a", "b", "c") : _locks.AllOf("c", "b", "a");
+            var multiLock = worker % 2 == 0 ? _locks.AllOf("a", "b", "c") : _locks.AllOf("c", "b", "a");
             for (var round = 0; round < 150; round++)
             {
                 using var cancellation = new CancellationTokenSource();
@@ -115,7 +115,7 @@ public sealed class MultiLockWaitTests : DedicatedRedisTestBase
                     cancellation.CancelAfter(TimeSpan.FromMicroseconds(random.Next(6000)));
                 try
                 {
-                    var lease = await all.TryAcquireAsync(TimeSpan.FromMicroseconds(random.Next(1, 12_000)), cancellation.Token).WithTestTimeout();
+                    var lease = await multiLock.TryAcquireAsync(TimeSpan.FromMicroseconds(random.Next(1, 12_000)), cancellation.Token).WithTestTimeout();
                     if (lease is null)
                     {
                         Interlocked.Increment(ref timeouts);
@@ -134,7 +134,8 @@ public sealed class MultiLockWaitTests : DedicatedRedisTestBase
         }
     }
 
-    private async Task UntilInterruptedOrQueuedAsync(string name)
+    /// <summary>Waits for the interruption, or triggers it if the waiter joins the lock's queue before the chosen clock read occurs.</summary>
+    private async Task EnsureInterruptedAsync(string name)
     {
         await Eventually.BecomesTrueAsync(
             async () => _time.WasInterrupted || (await Server.CliAsync("EXISTS", $"locks:{{{name}}}:queue")).Number == 1, "the waiter is in the second queue");
@@ -163,9 +164,9 @@ public sealed class MultiLockWaitTests : DedicatedRedisTestBase
 
         public bool WasInterrupted => Volatile.Read(ref _interrupt) is null;
 
-        public void InterruptAtRead(int read, Action interrupt)
+        public void InterruptAtRead(int readNumber, Action interrupt)
         {
-            _remainingReads = read;
+            _remainingReads = readNumber;
             _interrupt = interrupt;
         }
 

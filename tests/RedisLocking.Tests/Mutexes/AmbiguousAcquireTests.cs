@@ -19,9 +19,8 @@ public sealed class AmbiguousAcquireTests : DedicatedRedisTestBase
                 options.Ttl = TimeSpan.FromHours(1);
                 options.OperationDeadline = TimeSpan.FromSeconds(8);
             }));
-        await using (await _locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero))
-        {
-        }
+        var warmUp = await _locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero);
+        await warmUp.DisposeAsync();
     }
 
     [Fact]

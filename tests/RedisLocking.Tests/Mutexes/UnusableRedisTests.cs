@@ -68,10 +68,13 @@ public sealed class UnusableRedisTests
         await using var holder = await others.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         (await locks.Mutex("order:42").TryAcquireAsync()).ShouldBeNull();
 
-        var queued = waiterState == "queued";
-        var waiting = queued ? locks.Mutex("order:42").TryAcquireAsync(TimeSpan.FromSeconds(2)).AsTask() : null;
-        await Eventually.BecomesTrueAsync(
-            async () => !queued || (await server.CliAsync("EXISTS", "locks:{order:42}:queue")).Number == 1, "the waiter is queued");
+        Task<ILockLease?>? waiting = null;
+        if (waiterState == "queued")
+        {
+            waiting = locks.Mutex("order:42").TryAcquireAsync(TimeSpan.FromSeconds(2)).AsTask();
+            await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("EXISTS", "locks:{order:42}:queue")).Number == 1, "the waiter is queued");
+        }
+
         server.Pause();
         try
         {
@@ -165,6 +168,7 @@ public sealed class UnusableRedisTests
 
         static async Task<int> CountScriptCallsAsync(RedisServer server)
         {
+            // The relevant line has the form "cmdstat_evalsha:calls=3,usec=120,...".
             var statistics = await server.CliAsync("INFO", "commandstats");
             if ($"{statistics}".Split("cmdstat_evalsha:calls=") is not [_, var rest])
                 return 0;

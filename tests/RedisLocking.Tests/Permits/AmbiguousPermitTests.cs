@@ -60,6 +60,8 @@ public sealed class AmbiguousPermitTests : DedicatedRedisTestBase
     public async Task Waiter_that_joined_the_queue_without_a_reply_acquires_the_lock_in_its_turn(string kind)
     {
         var holder = await _others.Locks.Semaphore("catalog", 1).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+
+        // A name can be used for only one kind of lock at a time, so readers and writers wait for a writer instead of a permit.
         if (kind != "permit")
         {
             await holder.DisposeAsync();

@@ -8,10 +8,12 @@ internal static class HistoryChecks
     {
         var holders = 0;
         var max = 0;
-        var changes = history.SelectMany(held => new[] { (At: held.From, By: 1), (At: held.Until, By: -1) });
-        foreach (var (_, by) in changes.OrderBy(change => change.At).ThenBy(change => change.By))
+        var changes = history.SelectMany(held => new[] { (At: held.From, Delta: 1), (At: held.Until, Delta: -1) });
+
+        // Apply a release before an acquisition with the same timestamp, so that adjacent leases don't overlap.
+        foreach (var (_, delta) in changes.OrderBy(change => change.At).ThenBy(change => change.Delta))
         {
-            holders += by;
+            holders += delta;
             max = Math.Max(max, holders);
         }
 
@@ -21,12 +23,14 @@ internal static class HistoryChecks
     /// <summary>Asserts that no exclusive lease overlaps another lease.</summary>
     public static void ShouldBeExclusive(this IReadOnlyCollection<LeaseInterval> history, Func<LeaseInterval, bool> isExclusive)
     {
-        LeaseInterval? latestEnding = null, latestEndingExclusive = null;
+        LeaseInterval? latestEnding = null;
+        LeaseInterval? latestEndingExclusive = null;
         foreach (var held in history.OrderBy(held => held.From))
         {
-            var before = isExclusive(held) ? latestEnding : latestEndingExclusive;
-            if (before is not null)
-                before.Until.ShouldBeLessThanOrEqualTo(held.From, $"{before} overlaps {held}");
+            // An exclusive lease conflicts with every previous lease, and a shared lease only with the exclusive ones.
+            var conflicting = isExclusive(held) ? latestEnding : latestEndingExclusive;
+            if (conflicting is not null)
+                conflicting.Until.ShouldBeLessThanOrEqualTo(held.From, $"{conflicting} overlaps {held}");
             latestEnding = GetLatestEnding(latestEnding, held);
             if (isExclusive(held))
                 latestEndingExclusive = GetLatestEnding(latestEndingExclusive, held);
@@ -43,6 +47,12 @@ internal static class HistoryChecks
     public static void ShouldHaveIncreasingTokens(this IReadOnlyCollection<LeaseInterval> history)
     {
         history.Select(held => held.Token).ShouldBeUnique();
+        ShouldExceedTokensAcquiredBeforeRequest(history);
+        ShouldOrderTokensAroundWriters(history);
+    }
+
+    private static void ShouldExceedTokensAcquiredBeforeRequest(IReadOnlyCollection<LeaseInterval> history)
+    {
         var byAcquisition = new Queue<LeaseInterval>(history.OrderBy(held => held.From));
         var maxToken = 0L;
         foreach (var held in history.OrderBy(held => held.RequestedAt))
@@ -53,17 +63,21 @@ internal static class HistoryChecks
                 byAcquisition.Dequeue();
             }
 
-            held.Token.ShouldBeGreaterThan(maxToken, $"{held} was requested after that token was issued");
+            held.Token.ShouldBeGreaterThan(maxToken, $"{held} was requested after token {maxToken} was acquired");
         }
+    }
 
-        var last = 0L;
-        var lastWriter = 0L;
+    private static void ShouldOrderTokensAroundWriters(IReadOnlyCollection<LeaseInterval> history)
+    {
+        var maxToken = 0L;
+        var lastWriterToken = 0L;
         foreach (var held in history.OrderBy(held => held.From))
         {
-            held.Token.ShouldBeGreaterThan(held.IsWriter ? last : lastWriter, $"{held} was acquired after that token was issued");
-            last = Math.Max(last, held.Token);
+            var lowerBound = held.IsWriter ? maxToken : lastWriterToken;
+            held.Token.ShouldBeGreaterThan(lowerBound, $"{held} was acquired after the conflicting lease with token {lowerBound}");
+            maxToken = Math.Max(maxToken, held.Token);
             if (held.IsWriter)
-                lastWriter = held.Token;
+                lastWriterToken = held.Token;
         }
     }
 }

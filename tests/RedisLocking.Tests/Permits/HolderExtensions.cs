@@ -7,7 +7,8 @@ namespace RedisLocking.Tests.Permits;
 /// <summary>Inspects the holders of a shared lock on the Redis server.</summary>
 internal static class HolderExtensions
 {
-    // A reader or writer that acquires a free lock is stored as a string until another caller requests the lock.
+    // A reader or writer that acquires a free lock is stored as a string until another caller requests the lock. Otherwise, the holders are
+    // a sorted set, scored by expiration time. The scripts distinguish the two with MGET, which returns nil for a key that isn't a string.
     private const string HoldersScript = "return redis.call('MGET', KEYS[1])[1] and redis.call('MGET', KEYS[1]) or redis.call('ZRANGE', KEYS[1], 0, -1)";
     private const string TtlScript = "return redis.call('GET', KEYS[1]) == ARGV[1] and redis.call('PTTL', KEYS[1])";
     private const string ExpireScript = "return redis.call('MGET', KEYS[1])[1] and redis.call('DEL', KEYS[1]) or redis.call('ZADD', KEYS[1], 'XX', 1, ARGV[1])";
@@ -16,17 +17,27 @@ internal static class HolderExtensions
     public static async Task<IReadOnlyList<string>> GetHoldersAsync(this RedisServer server, string lockKey)
     {
         var members = await server.CliAsync("EVAL", HoldersScript, "1", lockKey);
+
+        // A semaphore also stores its size as a member of the set.
         return [.. members.Texts.Select(id => id!).Where(id => !id.StartsWith("size/", StringComparison.Ordinal))];
     }
 
     /// <summary>Returns the time until the lease expires unless it's renewed.</summary>
     public static async Task<TimeSpan> GetRemainingTtlAsync(this RedisServer server, string lockKey, string leaseId)
     {
-        if ((await server.CliAsync("TYPE", lockKey)).Text == "string")
-            return TimeSpan.FromMilliseconds((await server.CliAsync("EVAL", TtlScript, "1", lockKey, leaseId)).Number);
-        var expiresAt = double.Parse((await server.CliAsync("ZSCORE", lockKey, leaseId)).Text!, CultureInfo.InvariantCulture);
-        var now = (await server.CliAsync("TIME")).Texts.Select(part => long.Parse(part!, CultureInfo.InvariantCulture)).ToArray();
-        return TimeSpan.FromMilliseconds(expiresAt) - TimeSpan.FromSeconds(now[0]) - TimeSpan.FromMicroseconds(now[1]);
+        var keyType = await server.CliAsync("TYPE", lockKey);
+        if (keyType.Text == "string")
+        {
+            var ttl = await server.CliAsync("EVAL", TtlScript, "1", lockKey, leaseId);
+            return TimeSpan.FromMilliseconds(ttl.Number);
+        }
+
+        var score = await server.CliAsync("ZSCORE", lockKey, leaseId);
+        var expiresAt = TimeSpan.FromMilliseconds(double.Parse(score.Text!, CultureInfo.InvariantCulture));
+        var now = await server.CliAsync("TIME");
+        var seconds = long.Parse(now.Texts[0]!, CultureInfo.InvariantCulture);
+        var microseconds = long.Parse(now.Texts[1]!, CultureInfo.InvariantCulture);
+        return expiresAt - TimeSpan.FromSeconds(seconds) - TimeSpan.FromMicroseconds(microseconds);
     }
 
     /// <summary>Expires the lease on the server, as if its holder had crashed.</summary>
@@ -35,25 +46,29 @@ internal static class HolderExtensions
     /// <summary>Waits until the lock is held by exactly the specified leases.</summary>
     public static Task UntilHeldAsAsync(this RedisServer server, string lockKey, params string[] leaseIds) =>
         Eventually.BecomesTrueAsync(
-            async () => (await server.GetHoldersAsync(lockKey)).Order(StringComparer.Ordinal).SequenceEqual(leaseIds.Order(StringComparer.Ordinal)),
+            async () =>
+            {
+                var holders = await server.GetHoldersAsync(lockKey);
+                return holders.Order(StringComparer.Ordinal).SequenceEqual(leaseIds.Order(StringComparer.Ordinal));
+            },
             $"{lockKey} is held by [{string.Join(", ", leaseIds)}]");
 
     /// <summary>Waits until the process holds the lock, and returns its lease ID.</summary>
     public static async Task<string> UntilPermitHeldByAsync(this RedisServer server, string lockKey, Peer peer)
     {
-        string? held = null;
+        string? leaseId = null;
         await Eventually.BecomesTrueAsync(
             async () =>
             {
                 var holders = await server.GetHoldersAsync(lockKey);
-                held = holders.FirstOrDefault(id => id.Contains($"/{peer.ProviderId}/", StringComparison.Ordinal));
-                return held is not null;
+                leaseId = holders.FirstOrDefault(id => id.Contains($"/{peer.ProviderId}/", StringComparison.Ordinal));
+                return leaseId is not null;
             },
             $"{lockKey} is held by the process {peer.ProviderId}");
-        return held!;
+        return leaseId!;
     }
 
     /// <summary>Waits until the token counter is the only remaining key.</summary>
     public static Task UntilNothingIsLeftAsync(this RedisServer server) =>
-        Eventually.BecomesTrueAsync(async () => (await server.GetKeysAsync()) is ["locks:token"], "nothing is left");
+        Eventually.BecomesTrueAsync(async () => (await server.GetKeysAsync()) is ["locks:token"], "only the token counter is left");
 }

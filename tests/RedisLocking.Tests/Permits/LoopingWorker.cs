@@ -13,13 +13,16 @@ internal sealed class LoopingWorker : IAsyncDisposable
     private LoopingWorker(WorkerProcess process)
     {
         _process = process;
-        _lines = Task.Run(ReadAsync);
+        _lines = Task.Run(ReadUntilLoopCompletesAsync);
     }
 
-    /// <summary>Starts a new worker process. See the worker's <c>Loop.cs</c> for the meaning of the arguments.</summary>
+    /// <summary>Starts a new worker process. See the worker's <c>LockLoop.cs</c> for the meaning of the arguments.</summary>
     public static async Task<LoopingWorker> StartAsync(
-        RedisServer server, string workload, int seed, int tasks, TimeSpan duration, TimeSpan holdTime, TimeSpan ttl) =>
-        await StartLoopAsync(await WorkerProcess.StartAsync(server), workload, seed, tasks, duration, holdTime, ttl);
+        RedisServer server, string workload, int seed, int tasks, TimeSpan duration, TimeSpan holdTime, TimeSpan ttl)
+    {
+        var process = await WorkerProcess.StartAsync(server);
+        return await StartLoopAsync(process, workload, seed, tasks, duration, holdTime, ttl);
+    }
 
     /// <summary>Starts the loop in a running process, so that multiple workers can start concurrently.</summary>
     public static async Task<LoopingWorker> StartLoopAsync(
@@ -42,7 +45,7 @@ internal sealed class LoopingWorker : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _process.DisposeAsync();
 
-    private async Task<IReadOnlyList<string>> ReadAsync()
+    private async Task<IReadOnlyList<string>> ReadUntilLoopCompletesAsync()
     {
         var lines = new List<string>();
         var line = await _process.NextLineOrEndAsync();

@@ -123,7 +123,7 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeersTest
         const int permits = 3;
         await using var third = await Peer.OpenAsync(Server, Prefix);
         var holders = 0;
-        var greatest = 0L;
+        var recentToken = 0L;
 
         await Task.WhenAll(Enumerable.Range(0, 24).Select(worker => Task.Run(() => WorkAsync(worker)))).WithTestTimeout();
 
@@ -137,14 +137,14 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeersTest
                 var peer = worker % 2 == 0 ? Elsewhere : third;
                 var options = random.Next(20) == 0 ? new LeaseOptions { Owner = "ann" } : null;
                 var semaphore = CreateLock(peer, "semaphore", permits, options);
-                var before = Volatile.Read(ref greatest);
+                var tokenBeforeRequest = Volatile.Read(ref recentToken);
                 var wait = random.Next(4) == 0 ? TimeSpan.FromMilliseconds(random.Next(3)) : LongWait;
                 await using var lease = await semaphore.TryAcquireAsync(wait);
                 if (lease is null)
                     continue;
                 Interlocked.Increment(ref holders).ShouldBeLessThanOrEqualTo(permits);
-                lease.FencingToken.Value.ShouldBeGreaterThan(before);
-                Volatile.Write(ref greatest, lease.FencingToken.Value);
+                lease.FencingToken.Value.ShouldBeGreaterThan(tokenBeforeRequest);
+                Volatile.Write(ref recentToken, lease.FencingToken.Value);
                 await Task.Yield();
                 Interlocked.Decrement(ref holders);
             }

@@ -100,7 +100,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
     [Theory]
     [InlineData(null, 3)]
     [InlineData(1, 1)]
-    public async Task Token_request_restarts_the_budget_unless_another_process_waits_or_changed_the_size(int? newSize, int passes)
+    public async Task Token_request_restarts_the_budget_unless_another_process_waits_or_changed_the_size(int? newSize, int expectedPasses)
     {
         var other = await CreateLock(Elsewhere, "semaphore", permits: 2).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var holder = await WaitAsync(Here, "semaphore", permits: 2);
@@ -108,18 +108,24 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
             (await CreateLock(Elsewhere, "semaphore", size).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
 
         // Each waiter arrives after the last token request, so it needs a new request.
-        for (var round = 1; round <= 3 && Here.CountHandoffs("local", "semaphore") == round - 1; round++)
+        for (var round = 1; round <= 3; round++)
         {
+            var wasPassedInEveryRound = Here.CountHandoffs("local", "semaphore") == round - 1;
+            if (!wasPassedInEveryRound)
+                break;
+
             var waiting = WaitAsync(Here, "semaphore", permits: 2);
             await Here.UntilJoinedAsync(round, "semaphore");
             Time.Advance(0.75 * new RedisLockOptions().LocalPassBudget);
             await holder.DisposeAsync();
-            if (round > passes)
+
+            // When the permit isn't passed, the waiter needs the other process to release its permit.
+            if (round > expectedPasses)
                 await other.DisposeAsync();
             holder = await waiting;
         }
 
-        Here.CountHandoffs("local", "semaphore").ShouldBe(passes);
+        Here.CountHandoffs("local", "semaphore").ShouldBe(expectedPasses);
         await holder.DisposeAsync();
         await other.DisposeAsync();
     }

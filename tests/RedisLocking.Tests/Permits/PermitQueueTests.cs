@@ -132,6 +132,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
             .Select(semaphore => semaphore.TryAcquireAsync(ShortWait).AsTask())
             .ToArray();
 
+        // Advance past the operation deadline, so that the calls that are held back time out.
         Time.Advance(TimeSpan.FromSeconds(21));
 
         foreach (var waiter in waiters)

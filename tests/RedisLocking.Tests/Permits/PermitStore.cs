@@ -43,7 +43,10 @@ internal sealed class PermitStore : IAsyncDisposable
 
     public string CounterKey => $"{Prefix}:token";
 
-    public static string Id(string process, string lease) => $"v1/machine/1/{process}/{lease}";
+    /// <summary>Creates a lease ID for a simulated process.</summary>
+    /// <param name="process">The ID of the process.</param>
+    /// <param name="lease">A sequence number and a kind: <c>1r</c> is a reader, <c>1w</c> a writer, and <c>1s3</c> one of three permits.</param>
+    public static string CreateLeaseId(string process, string lease) => $"v1/machine/1/{process}/{lease}";
 
     /// <summary>
     /// Tries to acquire the lock without joining the queue. Returns the token, or the negated number of milliseconds for which the lock is still
@@ -54,15 +57,28 @@ internal sealed class PermitStore : IAsyncDisposable
     /// <summary>Acquires the lock or joins the queue for all IDs in one call, because separate calls could reach Redis in any order.</summary>
     public async Task<AcquireReply[]> JoinInOneCallAsync(params string[] ids)
     {
+        const int TtlMilliseconds = 60_000;
+        const int TokenCount = 1;
+        const int HandoffWindowMilliseconds = 1000;
+        const int ProviderStartTime = 0;
+        const int QueueTtlMilliseconds = 30_000;
+
+        // A question mark after an ID makes it join the queue if the lock is held.
+        var joiningIds = ids.Select(id => (RedisValue)(id + "?"));
         var replies = await _store.RunAsync(
             PermitScripts.Default.Acquire,
             _ => [CounterKey, .. ids.Select(_ => (RedisKey)Keys.Lock), .. ids.Select(_ => (RedisKey)Keys.Queue)],
-            [60_000, 1, 1000, _store.Channels, 0, 30_000, .. ids.Select(id => (RedisValue)(id + "?"))]);
-        return [.. ((byte[])replies!).Chunk(sizeof(long)).Select(reply => AcquireReply.From(BinaryPrimitives.ReadInt64BigEndian(reply)))];
+            [TtlMilliseconds, TokenCount, HandoffWindowMilliseconds, _store.Channels, ProviderStartTime, QueueTtlMilliseconds, .. joiningIds]);
+
+        // The script packs its replies into one string of big-endian 64-bit integers.
+        var packedReplies = (byte[])replies!;
+        return [.. packedReplies.Chunk(sizeof(long)).Select(reply => AcquireReply.From(BinaryPrimitives.ReadInt64BigEndian(reply)))];
     }
 
+    /// <summary>Releases the lease. Returns 0 if it wasn't held, 1 if it was released, or 2 if the lock was also handed off to a waiter.</summary>
     public Task<long> ReleaseAsync(string id) => SendAsync(_store.Releases, id, terms: default);
 
+    /// <summary>Renews the lease. Returns 1 if it's still held, or 0 otherwise.</summary>
     public Task<long> RenewAsync(string id, int ttl = 60_000) => SendAsync(_store.Renewals, id, new BatchedTerms(ttl, TokenCount: 0));
 
     public Task<AcquireReply> PollAsync(string id, bool joins = true) =>

@@ -8,11 +8,11 @@ namespace RedisLocking.Tests.Permits;
 [Tier.Redis]
 public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifetime
 {
-    private static readonly string ReaderA = PermitStore.Id("aaa", "1r");
-    private static readonly string ReaderB = PermitStore.Id("bbb", "1r");
-    private static readonly string ReaderC = PermitStore.Id("ccc", "1r");
-    private static readonly string WriterA = PermitStore.Id("aaa", "2w");
-    private static readonly string WriterB = PermitStore.Id("bbb", "2w");
+    private static readonly string ReaderA = PermitStore.CreateLeaseId("aaa", "1r");
+    private static readonly string ReaderB = PermitStore.CreateLeaseId("bbb", "1r");
+    private static readonly string ReaderC = PermitStore.CreateLeaseId("ccc", "1r");
+    private static readonly string WriterA = PermitStore.CreateLeaseId("aaa", "2w");
+    private static readonly string WriterB = PermitStore.CreateLeaseId("bbb", "2w");
 
     private readonly PermitStore _store = new(redis.Server);
 
@@ -265,13 +265,13 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     public async Task Handoff_to_more_waiters_than_one_call_serves_continues_on_the_next_poll()
     {
         await _store.AcquireAsync(WriterA);
-        await _store.PollAsync(PermitStore.Id("many", "1r"));
+        await _store.PollAsync(PermitStore.CreateLeaseId("many", "1r"));
         for (var reader = 2; reader <= 300; reader++)
-            await Server.CliAsync("ZADD", _store.Keys.Queue, $"{reader}", PermitStore.Id("many", $"{reader}r"));
+            await Server.CliAsync("ZADD", _store.Keys.Queue, $"{reader}", PermitStore.CreateLeaseId("many", $"{reader}r"));
 
         await _store.ReleaseAsync(WriterA);
         (await _store.GetHoldersAsync()).Length.ShouldBe(256);
-        await _store.PollAsync(PermitStore.Id("many", "300r"), joins: false);
+        await _store.PollAsync(PermitStore.CreateLeaseId("many", "300r"), joins: false);
 
         (await _store.GetHoldersAsync()).Length.ShouldBe(300);
     }

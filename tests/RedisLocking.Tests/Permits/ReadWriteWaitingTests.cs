@@ -110,6 +110,8 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
 
         var next = await waiting.WithTestTimeout();
         _b.Network.PassReplies();
+
+        // After this round trip, everything that was in flight to B has arrived.
         await (await _b.Locks.ReadLock("another").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
         next.ThrowIfLost();
         (await next.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
@@ -119,12 +121,17 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
     [Fact]
     public async Task Repeatedly_lost_messages_neither_block_a_waiter_nor_break_writer_exclusivity()
     {
-        await using var operations = await Server.ConnectAsync();
+        await using var adminConnection = await Server.ConnectAsync();
         var readers = 0;
         var writers = 0;
         var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         Peer[] peers = [_a, _c];
-        var waiters = Task.WhenAll(Enumerable.Range(0, 48).Select(index => index % 4 == 0 ? WriteAsync(peers[index % 2]) : ReadOnceAsync(peers[index % 2])));
+        var waiters = Task.WhenAll(Enumerable.Range(0, 48).Select(index =>
+        {
+            var caller = peers[index % 2];
+            var isWriter = index % 4 == 0;
+            return isWriter ? WriteOnceAsync(caller) : ReadOnceAsync(caller);
+        }));
 
         // The queue contains C's readers, and A's first writer and first reader.
         await Server.UntilQueuedAsync(Key, entries: 26);
@@ -132,14 +139,14 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
         await holder.DisposeAsync();
         while (!waiters.IsCompleted)
         {
-            await operations.SendAsync("CLIENT", "KILL", "TYPE", "pubsub");
+            await adminConnection.SendAsync("CLIENT", "KILL", "TYPE", "pubsub");
             await Task.WhenAny(waiters, Task.Delay(20, TestContext.Current.CancellationToken));
         }
 
         await waiters;
         await Server.UntilNothingIsLeftAsync();
 
-        async Task WriteAsync(Peer peer)
+        async Task WriteOnceAsync(Peer peer)
         {
             await using var lease = await peer.Locks.WriteLock("catalog").AcquireAsync(LongWait);
             Interlocked.Increment(ref writers).ShouldBe(1);

@@ -24,8 +24,9 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
         var workers = await Task.WhenAll(Enumerable.Range(0, Processes).Select(_ => WorkerProcess.StartAsync(server)));
         try
         {
+            // The command is "acquire NAME WAIT_MS TTL_MS KIND COUNT", so each process acquires eight read leases.
             await SendToAllAsync(workers, "acquire catalog 0 60000 read 8");
-            var first = await Task.WhenAll(workers.Select(worker => ReadValuesAsync(worker, "granted ", times: 8)));
+            var firstReaderTokens = await Task.WhenAll(workers.Select(worker => ReadValuesAsync(worker, "granted ", times: 8)));
             (await server.GetHoldersAsync(Key)).Count.ShouldBe(64);
 
             var writing = peer.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.FromMinutes(5)).AsTask();
@@ -37,10 +38,10 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
             var writer = await writing.WithTestTimeout();
 
             (await server.GetHoldersAsync(Key)).ShouldBe([writer.LeaseId]);
-            first.SelectMany(tokens => tokens).ShouldAllBe(token => FencingToken.Parse(token, provider: null) < writer.FencingToken);
+            firstReaderTokens.SelectMany(tokens => tokens).ShouldAllBe(token => FencingToken.Parse(token, provider: null) < writer.FencingToken);
             await writer.DisposeAsync();
-            var later = await Task.WhenAll(workers.Select(ReadTokenAmongReleasesAsync));
-            later.ShouldAllBe(token => token > writer.FencingToken);
+            var laterReaderTokens = await Task.WhenAll(workers.Select(ReadTokenAmongReleasesAsync));
+            laterReaderTokens.ShouldAllBe(token => token > writer.FencingToken);
             (await server.GetHoldersAsync(Key)).Count.ShouldBe(Processes);
         }
         finally
@@ -61,14 +62,14 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
         {
             var histories = await Task.WhenAll(workers.Select(worker => worker.GetHistoryAsync()));
 
-            var all = histories.SelectMany(history => history).ToArray();
-            all.ShouldBeExclusive(held => held.IsWriter);
-            all.ShouldHaveIncreasingTokens();
+            var leases = histories.SelectMany(history => history).ToArray();
+            leases.ShouldBeExclusive(held => held.IsWriter);
+            leases.ShouldHaveIncreasingTokens();
             histories.ShouldAllBe(history => history.Count >= TasksPerProcess);
-            ShouldNotStarve(all);
-            var readers = all.Where(held => !held.IsWriter).ToArray();
-            var maxWait = all.Max(held => held.Waited);
-            output.WriteLine($"{all.Length - readers.Length} writers, {readers.Length} readers, {readers.GetMaxConcurrentHolders()} concurrently");
+            ShouldNotStarve(leases);
+            var readers = leases.Where(held => !held.IsWriter).ToArray();
+            var maxWait = leases.Max(held => held.Waited);
+            output.WriteLine($"{leases.Length - readers.Length} writers, {readers.Length} readers, {readers.GetMaxConcurrentHolders()} concurrently");
             output.WriteLine($"longest wait {maxWait.TotalMilliseconds:0} ms");
             await server.UntilNothingIsLeftAsync();
         }
@@ -79,11 +80,11 @@ public sealed class ReadersAndWritersInProcessesTests(ITestOutputHelper output)
     }
 
     // Regardless of machine speed, a starved kind either has no lease in one half of the run or waits many times longer than the other kind.
-    private static void ShouldNotStarve(IReadOnlyCollection<LeaseInterval> all)
+    private static void ShouldNotStarve(IReadOnlyCollection<LeaseInterval> leases)
     {
-        var readers = all.Where(held => !held.IsWriter).ToArray();
-        var writers = all.Where(held => held.IsWriter).ToArray();
-        var middle = all.Min(held => held.From) / 2 + all.Max(held => held.From) / 2;
+        var readers = leases.Where(held => !held.IsWriter).ToArray();
+        var writers = leases.Where(held => held.IsWriter).ToArray();
+        var middle = leases.Min(held => held.From) / 2 + leases.Max(held => held.From) / 2;
         foreach (var kind in (LeaseInterval[][])[readers, writers])
         {
             kind.ShouldContain(held => held.From < middle);

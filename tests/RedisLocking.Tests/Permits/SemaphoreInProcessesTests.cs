@@ -41,10 +41,10 @@ public sealed class SemaphoreInProcessesTests(ITestOutputHelper output)
             await ShouldRecoverAllPermitsAsync(peer, killedAt);
 
             var histories = await Task.WhenAll(killed.Concat(workers).Select(worker => worker.GetHistoryAsync()));
-            var all = histories.SelectMany(history => history).ToArray();
-            output.WriteLine($"{killed.Count} killed, {all.Length} leases, {all.GetMaxConcurrentHolders()} concurrently");
-            all.GetMaxConcurrentHolders().ShouldBeInRange(1, Permits);
-            all.Select(held => held.Token).ShouldBeUnique();
+            var leases = histories.SelectMany(history => history).ToArray();
+            output.WriteLine($"{killed.Count} killed, {leases.Length} leases, {leases.GetMaxConcurrentHolders()} concurrently");
+            leases.GetMaxConcurrentHolders().ShouldBeInRange(1, Permits);
+            leases.Select(held => held.Token).ShouldBeUnique();
             await Eventually.BecomesTrueAsync(
                 async () => (await server.GetKeysAsync()) is ["locks:token"], "only the counter is left", TimeSpan.FromMinutes(1));
         }
@@ -57,12 +57,12 @@ public sealed class SemaphoreInProcessesTests(ITestOutputHelper output)
     // On an idle machine, this takes less than the TTL plus one second.
     private async Task ShouldRecoverAllPermitsAsync(Peer peer, long since)
     {
-        var all = await Task.WhenAll(
+        var leases = await Task.WhenAll(
             Enumerable.Range(0, Permits).Select(_ => peer.Locks.Semaphore("smtp", Permits).AcquireAsync(TimeSpan.FromMinutes(5)).AsTask())).WithTestTimeout();
         var elapsed = TimeProvider.System.GetElapsedTime(since);
         output.WriteLine($"all permits were back after {elapsed.TotalMilliseconds:0} ms");
         elapsed.ShouldBeLessThan(Ttl + TimeSpan.FromSeconds(10));
-        foreach (var lease in all)
+        foreach (var lease in leases)
             (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 

@@ -43,9 +43,9 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     [InlineData("aaa", "s2", 3, true)]
     public async Task Extend_reports_other_waiters_unless_all_are_known_to_belong_to_the_caller(string process, string kind, int waiterCount, bool othersWait)
     {
-        var holder = PermitStore.Id("aaa", "1s1");
+        var holder = PermitStore.CreateLeaseId("aaa", "1s1");
         await _store.AcquireAsync(holder);
-        await _store.JoinInOneCallAsync([.. Enumerable.Range(2, waiterCount).Select(lease => PermitStore.Id(process, $"{lease}{kind}"))]);
+        await _store.JoinInOneCallAsync([.. Enumerable.Range(2, waiterCount).Select(lease => PermitStore.CreateLeaseId(process, $"{lease}{kind}"))]);
 
         var reply = await _store.ExtendAsync(holder);
 
@@ -174,15 +174,15 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
     {
         await _store.AcquireAsync(PermitId(1, of: 2));
 
-        (await Should.ThrowAsync<StoreFailure>(() => _store.AcquireAsync(PermitStore.Id("aaa", "1r")))).Message
+        (await Should.ThrowAsync<StoreFailure>(() => _store.AcquireAsync(PermitStore.CreateLeaseId("aaa", "1r")))).Message
             .ShouldBe("the lock is held as a semaphore and was asked for as a readers-writer lock: a name stands for one kind of lock");
-        (await Should.ThrowAsync<StoreFailure>(() => _store.PollAsync(PermitStore.Id("aaa", "1w")))).Message
+        (await Should.ThrowAsync<StoreFailure>(() => _store.PollAsync(PermitStore.CreateLeaseId("aaa", "1w")))).Message
             .ShouldBe("the lock is held as a semaphore and was asked for as a readers-writer lock: a name stands for one kind of lock");
 
         (await _store.GetHoldersAsync()).ShouldBe([PermitId(1, of: 2)]);
     }
 
-    private static string PermitId(int lease, int of) => PermitStore.Id("aaa", $"{lease}s{of}");
+    private static string PermitId(int lease, int of) => PermitStore.CreateLeaseId("aaa", $"{lease}s{of}");
 
     // Bit 62 of the reply is flipped when the permit count differs. See acquire.lua.
     private static bool HasOtherPermitCount(long reply) => (reply < 0) != ((reply & (1L << 62)) != 0);

@@ -6,9 +6,9 @@ namespace RedisLocking.Tests.Permits;
 [Tier.Redis]
 public sealed class SoleHolderTests(RedisServerFixture redis) : IAsyncLifetime
 {
-    private static readonly string ReaderA = PermitStore.Id("aaa", "1r");
-    private static readonly string ReaderB = PermitStore.Id("bbb", "1r");
-    private static readonly string WriterA = PermitStore.Id("aaa", "2w");
+    private static readonly string ReaderA = PermitStore.CreateLeaseId("aaa", "1r");
+    private static readonly string ReaderB = PermitStore.CreateLeaseId("bbb", "1r");
+    private static readonly string WriterA = PermitStore.CreateLeaseId("aaa", "2w");
 
     private readonly PermitStore _store = new(redis.Server);
 
@@ -23,7 +23,7 @@ public sealed class SoleHolderTests(RedisServerFixture redis) : IAsyncLifetime
     [InlineData("1w")]
     public async Task Sole_holder_is_stored_as_a_string_with_its_TTL_until_it_releases(string sequence)
     {
-        var id = PermitStore.Id("aaa", sequence);
+        var id = PermitStore.CreateLeaseId("aaa", sequence);
         await _store.AcquireAsync(id, ttl: 5_000);
 
         (await Server.CliAsync("GET", _store.Keys.Lock)).Text.ShouldBe(id);

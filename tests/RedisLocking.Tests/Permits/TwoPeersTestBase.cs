@@ -60,6 +60,7 @@ public abstract class TwoPeersTestBase(RedisServerFixture redis) : IAsyncLifetim
         return lease.FencingToken;
     }
 
+    /// <summary>Advances the clock of <see cref="Here"/> by the default time for which a process can pass a lock among its own callers.</summary>
     private protected void EndTurn() => Time.Advance(new RedisLockOptions().LocalPassBudget);
 
     private protected Task UntilFreeAsync() =>

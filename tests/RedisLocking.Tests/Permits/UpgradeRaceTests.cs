@@ -30,7 +30,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         using var cancellation = new CancellationTokenSource();
         _b.Network.HoldReplies();
         var upgrading = reader.TryUpgradeAsync(TimeSpan.Zero, cancellation.Token).AsTask();
-        await Eventually.BecomesTrueAsync(async () => (await Server.GetHoldersAsync(Key)) is [var only] && only != reader.LeaseId, "the upgrade is granted");
+        await UntilUpgradeIsGrantedAsync(reader);
 
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => upgrading.WithTestTimeout());
@@ -113,9 +113,17 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         await _b.UntilJoinedAsync(kind: "write");
         _b.Network.HoldReplies();
         await other.DisposeAsync();
-        await Eventually.BecomesTrueAsync(async () => (await Server.GetHoldersAsync(Key)) is [var only] && only != reader.LeaseId, "the upgrade is granted");
+        await UntilUpgradeIsGrantedAsync(reader);
         return upgrading;
     }
+
+    private Task UntilUpgradeIsGrantedAsync(ILockLease reader) => Eventually.BecomesTrueAsync(
+        async () =>
+        {
+            var holders = await Server.GetHoldersAsync(Key);
+            return holders is [var soleHolder] && soleHolder != reader.LeaseId;
+        },
+        "the upgrade is granted");
 
     private async Task ShouldStillHoldReadLockAsync(ILockLease reader)
     {

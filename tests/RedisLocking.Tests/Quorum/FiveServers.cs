@@ -11,6 +11,8 @@ internal sealed class FiveServers : IAsyncDisposable
 
     public RedisServer[] Servers { get; }
 
+    /// <summary>Starts the servers.</summary>
+    /// <param name="initialized">Whether to call <c>InitializeAsync</c>, so that the new servers grant locks without a hold-off.</param>
     public static async Task<FiveServers> StartAsync(bool initialized = true)
     {
         var servers = new FiveServers(await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => RedisServer.StartAsync())));

@@ -46,14 +46,14 @@ public sealed class QuorumTests
     public async Task Quorum_release_in_another_logical_database_does_not_wake_a_waiter()
     {
         await using var servers = await FiveServers.StartAsync(initialized: false);
-        var staging = Open(1);
-        var production = Open(2);
-        var waiter = Open(2);
+        var staging = Open(database: 1);
+        var production = Open(database: 2);
+        var waiter = Open(database: 2);
         await staging.InitializeAsync();
         await production.InitializeAsync();
         var stagingLease = await staging.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var productionLease = await production.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var stagingWaiter = Open(1).Mutex("order:42").AcquireAsync(LongWait).AsTask();
+        var stagingWaiter = Open(database: 1).Mutex("order:42").AcquireAsync(LongWait).AsTask();
         var waiting = waiter.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await Task.Delay(TimeSpan.FromSeconds(1));
 
@@ -98,6 +98,8 @@ public sealed class QuorumTests
 
         var lease = await first.Mutex("order:42", new LeaseOptions { Ttl = TimeSpan.FromSeconds(5) }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = second.Mutex("order:42").AcquireAsync(LongWait).AsTask();
+
+        // Wait for longer than the TTL, so that the three remaining servers must renew the lease.
         await Task.Delay(TimeSpan.FromSeconds(7));
         lease.ThrowIfLost();
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();

@@ -24,9 +24,8 @@ public sealed class AcknowledgingTests : IAsyncLifetime
         _network = TcpProxy.Start(_servers.Primary.Port);
         _connection = await ConnectionMultiplexer.ConnectAsync(_servers.Primary.ConnectionString);
         _locks = Open(_network.Endpoint);
-        await using (await _locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
-        {
-        }
+        var warmUp = await _locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await warmUp.DisposeAsync();
     }
 
     public async ValueTask DisposeAsync()
@@ -137,12 +136,12 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     {
         var waiting = await StartUnacknowledgedAcquireAsync(LongWait, ttl: TimeSpan.FromSeconds(2));
         await Eventually.BecomesTrueAsync(async () => (await _servers.Primary.CliAsync("EXISTS", Key)).Number == 0, "the lock has expired");
-        var first = (await _servers.Primary.CliAsync("GET", "locks:token")).Number;
+        var expiredToken = (await _servers.Primary.CliAsync("GET", "locks:token")).Number;
 
         _network.PassReplies();
 
         await using var lease = await waiting.WithTestTimeout();
-        lease!.FencingToken.Value.ShouldBeGreaterThan(first);
+        lease!.FencingToken.Value.ShouldBeGreaterThan(expiredToken);
     }
 
     [Fact]
@@ -160,7 +159,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     [Fact]
     public async Task Acquire_fails_and_the_lock_is_swept_when_the_acknowledgment_gets_no_reply()
     {
-        await using var locks = Open(_network.Endpoint, TimeSpan.FromSeconds(1));
+        await using var locks = Open(_network.Endpoint, deadline: TimeSpan.FromSeconds(1));
         await (await locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
         _network.HoldReplies();
 

@@ -89,8 +89,12 @@ public sealed class ClusterFailoverOptionsTests(ClusterFailoverOptionsTests.Tole
             "all slots of the node are held off");
         var markerKey = (await promoted.CliAsync("KEYS", $"{_prefix}:token:*:held-off")).Texts[0]!;
         var marker = (await promoted.CliAsync("GET", markerKey)).Text!;
-        await promoted.CliAsync("SET", markerKey, marker.Split('/')[0] + "/0");
-        await AcquireAndReleaseAsync(locks, markerKey.Split('{', '}')[1]);
+
+        // The marker has the form "run ID/expiration time". Expire it, and acquire a lock whose name is the hash tag of the marker's slot.
+        var runId = marker.Split('/')[0];
+        var nameInSlot = markerKey.Split('{', '}')[1];
+        await promoted.CliAsync("SET", markerKey, runId + "/0");
+        await AcquireAndReleaseAsync(locks, nameInSlot);
     }
 
     private async Task<RedisServer> GetPrimaryAsync(string name) => await Cluster.GetPrimaryAsync(await Cluster.GetSlotAsync(name));

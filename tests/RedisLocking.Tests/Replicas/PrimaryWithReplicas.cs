@@ -41,7 +41,10 @@ internal sealed class PrimaryWithReplicas : IAsyncDisposable
         var statistics = RedisInfo.ParseFields(await Primary.CliAsync("INFO", "commandstats"));
         if (!statistics.TryGetValue($"cmdstat_{command}", out var counts))
             return 0;
-        return int.Parse(counts.Split(',')[0]["calls=".Length..], CultureInfo.InvariantCulture);
+
+        // The value has the form "calls=12,usec=34,...".
+        var callsField = counts.Split(',')[0];
+        return int.Parse(callsField["calls=".Length..], CultureInfo.InvariantCulture);
     }
 
     /// <summary>Waits until no lock is held, waited for, or being released.</summary>

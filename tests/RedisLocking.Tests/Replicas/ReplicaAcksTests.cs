@@ -41,18 +41,21 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     public async Task Job_is_not_reported_as_complete_until_the_replicas_acknowledge_it()
     {
         await using var locks = OpenWithReplicaTimeout(milliseconds: 500);
-        var waits = 0;
+
+        // The number of WAIT commands when the replica was paused, or 0 until the job has run.
+        var waitsAtPause = 0;
         var call = locks.Job("report", new() { Lease = new() { Ttl = LongDuration } }).RunOnceAsync(DateTimeOffset.UnixEpoch.AddSeconds(7), async (_, _) =>
         {
             _servers.Replicas[1].Pause();
-            Volatile.Write(ref waits, await _servers.CountCallsAsync("wait"));
+            var waits = await _servers.CountCallsAsync("wait");
+            Volatile.Write(ref waitsAtPause, waits);
         });
         await Eventually.BecomesTrueAsync(
             async () =>
             {
                 if (call.IsCompleted)
                     return true;
-                var before = Volatile.Read(ref waits);
+                var before = Volatile.Read(ref waitsAtPause);
                 if (before <= 0)
                     return false;
                 return await _servers.CountCallsAsync("wait") >= before + 2;
@@ -144,6 +147,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
         await using var other = Providers.Open(_servers.Primary);
         await using (await other.ReadLock("catalog").AcquireAsync(LongDuration).WithTestTimeout())
         {
+            // Another reader can acquire the lock, so the failed upgrade has left no writer behind.
         }
 
         (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
@@ -172,9 +176,8 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     public async Task Concurrent_acquisitions_share_WAIT_commands()
     {
         const int workers = 64, roundsPerWorker = 20;
-        await using (await _locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
-        {
-        }
+        var warmUp = await _locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await warmUp.DisposeAsync();
 
         await Task.WhenAll(Enumerable.Range(0, workers).Select(async worker =>
         {

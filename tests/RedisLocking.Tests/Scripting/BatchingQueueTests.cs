@@ -9,7 +9,7 @@ namespace RedisLocking.Tests.Scripting;
 [Tier.System]
 public sealed class BatchingQueueTests : DedicatedRedisTestBase
 {
-    private const int Count = 160;
+    private const int LockCount = 160;
 
     // Regardless of timing, 8 to 64 calls are sent before the first reply and the next 64 are sent when it arrives. This index is always in that batch.
     private const int BatchedIndex = 68;
@@ -31,7 +31,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
         leases.ShouldAllBe(lease => lease != null);
         leases.Select(lease => lease!.FencingToken).ShouldBeUnique();
         leases.Select(lease => lease!.LeaseId).ShouldBeUnique();
-        (await Server.GetKeysAsync()).Length.ShouldBe(Count + 1);
+        (await Server.GetKeysAsync()).Length.ShouldBe(LockCount + 1);
 
         _peer.Network.HoldReplies();
         var releases = leases.Select(lease => lease!.ReleaseAsync().AsTask()).ToArray();
@@ -39,7 +39,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
 
         (await Task.WhenAll(releases).WithTestTimeout()).ShouldAllBe(wasHeld => wasHeld);
         GetMaxBatchSize("release").ShouldBe(64);
-        (_peer.Network.ScriptCalls - before).ShouldBeLessThan(Count / 2);
+        (_peer.Network.ScriptCalls - before).ShouldBeLessThan(LockCount / 2);
         (await Server.GetKeysAsync()).ShouldBe(["locks:token"]);
     }
 
@@ -79,7 +79,7 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
     public async Task Acquire_that_is_canceled_in_flight_is_released_without_affecting_its_batch()
     {
         using var cancellation = new CancellationTokenSource();
-        var acquires = await StartBatchedAcquiresAsync(canceled: (BatchedIndex, cancellation.Token), run: async () =>
+        var acquires = await StartBatchedAcquiresAsync(batchedCancellation: cancellation.Token, whileBatchIsInFlight: async () =>
         {
             await Eventually.BecomesTrueAsync(async () => (await Server.GetKeysAsync()).Contains(BatchedKey), "the call has run");
             await cancellation.CancelAsync();
@@ -99,6 +99,8 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
     public async Task Batched_releases_succeed_when_the_queue_key_of_one_lock_has_the_wrong_type()
     {
         var leases = await Task.WhenAll(await StartBatchedAcquiresAsync()).WithTestTimeout();
+
+        // A trailing "+" marks a lock that has waiters, which makes its release read the queue key.
         await Server.CliAsync("APPEND", BatchedKey, "+");
         await Server.CliAsync("SET", BatchedKey + ":queue", "foreign text");
 
@@ -115,29 +117,31 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
     {
         await using var renewing = await Peer.OpenAsync(Server, "short", options => options.Ttl = TimeSpan.FromSeconds(3));
         var leases = new List<ILockLease>();
-        for (var index = 0; index < Count; index++)
+        for (var index = 0; index < LockCount; index++)
             leases.Add(await renewing.Locks.Mutex($"n{index}").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
 
         await Server.CliAsync("DEL", "short:{n20}");
         await leases[20].UntilLostAsync(TimeSpan.FromSeconds(30));
 
         await Eventually.BecomesTrueAsync(
-            () => renewing.Measured.Sum("redislocking.renewals", "redislocking.lock.kind=mutex redislocking.result=renewed") >= 2 * Count, "all were renewed");
+            () => renewing.Measured.Sum("redislocking.renewals", "redislocking.lock.kind=mutex redislocking.result=renewed") >= 2 * LockCount,
+            "all leases were renewed");
         leases.Where((_, index) => index != 20).ShouldAllBe(lease => !lease.Lost.IsCancellationRequested);
         await ReleaseAsync(leases);
     }
 
     /// <summary>
     /// Starts acquiring n0, n1, and so on while replies are held back. The first few calls are sent immediately, and the others are batched when the
-    /// first reply arrives. The reply to that batch is held back until <paramref name="run"/> completes.
+    /// first reply arrives. The reply to that batch is held back until <paramref name="whileBatchIsInFlight"/> completes. Only the acquire at
+    /// <see cref="BatchedIndex"/> uses <paramref name="batchedCancellation"/>.
     /// </summary>
-    private async Task<Task<ILockLease?>[]> StartBatchedAcquiresAsync((int Index, CancellationToken Token)? canceled = null, Func<Task>? run = null)
+    private async Task<Task<ILockLease?>[]> StartBatchedAcquiresAsync(Func<Task>? whileBatchIsInFlight = null, CancellationToken batchedCancellation = default)
     {
         _peer.Network.HoldReplies();
-        var acquires = Enumerable.Range(0, Count)
+        var acquires = Enumerable.Range(0, LockCount)
             .Select(index =>
             {
-                var cancellationToken = canceled is { } target && target.Index == index ? target.Token : CancellationToken.None;
+                var cancellationToken = index == BatchedIndex ? batchedCancellation : CancellationToken.None;
                 return _peer.Locks.Mutex($"n{index}").TryAcquireAsync(cancellationToken).AsTask();
             })
             .ToArray();
@@ -148,8 +152,8 @@ public sealed class BatchingQueueTests : DedicatedRedisTestBase
         await Eventually.BecomesTrueAsync(() => GetMaxBatchSize("acquire") == 64, "64 locks are sent in one call");
         _peer.Network.HoldReplies();
         _peer.Network.PassRequests();
-        if (run is not null)
-            await run();
+        if (whileBatchIsInFlight is not null)
+            await whileBatchIsInFlight();
         _peer.Network.PassReplies();
         return acquires;
     }

@@ -55,7 +55,9 @@ public sealed class KeySpaceTests
 
     private static int GetSlot(string key)
     {
-        var open = key.IndexOf('{');
-        return HashSlot.FromTag(Encoding.UTF8.GetBytes(key[(open + 1)..key.IndexOf('}', open)]));
+        var openingBrace = key.IndexOf('{');
+        var closingBrace = key.IndexOf('}', openingBrace);
+        var hashTag = key[(openingBrace + 1)..closingBrace];
+        return HashSlot.FromTag(Encoding.UTF8.GetBytes(hashTag));
     }
 }

@@ -35,13 +35,13 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     public async Task Uncontended_lock_costs_one_script_and_one_native_delete(string command)
     {
         _delete.Command = command;
-        var locks = await OpenWithCommandAsync();
-        var calls = _delete.Calls;
-        var all = Network.ScriptCalls;
+        var locks = await OpenUsingNativeDeleteAsync();
+        var deleteCalls = _delete.Calls;
+        var scriptCalls = Network.ScriptCalls;
 
         await AcquireAndReleaseAsync(locks);
 
-        (_delete.Calls - calls, Network.ScriptCalls - all).ShouldBe((1, 2));
+        (_delete.Calls - deleteCalls, Network.ScriptCalls - scriptCalls).ShouldBe((1, 2));
     }
 
     [Fact]
@@ -80,8 +80,8 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     [InlineData("TRYAGAIN Multiple keys request during rehashing of slot", 3)]
     public async Task Native_delete_is_disabled_only_after_a_permanent_error(string error, int expected)
     {
-        var locks = await OpenWithCommandAsync();
-        var calls = _delete.Calls;
+        var locks = await OpenUsingNativeDeleteAsync();
+        var deleteCalls = _delete.Calls;
         var probes = _delete.CommandInfoCalls;
         _delete.Error = error;
 
@@ -89,7 +89,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
             await AcquireAndReleaseAsync(locks);
 
         // After READONLY, the search for a primary can repeat the probe, whose trial also counts as a call.
-        (_delete.Calls - calls).ShouldBeInRange(expected, expected + _delete.CommandInfoCalls - probes);
+        (_delete.Calls - deleteCalls).ShouldBeInRange(expected, expected + _delete.CommandInfoCalls - probes);
     }
 
     [Fact]
@@ -154,12 +154,12 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     [Fact]
     public async Task Lock_with_waiters_is_handed_off_and_the_next_releases_skip_native_delete()
     {
-        var locks = await OpenWithCommandAsync();
+        var locks = await OpenUsingNativeDeleteAsync();
         await using var other = await Peer.OpenAsync(redis.Server, _prefix);
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var wait = SeparateAsyncFlow.RunAsync(() => other.Locks.Mutex("order:42").AcquireAsync(TimeSpan.FromMinutes(1)).AsTask());
         await other.UntilJoinedAsync();
-        var calls = _delete.Calls;
+        var deleteCalls = _delete.Calls;
 
         (await lease.ReleaseAsync()).ShouldBeTrue();
 
@@ -167,16 +167,18 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         await (await wait.WithTestTimeout()).ReleaseAsync();
         for (var round = 0; round < NativeDelete.SkipCountAfterMiss; round++)
             await AcquireAndReleaseAsync(locks);
-        _delete.Calls.ShouldBe(calls + 1);
+        _delete.Calls.ShouldBe(deleteCalls + 1);
         await AcquireAndReleaseAsync(locks);
-        _delete.Calls.ShouldBe(calls + 2);
+        _delete.Calls.ShouldBe(deleteCalls + 2);
     }
 
     [Fact]
     public async Task Lock_that_was_acquired_from_the_queue_skips_native_delete()
     {
-        var locks = await OpenWithCommandAsync();
+        var locks = await OpenUsingNativeDeleteAsync();
         await using var other = await Peer.OpenAsync(redis.Server, _prefix);
+
+        // Acquire another lock to get the provider's ID, which is the fourth segment of a lease ID and identifies its wake channel.
         await using var own = await locks.Mutex("own").AcquireAsync(TimeSpan.Zero);
         var channel = $"{_prefix}:wake:{own.LeaseId.Split('/')[3]}";
         await Eventually.BecomesTrueAsync(
@@ -186,24 +188,24 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         await Eventually.BecomesTrueAsync(async () => await other.Locks.Administration.FindAsync("order:42") is { Waiters: 1 }, "the waiter is in the queue");
         await held.ReleaseAsync();
         var lease = await wait.WithTestTimeout();
-        var calls = _delete.Calls;
+        var deleteCalls = _delete.Calls;
 
         (await lease.ReleaseAsync()).ShouldBeTrue();
 
-        _delete.Calls.ShouldBe(calls);
+        _delete.Calls.ShouldBe(deleteCalls);
     }
 
     [Fact]
     public async Task Lock_with_a_long_hold_time_skips_native_delete()
     {
-        var locks = await OpenWithCommandAsync();
+        var locks = await OpenUsingNativeDeleteAsync();
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var calls = _delete.Calls;
+        var deleteCalls = _delete.Calls;
         _time.Advance(TimeSpan.FromMilliseconds(50));
 
         (await lease.ReleaseAsync()).ShouldBeTrue();
 
-        _delete.Calls.ShouldBe(calls);
+        _delete.Calls.ShouldBe(deleteCalls);
     }
 
     [Theory]
@@ -211,15 +213,15 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     [InlineData("RPUSH")]
     public async Task Native_delete_of_a_lost_lease_deletes_nothing(string write)
     {
-        var locks = await OpenWithCommandAsync();
+        var locks = await OpenUsingNativeDeleteAsync();
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         await redis.Server.CliAsync("DEL", Key);
         await redis.Server.CliAsync(write, Key, "v1/other/1/x/1");
-        var calls = _delete.Calls;
+        var deleteCalls = _delete.Calls;
 
         (await lease.ReleaseAsync()).ShouldBeFalse();
 
-        _delete.Calls.ShouldBe(calls + 1);
+        _delete.Calls.ShouldBe(deleteCalls + 1);
         (await redis.Server.GetKeysAsync(_prefix)).ShouldContain(Key);
     }
 
@@ -227,7 +229,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     [Tier.System]
     public async Task Lost_reply_to_a_native_delete_is_reported_as_an_outage_rather_than_a_lost_lease()
     {
-        var locks = await OpenWithCommandAsync();
+        var locks = await OpenUsingNativeDeleteAsync();
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var cut = Network.CutAfterNextRequestContaining(DelexRequest);
 
@@ -240,17 +242,17 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     [Fact]
     public async Task Native_delete_is_used_for_session_locks_but_not_for_leaders_or_permits()
     {
-        var locks = await OpenWithCommandAsync();
-        var calls = _delete.Calls;
+        var locks = await OpenUsingNativeDeleteAsync();
+        var deleteCalls = _delete.Calls;
 
         (await (await locks.Election("billing").CampaignAsync("first")).ResignAsync()).ShouldBeTrue();
         (await (await locks.Semaphore("pool", 2).AcquireAsync(TimeSpan.Zero)).ReleaseAsync()).ShouldBeTrue();
-        _delete.Calls.ShouldBe(calls);
+        _delete.Calls.ShouldBe(deleteCalls);
 
         await using (var session = await locks.OpenSessionAsync())
         {
             (await (await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero)).ReleaseAsync()).ShouldBeTrue();
-            _delete.Calls.ShouldBe(calls + 1);
+            _delete.Calls.ShouldBe(deleteCalls + 1);
         }
 
         (await redis.Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
@@ -262,7 +264,7 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         var locks = Open(options => options.RestartHoldOff = TimeSpan.FromMinutes(1));
         await locks.InitializeAsync();
 
-        await UntilCommandIsUsedAsync(locks);
+        await UntilNativeDeleteIsUsedAsync(locks);
     }
 
     private async Task AcquireAndReleaseAsync(RedisLockProvider locks)
@@ -272,15 +274,16 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         (await redis.Server.CliAsync("EXISTS", Key)).Number.ShouldBe(0);
     }
 
-    private async Task<RedisLockProvider> OpenWithCommandAsync()
+    private async Task<RedisLockProvider> OpenUsingNativeDeleteAsync()
     {
         var locks = Open();
-        await UntilCommandIsUsedAsync(locks);
+        await UntilNativeDeleteIsUsedAsync(locks);
         return locks;
     }
 
-    // The client reports its first connections as restored, which can repeat the probe. Each probe makes one trial call.
-    private Task UntilCommandIsUsedAsync(RedisLockProvider locks) => Eventually.BecomesTrueAsync(
+    // The client reports its first connections as restored, which can repeat the probe. Each probe makes one trial call, so only
+    // the calls beyond the number of probes are releases.
+    private Task UntilNativeDeleteIsUsedAsync(RedisLockProvider locks) => Eventually.BecomesTrueAsync(
         async () =>
         {
             await AcquireAndReleaseAsync(locks);

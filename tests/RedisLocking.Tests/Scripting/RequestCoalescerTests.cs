@@ -17,6 +17,8 @@ public sealed class RequestCoalescerTests
     {
         lock (_sent)
             _sent.Add(string.Concat(requests));
+
+        // The request "!" simulates a round that can't be sent.
         ObjectDisposedException.ThrowIf(requests.Contains("!"), this);
         return requests.Select(ReplyAsync);
     });
@@ -35,7 +37,7 @@ public sealed class RequestCoalescerTests
     }
 
     [Fact]
-    public void Unresponsive_server_does_not_delay_coalescer_on_other_servers()
+    public void Unresponsive_server_does_not_delay_requests_to_other_servers()
     {
         _ = _coalescer.JoinAsync(CreateServer(1), "a");
         _ = _coalescer.JoinAsync(CreateServer(2), "b");

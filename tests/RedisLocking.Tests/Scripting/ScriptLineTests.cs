@@ -25,9 +25,13 @@ public sealed class ScriptLineTests
     {
         const string Code = "local head = redis.pcall('ZPOPMIN', queue)";
 
-        var failure = ServerErrors.FromScriptError(reply.Replace("#", $"{GetLineNumber(Code, ForceScript.Text)}", StringComparison.Ordinal), ForceScript);
+        // In a reply, # represents a line of the combined script. In its translation, # represents the source file and line.
+        var replyWithLine = reply.Replace("#", $"{GetLineNumber(Code, ForceScript.Text)}", StringComparison.Ordinal);
+        var expected = translated.Replace("#", GetLocation(Code, "Mutexes/handoff.lua"), StringComparison.Ordinal);
 
-        failure.Message.ShouldBe($"Redis replied '{translated.Replace("#", GetLocation(Code, "Mutexes/handoff.lua"), StringComparison.Ordinal)}'");
+        var failure = ServerErrors.FromScriptError(replyWithLine, ForceScript);
+
+        failure.Message.ShouldBe($"Redis replied '{expected}'");
     }
 
     [Theory]
@@ -45,8 +49,11 @@ public sealed class ScriptLineTests
         // The first two lines, the flag for undeclared keys and HOLD_OFF, have no source file.
         for (var line = 3; line <= lines.Length; line++)
         {
+            // A location has the form "Mutexes/force.lua:12".
             var location = ForceScript.GetSourceLocation(line)!.Split(':');
-            ReadSourceFile(location[0]).Split('\n')[int.Parse(location[1], provider: null) - 1].ShouldBe(lines[line - 1]);
+            var sourceLines = ReadSourceFile(location[0]).Split('\n');
+            var sourceLineNumber = int.Parse(location[1], provider: null);
+            sourceLines[sourceLineNumber - 1].ShouldBe(lines[line - 1]);
         }
     }
 

@@ -113,6 +113,7 @@ public sealed class ServerErrorsTests
             "ERR Error running script (call to f_db8d): @user_script:38: @user_script: 38: Write commands not allowed after non deterministic commands."))!
             .Message.ShouldStartWith("Redis has the setting 'lua-replicate-commands no'");
 
+    /// <summary>Replaces HASH and LINE in a reply with the hash of the script and the number of its first line that contains the call.</summary>
     private static string WithScriptLocation(string reply, RedisScript script, string call)
     {
         var line = Array.FindIndex(script.Text.Split('\n'), text => text.Contains(call, StringComparison.Ordinal)) + 1;

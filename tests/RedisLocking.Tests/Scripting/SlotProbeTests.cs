@@ -67,12 +67,14 @@ public sealed class SlotProbeTests
         await using var locks = Open(network.Endpoint);
         await using var held = await locks.Mutex("held").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
+        // Switch to the endpoint that enforces hash slots.
         network.ServerPort = redis.Port;
         network.DropConnections();
         (await AcquireAndReleaseAsync(locks, "order:42")).ShouldBeGreaterThan(held.FencingToken);
         await AcquireAndReleaseAsync(locks, NameInCounterSlot);
         (await server.GetKeysAsync()).ShouldContain(SlotCounterKey);
 
+        // Switch back to the plain server. Delete its counter first, so that the key's return shows that it's used again.
         await server.CliAsync("DEL", CounterKey);
         network.ServerPort = server.Port;
         network.DropConnections();
@@ -96,6 +98,8 @@ public sealed class SlotProbeTests
         var accepted = Task.FromResult(RedisResult.Create((RedisValue)1));
         client.GetDatabase().ExecuteAsync("EVAL", Arg.Any<ICollection<object>>(), Arg.Any<CommandFlags>()).Returns(late.Task, accepted);
         cluster.SetResult(isCluster: true);
+
+        // Request a probe for two successive servers. The first reply, which indicates hash slots, arrives after the second request.
         for (var server = 0; server < 2; server++)
         {
             cluster.RequestRefresh();

@@ -100,6 +100,7 @@ public sealed class SessionProcessTests(ITestOutputHelper output)
         }
     }
 
+    /// <summary>Makes the worker open a session and acquire the specified number of locks in it. Returns their fencing tokens.</summary>
     private static async Task<FencingToken[]> HoldAsync(WorkerProcess worker, int locks = LockCount)
     {
         await worker.SendAsync($"session {Ttl.TotalMilliseconds:0}");

@@ -43,6 +43,7 @@ public sealed class SessionWithSlotsTests
         await redis.Primaries[0].DeleteSessionAsync();
         (await redis.Primaries[0].CliAsync("EXISTS", "locks:{order}")).Number.ShouldBe(1);
 
+        // A reconnect makes the process check its session without waiting for the next renewal.
         redis.Proxies[0].DropConnections();
 
         await session.Lost.WaitForCancellationAsync();
@@ -83,6 +84,8 @@ public sealed class SessionWithSlotsTests
         using var locks = Open(redis.ConnectionString);
         var session = await locks.OpenSessionAsync(LongDuration);
         await session.Mutex("order").AcquireAsync(TimeSpan.Zero);
+
+        // Deny access to the lock keys, but not to the session key.
         await redis.Primaries[0].CliAsync("ACL", "SETUSER", "default", "resetkeys", "~locks:session:*", "~locks:token*");
 
         (await Should.ThrowAsync<LockUnavailableException>(async () => await session.CloseAsync())).Message.ShouldContain("Not all locks");
@@ -109,6 +112,8 @@ public sealed class SessionWithSlotsTests
     public async Task Session_is_lost_when_its_server_gains_slots_and_keeps_its_locks_until_it_is_closed()
     {
         await using var redis = await VendorRedis.StartAsync(VendorProfile.RedisCloudSharded);
+
+        // The process first connects directly to one shard, where it detects no hash slots.
         await using var address = TcpProxy.Start(redis.Primaries[0].Port);
         using var locks = Open(address.Endpoint);
         using var others = Open(redis.ConnectionString);
@@ -122,6 +127,7 @@ public sealed class SessionWithSlotsTests
         (await others.Administration.ListAllAsync().CountAsync()).ShouldBe(2);
         (await others.Administration.ForceReleaseAsync("forced")).ShouldNotBeNull();
 
+        // Switch the process to the sharded endpoint.
         address.ServerPort = redis.Port;
         address.DropConnections();
         await Eventually.BecomesTrueAsync(() => locks.IsGrantingAsync(), "the process has detected the hash slots");

@@ -25,7 +25,7 @@ public sealed class TimingWheelTests : IDisposable
     [InlineData(5)]
     [InlineData(33.3)]
     [InlineData(2_559)]
-    [InlineData(2_560)]
+    [InlineData(2_560)] // One full rotation of the wheel.
     [InlineData(2_561)]
     [InlineData(10_000)]
     [InlineData(86_400_000)]
@@ -37,9 +37,9 @@ public sealed class TimingWheelTests : IDisposable
 
         Advance(due + TimeSpan.FromMilliseconds(6));
 
-        var called = entry.Calls.ShouldHaveSingleItem();
-        called.ShouldBeGreaterThanOrEqualTo(due);
-        called.ShouldBeLessThanOrEqualTo(due + TimeSpan.FromMilliseconds(5));
+        var firedAt = entry.FiredAt.ShouldHaveSingleItem();
+        firedAt.ShouldBeGreaterThanOrEqualTo(due);
+        firedAt.ShouldBeLessThanOrEqualTo(due + TimeSpan.FromMilliseconds(5));
     }
 
     [Fact]
@@ -50,9 +50,9 @@ public sealed class TimingWheelTests : IDisposable
         _wheel.Schedule(entry, TimeSpan.FromMilliseconds(100));
 
         Advance(TimeSpan.FromMilliseconds(50));
-        entry.Calls.ShouldBeEmpty();
+        entry.FiredAt.ShouldBeEmpty();
         Advance(TimeSpan.FromMilliseconds(60));
-        entry.Calls.ShouldHaveSingleItem();
+        entry.FiredAt.ShouldHaveSingleItem();
     }
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class TimingWheelTests : IDisposable
 
         Advance(TimeSpan.FromMilliseconds(101));
 
-        entry.Calls.Count.ShouldBe(10);
+        entry.FiredAt.Count.ShouldBe(10);
     }
 
     [Fact]
@@ -78,7 +78,7 @@ public sealed class TimingWheelTests : IDisposable
         _wheel.Cancel(entries[1]);
         Advance(TimeSpan.FromMilliseconds(30));
 
-        entries.Select(entry => entry.Calls.Count).ShouldBe([1, 0, 1]);
+        entries.Select(entry => entry.FiredAt.Count).ShouldBe([1, 0, 1]);
     }
 
     [Fact]
@@ -107,9 +107,9 @@ public sealed class TimingWheelTests : IDisposable
 
         foreach (var entry in entries)
         {
-            entry.Calls.Count.ShouldBe(expected.ContainsKey(entry) ? 1 : 0);
+            entry.FiredAt.Count.ShouldBe(expected.ContainsKey(entry) ? 1 : 0);
             if (expected.TryGetValue(entry, out var due))
-                (entry.Calls[0] - due).ShouldBeInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(5));
+                (entry.FiredAt[0] - due).ShouldBeInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(5));
         }
 
         _time.ArmedTimers.ShouldBe(0);
@@ -152,7 +152,7 @@ public sealed class TimingWheelTests : IDisposable
 
         _wheel.Schedule(entry, TimeSpan.FromMilliseconds(20)).ShouldBeFalse();
         Advance(TimeSpan.FromMilliseconds(100));
-        entry.Calls.ShouldBeEmpty();
+        entry.FiredAt.ShouldBeEmpty();
     }
 
     private void Advance(TimeSpan by) => _time.Advance(by);
@@ -161,7 +161,7 @@ public sealed class TimingWheelTests : IDisposable
     {
         private WheelLinks _links;
 
-        public List<TimeSpan> Calls { get; } = [];
+        public List<TimeSpan> FiredAt { get; } = [];
 
         public Action? Callback { get; set; }
 
@@ -169,7 +169,7 @@ public sealed class TimingWheelTests : IDisposable
 
         public void OnDue()
         {
-            Calls.Add(clock.Now);
+            FiredAt.Add(clock.Now);
             Callback?.Invoke();
         }
     }

@@ -155,6 +155,7 @@ public sealed class AbandonedHandoffTests : DedicatedRedisTestBase
         _b.Network.PassReplies();
         await using (await _b.Locks.Mutex("another").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
         {
+            // After this round trip, everything that was in flight to B has arrived.
         }
 
         await Eventually.BecomesTrueAsync(() => _b.Locks.SweepCount == 0, "no sweep is pending");

@@ -44,10 +44,10 @@ public sealed class AbandonedPollTests : DedicatedRedisTestBase
     [Fact]
     public async Task Join_that_is_overtaken_by_its_own_leave_is_removed_again()
     {
-        var held = new LeaseOptions { Ttl = TimeSpan.FromMinutes(10), MaxHold = TimeSpan.FromMinutes(10) };
-        var lost = await _b.Locks.Mutex("order:42", held).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var options = new LeaseOptions { Ttl = TimeSpan.FromMinutes(10), MaxHold = TimeSpan.FromMinutes(10) };
+        var lost = await _b.Locks.Mutex("order:42", options).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
-        var waiting = _b.Locks.Mutex("order:42", held).AcquireAsync(LongWait, cancellation.Token).AsTask();
+        var waiting = _b.Locks.Mutex("order:42", options).AcquireAsync(LongWait, cancellation.Token).AsTask();
 
         // Load only the leave script, so that the join fails with NOSCRIPT and must be resent.
         await Server.CliAsync("SCRIPT", "FLUSH");
@@ -75,6 +75,8 @@ public sealed class AbandonedPollTests : DedicatedRedisTestBase
     public async Task Poll_replaces_the_handoff_window_with_the_TTL_even_if_the_TTL_is_shorter()
     {
         const string id = "v1/host/1/random/1";
+
+        // Simulate a handoff whose window is 10 minutes, and then poll with a TTL of one minute.
         await Server.CliAsync("SET", Key, id, "PX", "600000");
 
         await Server.CliAsync(

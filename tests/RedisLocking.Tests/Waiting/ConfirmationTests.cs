@@ -69,13 +69,13 @@ public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeersTestBa
     {
         var older = await WaitAsync(Here, "semaphore", permits: 2);
         var younger = await WaitAsync(Here, "semaphore", permits: 2);
-        older = await PassPermitAsync(older, joins: 1);
-        younger = await PassPermitAsync(younger, joins: 2);
+        older = await PassPermitAsync(older, expectedJoinCount: 1);
+        younger = await PassPermitAsync(younger, expectedJoinCount: 2);
         await Server.CliAsync("ZREM", Key, ((RedisLease)younger).Entry.Id);
         await using var competitor = await WaitAsync(Elsewhere, "semaphore", permits: 2);
 
         Time.Advance(0.75 * Budget);
-        older = await PassPermitAsync(older, joins: 3);
+        older = await PassPermitAsync(older, expectedJoinCount: 3);
         var waiter = WaitAsync(Here, "semaphore", permits: 2);
         Time.Advance(0.75 * Budget);
 
@@ -118,10 +118,10 @@ public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeersTestBa
     private async Task<long> ReadTokenCounterAsync() => (await Server.CliAsync("GET", $"{Prefix}:token")).Number;
 
     /// <summary>Passes a permit to a new waiter. That waiter arrived after the last tokens were reserved, so the pass needs a reply from Redis.</summary>
-    private async Task<ILockLease> PassPermitAsync(ILockLease holder, int joins)
+    private async Task<ILockLease> PassPermitAsync(ILockLease holder, int expectedJoinCount)
     {
         var waiter = WaitAsync(Here, "semaphore", permits: 2);
-        await Here.UntilJoinedAsync(joins, "semaphore");
+        await Here.UntilJoinedAsync(expectedJoinCount, "semaphore");
         (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         return await waiter;
     }

@@ -58,9 +58,12 @@ public sealed class HandOffTests(RedisServerFixture redis)
         await using var a = await OpenAsync();
         await using var client = await ConnectionMultiplexer.ConnectAsync($"{Server.ConnectionString},channelPrefix=shop:");
         using var measured = new Measurements();
-        using var b = new RedisLockProvider(client, new RedisLockOptions { KeyPrefix = _prefix }, new ManualTime(), meterFactory: measured); // B polls once.
+
+        // With a frozen clock, B polls only once, to join the queue.
+        using var b = new RedisLockProvider(client, new RedisLockOptions { KeyPrefix = _prefix }, new ManualTime(), meterFactory: measured);
         await using (var first = await b.Mutex("first").AcquireAsync(TimeSpan.Zero).WithTestTimeout())
         {
+            // The fourth segment of a lease ID is the provider's ID, which identifies its wake channel.
             var channel = $"{_prefix}:wake:{first.LeaseId.Split('/')[3]}";
             await Eventually.BecomesTrueAsync(
                 async () => (await Server.CliAsync("PUBSUB", "NUMSUB", channel)).Items[1].Number == 1, "the provider is subscribed");
@@ -109,7 +112,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
             var waiters = new List<Task>();
             for (var index = 1; index < 5; index++)
             {
-                waiters.Add(WaitAndLeaveAsync(index));
+                waiters.Add(AcquireAndReleaseAsync(index));
                 await Server.UntilQueuedAsync(Key, entries: index);
             }
 
@@ -120,7 +123,7 @@ public sealed class HandOffTests(RedisServerFixture redis)
             served.Select(turn => turn.Token).ShouldBeInOrder(SortDirection.Ascending);
             (await Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
 
-            async Task WaitAndLeaveAsync(int peer)
+            async Task AcquireAndReleaseAsync(int peer)
             {
                 await using var lease = await peers[peer].Locks.Mutex("order:42").AcquireAsync(LongWait);
                 served.Add((peer, lease.FencingToken));

@@ -64,6 +64,8 @@ public sealed class LateMessageTests
         b.Network.PassReplies();
 
         var lease = await first.WithTestTimeout();
+
+        // Allow time for the duplicate report of the handoff to be handled, which must not serve the second waiter.
         await Task.Delay(100);
         second.IsCompleted.ShouldBeFalse();
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();

@@ -122,6 +122,8 @@ public sealed class LocalConflictTests : DedicatedRedisTestBase
         await Eventually.BecomesTrueAsync(() => _here.Network.ScriptCalls > before, "the first attempt was sent");
         duplicates.ShouldAllBe(duplicate => !duplicate.IsCompleted);
         _here.Network.PassReplies();
+
+        // Wait for all acquires without throwing, because the caller asserts their outcomes.
         await Task.WhenAll(duplicates).ContinueWith(_ => { }, TaskScheduler.Default).WithTestTimeout();
         return (duplicates, _here.Network.ScriptCalls - before);
     }

@@ -21,7 +21,7 @@ public sealed class LocalPassBudgetTests(RedisServerFixture redis, ITestOutputHe
         await using var b = await OpenAsync(TimeSpan.Zero);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var served = new List<Peer>();
-        var waiters = Enumerable.Range(0, 12).Select(index => WaitAndLeaveAsync(index % 2 == 0 ? a : b)).ToArray();
+        var waiters = Enumerable.Range(0, 12).Select(index => AcquireAndReleaseAsync(index % 2 == 0 ? a : b)).ToArray();
         await Server.UntilQueuedAsync(Key);
 
         await holder.DisposeAsync();
@@ -31,7 +31,7 @@ public sealed class LocalPassBudgetTests(RedisServerFixture redis, ITestOutputHe
         a.CountHandoffs("local").ShouldBe(0);
         b.CountHandoffs("local").ShouldBe(0);
 
-        async Task WaitAndLeaveAsync(Peer peer)
+        async Task AcquireAndReleaseAsync(Peer peer)
         {
             await using var lease = await peer.Locks.Mutex("order:42").AcquireAsync(LongWait);
             served.Add(peer);

@@ -25,7 +25,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
         await using var here = await OpenAsync();
         var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var served = new List<(int Waiter, FencingToken Token, string LeaseId)>();
-        var waiters = Enumerable.Range(0, count).Select(WaitAndLeaveAsync).ToArray();
+        var waiters = Enumerable.Range(0, count).Select(AcquireAndReleaseAsync).ToArray();
         var before = here.Network.ScriptCalls;
 
         await holder.DisposeAsync();
@@ -42,7 +42,7 @@ public sealed class LocalPassTests(RedisServerFixture redis)
         here.CountHandoffs("local").ShouldBe(count);
         (await Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
 
-        async Task WaitAndLeaveAsync(int waiter)
+        async Task AcquireAndReleaseAsync(int waiter)
         {
             await using var lease = await here.Locks.Mutex("order:42").AcquireAsync(LongWait);
             served.Add((waiter, lease.FencingToken, lease.LeaseId));

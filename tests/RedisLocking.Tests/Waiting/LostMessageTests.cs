@@ -155,19 +155,21 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         {
             for (var index = 0; index < 8; index++)
                 peers.Add(await Peer.OpenAsync(server, configure: options => options.LocalPassBudget = TimeSpan.Zero));
-            await using var operations = await server.ConnectAsync();
+            await using var adminConnection = await server.ConnectAsync();
             var holder = await peers[0].Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
             var tokens = new List<FencingToken> { holder.FencingToken };
             var holders = 0;
-            var waiters = Enumerable.Range(0, 64).Select(index => WaitAndLeaveAsync(peers[index % 8])).ToArray();
+            var waiters = Enumerable.Range(0, 64).Select(index => AcquireAndReleaseAsync(peers[index % 8])).ToArray();
+
+            // Each process has one queue entry, except for the holder's process.
             await server.UntilQueuedAsync(Key, entries: 7);
 
-            await operations.SendAsync("CLIENT", "KILL", "TYPE", "pubsub");
+            await adminConnection.SendAsync("CLIENT", "KILL", "TYPE", "pubsub");
             await holder.DisposeAsync();
             var drained = Task.WhenAll(waiters).WithTestTimeout();
             while (!drained.IsCompleted)
             {
-                await operations.SendAsync("CLIENT", "KILL", "TYPE", "pubsub");
+                await adminConnection.SendAsync("CLIENT", "KILL", "TYPE", "pubsub");
                 await Task.WhenAny(drained, Task.Delay(20));
             }
 
@@ -177,7 +179,7 @@ public sealed class LostMessageTests(ITestOutputHelper output)
             tokens.ShouldBeUnique();
             await Eventually.BecomesTrueAsync(async () => (await server.GetKeysAsync()) is ["locks:token"], "nothing is left");
 
-            async Task WaitAndLeaveAsync(Peer peer)
+            async Task AcquireAndReleaseAsync(Peer peer)
             {
                 await using var lease = await peer.Locks.Mutex("order:42").AcquireAsync(LongWait);
                 Interlocked.Increment(ref holders).ShouldBe(1);

@@ -80,6 +80,7 @@ public sealed class MissingPermissionTests : IAsyncLifetime
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain(kind == "session" ? "its session is over" : "its TTL passed");
     }
 
+    // A rule such as "+get" allows a command, whereas "+@read" allows a category.
     private static IEnumerable<string> GetRequiredCommands() => DocumentedPermissions.Line
         .Where(rule => rule.StartsWith('+') && rule[1] != '@')
         .Select(rule => rule[1..])

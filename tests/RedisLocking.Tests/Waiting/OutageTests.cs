@@ -116,8 +116,10 @@ public sealed class OutageTests
         await peer.DisconnectAsync();
         await Eventually.BecomesTrueAsync(
             async () =>
-                (await Should.ThrowAsync<LockUnavailableException>(() => peer.Locks.Mutex("first").AcquireAsync(TimeSpan.Zero).AsTask()))
-                    .Message.Contains("no connection", StringComparison.Ordinal),
+            {
+                var failure = await Should.ThrowAsync<LockUnavailableException>(() => peer.Locks.Mutex("first").AcquireAsync(TimeSpan.Zero).AsTask());
+                return failure.Message.Contains("no connection", StringComparison.Ordinal);
+            },
             "the client has detected the outage");
         var before = CountAcquireCalls();
 

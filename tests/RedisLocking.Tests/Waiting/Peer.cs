@@ -67,7 +67,10 @@ internal sealed class Peer : IAsyncDisposable
         configure?.Invoke(options);
         var locks = new RedisLockProvider(options, time, meterFactory: measured);
         var leaseId = await locks.WarmUpAsync();
-        return new Peer(locks, measured, network, time, leaseId.Split('/')[3], prefix);
+
+        // A lease ID has the form v1/machine/process/provider/sequence.
+        var providerId = leaseId.Split('/')[3];
+        return new Peer(locks, measured, network, time, providerId, prefix);
     }
 
     /// <summary>Returns the number of handoffs of the specified type to waiters in this process: local, remote, or promoted.</summary>
@@ -80,13 +83,16 @@ internal sealed class Peer : IAsyncDisposable
         "the process has joined the queue");
 
     /// <summary>Starts waiting for a held mutex as if on a slow network, so that the next scheduled call is a poll rather than a keep-alive.</summary>
-    public async Task<Task<ILockLease>> JoinSlowlyAsync(Func<ValueTask<ILockLease>> wait)
+    public async Task<Task<ILockLease>> JoinSlowlyAsync(Func<ValueTask<ILockLease>> startAcquire)
     {
+        // Let only the first attempt reach the server, where it finds the lock held.
         var calls = Network.ScriptCalls;
         var bytes = Network.BytesToServer;
         Network.HoldReplies();
-        var waiting = wait().AsTask();
+        var waiting = startAcquire().AsTask();
         await Eventually.BecomesTrueAsync(() => Network.ScriptCalls > calls && Network.BytesToServer > bytes, "the attempt has reached the server");
+
+        // Delay the call that joins the queue, so that its round trip takes longer than the poll interval.
         Network.HoldRequests();
         Network.PassReplies();
         await Eventually.BecomesTrueAsync(() => Network.ScriptCalls > calls + 1, "the join was sent");

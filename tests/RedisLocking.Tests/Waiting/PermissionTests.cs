@@ -39,6 +39,8 @@ public sealed class PermissionTests : IAsyncLifetime
         await ExerciseApplicationClientAsync();
 
         await ShouldHaveNoDeniedCommandsAsync();
+
+        // A rule such as "+get" is necessary if the statistics have a line for its command ("cmdstat_get:") or for a subcommand ("cmdstat_get|").
         var statistics = (await Administrator.SendAsync("INFO", "commandstats")).Text!;
         var unused = DocumentedPermissions.Line
             .Where(rule => rule.StartsWith('+') && !rule.StartsWith("+@", StringComparison.Ordinal))
@@ -126,6 +128,7 @@ public sealed class PermissionTests : IAsyncLifetime
         }
     }
 
+    /// <summary>Reads one statistic from a line such as <c>cmdstat_subscribe:calls=2,usec=9,rejected_calls=1</c>, or returns 0 if it's missing.</summary>
     private async Task<int> GetCommandStatisticAsync(string command, string statistic)
     {
         var statistics = (await Administrator.SendAsync("INFO", "commandstats")).Text!;
@@ -189,7 +192,8 @@ public sealed class PermissionTests : IAsyncLifetime
     {
         foreach (var distributedLock in (IDistributedLock[])[a.Mutex("document:42"), a.ReadLock("catalog"), a.Semaphore("press", 2)])
         {
-            var handle = await (await distributedLock.AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DetachAsync(LongDuration).WithTestTimeout();
+            var lease = await distributedLock.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+            var handle = await lease.DetachAsync(LongDuration).WithTestTimeout();
             var detached = b.Attach(handle);
             (await detached.RenewAsync().WithTestTimeout()).ShouldBeTrue();
             (await detached.CheckAsync().WithTestTimeout()).ShouldNotBeNull();
@@ -240,6 +244,7 @@ public sealed class PermissionTests : IAsyncLifetime
 
     private async Task ShouldHaveNoDeniedCommandsAsync() => (await _redis.GetDenialsAsync("locks:")).ShouldBeEmpty();
 
+    /// <summary>Waits until the queue has the specified length. If <paramref name="waiting"/> fails first, its exception is rethrown.</summary>
     private Task UntilQueuedAsync(int count, Task waiting) => Eventually.BecomesTrueAsync(
         async () =>
         {

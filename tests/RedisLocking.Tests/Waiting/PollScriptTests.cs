@@ -14,6 +14,7 @@ namespace RedisLocking.Tests.Waiting;
 [Tier.Redis]
 public sealed class PollScriptTests : IAsyncLifetime
 {
+    private const string HolderId = "v1/other/1/zzz/1";
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(60);
 
     private readonly string _prefix = Providers.NewPrefix();
@@ -74,7 +75,7 @@ public sealed class PollScriptTests : IAsyncLifetime
             () => first.Number.ShouldBeInRange(30_000, 60_000),
             () => first.WaitersAhead.ShouldBe(0));
         second.WaitersAhead.ShouldBe(1);
-        (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe("v1/other/1/zzz/1+");
+        (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(HolderId + "+");
         (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeGreaterThan(30_000);
     }
 
@@ -85,7 +86,7 @@ public sealed class PollScriptTests : IAsyncLifetime
         await PollAsync(CreateId("aaa", 1), joins: true);
         await PollAsync(CreateId("bbb", 1), joins: true);
 
-        for (var again = 0; again < 5; again++)
+        for (var poll = 0; poll < 5; poll++)
             (await PollAsync(CreateId("aaa", 1), joins: false)).WaitersAhead.ShouldBe(0);
 
         (await Server.GetQueueEntriesAsync(_keys.Lock)).ShouldBe([CreateId("aaa", 1), CreateId("bbb", 1)]);
@@ -165,6 +166,8 @@ public sealed class PollScriptTests : IAsyncLifetime
     public async Task Poll_removes_at_most_64_dead_waiters_per_call()
     {
         await HoldAsync();
+
+        // A score that ends in .5 marks a waiter that was subscribed. These waiters have no subscription now, so they're considered dead.
         for (var dead = 1; dead <= 70; dead++)
             await Server.CliAsync("ZADD", _keys.Queue, $"{dead}.5", CreateId("dead", dead));
         await PollAsync(CreateId("aaa", 1), joins: true);
@@ -216,7 +219,7 @@ public sealed class PollScriptTests : IAsyncLifetime
         (await Should.ThrowAsync<StoreFailure>(() => PollAsync(CreateId("aaa", 1), joins: true))).Message.ShouldContain("WRONGTYPE");
 
         (await Server.CliAsync("GET", _keys.Queue)).Text.ShouldBe("foreign text");
-        (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(held ? "v1/other/1/zzz/1" : null);
+        (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(held ? HolderId : null);
         (await Server.CliAsync("EXISTS", $"{_prefix}:token")).Number.ShouldBe(0);
     }
 
@@ -281,14 +284,17 @@ public sealed class PollScriptTests : IAsyncLifetime
     {
         await HoldAsync();
         await using var subscriber = await Server.ConnectAsync();
+
+        // A process supports alerts if its ID starts with "o".
         foreach (var process in (string[])["aaa", "obb"])
         {
             await subscriber.SendAsync("SUBSCRIBE", $"{_prefix}:wake:{process}");
             await PollAsync(CreateId(process, 1), joins: true);
         }
 
-        await _store.DetachAsync(_keys, "v1/other/1/zzz/1", "v1/~detached/0/abc/", kind: "", Ttl, _clock.Now + Ttl);
+        await _store.DetachAsync(_keys, HolderId, "v1/~detached/0/abc/", kind: "", Ttl, _clock.Now + Ttl);
 
+        // Messages arrive before the reply to PING, so a single message followed by the pong shows that no other alert was sent.
         (await subscriber.SendAsync("PING")).Texts.ShouldBe(["message", $"{_prefix}:wake:obb", $"alert {CreateId("obb", 1)}"]);
         (await subscriber.ReadAsync()).Texts[0].ShouldBe("pong");
     }
@@ -301,14 +307,14 @@ public sealed class PollScriptTests : IAsyncLifetime
         var locks = Enumerable.Range(0, 256).Select(number => $"locks:{{{number}}}").ToArray();
         foreach (var key in locks)
         {
-            await server.CliAsync("SET", key, "v1/other/1/zzz/1+", "PX", "60000");
+            await server.CliAsync("SET", key, HolderId + "+", "PX", "60000");
             await server.CliAsync("ZADD", $"{key}:queue", "1", CreateId("oaa", 1));
         }
 
         await server.CliAsync("CONFIG", "RESETSTAT");
-        await server.CliAsync(
-            ["EVAL", MutexScripts.Default.KeepAlive.Text, "513", "locks:token", .. locks, .. locks.Select(key => $"{key}:queue"), "locks:wake:", "30000",
-                .. locks.Select(_ => CreateId("oaa", 1))]);
+        string[] keys = ["locks:token", .. locks, .. locks.Select(key => $"{key}:queue")];
+        string[] arguments = ["locks:wake:", "30000", .. locks.Select(_ => CreateId("oaa", 1))];
+        await server.CliAsync(["EVAL", MutexScripts.Default.KeepAlive.Text, $"{keys.Length}", .. keys, .. arguments]);
 
         // The four additional commands are RESETSTAT, EVAL, MGET, and PUBSUB.
         (await server.CliAsync("INFO", "stats")).Text.ShouldNotBeNull().ShouldContain($"total_commands_processed:{(3 * 256) + 4}\r");
@@ -320,7 +326,7 @@ public sealed class PollScriptTests : IAsyncLifetime
     private Task<AcquireReply> PollAsync(string id, bool joins, int tokens = 1) =>
         _store.PollAsync(_keys, id, Ttl, tokens, joins, _clock.Now + TestTimeouts.ServerCall);
 
-    private Task<RedisReply> HoldAsync() => Server.CliAsync("SET", _keys.Lock, "v1/other/1/zzz/1", "PX", "60000");
+    private Task<RedisReply> HoldAsync() => Server.CliAsync("SET", _keys.Lock, HolderId, "PX", "60000");
 
-    private async Task ReleaseAsync() => (await _store.LeaveAsync(_keys, "v1/other/1/zzz/1")).ShouldBeTrue();
+    private async Task ReleaseAsync() => (await _store.LeaveAsync(_keys, HolderId)).ShouldBeTrue();
 }

@@ -50,6 +50,7 @@ internal static partial class QueueExtensions
         await Eventually.BecomesTrueAsync(async () => await server.CountScriptsRunAsync() > before, "one more script was run");
     }
 
+    /// <summary>Returns the number of scripts that the server has run, including the native delete commands that replace the release script.</summary>
     public static async Task<long> CountScriptsRunAsync(this RedisServer server)
     {
         var statistics = (await server.CliAsync("INFO", "commandstats")).Text!;

@@ -88,17 +88,22 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     public async Task Quiet_waiter_that_moves_into_the_first_16_positions_polls_within_a_handoff_window(string kind)
     {
         await CreateLock(_holder, kind).AcquireAsync(TimeSpan.Zero);
-        await using var leaver = await Peer.OpenAsync(Server, time: new ManualTime());
+        await using var leavingPeer = await Peer.OpenAsync(Server, time: new ManualTime());
         using var leaving = new CancellationTokenSource();
-        _ = CreateLock(leaver, kind).AcquireAsync(LongDuration, leaving.Token).AsTask();
-        await leaver.UntilJoinedAsync(kind: kind);
+        _ = CreateLock(leavingPeer, kind).AcquireAsync(LongDuration, leaving.Token).AsTask();
+        await leavingPeer.UntilJoinedAsync(kind: kind);
+
+        // Add 15 simulated waiters, so that the quiet waiter is the 17th in the queue until the first one leaves.
+        var kindSuffix = kind == "write" ? "w" : "";
         for (var position = 1; position < 16; position++)
-            await Server.CliAsync("ZADD", Key + ":queue", $"{position + 2}", $"v1/web/1/oaaaaaaaaaaa/{position}{(kind == "write" ? "w" : "")}");
+            await Server.CliAsync("ZADD", Key + ":queue", $"{position + 2}", $"v1/web/1/oaaaaaaaaaaa/{position}{kindSuffix}");
         var waiting = CreateLock(_quiet, kind).AcquireAsync(LongDuration).AsTask();
         await UntilQuietAsync(kind);
 
         await leaving.CancelAsync();
         await Server.UntilQueuedAsync(Key, entries: 16);
+
+        // Remove the simulated waiters and the holder without a message, so that only a poll can find the lock free.
         await Server.CliAsync("ZREMRANGEBYRANK", Key + ":queue", "0", "14");
         await Server.CliAsync("DEL", Key);
 
@@ -115,6 +120,8 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         // On a busy machine, the lease might expire before the first call.
         await Eventually.BecomesTrueAsync(
             () => waiting.IsCompleted || _quiet.Measured.Count("redislocking.queue.length", RemoteQueueTags) > 0, "the waiter is queued");
+
+        // Expire the simulated holder's lease now, unless the key already belongs to the waiter.
         await Server.CliAsync("PEXPIRE", Key, waiting.IsCompleted ? "60000" : "0");
         _time.Advance(TimeSpan.FromMilliseconds(210));
 
@@ -142,7 +149,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Caller_that_acquires_the_lock_of_an_expired_session_hands_it_off_to_the_quiet_waiter(bool withAnother)
+    public async Task Caller_that_acquires_the_lock_of_an_expired_session_hands_it_off_to_the_quiet_waiter(bool usesMultiLock)
     {
         await using var session = await _holder.Locks.OpenSessionAsync();
         await using var orphan = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
@@ -152,7 +159,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
 
         await using var other = await Peer.OpenAsync(Server);
         var mutex = other.Locks.Mutex("order:42");
-        var requested = withAnother ? other.Locks.AllOf(mutex, other.Locks.Mutex("order:43")) : mutex;
+        var requested = usesMultiLock ? other.Locks.AllOf(mutex, other.Locks.Mutex("order:43")) : mutex;
         var otherLease = await requested.AcquireAsync(TimeSpan.Zero);
         await otherLease.DisposeAsync();
 
@@ -169,6 +176,8 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         await killed.UntilJoinedAsync(kind: "write");
         var waiting = _quiet.Locks.ReadLock("order:42").AcquireAsync(LongDuration).AsTask();
         await _quiet.UntilJoinedAsync(kind: "read");
+
+        // Give the reader time in which it could become quiet.
         for (var call = 0; call < 6; call++)
             await UntilNextCallAsync();
 
@@ -201,6 +210,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
         await UntilQuietAsync();
 
+        // Deny PUBLISH, which stops the messages without closing a connection.
         await Server.CliAsync("ACL", "SETUSER", "default", "-publish");
         await UntilNextCallAsync();
 
@@ -214,12 +224,12 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     public async Task Quiet_wait_that_expires_acquires_a_lock_that_was_deleted()
     {
         await using var held = await _holder.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var last = await StartQuietWaitAsync(TimeSpan.FromSeconds(1));
+        var waiting = await StartQuietWaitAsync(TimeSpan.FromSeconds(1));
 
         await Server.CliAsync("DEL", Key);
         _time.Advance(TimeSpan.FromSeconds(1.01));
 
-        await using var lease = await last.WithTestTimeout();
+        await using var lease = await waiting.WithTestTimeout();
         lease.ShouldNotBeNull();
     }
 
@@ -227,18 +237,18 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     public async Task Quiet_wait_that_expires_while_Redis_is_unresponsive_throws_instead_of_reporting_a_conflict()
     {
         await using var held = await _holder.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var last = await StartQuietWaitAsync(TimeSpan.FromSeconds(1));
+        var waiting = await StartQuietWaitAsync(TimeSpan.FromSeconds(1));
 
         _quiet.Network.HoldReplies();
         await Eventually.BecomesTrueAsync(
             () =>
             {
                 _time.Advance(TimeSpan.FromSeconds(1));
-                return last.IsCompleted;
+                return waiting.IsCompleted;
             },
             "the wait has completed");
 
-        await Should.ThrowAsync<LockUnavailableException>(last);
+        await Should.ThrowAsync<LockUnavailableException>(waiting);
     }
 
     [Fact]
@@ -271,11 +281,11 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     /// <summary>Starts a wait that inherits a queue entry that is already quiet from a previous waiter.</summary>
     private async Task<Task<ILockLease?>> StartQuietWaitAsync(TimeSpan wait)
     {
-        using var earlier = new CancellationTokenSource();
-        _ = _quiet.Locks.Mutex("order:42").AcquireAsync(LongDuration, earlier.Token).AsTask();
+        using var previousWait = new CancellationTokenSource();
+        _ = _quiet.Locks.Mutex("order:42").AcquireAsync(LongDuration, previousWait.Token).AsTask();
         await UntilQuietAsync();
         var waiting = _quiet.Locks.Mutex("order:42").TryAcquireAsync(wait).AsTask();
-        await earlier.CancelAsync();
+        await previousWait.CancelAsync();
         return waiting;
     }
 
@@ -296,17 +306,17 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     private async Task<TimeSpan> UntilNextCallAsync()
     {
         var startedAt = _time.GetTimestamp();
-        long before;
+        long callsBefore;
         do
         {
             _time.GetElapsedTime(startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(30));
-            before = _quiet.Network.ScriptCalls;
+            callsBefore = _quiet.Network.ScriptCalls;
             _time.Advance(Step);
 
-            // This call follows those of the waiter on the same connection.
+            // This call uses the waiter's connection, so its reply arrives after the waiter's. If it's the only new call, the waiter sent none.
             await _quiet.Locks.Election("other").GetLeaderAsync();
         }
-        while (_quiet.Network.ScriptCalls == before + 1);
+        while (_quiet.Network.ScriptCalls == callsBefore + 1);
 
         // The Pub/Sub probe uses another connection. If it's delayed, the waiter just becomes quiet later.
         await Task.Delay(50);
@@ -318,7 +328,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     /// </summary>
     private async Task<ILockLease> AdvanceUntilAcquiredAsync(Task<ILockLease> waiting, TimeSpan time)
     {
-        for (var turn = 0; turn < 3 && !waiting.IsCompleted; turn++)
+        for (var round = 0; round < 3 && !waiting.IsCompleted; round++)
         {
             _time.Advance(time);
             await Task.WhenAny(waiting, Task.Delay(TimeSpan.FromSeconds(3)));

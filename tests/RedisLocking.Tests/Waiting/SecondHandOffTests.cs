@@ -17,18 +17,19 @@ public sealed class SecondHandOffTests
         await using var other = await Peer.OpenAsync(server);
         await using var next = await Peer.OpenAsync(server);
         await using var holder = await Peer.OpenAsync(server, time: new ManualTime());
-        var before = await AcquireAsync(other, kind);
+        var previousLease = await AcquireAsync(other, kind);
         var waiting = AcquireAsync(holder, kind);
         await holder.UntilJoinedAsync(kind: kind);
-        await before.DisposeAsync();
+        await previousLease.DisposeAsync();
         await using var lease = await waiting;
 
+        // Simulate the promoted replica: the lock is free, and the holder's entry is back in the queue when the next holder releases.
         await server.CliAsync("DEL", Key);
-        var between = await AcquireAsync(other, kind);
+        var interimLease = await AcquireAsync(other, kind);
         var behind = AcquireAsync(next, kind);
         await next.UntilJoinedAsync(kind: kind);
         await server.CliAsync("ZADD", Key + ":queue", "0.5", lease.LeaseId);
-        await between.DisposeAsync();
+        await interimLease.DisposeAsync();
 
         await Eventually.BecomesTrueAsync(() => lease.Lost.IsCancellationRequested, "the holder was notified");
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();

@@ -4,6 +4,7 @@ using RedisLocking.TestWorker;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>Verifies that a holder or waiter whose process is paused or killed doesn't block other callers for long.</summary>
+/// <remarks>The worker's commands are <c>acquire NAME WAIT_MS TTL_MS</c> and <c>campaign NAME VALUE TTL_MS</c>.</remarks>
 [Tier.System]
 public sealed class StoppedProcessTests(ITestOutputHelper output)
 {

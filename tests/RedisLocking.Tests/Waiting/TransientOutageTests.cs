@@ -28,7 +28,7 @@ public sealed class TransientOutageTests : LostReplyTestBase
         else
             await Server.KillAsync();
 
-        var waiting = UseAsync(locks, kind);
+        var waiting = AcquireAndReleaseAsync(locks, kind);
         await OutlastDeadlineAsync(locks);
         waiting.IsCompleted.ShouldBeFalse();
         if (outage == "stall")
@@ -118,7 +118,7 @@ public sealed class TransientOutageTests : LostReplyTestBase
         foreach (var server in five.Servers[..3])
             server.Pause();
 
-        var waiting = UseAsync(locks, "mutex");
+        var waiting = AcquireAndReleaseAsync(locks, "mutex");
         await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("job").TryAcquireAsync(Deadline * 3).WithTestTimeout());
         foreach (var server in five.Servers[..3])
             server.Resume();
@@ -133,16 +133,22 @@ public sealed class TransientOutageTests : LostReplyTestBase
         options.MaxOutage = Ttl;
     }
 
-    private static async Task UseAsync(ILockProvider locks, string kind)
+    private static async Task AcquireAndReleaseAsync(ILockProvider locks, string kind)
     {
         await using var lease = kind switch
         {
             "multi-lock" => await locks.AllOf("a", "b").AcquireAsync(Ttl),
-            "detached" => await locks.Attach((await locks.Mutex("job").TryAcquireDetachedAsync(Ttl))!).HoldAsync(),
+            "detached" => await AcquireDetachedAndHoldAsync(locks),
             "leader" => await locks.Election("job").CampaignAsync("me"),
             _ => await locks.CreateLock(kind, "job").AcquireAsync(Ttl),
         };
         lease.ThrowIfLost();
+    }
+
+    private static async Task<ILockLease> AcquireDetachedAndHoldAsync(ILockProvider locks)
+    {
+        var handle = await locks.Mutex("job").TryAcquireDetachedAsync(Ttl);
+        return await locks.Attach(handle!).HoldAsync();
     }
 
     // Calls without a wait fail at their deadline. After three such calls, a call of each waiter has also failed.

@@ -12,12 +12,13 @@ namespace RedisLocking.Tests.Waiting;
 [Tier.Redis]
 public sealed class TurnTests(RedisServerFixture redis) : TwoPeersTestBase(redis)
 {
-    private const int Callers = 4;
+    private const int CallerCount = 4;
 
+    /// <summary>Gets each lock kind with times in milliseconds, and the number of callers that are expected to be served in the first turn.</summary>
     public static MatrixTheoryData<string, (double MaxTurn, double RoundTrip, double Work, int Served)> Turns => new(
         ["mutex", "semaphore", "write"],
         [
-            (25, 1.5, 3, Callers), // Callers that arrive later wait for the next turn.
+            (25, 1.5, 3, CallerCount), // Callers that arrive later wait for the next turn.
             (7, 1.5, 3, 3),
             (25, 0.25, 3, 2), // 16 round trips have elapsed.
             (25, 1.5, 30, 1),
@@ -130,7 +131,7 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeersTestBase(redis
     private async Task<List<Task<ILockLease>>> RequestWithRepliesHeldAsync(Peer peer, string kind)
     {
         peer.Network.HoldReplies();
-        List<Task<ILockLease>> callers = [.. Enumerable.Range(0, Callers).Select(_ => WaitAsync(peer, kind))];
+        List<Task<ILockLease>> callers = [.. Enumerable.Range(0, CallerCount).Select(_ => WaitAsync(peer, kind))];
         await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", Key)).Number == 1, "Redis has granted the lock");
         return callers;
     }
