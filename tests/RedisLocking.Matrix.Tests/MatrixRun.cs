@@ -27,9 +27,10 @@ public sealed class MatrixRun : IAsyncLifetime
             _endpoints += plans.Sum(plan => plan.Endpoints.Count);
 
             // Applications with the same hosting model run sequentially, because FastEndpoints applications share static state.
-            await Parallel.ForEachAsync(plans.GroupBy(plan => plan.Application.Hosting).Reverse(), async (hosting, _) =>
+            var plansByHosting = plans.GroupBy(plan => plan.Application.Hosting).Reverse();
+            await Parallel.ForEachAsync(plansByHosting, async (plansOfHosting, _) =>
             {
-                foreach (var plan in hosting)
+                foreach (var plan in plansOfHosting)
                     await CompareAsync(plan);
             });
         }

@@ -55,31 +55,20 @@ internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bo
             routes.MapRoute("second", $"again/{ConventionalRoute}");
     }
 
-    private void MapEndpoints(IEndpointRouteBuilder parent)
+    private void MapEndpoints(IEndpointRouteBuilder root)
     {
-        // A lock on one minimal API must not affect the other endpoints, whatever their framework.
-        var unrelated = parent.MapPost("/unrelated/{id}", (int id) => id);
-        AddConventionAndFilter(unrelated);
-        if (usesLocking)
-            unrelated.RequireLock("unrelated:{id}");
+        MapUnrelatedEndpoint(root);
+        var parent = MapGroups(root);
 
-        if (_application.Routing is Routing.NestedGroups || _application.Attachment is Attachment.RequireLockOnGroup)
-        {
-            var isNested = _application.Routing is Routing.NestedGroups;
-            var outer = parent.MapGroup(isNested ? "/outer" : "");
-            if (usesLocking && _application.Attachment is Attachment.RequireLockOnGroup)
-                outer.RequireLock(plan.Endpoints[0].Lock);
-            parent = isNested ? outer.MapGroup("/inner") : outer;
-        }
-
-        var first = Map(parent, "");
+        var first = MapHandlers(parent, prefix: "");
         if (first is not null)
             AddConventionAndFilter(first);
 
         if (_application.Routing is Routing.TwoRoutesOfTwoBuilders)
         {
             AttachToBuilder(first, Entrance.FirstRoute);
-            AttachToBuilder(Map(parent, "/again"), Entrance.SecondRoute);
+            var second = MapHandlers(parent, prefix: "/again");
+            AttachToBuilder(second, Entrance.SecondRoute);
         }
         else
         {
@@ -87,8 +76,31 @@ internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bo
         }
     }
 
-    /// <summary>Returns the builder of all mapped endpoints, or null if the application needs none.</summary>
-    private IEndpointConventionBuilder? Map(IEndpointRouteBuilder parent, string prefix)
+    // A lock on one minimal API must not affect the other endpoints, whatever their framework.
+    private void MapUnrelatedEndpoint(IEndpointRouteBuilder root)
+    {
+        var unrelated = root.MapPost("/unrelated/{id}", (int id) => id);
+        AddConventionAndFilter(unrelated);
+        if (usesLocking)
+            unrelated.RequireLock("unrelated:{id}");
+    }
+
+    /// <summary>Maps the groups that contain the handlers. Returns the innermost group, or <paramref name="root"/> if the application has none.</summary>
+    private IEndpointRouteBuilder MapGroups(IEndpointRouteBuilder root)
+    {
+        var isNested = _application.Routing is Routing.NestedGroups;
+        var locksGroup = _application.Attachment is Attachment.RequireLockOnGroup;
+        if (!isNested && !locksGroup)
+            return root;
+
+        var outer = root.MapGroup(isNested ? "/outer" : "");
+        if (usesLocking && locksGroup)
+            outer.RequireLock(plan.Endpoints[0].Lock);
+        return isNested ? outer.MapGroup("/inner") : outer;
+    }
+
+    /// <summary>Maps the handlers, and returns the builder that applies to all of them, or null if the application needs none.</summary>
+    private IEndpointConventionBuilder? MapHandlers(IEndpointRouteBuilder parent, string prefix)
     {
         if (_application.HasConventionalRoutes)
             return parent.MapControllerRoute($"route{prefix}", $"{prefix}/{ConventionalRoute}");
@@ -152,7 +164,10 @@ internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bo
     {
         config.Endpoints.Configurator = endpoint =>
             endpoint.Options(builder => CurrentFastEndpointsMapping.Value!.AttachToEndpoint(builder, endpoint.EndpointType));
-        if (!config.Serializer.Options.AllowTrailingCommas)
+
+        // The serializer options are static and become read-only on first use, so only the first application configures them.
+        var isSerializerConfigured = config.Serializer.Options.AllowTrailingCommas;
+        if (!isSerializerConfigured)
             Frameworks.Configure(config.Serializer.Options, Binding.AllJsonSettings);
     }
 
@@ -169,11 +184,12 @@ internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bo
         if (usesLocking && _application is { Attachment: Attachment.RequireLockOnBuilder, SharesTemplate: true })
             builder!.RequireLock(plan.Endpoints[0].Lock);
 
-        var selected = entrances.Where(entrance => entrance is Entrance.FirstRoute || _application.Attachment is Attachment.ForBothRoutes).ToList();
-        if (usesLocking && _application.UsesForRoute && selected.Count > 0)
+        var locksBothRoutes = _application.Attachment is Attachment.ForBothRoutes;
+        var lockedEntrances = entrances.Where(entrance => entrance is Entrance.FirstRoute || locksBothRoutes).ToList();
+        if (usesLocking && _application.UsesForRoute && lockedEntrances.Count > 0)
         {
             foreach (var endpoint in plan.Endpoints)
-                builder!.ForRoute([.. selected.Select(endpoint.GetFullRoute)]).RequireLock(endpoint.Lock);
+                builder!.ForRoute([.. lockedEntrances.Select(endpoint.GetFullRoute)]).RequireLock(endpoint.Lock);
         }
     }
 }

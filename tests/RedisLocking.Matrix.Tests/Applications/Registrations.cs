@@ -20,8 +20,12 @@ internal static class Registrations
             yield return "a registration of the application was removed or moved";
 
         var addedTypes = after.Where(service => !existing.Contains(service)).Select(service => service.ServiceType).Distinct();
-        foreach (var type in addedTypes.Where(type => !IsLibraryType(type) && !IsOptionsInfrastructure(type) && !DocumentedServices.Contains(type.Name)))
-            yield return $"{type} was registered";
+        foreach (var type in addedTypes)
+        {
+            var isExpected = IsLibraryType(type) || IsOptionsInfrastructure(type) || DocumentedServices.Contains(type.Name);
+            if (!isExpected)
+                yield return $"{type} was registered";
+        }
     }
 
     private static bool IsLibraryType(Type type) =>

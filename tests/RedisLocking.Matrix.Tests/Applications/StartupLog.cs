@@ -36,6 +36,7 @@ internal sealed partial class StartupLog : ILoggerProvider, ILogger
 
     private static bool Mentions(LogLine line, string name) => line.Text.Contains(name, StringComparison.OrdinalIgnoreCase);
 
+    // Matches the names that the sampler assigns to endpoints, such as Item007.
     [GeneratedRegex(@"Item\d{3}", RegexOptions.IgnoreCase)]
     private static partial Regex EndpointNameRegex();
 }

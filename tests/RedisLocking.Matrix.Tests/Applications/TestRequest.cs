@@ -10,6 +10,9 @@ namespace RedisLocking.Matrix.Tests.Applications;
 /// <summary>Builds the HTTP request for a <see cref="RequestCell"/>. The request can be sent multiple times.</summary>
 internal sealed partial class TestRequest
 {
+    // Makes a JSON body exceed the default MaxBodyBytes.
+    private const int LargeBodyPadding = 70_000;
+
     private readonly RequestCell _cell;
     private readonly List<(string Key, string Value)> _query = [];
     private readonly List<(string Key, string Value)> _form = [];
@@ -24,6 +27,8 @@ internal sealed partial class TestRequest
         if (cell.Carrier.IsTwice())
             AddValue(cell.Carrier, Values.GetSecondValue(cell.Endpoint.Kind));
         AddValue(cell.Carrier, Values.GetText(cell.Endpoint.Kind, cell.Spelling)!);
+
+        // Blazor requires the name of the submitted form.
         if (IsBlazor && _form.Count > 0)
             _form.Add(("_handler", "form"));
     }
@@ -45,28 +50,34 @@ internal sealed partial class TestRequest
 
     public HttpRequestMessage ToMessage()
     {
-        var (type, text) = GetBody();
+        var (contentType, text) = GetBody();
         var message = new HttpRequestMessage(Method, Address);
         if (_headers.Count > 0)
             message.Headers.TryAddWithoutValidation(EndpointCell.HeaderName, _headers);
-        if (type is not null)
-        {
-            var bytes = (_cell.Carrier is Carrier.Utf16Json ? Encoding.Unicode : Encoding.UTF8).GetBytes(text);
-            if (_cell.Carrier.IsCompressed())
-                bytes = Compress(bytes);
-            message.Content = new ByteArrayContent(bytes) { Headers = { ContentType = MediaTypeHeaderValue.Parse(type), ContentLength = bytes.Length } };
-            if (_cell.Carrier.IsCompressed())
-                message.Content.Headers.ContentEncoding.Add("gzip");
-        }
-
+        if (contentType is not null)
+            message.Content = CreateContent(contentType, text);
         return message;
     }
 
     public override string ToString()
     {
-        var (type, text) = GetBody();
+        var (contentType, text) = GetBody();
         var headers = string.Concat(_headers.Select(value => $" [{EndpointCell.HeaderName}: {value}]"));
-        return $"{Method} {Address}{headers}{(type is null ? "" : $" [{type}] {text}")}";
+        var body = contentType is null ? "" : $" [{contentType}] {text}";
+        return $"{Method} {Address}{headers}{body}";
+    }
+
+    private ByteArrayContent CreateContent(string contentType, string text)
+    {
+        var encoding = _cell.Carrier is Carrier.Utf16Json ? Encoding.Unicode : Encoding.UTF8;
+        var bytes = encoding.GetBytes(text);
+        if (_cell.Carrier.IsCompressed())
+            bytes = Compress(bytes);
+
+        var content = new ByteArrayContent(bytes) { Headers = { ContentType = MediaTypeHeaderValue.Parse(contentType), ContentLength = bytes.Length } };
+        if (_cell.Carrier.IsCompressed())
+            content.Headers.ContentEncoding.Add("gzip");
+        return content;
     }
 
     private void AddValue(Carrier carrier, string value)
@@ -103,12 +114,12 @@ internal sealed partial class TestRequest
             Carrier.JsonWithTrailingComma => $"{{{property},}}",
             Carrier.JsonWithComment => $"{{/* a comment */{property}}}",
             Carrier.JsonWithByteOrderMark => $"\uFEFF{{{property}}}",
-            Carrier.LargeJson or Carrier.CompressedLargeJson => $$"""{{{property}},"note":"{{new string('x', 70_000)}}"}""",
+            Carrier.LargeJson or Carrier.CompressedLargeJson => $$"""{{{property}},"note":"{{new string('x', LargeBodyPadding)}}"}""",
             _ => $"{{{property}}}",
         };
     }
 
-    private (string? Type, string Text) GetBody() => _cell.Carrier switch
+    private (string? ContentType, string Text) GetBody() => _cell.Carrier switch
     {
         Carrier.TextJson => ("text/json", _json!),
         Carrier.Utf16Json => ("application/json; charset=utf-16", _json!),
@@ -121,8 +132,10 @@ internal sealed partial class TestRequest
     private string ToJsonValue(string value)
     {
         var isNumber = _cell.Endpoint.Kind is not Kind.Text && JsonNumberRegex().IsMatch(value);
-        var token = isNumber ? value : JsonSerializer.Serialize(value);
-        return _cell.Endpoint.Kind is Kind.NumberList ? $"[{token},9]" : token;
+        var literal = isNumber ? value : JsonSerializer.Serialize(value);
+
+        // A list gets an arbitrary second element.
+        return _cell.Endpoint.Kind is Kind.NumberList ? $"[{literal},9]" : literal;
     }
 
     private static byte[] Compress(byte[] bytes)

@@ -17,6 +17,7 @@ internal enum Shape
     JsonBody,
 }
 
+/// <summary>Specifies the type of the handler's value.</summary>
 internal enum Kind { Text, Number, OptionalNumber, Fraction, Guid, Enumeration, Date, NumberList }
 
 /// <summary>Specifies what the handler returns.</summary>
@@ -41,8 +42,9 @@ internal sealed record EndpointCell(
 {
     public const string HeaderName = "X-Item-Id";
 
-    public string Placeholder => Application.Attachment is Attachment.OnRequestClass ? "{ItemId}" : Shape switch
+    public string Placeholder => Shape switch
     {
+        _ when Application.Attachment is Attachment.OnRequestClass => "{ItemId}",
         Shape.RouteParameter => "{route:itemId}",
         Shape.QueryParameter => "{query:itemId}",
         Shape.Header => $"{{header:{HeaderName}}}",

@@ -1,6 +1,6 @@
 namespace RedisLocking.Matrix.Tests.Cells;
 
-/// <summary>Specifies the location and the encoding of a value in a request.</summary>
+/// <summary>Specifies the location and the encoding of a value in a request. <see cref="Carriers"/> depends on the order of the members.</summary>
 internal enum Carrier
 {
     None,
@@ -35,8 +35,24 @@ internal enum Carrier
     CompressedLargeJson,
 }
 
-/// <summary>Specifies how a request writes its value.</summary>
-internal enum Spelling { Documented, Unusual, Rare, Padded, DefaultOfType, Empty, WithBrace, WithControlCharacter, TooLong }
+/// <summary>Specifies how a request writes its value. <see cref="Sampler"/> depends on the order of the members.</summary>
+internal enum Spelling
+{
+    /// <summary>The form that appears in the lock name, such as <c>7</c>.</summary>
+    Documented,
+
+    /// <summary>A common variation, such as <c>07</c>.</summary>
+    Unusual,
+
+    /// <summary>A form that not every binder accepts, such as <c>0x7</c>.</summary>
+    Rare,
+    Padded,
+    DefaultOfType,
+    Empty,
+    WithBrace,
+    WithControlCharacter,
+    TooLong,
+}
 
 /// <summary>Specifies which route of a handler a request uses.</summary>
 internal enum Entrance { FirstRoute, SecondRoute }

@@ -81,10 +81,12 @@ internal static class Rules
         ? endpoint.Accepts is Accepts.AnyContentType || endpoint.Shape is Shape.JsonBody
         : endpoint.Accepts is Accepts.DefaultContentTypes;
 
+    // A binding setting is combined only with the endpoints whose values it can affect.
     private static bool IsAffectedByBinding(EndpointCell endpoint) => (endpoint.Application.Binding, endpoint.Kind) switch
     {
         (Binding.Default or Binding.AllJsonSettings, _) => true,
-        (Binding.SnakeCase or Binding.LenientJson or Binding.Newtonsoft, _) or (Binding.LoweringConverter, Kind.Text) => endpoint.Shape is Shape.JsonBody,
+        (Binding.SnakeCase or Binding.LenientJson or Binding.Newtonsoft, _) => endpoint.Shape is Shape.JsonBody,
+        (Binding.LoweringConverter, Kind.Text) => endpoint.Shape is Shape.JsonBody,
         (Binding.LoweringSetter, Kind.Text) =>
             endpoint.Application.Hosting is Hosting.FastEndpoints || endpoint.Shape is Shape.FormModel or Shape.Model or Shape.JsonBody,
         (Binding.OwnBinder, Kind.Text) =>
@@ -102,8 +104,9 @@ internal static class Rules
         _ => endpoint.Shape is not (Shape.JsonBody or Shape.Header),
     };
 
-    private static bool CanSpell(RequestCell request) => Values.GetText(request.Endpoint.Kind, request.Spelling) is not null && request.Spelling switch
+    private static bool CanSpell(RequestCell request) => request.Spelling switch
     {
+        _ when Values.GetText(request.Endpoint.Kind, request.Spelling) is null => false,
         Spelling.Documented => true,
         _ when request.Carrier is Carrier.None => false,
 
@@ -116,13 +119,16 @@ internal static class Rules
         _ => true,
     };
 
-    private static bool AreCompatible(Carrier carrier, Carrier secondCarrier) =>
-        carrier is not Carrier.None
-        && carrier != secondCarrier
-        && !carrier.IsTwice()
-        && !(carrier.IsJson() && (secondCarrier.IsJson() || secondCarrier.IsForm()))
-        && !(carrier.IsForm() && secondCarrier.IsJson())
-        && !(carrier is Carrier.QueryInCapitals && secondCarrier is Carrier.Query)
-        && !(carrier is Carrier.Multipart && secondCarrier is Carrier.Form)
-        && !(carrier is Carrier.PrefixedMultipart && secondCarrier is Carrier.PrefixedForm);
+    /// <summary>Determines whether one request can contain a different value in each of the two carriers.</summary>
+    private static bool AreCompatible(Carrier carrier, Carrier secondCarrier)
+    {
+        if (carrier is Carrier.None || carrier.IsTwice())
+            return false;
+
+        var needsTwoBodies = carrier.IsJson() ? secondCarrier.IsJson() || secondCarrier.IsForm() : carrier.IsForm() && secondCarrier.IsJson();
+        var usesSameKey = carrier == secondCarrier
+            || (carrier, secondCarrier)
+                is (Carrier.QueryInCapitals, Carrier.Query) or (Carrier.Multipart, Carrier.Form) or (Carrier.PrefixedMultipart, Carrier.PrefixedForm);
+        return !needsTwoBodies && !usesSameKey;
+    }
 }

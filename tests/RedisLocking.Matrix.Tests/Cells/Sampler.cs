@@ -9,6 +9,9 @@ internal sealed record Plan(ApplicationCell Application, IReadOnlyList<EndpointC
 /// </summary>
 internal sealed class Sampler(int seed)
 {
+    private const int EndpointsPerRoutingPlan = 2;
+    private const int RandomRequestsPerEndpoint = 3;
+
     private static readonly ApplicationCell[] Applications =
     [
         .. from hosting in Enum.GetValues<Hosting>()
@@ -33,10 +36,10 @@ internal sealed class Sampler(int seed)
         var candidates = Applications.Where(cell => !cell.SharesTemplate && !cell.OmitsSecondRoute);
         foreach (var application in PickOnePerKey(candidates, cell => (cell.Hosting, cell.Binding, cell.Attachment is Attachment.OnRequestClass)))
         {
-            var all = GetEndpoints(application);
-            var byShape = PickOnePerKey(all, cell => (cell.Shape, cell.WhenMissing, cell.Accepts));
-            var byKind = PickOnePerKey(all, cell => cell.Kind);
-            var strings = PickStringEndpoints(all);
+            var validEndpoints = GetEndpoints(application);
+            var byShape = PickOnePerKey(validEndpoints, cell => (cell.Shape, cell.WhenMissing, cell.Accepts));
+            var byKind = PickOnePerKey(validEndpoints, cell => cell.Kind);
+            var strings = PickStringEndpoints(validEndpoints);
             var endpoints = AssignNames(byShape.Union(byKind).Union(strings));
             yield return new(application, endpoints, [.. endpoints.SelectMany(PickRequestsForEveryEncoding)]);
         }
@@ -48,9 +51,13 @@ internal sealed class Sampler(int seed)
         var candidates = Applications.Where(cell => cell.Binding is Binding.Default or Binding.AllJsonSettings);
         foreach (var application in PickOnePerKey(candidates, cell => (cell.Hosting, cell.Routing, cell.Attachment)))
         {
-            var all = Shuffle(GetEndpoints(application));
-            var compatible = all.Where(cell => !application.SharesTemplate || (cell.Shape, cell.WhenMissing) == (all[0].Shape, all[0].WhenMissing));
-            var endpoints = AssignNames(compatible.Take(2));
+            var shuffled = Shuffle(GetEndpoints(application));
+
+            // A shared template comes from the first endpoint, so it must also fit the others.
+            var compatible = application.SharesTemplate
+                ? shuffled.Where(cell => cell.Shape == shuffled[0].Shape && cell.WhenMissing == shuffled[0].WhenMissing)
+                : shuffled;
+            var endpoints = AssignNames(compatible.Take(EndpointsPerRoutingPlan));
             yield return new(application, endpoints, [.. endpoints.SelectMany(GetPlainRequests)]);
         }
     }
@@ -63,9 +70,9 @@ internal sealed class Sampler(int seed)
             && (cell.Hosting is Hosting.MinimalApi || (cell.HasControllers && cell.Routing is Routing.TwoRoutesOfTwoBuilders)));
         foreach (var application in PickOnePerKey(candidates, cell => (cell.Hosting, cell.Filtering)))
         {
-            var all = GetEndpoints(application).Where(cell => cell.NeverRejects).ToArray();
-            var lists = PickOnePerKey(all.Where(cell => cell.Kind is Kind.NumberList), cell => cell.Shape);
-            var enumerations = PickOnePerKey(all.Where(cell => cell is { Kind: Kind.Enumeration, Shape: Shape.JsonBody }), cell => cell.Returns);
+            var neverRejecting = GetEndpoints(application).Where(cell => cell.NeverRejects).ToArray();
+            var lists = PickOnePerKey(neverRejecting.Where(cell => cell.Kind is Kind.NumberList), cell => cell.Shape);
+            var enumerations = PickOnePerKey(neverRejecting.Where(cell => cell is { Kind: Kind.Enumeration, Shape: Shape.JsonBody }), cell => cell.Returns);
             var endpoints = AssignNames(lists.Union(enumerations));
             yield return new(application, endpoints, [.. endpoints.SelectMany(endpoint => GetPlainRequests(endpoint).Union(GetLateBoundRequests(endpoint)))]);
         }
@@ -77,25 +84,31 @@ internal sealed class Sampler(int seed)
             .Where(cell => cell is { Entrance: Entrance.FirstRoute, SecondCarrier: Carrier.None, Spelling: Spelling.Unusual or Spelling.DefaultOfType });
 
     /// <summary>Selects string endpoints, because only strings can be invalid in a lock name or be changed by the custom binders.</summary>
-    private EndpointCell[] PickStringEndpoints(EndpointCell[] all) => PickOnePerKey(all.Where(cell => cell.Kind is Kind.Text), cell => cell.Shape);
+    private EndpointCell[] PickStringEndpoints(EndpointCell[] endpoints) => PickOnePerKey(endpoints.Where(cell => cell.Kind is Kind.Text), cell => cell.Shape);
 
+    /// <summary>Selects a request for each carrier, each spelling and each second carrier, and adds a few random requests.</summary>
     private IEnumerable<RequestCell> PickRequestsForEveryEncoding(EndpointCell endpoint)
     {
-        var all = GetRequests(endpoint, Enum.GetValues<Carrier>()).ToArray();
-        var readable = all.Where(cell => cell.Spelling <= Spelling.Unusual).ToArray();
-        var fewestValues = all
+        var requests = GetRequests(endpoint, Enum.GetValues<Carrier>()).ToArray();
+        var withFewestValues = requests
             .Where(cell => cell.SecondCarrier is Carrier.None || (endpoint.RequiresRouteValue && cell.SecondCarrier is Carrier.Route))
             .ToArray();
-        return PickOnePerKey(fewestValues.Where(cell => cell.Spelling <= Spelling.Unusual), cell => cell.Carrier)
-            .Union(PickOnePerKey(fewestValues.Where(cell => cell.Carrier == endpoint.DefaultCarrier), cell => cell.Spelling))
-            .Union(PickOnePerKey(readable.Where(cell => cell.Carrier == endpoint.DefaultCarrier), cell => cell.SecondCarrier))
-            .Union(PickOnePerKey(all.Where(cell => cell.Spelling >= Spelling.Empty && cell.SecondCarrier == endpoint.DefaultCarrier), cell => cell.Spelling))
-            .Union(GetPlainRequests(endpoint).Where(cell => cell.Spelling is Spelling.Documented))
-            .Union(Shuffle(all).Take(3));
+        var commonInDefaultCarrier = requests.Where(cell => HasCommonSpelling(cell) && cell.Carrier == endpoint.DefaultCarrier);
+        var invalidWithValidSecondValue = requests.Where(cell => cell.Spelling >= Spelling.Empty && cell.SecondCarrier == endpoint.DefaultCarrier);
+
+        var byCarrier = PickOnePerKey(withFewestValues.Where(HasCommonSpelling), cell => cell.Carrier);
+        var bySpelling = PickOnePerKey(withFewestValues.Where(cell => cell.Carrier == endpoint.DefaultCarrier), cell => cell.Spelling);
+        var bySecondCarrier = PickOnePerKey(commonInDefaultCarrier, cell => cell.SecondCarrier);
+        var byInvalidSpelling = PickOnePerKey(invalidWithValidSecondValue, cell => cell.Spelling);
+        var plainRequests = GetPlainRequests(endpoint).Where(cell => cell.Spelling is Spelling.Documented);
+        var randomRequests = Shuffle(requests).Take(RandomRequestsPerEndpoint);
+        return byCarrier.Union(bySpelling).Union(bySecondCarrier).Union(byInvalidSpelling).Union(plainRequests).Union(randomRequests);
     }
 
     private static IEnumerable<RequestCell> GetPlainRequests(EndpointCell endpoint) =>
-        GetRequests(endpoint, [endpoint.DefaultCarrier, Carrier.None]).Where(cell => cell.SecondCarrier is Carrier.None && cell.Spelling <= Spelling.Unusual);
+        GetRequests(endpoint, [endpoint.DefaultCarrier, Carrier.None]).Where(cell => cell.SecondCarrier is Carrier.None && HasCommonSpelling(cell));
+
+    private static bool HasCommonSpelling(RequestCell request) => request.Spelling is Spelling.Documented or Spelling.Unusual;
 
     private static EndpointCell[] GetEndpoints(ApplicationCell application) =>
     [

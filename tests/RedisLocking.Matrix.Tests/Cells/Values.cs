@@ -7,6 +7,7 @@ internal static class Values
 {
     private const string Id = "5f0c1a52-3f0e-4f6b-9d8e-0a4b3a3a7c11";
 
+    // Columns: C# type, route constraint, documented spelling, unusual spelling, rare spelling, default value, and a second, different value.
     private static readonly Dictionary<Kind, Row> Rows = new()
     {
         [Kind.Text] = new("string", "", "ann", "Ann", "Änn: B&b", null, "bob"),

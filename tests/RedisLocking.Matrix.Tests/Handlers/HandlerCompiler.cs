@@ -21,17 +21,17 @@ internal static class HandlerCompiler
         using Blazor = Microsoft.AspNetCore.Components;
         """;
 
-    private static readonly string[] Referenced =
+    private static readonly string[] ReferencedAssemblyPrefixes =
     [
         "System.Private.CoreLib", "System.Runtime.dll", "System.Collections.dll", "System.Linq.Expressions", "Microsoft.Extensions.Primitives",
         "Microsoft.AspNetCore.Antiforgery", "Microsoft.AspNetCore.Components", "Microsoft.AspNetCore.Http", "Microsoft.AspNetCore.Mvc",
         "Microsoft.AspNetCore.Razor", "Microsoft.AspNetCore.Routing", "FastEndpoints", "FluentValidation", "RedisLocking.Abstractions", "RedisLocking.Matrix",
     ];
 
-    private static readonly CSharpCompilation Empty = CSharpCompilation.Create(
+    private static readonly CSharpCompilation EmptyCompilation = CSharpCompilation.Create(
         "Handlers",
         references: ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Where(path => Referenced.Any(name => Path.GetFileName(path).StartsWith(name, StringComparison.Ordinal)))
+            .Where(path => ReferencedAssemblyPrefixes.Any(name => Path.GetFileName(path).StartsWith(name, StringComparison.Ordinal)))
             .Select(path => MetadataReference.CreateFromFile(path)),
         options: new(OutputKind.DynamicallyLinkedLibrary, concurrentBuild: false));
 
@@ -41,7 +41,7 @@ internal static class HandlerCompiler
         var text = string.Join('\n', [Usings, .. sources.Select(source => source.AssemblyAttributes), .. sources.Select(source => source.Types)]);
 
         using var image = new MemoryStream();
-        var result = Empty.AddSyntaxTrees(CSharpSyntaxTree.ParseText(text)).Emit(image);
+        var result = EmptyCompilation.AddSyntaxTrees(CSharpSyntaxTree.ParseText(text)).Emit(image);
         if (!result.Success)
             throw new InvalidOperationException($"{result.Diagnostics.First(diagnostic => diagnostic.Severity is DiagnosticSeverity.Error)}\n{text}");
         return Assembly.Load(image.ToArray());

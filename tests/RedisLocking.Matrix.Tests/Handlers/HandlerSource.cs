@@ -12,7 +12,9 @@ internal sealed class HandlerSource(EndpointCell endpoint)
     public string AssemblyAttributes =>
         _application.HasPages ? $"""[assembly: RazorCompiledItem(typeof({_name}View), "mvc.1.0.razor-page", "/Pages/{_name}/Run.cshtml")]""" : "";
 
-    public string Types => Model + _application.Hosting switch
+    public string Types => Model + Handler;
+
+    private string Handler => _application.Hosting switch
     {
         Hosting.MinimalApi => MinimalHandler,
         Hosting.Pages or Hosting.UseMvcPages => Page,
@@ -24,6 +26,9 @@ internal sealed class HandlerSource(EndpointCell endpoint)
     private bool BindsItself => _application is { Hosting: Hosting.MinimalApi, Binding: Binding.OwnBinder };
 
     private bool HasModel => endpoint.Shape is Shape.FormModel or Shape.Model or Shape.JsonBody || BindsItself;
+
+    // A FastEndpoints handler always has a model.
+    private bool DeclaresModelClass => HasModel || _application.Hosting is Hosting.FastEndpoints;
 
     private string Value => HasModel ? "input?.ItemId" : "itemId";
 
@@ -53,7 +58,7 @@ internal sealed class HandlerSource(EndpointCell endpoint)
         _ => "",
     };
 
-    private string Model => !HasModel && _application.Hosting is not Hosting.FastEndpoints ? "" : $$"""
+    private string Model => !DeclaresModelClass ? "" : $$"""
         {{GetLockedAttribute(Attachment.OnRequestClass)}}
         public class {{_name}}Input
         {
@@ -145,6 +150,7 @@ internal sealed class HandlerSource(EndpointCell endpoint)
 
     private string GetRouteAttributes(string attribute) => string.Concat(Routes.Select(route => $"[{attribute}(\"{route}\")]"));
 
+    /// <summary>Returns the <c>[Locked]</c> attribute if the application attaches its locks to <paramref name="target"/>, or an empty string.</summary>
     private string GetLockedAttribute(Attachment target)
     {
         if (_application.Attachment != target)

@@ -10,29 +10,27 @@ namespace RedisLocking.Matrix.Tests.Oracle;
 /// </summary>
 internal static class Allowances
 {
-    /// <summary>
-    /// The rejections that the released defaults require, although the application accepts the request without RedisLocking. A rule receives the
-    /// request and the handler's value, which is null if it's missing.
-    /// </summary>
-    private static readonly (string Name, int[] Statuses, Func<RequestCell, string?, bool> Applies)[] Rejections =
+    /// <summary>The rejections that the released defaults require, although the application accepts the request without RedisLocking.</summary>
+    private static readonly RejectionRule[] RejectionRules =
     [
-        ("a missing value under Reject", [400, 415], (request, value) => value is null && request.Endpoint.WhenMissing is WhenValueIsMissing.Reject),
-        ("a brace or a control character", [400], (request, _) => IsRejectedByLegacySetup(request, Spelling.WithBrace, Spelling.WithControlCharacter)),
-        ("a name that is too long", [400], (request, _) => IsRejectedByLegacySetup(request, Spelling.TooLong)),
-        ("a body above MaxBodyBytes", [413],
+        new("a missing value under Reject", [400, 415], (request, value) => value is null && request.Endpoint.WhenMissing is WhenValueIsMissing.Reject),
+        new("a brace or a control character", [400], (request, _) => IsRejectedByLegacySetup(request, Spelling.WithBrace, Spelling.WithControlCharacter)),
+        new("a name that is too long", [400], (request, _) => IsRejectedByLegacySetup(request, Spelling.TooLong)),
+        new("a body above MaxBodyBytes", [413],
             (request, _) => request.Carrier.IsLarge() && (!request.Application.UsesAddRedisLocks || HidesArguments(request))),
-        ("a value that is sent twice", [400],
+        new("a value that is sent twice", [400],
             (request, value) => request.Carrier.IsTwice() && (request.Endpoint.Kind is not Kind.NumberList || value is null)),
-        ("a body that the binder cannot read either", [400, 415], (request, value) => value is null && HasUnbindableBody(request)),
-        ("a body that cannot be read, with inaccessible arguments", [400, 415], (request, _) => HidesArguments(request) && request.Carrier.IsJson()),
+        new("a body that the binder cannot read either", [400, 415], (request, value) => value is null && HasUnbindableBody(request)),
+        new("a body that cannot be read, with inaccessible arguments", [400, 415], (request, _) => HidesArguments(request) && request.Carrier.IsJson()),
     ];
 
+    /// <summary>Returns the reason that the library may reject the request, or null if no rule permits the outcome.</summary>
     public static string? FindPermittedRejection(RequestCell request, string? value, RequestOutcome outcome)
     {
         if (outcome.Runs.Length > 0 || IsNeverRejected(request))
             return null;
 
-        return Rejections.FirstOrDefault(rule => rule.Statuses.Contains(outcome.Status) && rule.Applies(request, value)).Name;
+        return RejectionRules.FirstOrDefault(rule => rule.Statuses.Contains(outcome.Status) && rule.Applies(request, value))?.Reason;
     }
 
     /// <summary>Determines whether the startup failure is the one that's documented for <c>ForRoute</c>.</summary>
@@ -40,10 +38,14 @@ internal static class Allowances
         application.OmitsSecondRoute && failure.Message.Contains("ForRoute", StringComparison.Ordinal);
 
     /// <summary>Finds the startup log entry that reports that this handler might run without its lock.</summary>
-    public static LogLine? FindNotice(RequestCell request, StartupLog log) =>
-        log.FindEntries(request.Endpoint).OrderByDescending(line => line.Level).FirstOrDefault(line =>
+    public static LogLine? FindNotice(RequestCell request, StartupLog log)
+    {
+        return log.FindEntries(request.Endpoint).OrderByDescending(line => line.Level).FirstOrDefault(IsNotice);
+
+        bool IsNotice(LogLine line) =>
             line.Level >= LogLevel.Warning
-            || (ChangesHiddenValue(request) && line.Text.Contains(request.Endpoint.Placeholder, StringComparison.OrdinalIgnoreCase)));
+            || (ChangesHiddenValue(request) && line.Text.Contains(request.Endpoint.Placeholder, StringComparison.OrdinalIgnoreCase));
+    }
 
     /// <summary>
     /// Returns the reason that a log entry is acceptable instead of the lock, or null. Without this list, a warning for every endpoint would pass.
@@ -71,7 +73,11 @@ internal static class Allowances
             || request.Carrier.IsForm()
             || request.SecondCarrier.IsForm());
 
+    // The library can't inspect the values that Blazor binds to a component.
     private static bool HidesArguments(RequestCell request) => request.Application.Hosting is Hosting.Blazor;
 
     private static bool ChangesHiddenValue(RequestCell request) => HidesArguments(request) && request.Application.Binding is Binding.LoweringSetter;
+
+    /// <summary>Permits a rejection. <paramref name="Applies"/> receives the request and the handler's value, which is null if it's missing.</summary>
+    private sealed record RejectionRule(string Reason, int[] Statuses, Func<RequestCell, string?, bool> Applies);
 }

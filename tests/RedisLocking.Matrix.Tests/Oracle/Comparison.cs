@@ -21,33 +21,43 @@ internal sealed class Comparison(Plan plan, Report report)
         var baselineCalls = await RunBaselineAsync(handlers);
 
         await using var locked = new RunningApplication(plan, handlers, usesLocking: true);
-        if (!await TryStartAsync(locked))
+        var hasStarted = await TryStartAsync(locked);
+        if (!hasStarted)
             return;
 
         foreach (var (cell, request, baseline) in _baselines)
-        {
-            var values = baseline.Runs is [var only] ? Values.GetLockValues(only, cell) : [];
-            var uncontended = await locked.SendAsync(request);
-            report.CountRequest();
-            if ((baseline.IsAccepted || cell.Endpoint.NeverRejects) && !uncontended.Matches(baseline))
-                CheckChangedResponse(cell, values.FirstOrDefault(), uncontended, $"{request}\nbaseline: {baseline}\nlocked: {uncontended}");
-
-            // A lock name with a long value is valid only with AddRedisLocks.
-            foreach (var value in values.Where(value => value.Length < LongValueLength || plan.Application.UsesAddRedisLocks))
-                await ContendAsync(locked, cell, request, value, uncontended);
-        }
-
-        if (_baselineOpenApi is not null)
-        {
-            var lockedOpenApi = JsonNode.Parse(await locked.GetOpenApiAsync());
-            foreach (var loss in OpenApiLosses.Find(_baselineOpenApi, lockedOpenApi))
-                report.Fail(Fault.OpenApiLosesEntry, plan.Application, loss);
-        }
+            await CompareRequestAsync(locked, cell, request, baseline);
+        await CompareOpenApiAsync(locked);
 
         foreach (var difference in locked.Calls.FindDifferences(baselineCalls))
             report.Fail(Fault.CallCountChanges, plan.Application, difference);
         foreach (var change in locked.RegistrationChanges)
             report.Fail(Fault.RegistrationChanges, plan.Application, change);
+    }
+
+    /// <summary>Sends the request once without contention, and then once for each of its locks while that lock is held.</summary>
+    private async Task CompareRequestAsync(RunningApplication locked, RequestCell cell, TestRequest request, RequestOutcome baseline)
+    {
+        var values = GetLockValues(baseline, cell);
+        var uncontended = await locked.SendAsync(request);
+        report.CountRequest();
+        var mustMatchBaseline = baseline.IsAccepted || cell.Endpoint.NeverRejects;
+        if (mustMatchBaseline && !uncontended.Matches(baseline))
+            CheckChangedResponse(cell, values.FirstOrDefault(), uncontended, $"{request}\nbaseline: {baseline}\nlocked: {uncontended}");
+
+        // A lock name with a long value is valid only with AddRedisLocks.
+        foreach (var value in values.Where(value => value.Length < LongValueLength || plan.Application.UsesAddRedisLocks))
+            await ContendAsync(locked, cell, request, value, uncontended);
+    }
+
+    private async Task CompareOpenApiAsync(RunningApplication locked)
+    {
+        if (_baselineOpenApi is null)
+            return;
+
+        var lockedOpenApi = JsonNode.Parse(await locked.GetOpenApiAsync());
+        foreach (var loss in OpenApiLosses.Find(_baselineOpenApi, lockedOpenApi))
+            report.Fail(Fault.OpenApiLosesEntry, plan.Application, loss);
     }
 
     private async Task<CallCounts> RunBaselineAsync(Assembly handlers)
@@ -61,7 +71,7 @@ internal sealed class Comparison(Plan plan, Report report)
             report.CountCell(cell, hasRun: outcome.Runs.Length > 0);
             if (outcome.IsAccepted || outcome.Runs.Length > 0 || cell.Endpoint.NeverRejects)
                 _baselines.Add((cell, request, outcome));
-            if (MustReachHandler(cell) && (outcome.Runs is not [var value] || Values.GetLockValues(value, cell) is []))
+            if (MustReachHandler(cell) && GetLockValues(outcome, cell).Length == 0)
                 report.Fail(Fault.MatrixDoesNotReachHandler, cell, $"{request}\nbaseline: {outcome}");
         }
 
@@ -126,7 +136,16 @@ internal sealed class Comparison(Plan plan, Report report)
             report.Fail(Fault.RunsUnlockedAfterWarning, cell, $"{details}\nstartup log: {notice.Text}");
     }
 
-    /// <summary>Determines whether every framework must pass the value to its handler. By default, JSON represents an enum only as a number.</summary>
-    private static bool MustReachHandler(RequestCell cell) =>
-        cell.IsPlain && cell.Spelling == (cell is { Carrier: Carrier.Json, Endpoint.Kind: Kind.Enumeration } ? Spelling.Unusual : Spelling.Documented);
+    /// <summary>Returns the values that identify the locks of the handler's argument, or none unless the handler ran exactly once.</summary>
+    private static string[] GetLockValues(RequestOutcome outcome, RequestCell cell) =>
+        outcome.Runs is [var argument] ? Values.GetLockValues(argument, cell) : [];
+
+    /// <summary>Determines whether every framework must pass the value to its handler.</summary>
+    private static bool MustReachHandler(RequestCell cell)
+    {
+        // By default, JSON represents an enum only as a number, which is its unusual spelling.
+        var isEnumInJson = cell is { Carrier: Carrier.Json, Endpoint.Kind: Kind.Enumeration };
+        var acceptedSpelling = isEnumInJson ? Spelling.Unusual : Spelling.Documented;
+        return cell.IsPlain && cell.Spelling == acceptedSpelling;
+    }
 }

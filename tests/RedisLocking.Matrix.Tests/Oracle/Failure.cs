@@ -26,25 +26,27 @@ internal enum Fault
 /// <summary>Represents a violated invariant. <paramref name="Request"/> is null if the violation concerns the whole application.</summary>
 internal sealed record Failure(Fault Fault, ApplicationCell Application, RequestCell? Request, string Details)
 {
+    private const int MaxExampleLineLength = 400;
+    private const int MaxSharedValues = 3;
+
     private IEnumerable<Enum> Coordinates =>
         Request?.Coordinates ?? [Application.Routing, Application.Attachment, Application.Pipeline, Application.Binding, Application.Filtering];
 
     /// <summary>Formats one paragraph for each kind of failure, with the shortest example for each hosting model.</summary>
     public static string Describe(IEnumerable<Failure> failures)
     {
-        var kinds =
-            from failure in failures
-            orderby failure.Details.Length, failure.Details, $"{failure.Request}"
-            group failure by (failure.Fault, failure.Application, failure.Request?.Endpoint, failure.Request?.Entrance) into route
-            from failure in route
-            group failure by (failure.Fault, Cause: failure.GuessCause(route.Select(item => item.Request!))) into kind
-            orderby kind.Key.Fault, kind.Count() descending, kind.Key.Cause
-            select (kind.Key, Hostings: kind.GroupBy(item => item.Application.Hosting).OrderBy(item => item.Key).ToList());
+        var categories = GuessCauses(failures)
+            .GroupBy(guess => (guess.Failure.Fault, guess.Cause), guess => guess.Failure)
+            .OrderBy(category => category.Key.Fault)
+            .ThenByDescending(category => category.Count())
+            .ThenBy(category => category.Key.Cause);
 
         var text = new StringBuilder();
-        foreach (var (kind, hostings) in kinds)
+        foreach (var category in categories)
         {
-            text.AppendLine($"== {kind.Fault}, {kind.Cause}: {string.Join(", ", hostings.Select(item => $"{item.Count()} {item.Key}"))}");
+            var hostings = category.GroupBy(failure => failure.Application.Hosting).OrderBy(hosting => hosting.Key).ToList();
+            var counts = string.Join(", ", hostings.Select(hosting => $"{hosting.Count()} {hosting.Key}"));
+            text.AppendLine($"== {category.Key.Fault}, {category.Key.Cause}: {counts}");
             foreach (var hosting in hostings)
                 text.AppendLine($"  {hosting.Key}, with {FormatSharedCoordinates(hosting)}").Append(hosting.First().FormatExample());
         }
@@ -52,25 +54,44 @@ internal sealed record Failure(Fault Fault, ApplicationCell Application, Request
         return text.ToString();
     }
 
+    /// <summary>Pairs each failure with its probable cause. Routes, and the failures of each route, are ordered by their shortest details.</summary>
+    private static IEnumerable<(Failure Failure, string Cause)> GuessCauses(IEnumerable<Failure> failures) =>
+        from failure in failures
+        orderby failure.Details.Length, failure.Details, $"{failure.Request}"
+        group failure by (failure.Fault, failure.Application, failure.Request?.Endpoint, failure.Request?.Entrance) into failuresOfRoute
+        from failure in failuresOfRoute
+        select (failure, failure.GuessCause(failuresOfRoute.Select(item => item.Request!)));
+
     /// <summary>Guesses the cause from the simplest request that fails on the same route.</summary>
-    private string GuessCause(IEnumerable<RequestCell> failed) => Request switch
+    private string GuessCause(IEnumerable<RequestCell> failedRequests)
     {
-        null => "the application",
-        _ when failed.Any(item => item is { IsPlain: true, Spelling: Spelling.Documented }) => $"even the plain request, {Application.Attachment}",
-        _ when failed.Any(item => item.IsPlain) && Fault is not Fault.ResponseChanges => "another spelling",
-        { SecondCarrier: not Carrier.None } when !failed.Any(item => item.Carrier == Request.Carrier && item.SecondCarrier is Carrier.None) => "two values",
-        _ => $"a value in {Request.Carrier}",
-    };
+        if (Request is not { } request)
+            return "the application";
+        if (failedRequests.Any(other => other is { IsPlain: true, Spelling: Spelling.Documented }))
+            return $"even the plain request, {Application.Attachment}";
+        if (failedRequests.Any(other => other.IsPlain) && Fault is not Fault.ResponseChanges)
+            return "another spelling";
 
-    private string FormatExample() => string.Concat(
-        from line in $"{(object?)Request ?? Application}\n{Details}".Replace("\r\n", "\\r\\n").Split('\n')
-        select $"      {(line.Length > 400 ? $"{line[..400]}…" : line)}\n");
+        var failsWithOneValue = failedRequests.Any(other => other.Carrier == request.Carrier && other.SecondCarrier is Carrier.None);
+        return request.SecondCarrier is not Carrier.None && !failsWithOneValue ? "two values" : $"a value in {request.Carrier}";
+    }
 
-    /// <summary>Lists the dimensions in which the failures have at most three values, because these point to the cause.</summary>
+    private string FormatExample()
+    {
+        var subject = Request?.ToString() ?? Application.ToString();
+
+        // The line breaks of a multipart body are escaped, so that each request stays on one line.
+        var lines = $"{subject}\n{Details}".Replace("\r\n", "\\r\\n").Split('\n');
+        return string.Concat(lines.Select(line => $"      {Truncate(line)}\n"));
+    }
+
+    private static string Truncate(string line) => line.Length > MaxExampleLineLength ? $"{line[..MaxExampleLineLength]}…" : line;
+
+    /// <summary>Lists the dimensions in which the failures have only a few of the possible values, because these point to the cause.</summary>
     private static string FormatSharedCoordinates(IEnumerable<Failure> failures) => string.Join("; ",
         from coordinate in failures.SelectMany(item => item.Coordinates).Distinct()
         where coordinate is not Hosting
         group coordinate by coordinate.GetType() into dimension
-        where dimension.Count() <= 3 && dimension.Count() < Enum.GetValues(dimension.Key).Length
+        where dimension.Count() <= MaxSharedValues && dimension.Count() < Enum.GetValues(dimension.Key).Length
         select string.Join('|', dimension.Order()));
 }

@@ -7,12 +7,35 @@ internal static class OpenApiLosses
 {
     public static IEnumerable<string> Find(JsonNode? before, JsonNode? after, string path = "") => (before, after) switch
     {
-        (JsonObject old, JsonObject now) => old.SelectMany(entry => now.TryGetPropertyValue(entry.Key, out var match)
-            ? Find(entry.Value, match, $"{path} {entry.Key}")
-            : [$"{path} has lost {entry.Key}, and has {string.Join(", ", now.Select(property => property.Key))}"]),
-        (JsonArray old, JsonArray now) => old
-            .Where(item => now.All(match => Find(item, match).Any()))
-            .Select(item => $"{path} has lost {item?.ToJsonString()}"),
+        (JsonObject oldObject, JsonObject newObject) => FindInObject(oldObject, newObject, path),
+        (JsonArray oldArray, JsonArray newArray) => FindInArray(oldArray, newArray, path),
         _ => JsonNode.DeepEquals(before, after) ? [] : [$"{path} was {before?.ToJsonString()}, and is {after?.ToJsonString()}"],
     };
+
+    private static IEnumerable<string> FindInObject(JsonObject before, JsonObject after, string path)
+    {
+        foreach (var (name, oldValue) in before)
+        {
+            if (after.TryGetPropertyValue(name, out var newValue))
+            {
+                foreach (var loss in Find(oldValue, newValue, $"{path} {name}"))
+                    yield return loss;
+            }
+            else
+            {
+                yield return $"{path} has lost {name}, and has {string.Join(", ", after.Select(property => property.Key))}";
+            }
+        }
+    }
+
+    // Items can move, so an item is lost only if no item of the new array contains all of its entries.
+    private static IEnumerable<string> FindInArray(JsonArray before, JsonArray after, string path)
+    {
+        foreach (var oldItem in before)
+        {
+            var isLost = after.All(newItem => Find(oldItem, newItem).Any());
+            if (isLost)
+                yield return $"{path} has lost {oldItem?.ToJsonString()}";
+        }
+    }
 }

@@ -30,7 +30,10 @@ internal sealed class Report
     {
         Interlocked.Increment(ref _cells);
         CountRequest();
-        foreach (var coordinate in hasRun ? cell.Coordinates : [])
+        if (!hasRun)
+            return;
+
+        foreach (var coordinate in cell.Coordinates)
             _ran[coordinate] = true;
     }
 
