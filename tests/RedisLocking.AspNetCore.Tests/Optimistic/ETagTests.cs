@@ -12,15 +12,23 @@ namespace RedisLocking.AspNetCore.Tests.Optimistic;
 public sealed class ETagTests
 {
     [Fact]
+    public async Task Wildcard_If_Match_header_returns_412_without_an_ETag_for_a_missing_entry()
+    {
+        await using var app = await StartAsync();
+
+        var response = await PutAndExpectAsync(app, "one", "*", HttpStatusCode.PreconditionFailed);
+
+        response.Headers.ETag.ShouldBeNull();
+    }
+
+    [Fact]
     public async Task Write_with_the_current_ETag_succeeds_and_returns_a_new_ETag()
     {
         await using var app = await StartAsync();
-        var first = await PutAsync(app, "one", "*", HttpStatusCode.PreconditionFailed);
-        first.Headers.ETag.ShouldBeNull();
         await app.Http.PostAsJsonAsync("/pages/a", "one");
 
         var read = await app.Http.GetAsync("/pages/a");
-        var written = await PutAsync(app, "two", read.Headers.ETag!.ToString(), HttpStatusCode.OK);
+        var written = await PutAndExpectAsync(app, "two", read.Headers.ETag!.ToString(), HttpStatusCode.OK);
 
         written.Headers.ETag.ShouldNotBe(read.Headers.ETag);
         (await app.Http.GetFromJsonAsync<string>("/pages/a")).ShouldBe("two");
@@ -32,9 +40,9 @@ public sealed class ETagTests
         await using var app = await StartAsync();
         await app.Http.PostAsJsonAsync("/pages/a", "one");
         var read = await app.Http.GetAsync("/pages/a");
-        await PutAsync(app, "two", read.Headers.ETag!.ToString(), HttpStatusCode.OK);
+        await PutAndExpectAsync(app, "two", read.Headers.ETag!.ToString(), HttpStatusCode.OK);
 
-        var stale = await PutAsync(app, "three", read.Headers.ETag!.ToString(), HttpStatusCode.PreconditionFailed);
+        var stale = await PutAndExpectAsync(app, "three", read.Headers.ETag!.ToString(), HttpStatusCode.PreconditionFailed);
 
         stale.Headers.ETag.ShouldBe((await app.Http.GetAsync("/pages/a")).Headers.ETag);
         (await stale.ShouldBeProblemAsync(HttpStatusCode.PreconditionFailed)).GetDetail().ShouldNotContain("two");
@@ -49,7 +57,7 @@ public sealed class ETagTests
     {
         await using var app = await StartAsync();
         await app.Http.PostAsJsonAsync("/pages/a", "one");
-        await PutAsync(app, "two", tag, HttpStatusCode.PreconditionFailed);
+        await PutAndExpectAsync(app, "two", tag, HttpStatusCode.PreconditionFailed);
     }
 
     [Theory]
@@ -58,7 +66,7 @@ public sealed class ETagTests
     public async Task If_Match_header_that_is_not_a_single_entity_tag_returns_400(string header)
     {
         await using var app = await StartAsync();
-        await PutAsync(app, "two", header, HttpStatusCode.BadRequest);
+        await PutAndExpectAsync(app, "two", header, HttpStatusCode.BadRequest);
     }
 
     [Fact]
@@ -74,10 +82,17 @@ public sealed class ETagTests
         await using var app = await StartAsync();
         await app.Http.PostAsJsonAsync("/pages/a", "one");
         var read = await app.Http.GetAsync("/pages/a");
-        using var again = new HttpRequestMessage(HttpMethod.Get, "/pages/a");
-        again.Headers.IfNoneMatch.Add(read.Headers.ETag!);
+        using var conditionalRequest = new HttpRequestMessage(HttpMethod.Get, "/pages/a");
+        conditionalRequest.Headers.IfNoneMatch.Add(read.Headers.ETag!);
 
-        (await app.Http.SendAsync(again)).StatusCode.ShouldBe(HttpStatusCode.NotModified);
+        (await app.Http.SendAsync(conditionalRequest)).StatusCode.ShouldBe(HttpStatusCode.NotModified);
+    }
+
+    [Fact]
+    public async Task Read_of_a_missing_entry_returns_404()
+    {
+        await using var app = await StartAsync();
+
         (await app.Http.GetAsync("/pages/nothing")).StatusCode.ShouldBe(HttpStatusCode.NotFound);
     }
 
@@ -105,7 +120,7 @@ public sealed class ETagTests
         },
         services => services.AddInMemoryOptimisticStore().AddVersionedStoreAnswers());
 
-    private static async Task<HttpResponseMessage> PutAsync(TestApp app, string page, string tag, HttpStatusCode expected)
+    private static async Task<HttpResponseMessage> PutAndExpectAsync(TestApp app, string page, string tag, HttpStatusCode expected)
     {
         using var request = new HttpRequestMessage(HttpMethod.Put, "/pages/a") { Content = JsonContent.Create(page) };
         request.Headers.TryAddWithoutValidation("If-Match", tag);
