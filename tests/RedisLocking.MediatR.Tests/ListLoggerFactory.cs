@@ -21,7 +21,10 @@ internal sealed class ListLoggerFactory(List<string> lines) : ILoggerFactory
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            lines.Add($"{category} {logLevel} {eventId.Id}: {formatter(state, exception)}{(exception is null ? "" : $" ({exception.GetType().Name})")}");
+        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        {
+            var exceptionSuffix = exception is null ? "" : $" ({exception.GetType().Name})";
+            lines.Add($"{category} {logLevel} {eventId.Id}: {formatter(state, exception)}{exceptionSuffix}");
+        }
     }
 }

@@ -85,10 +85,12 @@ public sealed class ErrorPageTests
                 app.MapPost("/attribute", () => "").RequireLock("order");
                 app.MapPost("/idempotent", () => "").RequireLock("order").RequireIdempotency();
                 app.MapPost("/conflict-in-code", string () => throw new LockConflictException("order", TimeSpan.Zero, TimeSpan.FromSeconds(1)));
-                app.MapPost("/lost-in-code", string () => throw new LockLostException("order", "The lease was lost.", null));
+                app.MapPost("/lost-in-code", string () => throw new LockLostException("order", "The lease was lost.", innerException: null));
                 app.MapPost("/application-conflict", () => Results.Conflict());
             },
             RecommendedEndpoints.Add);
+
+        // The lease isn't needed, because the lock stays held until the application is disposed.
         _ = await app.Locks.Mutex("order").AcquireAsync(TimeSpan.Zero);
         return app;
     }

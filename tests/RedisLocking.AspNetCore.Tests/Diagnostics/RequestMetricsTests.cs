@@ -54,7 +54,7 @@ public sealed class RequestMetricsTests
         await app.Http.PostAsync("orders/7", content: null);
         await using (await app.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero))
             await app.Http.PostAsync("orders/7", content: null);
-        await app.Http.PostAsync("orders/%7D", content: null);
+        await app.Http.PostAsync("orders/%7D", content: null); // A brace is invalid in a lock name.
         await app.Http.PostAsync("own", content: null);
         await app.Http.PostAsync("free", content: null);
         app.Locks.IsDown = true;

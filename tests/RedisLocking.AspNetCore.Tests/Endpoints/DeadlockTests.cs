@@ -17,10 +17,11 @@ public sealed class DeadlockTests
         await using var app = await TestApp.StartAsync(
             app => app.MapPost("/transfers/{from}", [Locked("account:{from}")] async (int from, ILockProvider locks) =>
             {
+                var to = 1 - from;
                 entered[from].SetResult();
-                await entered[1 - from].Task;
-                await using var to = await locks.Mutex($"account:{1 - from}").TryAcquireAsync(Timeout.InfiniteTimeSpan);
-                return to is null ? Results.Conflict() : Results.Ok();
+                await entered[to].Task;
+                await using var targetLease = await locks.Mutex($"account:{to}").TryAcquireAsync(Timeout.InfiniteTimeSpan);
+                return targetLease is null ? Results.Conflict() : Results.Ok();
             }),
             services: services => services.AddSingleton<ILockProvider>(_ => new InMemoryLockProvider(new() { Deadlocks = { QuickVictim = true } })));
 

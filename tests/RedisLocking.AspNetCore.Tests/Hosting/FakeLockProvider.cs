@@ -88,6 +88,7 @@ internal sealed class FakeLockProvider : ILockProvider, IDisposable
 
         private FakeLease RecordAcquisition(ILockLease lease)
         {
+            // A multi-lock lease has a part for each lock, and any other lease has no parts.
             foreach (var part in lease.Parts.DefaultIfEmpty(lease))
                 owner.Acquired.Enqueue(part.Name.Value);
             var fakeLease = new FakeLease(owner, lease);
@@ -123,7 +124,8 @@ internal sealed class FakeLockProvider : ILockProvider, IDisposable
         {
             owner._releaseStarted.TrySetResult();
             await owner.ReleaseGate;
-            Interlocked.Add(ref owner._released, Math.Max(1, Parts.Count));
+            var lockCount = Math.Max(1, Parts.Count);
+            Interlocked.Add(ref owner._released, lockCount);
             await inner.ReleaseAsync();
             if (owner.ReleaseFails)
                 throw new LockUnavailableException(Name, $"The release of '{Name}' timed out.");

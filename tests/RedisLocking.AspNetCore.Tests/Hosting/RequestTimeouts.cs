@@ -13,7 +13,9 @@ internal static class RequestTimeouts
     /// </summary>
     public static void TriggerTimeout(this HttpContext context)
     {
-        var timeout = context.Features.GetRequiredFeature<IHttpRequestTimeoutFeature>().RequestTimeoutToken;
-        Unsafe.As<CancellationToken, CancellationTokenSource>(ref timeout).Cancel();
+        var timeoutToken = context.Features.GetRequiredFeature<IHttpRequestTimeoutFeature>().RequestTimeoutToken;
+
+        // The only field of a CancellationToken is the reference to its source.
+        Unsafe.As<CancellationToken, CancellationTokenSource>(ref timeoutToken).Cancel();
     }
 }

@@ -40,16 +40,26 @@ public sealed class EarlyRejectionTests
             onKestrel: true);
 
         (await SendAsync("stale", "red").GetStatusAsync()).ShouldBe(400);
-        using var first = await SendAsync(await app.Http.GetStringAsync("token"), "red");
-        using var second = await SendAsync(await app.Http.GetStringAsync("token"), "red");
+        using var first = await SendWithNewTokenAsync("red");
+        using var second = await SendWithNewTokenAsync("red");
 
         (first.IsSuccessStatusCode, first.IsReplay(), second.IsReplay()).ShouldBe((true, false, true));
         (await second.Content.ReadAsStringAsync()).ShouldContain("red");
-        (await SendAsync(await app.Http.GetStringAsync("token"), "blue").GetStatusAsync()).ShouldBe(422);
+        (await SendWithNewTokenAsync("blue").GetStatusAsync()).ShouldBe(422);
 
-        Task<HttpResponseMessage> SendAsync(string token, string team) => app.Http.PostWithKeyAsync(path, isMultipart
-            ? new MultipartFormDataContent { { new StringContent(team), "team" }, { new StringContent(token), TokenField } }
-            : new FormUrlEncodedContent([new("team", team), new(TokenField, token)]));
+        async Task<HttpResponseMessage> SendWithNewTokenAsync(string team)
+        {
+            var token = await app.Http.GetStringAsync("token");
+            return await SendAsync(token, team);
+        }
+
+        Task<HttpResponseMessage> SendAsync(string token, string team)
+        {
+            HttpContent form = isMultipart
+                ? new MultipartFormDataContent { { new StringContent(team), "team" }, { new StringContent(token), TokenField } }
+                : new FormUrlEncodedContent([new("team", team), new(TokenField, token)]);
+            return app.Http.PostWithKeyAsync(path, form);
+        }
     }
 
     [Theory]
@@ -99,6 +109,7 @@ public sealed class EarlyRejectionTests
         await using var app = await TestApp.StartBareAsync(
             app =>
             {
+                // A request that matches no route gets an endpoint that was created manually.
                 app.Use((context, next) =>
                 {
                     context.SetEndpoint(context.GetEndpoint() ?? manualEndpoint);

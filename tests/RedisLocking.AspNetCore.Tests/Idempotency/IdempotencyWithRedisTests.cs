@@ -24,6 +24,7 @@ public sealed class IdempotencyWithRedisTests(RedisServerFixture redis)
         var calls = new ConcurrentDictionary<string, bool>();
         await using var network = TcpProxy.StartObserved(redis.Server.Port, request =>
         {
+            // The Redis key of a record ends with "{hash}:answer". A call is identified by the text from that hash onward.
             var hashEnd = request.IndexOf("}:answer", StringComparison.Ordinal);
             if (hashEnd >= 0)
                 calls.TryAdd(request[(hashEnd - RecordHashLength)..], true);
@@ -86,8 +87,11 @@ public sealed class IdempotencyWithRedisTests(RedisServerFixture redis)
     private async Task<TestApp> StartAsync(string connectionString, TimeSpan wait = default, IAnswerStore? responseStore = null)
     {
         var started = await TestApp.StartBareAsync(
-            app => app.MapPost("/orders/{id}", (int id) => $"Run {_runs.AddOrUpdate(id, 1, (_, runs) => runs + 1)}")
-                .RequireLock("order:{id}").RequireIdempotency(new IdempotencyPolicy { Wait = wait }),
+            app => app.MapPost("/orders/{id}", (int id) =>
+            {
+                var run = _runs.AddOrUpdate(id, 1, (_, runs) => runs + 1);
+                return $"Run {run}";
+            }).RequireLock("order:{id}").RequireIdempotency(new IdempotencyPolicy { Wait = wait }),
             services =>
             {
                 services.RemoveAll<IAnswerStore>().AddRedisLocking(connectionString, options => Configure(options)).AddEndpointLocking();

@@ -108,7 +108,7 @@ public sealed class KeyTests
 
         (await SendAsync("ada", HttpMethod.Post, "required")).ShouldBe("Run 1");
         (await SendAsync("bob", HttpMethod.Post, "required")).ShouldBe("Run 2");
-        (await SendAsync(null, HttpMethod.Post, "required")).ShouldBe("Run 3");
+        (await SendAsync(user: null, HttpMethod.Post, "required")).ShouldBe("Run 3");
         (await SendAsync("ada", HttpMethod.Put, "required")).ShouldBe("Run 4");
         (await SendAsync("ada", HttpMethod.Post, "optional")).ShouldBe("Run 5");
         (await SendAsync("ada", HttpMethod.Post, "required")).ShouldBe("Run 1");

@@ -130,17 +130,21 @@ public sealed class ReplayTests
     [Fact]
     public async Task Oversized_or_streamed_response_is_sent_and_a_retry_returns_410()
     {
+        const int largeLength = ushort.MaxValue;
         var runs = 0;
         await using var app = await IdempotentApp.StartAsync(
             app =>
             {
-                app.MapPost("/large", () => Results.Bytes(new byte[ushort.MaxValue + runs++]))
-                    .RequireIdempotency(new IdempotencyPolicy { MaxAnswerBytes = ushort.MaxValue - 1 });
+                app.MapPost("/large", () =>
+                {
+                    runs++;
+                    return Results.Bytes(new byte[largeLength]);
+                }).RequireIdempotency(new IdempotencyPolicy { MaxAnswerBytes = largeLength - 1 });
                 app.MapPost("/events", () => TypedResults.ServerSentEvents(StreamEventsAsync())).RequireIdempotency();
             },
             onKestrel: true);
 
-        foreach (var (path, length) in new[] { ("large", ushort.MaxValue), ("events", "data: 1\n\ndata: 2\n\n".Length) })
+        foreach (var (path, length) in new[] { ("large", largeLength), ("events", "data: 1\n\ndata: 2\n\n".Length) })
         {
             runs = 0;
             using var first = await app.Http.PostAsync(path, ["a"]);

@@ -37,6 +37,7 @@ public sealed class StoredDigestTests
             var body = BufferedBody.Create(request, maxBytes: 2_000_000);
             await using var buffered = request.Body;
 
+            // Both digests read the same body, so neither result may depend on which is computed first.
             var contentDigest = isContentFirst ? await ContentDigest.ComputeAsync(request, key, body, GeneratedBodies.TokenField) : null;
             var byteDigest = await ByteDigest.ComputeAsync(request, key, body);
             contentDigest ??= await ContentDigest.ComputeAsync(request, key, body, GeneratedBodies.TokenField);

@@ -1,3 +1,4 @@
+using System.Net.WebSockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -109,9 +110,9 @@ public sealed class LeaseLifetimeTests
         var held = await app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
         using var disconnect = new CancellationTokenSource();
         var first = app.Http.GetStringAsync("?caller=first", disconnect.Token);
-        await Eventually.BecomesTrueAsync(() => app.Locks.Attempts.Count == 2, "the first waited");
+        await Eventually.BecomesTrueAsync(() => app.Locks.Attempts.Count == 2, "the first request waits for the lock");
         var second = app.Http.GetStringAsync("?caller=second");
-        await Eventually.BecomesTrueAsync(() => app.Locks.Attempts.Count == 3, "the second waited");
+        await Eventually.BecomesTrueAsync(() => app.Locks.Attempts.Count == 3, "the second request waits for the lock");
 
         await disconnect.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => first);
@@ -162,16 +163,16 @@ public sealed class LeaseLifetimeTests
                 {
                     using var socket = await context.WebSockets.AcceptWebSocketAsync();
                     await socket.ReceiveAsync(new byte[10], CancellationToken.None);
-                    await socket.CloseAsync(System.Net.WebSockets.WebSocketCloseStatus.NormalClosure, null, CancellationToken.None);
+                    await socket.CloseAsync(WebSocketCloseStatus.NormalClosure, statusDescription: null, CancellationToken.None);
                 }).RequireLock("a");
             },
             services => services.AddLocking(),
             onKestrel: true);
-        using var client = new System.Net.WebSockets.ClientWebSocket();
+        using var client = new ClientWebSocket();
         await client.ConnectAsync(new UriBuilder(app.Address) { Scheme = "ws" }.Uri, CancellationToken.None).WithTestTimeout();
 
         (await app.Locks.IsHeldAsync("a")).ShouldBeTrue();
-        await client.CloseAsync(System.Net.WebSockets.WebSocketCloseStatus.NormalClosure, null, CancellationToken.None).WithTestTimeout();
+        await client.CloseAsync(WebSocketCloseStatus.NormalClosure, statusDescription: null, CancellationToken.None).WithTestTimeout();
 
         await Eventually.BecomesTrueAsync(async () => !await app.Locks.IsHeldAsync("a"), "the lock was free");
     }

@@ -123,7 +123,7 @@ public sealed class RejectionTests
             conflict.Headers.GetValues("X-Rejected").ShouldBe(["yes"]);
         }
 
-        await app.Http.PostAsync("orders/%7D", content: null);
+        await app.Http.PostAsync("orders/%7D", content: null); // A brace is invalid in a lock name.
         app.Locks.IsDown = true;
         await app.Http.PostAsync("orders/7", content: null);
 

@@ -80,7 +80,7 @@ public sealed class DeferredResponseTests
         ["length, with BeginWrite"] = async context =>
         {
             context.Response.ContentLength = 9;
-            await Task.Factory.FromAsync(context.Response.Body.BeginWrite, context.Response.Body.EndWrite, "some text"u8.ToArray(), 0, 9, null);
+            await Task.Factory.FromAsync(context.Response.Body.BeginWrite, context.Response.Body.EndWrite, "some text"u8.ToArray(), 0, 9, state: null);
         },
         ["flushed without a length"] = async context =>
         {
@@ -96,25 +96,13 @@ public sealed class DeferredResponseTests
         },
         ["file of known length"] = async context =>
         {
-            var file = Path.GetTempFileName();
-            await File.WriteAllBytesAsync(file, LargeBytes);
-            context.Response.OnCompleted(() =>
-            {
-                File.Delete(file);
-                return Task.CompletedTask;
-            });
+            var file = await CreateLargeFileAsync(context.Response);
             context.Response.ContentLength = LargeLength;
             await context.Response.SendFileAsync(file);
         },
         ["file of unknown length"] = async context =>
         {
-            var file = Path.GetTempFileName();
-            await File.WriteAllBytesAsync(file, LargeBytes);
-            context.Response.OnCompleted(() =>
-            {
-                File.Delete(file);
-                return Task.CompletedTask;
-            });
+            var file = await CreateLargeFileAsync(context.Response);
             await context.Response.SendFileAsync(file);
         },
     };
@@ -274,5 +262,18 @@ public sealed class DeferredResponseTests
         using var response = await http.SendAsync(request);
         response.Headers.Date = null;
         return (response.StatusCode, response.Headers.ToString() + response.Content.Headers, await response.Content.ReadAsStringAsync());
+    }
+
+    /// <summary>Writes <see cref="LargeBytes"/> to a temporary file that is deleted when the response completes, and returns its path.</summary>
+    private static async Task<string> CreateLargeFileAsync(HttpResponse response)
+    {
+        var file = Path.GetTempFileName();
+        await File.WriteAllBytesAsync(file, LargeBytes);
+        response.OnCompleted(() =>
+        {
+            File.Delete(file);
+            return Task.CompletedTask;
+        });
+        return file;
     }
 }

@@ -107,9 +107,10 @@ public sealed class AddEndpointLockingTests
             {
                 app.UseRequestTimeouts().Use((context, next) =>
                 {
-                    var rest = next(context);
+                    // When next returns its pending task, the request is waiting for the lock.
+                    var pipeline = next(context);
                     waiting.SetResult(context);
-                    return rest;
+                    return pipeline;
                 });
                 app.MapPost("/", [Locked("a", WaitMilliseconds = -1)] () => "").WithRequestTimeout(TimeSpan.FromHours(1));
             },

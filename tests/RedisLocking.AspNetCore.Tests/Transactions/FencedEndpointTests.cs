@@ -31,7 +31,7 @@ public sealed class FencedEndpointTests
             }),
             services => services.AddSingleton<IStartupFilter>(new ResponseStartFilter(() => hasStarted = true)),
             withMiddleware);
-        (bool, int)? atCommit = null;
+        (bool HasResponseStarted, int ReleasedLocks)? atCommit = null;
         app.GetDatabase().Before["commit"] = () =>
         {
             atCommit = (hasStarted, app.Locks.Released);

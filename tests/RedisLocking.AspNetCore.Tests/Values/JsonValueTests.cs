@@ -97,6 +97,7 @@ public sealed class JsonValueTests
 
     private static string Describe(string? value) => value is null ? "nothing" : $"[{value}]";
 
+    /// <summary>Asserts that the lock name has the value that the handler receives without a lock, or that the request is rejected if there's none.</summary>
     private static async Task CompareAsync(string body, Func<WebApplication, IEndpointConventionBuilder> map, Action<IServiceCollection>? services = null)
     {
         // Use the hash modifier, so that the value can contain any character.

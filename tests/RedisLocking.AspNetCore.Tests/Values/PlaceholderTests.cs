@@ -151,6 +151,8 @@ public sealed class PlaceholderTests
 
     private static async Task<string> GetLockNameAsync(string template, Func<HttpClient, Task<HttpResponseMessage>> send, params Claim[] claims)
     {
+        // A template is applied only to the route that has its parameter. Otherwise, the application would fail to start.
+        var usesOptionalRoute = template.Contains("maybe", StringComparison.Ordinal);
         await using var app = await TestApp.StartBareAsync(
             pipeline =>
             {
@@ -161,10 +163,8 @@ public sealed class PlaceholderTests
                     return next(context);
                 });
                 pipeline.UseLocking();
-                pipeline.MapGet("/things/{id}", (ILockLease lease) => lease.Name.Value)
-                    .RequireLock(template.Contains("maybe", StringComparison.Ordinal) ? "unused" : template);
-                pipeline.MapGet("/maybe/{maybe?}", (ILockLease lease) => lease.Name.Value)
-                    .RequireLock(template.Contains("maybe", StringComparison.Ordinal) ? template : "unused");
+                pipeline.MapGet("/things/{id}", (ILockLease lease) => lease.Name.Value).RequireLock(usesOptionalRoute ? "unused" : template);
+                pipeline.MapGet("/maybe/{maybe?}", (ILockLease lease) => lease.Name.Value).RequireLock(usesOptionalRoute ? template : "unused");
             },
             services => services.AddLocking());
         using var response = await send(app.Http);

@@ -15,6 +15,7 @@ internal enum ContainerKind
     AutofacPopulatedLast,
 }
 
+/// <summary>Specifies a registration call. The members after <see cref="AddMediatR"/> are optional, and each adds pipeline steps.</summary>
 internal enum SetupCall
 {
     AddRedisLocks,
@@ -33,8 +34,10 @@ internal sealed record ContainerSetup(bool UsesHostBuilder, ContainerKind Contai
     public static ContainerSetup Generate(int seed)
     {
         var random = new Random(seed);
-        var optional = Enum.GetValues<SetupCall>().Where(call => call > SetupCall.AddMediatR && random.Next(2) == 0);
-        SetupCall[] calls = [SetupCall.AddRedisLocks, SetupCall.AddMediatR, .. optional];
+        var optionalCalls = Enum.GetValues<SetupCall>()
+            .Where(call => call > SetupCall.AddMediatR)
+            .Where(_ => random.Next(2) == 0);
+        SetupCall[] calls = [SetupCall.AddRedisLocks, SetupCall.AddMediatR, .. optionalCalls];
         random.Shuffle(calls);
         var usesHostBuilder = random.Next(3) == 0;
         var container = random.GetItems(Enum.GetValues<ContainerKind>(), 1)[0];
@@ -52,6 +55,7 @@ internal sealed record ContainerSetup(bool UsesHostBuilder, ContainerKind Contai
         switch (call)
         {
             case SetupCall.AddRedisLocks:
+                // AddRedisLocks needs the host builder, so the caller invokes it. This adds only the in-memory locks.
                 services.AddTestLocking();
                 break;
             case SetupCall.AddMediatR:

@@ -27,6 +27,8 @@ public sealed class GeneratedSetupTests
         foreach (var request in Requests)
         {
             var expected = await SendAsync(reference, request);
+
+            // Send the request twice, to verify that a warning is logged only once.
             await SendAsync(host, request);
             var actual = await SendAsync(host, request);
 

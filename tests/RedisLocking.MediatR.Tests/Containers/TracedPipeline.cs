@@ -11,7 +11,12 @@ internal sealed class PipelineTrace
 
     public List<(string Step, bool IsLocked)> Steps { get; } = [];
 
-    public void Record(object step) => Steps.Add((step.GetType().Name.Split('`')[0], _accessor.Lease is not null));
+    public void Record(object step)
+    {
+        // The name of a generic type ends with its arity, as in Added`2.
+        var name = step.GetType().Name.Split('`')[0];
+        Steps.Add((name, _accessor.Lease is not null));
+    }
 }
 
 internal sealed record PlainRequest : IRequest<string>;

@@ -10,13 +10,14 @@ public sealed class DeadlockTests
     public async Task Nested_request_that_causes_a_deadlock_throws_with_the_cycle()
     {
         await using var app = new TestApp();
-        var otherFlow = default(HoldingFlow<ILockLease>)!;
-        var olderWait = default(Task<ILockLease>)!;
+        HoldingFlow<ILockLease> otherFlow = null!;
+        Task<ILockLease> olderWait = null!;
         app.Handle<Credit, string>(_ => "credited").Handle<Debit, string>((_, ct) =>
         {
+            // The other async flow holds account 2 and waits for account 1. The nested request then waits for account 2, which completes the cycle.
             olderWait = otherFlow.Start(() => app.Locks.Mutex("account:1").AcquireAsync(Timeout.InfiniteTimeSpan, CancellationToken.None));
             var credit = app.Sender.Send(new Credit(), ct);
-            app.Time.Advance(TimeSpan.FromSeconds(59));
+            app.Time.Advance(TimeSpan.FromSeconds(59)); // Lets the deadlock detection run before the 60-second wait of Credit expires.
             return credit;
         });
         otherFlow = await HoldingFlow.StartAsync(() => app.Locks.Mutex("account:2").AcquireAsync(TimeSpan.Zero));

@@ -132,6 +132,7 @@ public sealed class LockingStreamBehaviorTests : IAsyncDisposable
         (await _app.Sender.CreateStream(new PlainReport()).ToListAsync()).ShouldBe([1, 2, 3]);
     }
 
+    /// <summary>Yields the line numbers and records the lease that each step sees. A negative count makes the stream throw.</summary>
     private async IAsyncEnumerable<int> StreamLinesAsync(int count, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         try

@@ -63,6 +63,7 @@ internal static class VersionedScenario
     [Locked("count")]
     private sealed record Count : IStreamRequest<string>;
 
+    /// <summary>Calls the next step without a cancellation token. The handler must still be canceled when the lease is lost.</summary>
     private sealed class TokenDroppingBehavior<TRequest, TResponse> : IPipelineBehavior<TRequest, TResponse>
         where TRequest : notnull
     {
@@ -76,6 +77,7 @@ internal static class VersionedScenario
             if (!request.LosesLease)
                 return $"{accessor.Lease!.Name} held";
 
+            // Exceeding MaxHold loses the lease, which must cancel the delay.
             ((ManualTime)time).Advance(MaxHold);
             await Task.Delay(Timeout.InfiniteTimeSpan, cancellationToken);
             return "not canceled";

@@ -33,11 +33,17 @@ public sealed class FastEndpointsTests
         await using var other = await app.Services.GetRequiredService<ILockProvider>().Mutex("cart:2").AcquireAsync(TimeSpan.Zero);
 
         (await (await http.PostAsJsonAsync("checkout", new { Id = 1 })).Content.ReadAsStringAsync()).ShouldBe("cart:1");
+
+        // The query string overrides the body, and the preprocessor removes the sign, so both requests need the lock of cart 2.
         (await http.PostAsJsonAsync("checkout?id=02", new { Id = 1 })).StatusCode.ShouldBe(HttpStatusCode.Conflict);
         (await http.PostAsJsonAsync("checkout", new { Id = -2 })).StatusCode.ShouldBe(HttpStatusCode.Conflict);
+
+        // FastEndpoints still reports a value that it can't bind.
         (await (await http.PostAsJsonAsync("checkout?id=x", new { Id = 1 })).Content.ReadAsStringAsync()).ShouldContain("\"errors\"");
-        app.Services.GetRequiredService<IApiDescriptionGroupCollectionProvider>().ApiDescriptionGroups.Items.SelectMany(group => group.Items)
-            .Single(api => api.RelativePath == "checkout").SupportedResponseTypes.ShouldContain(response => response.StatusCode == 409);
+
+        var apiGroups = app.Services.GetRequiredService<IApiDescriptionGroupCollectionProvider>().ApiDescriptionGroups.Items;
+        var checkoutApi = apiGroups.SelectMany(group => group.Items).Single(api => api.RelativePath == "checkout");
+        checkoutApi.SupportedResponseTypes.ShouldContain(response => response.StatusCode == 409);
     }
 
     [Theory]

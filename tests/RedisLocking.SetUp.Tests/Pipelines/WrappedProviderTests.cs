@@ -37,9 +37,12 @@ public sealed class WrappedProviderTests
         redLock.IsAcquired.ShouldBeTrue();
         services.GetRequiredService<ILockAdministration>().ShouldBeSameAs(inner.Administration);
         services.GetRequiredService<IAnswerStore>().ShouldBeSameAs(inner.Answers);
-        await Eventually.BecomesTrueAsync(
-            async () =>
-                (await services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries.Single().Value.Description!.Contains("allkeys-lru"),
-            "the health check warns of eviction");
+        await Eventually.BecomesTrueAsync(HasEvictionWarningAsync, "the health check warns of eviction");
+
+        async Task<bool> HasEvictionWarningAsync()
+        {
+            var report = await services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
+            return report.Entries.Single().Value.Description!.Contains("allkeys-lru");
+        }
     }
 }

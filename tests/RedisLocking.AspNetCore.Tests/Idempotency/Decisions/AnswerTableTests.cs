@@ -30,8 +30,11 @@ public sealed class AnswerTableTests
             await File.WriteAllTextAsync(Path.Combine(RepositoryRoot.Path, TablePath), table);
         table.ShouldBe(RepositoryRoot.Read(TablePath));
 
-        string FormatSection(string title, string[] columns, Func<Outcome, string> result) =>
-            $"# {title}{DecisionTree.Write(columns, [.. rows.Select(row => (GetFacts(row.Situation, row.Outcome), result(row.Outcome)))])}\n";
+        string FormatSection(string title, string[] columns, Func<Outcome, string> getResult)
+        {
+            var tableRows = rows.Select(row => (GetFacts(row.Situation, row.Outcome), getResult(row.Outcome)));
+            return $"# {title}{DecisionTree.Write(columns, [.. tableRows])}\n";
+        }
     }
 
     [Fact]
@@ -79,6 +82,8 @@ public sealed class AnswerTableTests
         {
             var outcome = await simulator.SimulateAsync(situation);
             rows.Add((situation, outcome));
+
+            // A store failure can change the outcome only if the request tried to store something.
             if (outcome.Stored == Nothing)
                 continue;
 

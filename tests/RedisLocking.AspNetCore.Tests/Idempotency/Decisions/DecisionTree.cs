@@ -9,13 +9,25 @@ internal static class DecisionTree
         if (rows.DistinctBy(row => row.Result).Count() == 1)
             return $" -> {rows.First().Result}";
 
-        var column = Enumerable.Range(0, names.Length)
-            .Where(column => rows.DistinctBy(row => row.Facts[column]).Skip(1).Any())
-            .MinBy(column => Math.Round(rows.GroupBy(row => row.Facts[column], row => row.Result).Sum(GetEntropy), digits: 3));
-        var branches = rows.GroupBy(row => row.Facts[column]).GroupBy(value => Write(names, [.. value]), value => value.Key).ToList();
-        return branches is [var onlyBranch]
-            ? onlyBranch.Key
-            : string.Concat(branches.Select(branch => $"\n{names[column]}: {string.Join(", ", branch)}{Indent(branch.Key)}"));
+        var column = FindBestPredictor(names.Length, rows);
+        var rowsByValue = rows.GroupBy(row => row.Facts[column]);
+        var valuesBySubtree = rowsByValue.GroupBy(group => Write(names, [.. group]), group => group.Key).ToList();
+
+        // If all values have the same subtree, the column doesn't affect the result and is omitted.
+        if (valuesBySubtree.Count == 1)
+            return valuesBySubtree[0].Key;
+
+        return string.Concat(valuesBySubtree.Select(values => $"\n{names[column]}: {string.Join(", ", values)}{Indent(values.Key)}"));
+    }
+
+    private static int FindBestPredictor(int columnCount, IReadOnlyCollection<(string[] Facts, string Result)> rows)
+    {
+        return Enumerable.Range(0, columnCount).Where(HasMultipleValues).MinBy(GetRemainingEntropy);
+
+        bool HasMultipleValues(int column) => rows.DistinctBy(row => row.Facts[column]).Skip(1).Any();
+
+        // Rounding keeps floating-point errors from deciding between equally good columns.
+        double GetRemainingEntropy(int column) => Math.Round(rows.GroupBy(row => row.Facts[column], row => row.Result).Sum(GetEntropy), digits: 3);
     }
 
     private static string Indent(string lines) => lines.Replace("\n", "\n  ", StringComparison.Ordinal);

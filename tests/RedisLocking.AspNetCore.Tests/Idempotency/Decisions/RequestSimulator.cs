@@ -51,6 +51,8 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
             if (instrument.Meter == _meter)
                 listener.EnableMeasurementEvents(instrument);
         };
+
+        // The last tag of a measurement is the result of the request.
         _listener.SetMeasurementEventCallback<long>((_, _, tags, _) => _counted.Add($"{tags[^1].Value}"));
         _listener.Start();
     }
@@ -66,6 +68,7 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
         var endpoint = new IdempotentEndpoint(Endpoint, policy, new RequestTags("/", "default"), new(Request.Identity));
         var pending = new PendingResponse(database, policy, Request, Address, lease);
 
+        // Only the release of the lease completes asynchronously, so a run that is still pending is waiting for it.
         var running = _run.RunAsync(server.Context, RunMiddlewareAsync, endpoint, pending, isInnermost: true);
         var awaitsRelease = !running.IsCompleted;
         lease.Release.SetResult(true);
@@ -82,14 +85,13 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
             var fenced = new FencedEndpoint(database, Lock: null, "/", context => RunEndpointAsync(context, situation));
             var inner = situation.Transaction is TransactionKind.None ? fenced.Run(context) : _fenced.RunAsync(context, fenced);
             await inner.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // The simulated failures are of type FormatException. Any other exception is unexpected.
             inner.Exception?.InnerException.ShouldBeOfType<FormatException>();
             context.Features.Set(body);
             database.HasEndpointCompleted = true;
 
-            var length = situation.Body is BodyKind.Forwarded ? MaxResponseBytes + 1 : 1;
-            context.Response.StatusCode = situation.Status;
-            context.Response.ContentLength = situation.Body is BodyKind.Truncated ? length + 1 : length;
-            await context.Response.Body.WriteAsync(new byte[length]);
+            await WriteFinalResponseAsync(context.Response, situation);
             Interrupt(situation.Interruption, server, lease);
         }
     }
@@ -127,8 +129,23 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
         if (situation.Transaction is TransactionKind.FilterHidesFailure)
             new HandlerFailureFilter().OnException(new ExceptionContext(new ActionContext(context, new(), new()), []) { Exception = new FormatException() });
 
-        context.Response.StatusCode = situation.Transaction switch { TransactionKind.Commits203 => 203, TransactionKind.Returns422 => 422, _ => 201 };
-        await context.Response.Body.WriteAsync(new byte[situation.Transaction is TransactionKind.CommitsLarge ? MaxResponseBytes + 1 : 1]);
+        context.Response.StatusCode = situation.Transaction switch
+        {
+            TransactionKind.Commits203 => 203,
+            TransactionKind.Returns422 => 422,
+            _ => 201,
+        };
+        var length = situation.Transaction is TransactionKind.CommitsLarge ? MaxResponseBytes + 1 : 1;
+        await context.Response.Body.WriteAsync(new byte[length]);
+    }
+
+    private static async Task WriteFinalResponseAsync(HttpResponse response, Situation situation)
+    {
+        // A body that is too large to store is forwarded to the client. A truncated body is shorter than its Content-Length.
+        var length = situation.Body is BodyKind.Forwarded ? MaxResponseBytes + 1 : 1;
+        response.StatusCode = situation.Status;
+        response.ContentLength = situation.Body is BodyKind.Truncated ? length + 1 : length;
+        await response.Body.WriteAsync(new byte[length]);
     }
 
     private static void Interrupt(InterruptionKind interruption, FakeServer server, FakeLease lease)
@@ -148,7 +165,7 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
         private readonly MemoryStream _body = new();
         private LockRejectionReason? _rejection;
         private bool _isAborted;
-        private bool _watchesStatus;
+        private bool _isWithdrawable;
 
         public FakeServer()
         {
@@ -176,7 +193,7 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
             { _rejection: not null } => $"{StatusCode} {_rejection}",
             { _body.Length: 0 } => Nothing,
             { _body.Length: > 1 } => "what was forwarded",
-            _ => _watchesStatus ? "the response, withdrawn by a later 5xx" : "the response",
+            _ => _isWithdrawable ? "the response, withdrawn by a later 5xx" : "the response",
         };
 
         public static ValueTask RejectAsync(LockRejectedContext rejected)
@@ -185,7 +202,8 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
             return ValueTask.CompletedTask;
         }
 
-        public override void OnCompleted(Func<object, Task> callback, object state) => _watchesStatus = true;
+        // The library registers this callback only to withdraw a stored response if the final status is 5xx.
+        public override void OnCompleted(Func<object, Task> callback, object state) => _isWithdrawable = true;
 
         public void Abort() => _isAborted = true;
 
@@ -233,10 +251,12 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
 
         public ValueTask<bool> KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
         {
+            // Before the endpoint completes, this call writes the start record of AtMostOnce. Afterward, it stores the response.
             if (!HasEndpointCompleted)
-                return Reply(situation.Start is StartKind.OnceOutage, situation.Start is StartKind.OnceRejected);
+                return Reply(fails: situation.Start is StartKind.OnceOutage, rejects: situation.Start is StartKind.OnceRejected);
+
             Stored = Describe(answer);
-            return Reply(situation.Store is StoreKind.Outage, situation.Store is StoreKind.Rejects);
+            return Reply(fails: situation.Store is StoreKind.Outage, rejects: situation.Store is StoreKind.Rejects);
         }
 
         Task IFencedTransaction.KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken)
@@ -275,7 +295,10 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
         private static ValueTask<bool> Reply(bool fails, bool rejects) =>
             fails ? throw new LockUnavailableException(Address.Name, "The store is unavailable.") : new(!rejects);
 
-        private static string Describe(AnswerToKeep response) =>
-            Address.ReadResponse(new AnswerRecord(response.Token, response.Request, response.Answer))!.Body is null ? "the status" : "the response";
+        private static string Describe(AnswerToKeep response)
+        {
+            var stored = Address.ReadResponse(new AnswerRecord(response.Token, response.Request, response.Answer))!;
+            return stored.Body is null ? "the status" : "the response";
+        }
     }
 }

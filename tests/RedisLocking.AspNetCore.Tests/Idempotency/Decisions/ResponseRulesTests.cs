@@ -12,7 +12,11 @@ public sealed class ResponseRulesTests
     private static readonly List<ResponseState> States = FindStates();
 
     private static readonly IdempotencyPolicy[] Policies =
-        [.. from atMostOnce in Booleans from stores in Booleans select new IdempotencyPolicy { AtMostOnce = atMostOnce, KeepStatus = _ => stores }];
+    [
+        .. from atMostOnce in Booleans
+           from storesStatus in Booleans
+           select new IdempotencyPolicy { AtMostOnce = atMostOnce, KeepStatus = _ => storesStatus },
+    ];
 
     private static readonly StoredResponse[] Responses =
     [
@@ -33,8 +37,9 @@ public sealed class ResponseRulesTests
         from policy in Policies
         from response in Responses.Append(null)
         where response is null || !state.IsSuppressed
+        let shouldStore = response is not null && ResponseRules.ShouldStore(state, policy, response)
         from reply in Enum.GetValues<StoreReply>()
-        where (reply is not StoreReply.NotAttempted) == (response is not null && ResponseRules.ShouldStore(state, policy, response))
+        where (reply is not StoreReply.NotAttempted) == shouldStore // The store replies only if it's called.
         from bits in Enumerable.Range(0, 1 << 6) // Every combination of the six flags below.
         let outcome = new RunOutcome(response, reply)
         {
@@ -114,18 +119,33 @@ public sealed class ResponseRulesTests
         Deliveries.Where(row => row.Delivery is { Reply: ClientResponse.Gone or ClientResponse.Unavailable } or { Result: not IdempotencyResults.Executed })
             .ShouldAllBe(row => row.Delivery.Problem != ResponseProblem.None);
 
+    /// <summary>Finds every state that is reachable from the initial state, by a breadth-first search.</summary>
     private static List<ResponseState> FindStates()
     {
         List<ResponseState> found = [default];
         for (var index = 0; index < found.Count; index++)
-            found.AddRange([.. GetSuccessors(found[index]).Except(found)]);
+        {
+            var newStates = GetSuccessors(found[index]).Except(found).ToList();
+            found.AddRange(newStates);
+        }
+
         return found;
     }
 
-    // A request whose response is suppressed never begins a transaction.
-    private static IEnumerable<ResponseState> GetSuccessors(ResponseState state) =>
-    [
-        state.BeginHandler(), state.Discard(), state.MarkStoredByEndpoint(), state.Suppress(DiscardReason.Outdated), state.Suppress(DiscardReason.Outage),
-        .. state.IsSuppressed ? [] : (ResponseState[])[state.WriteInTransaction(hasBody: true), state.WriteInTransaction(hasBody: false), state.Commit()],
-    ];
+    private static IEnumerable<ResponseState> GetSuccessors(ResponseState state)
+    {
+        yield return state.BeginHandler();
+        yield return state.Discard();
+        yield return state.MarkStoredByEndpoint();
+        yield return state.Suppress(DiscardReason.Outdated);
+        yield return state.Suppress(DiscardReason.Outage);
+
+        // A request whose response is suppressed never begins a transaction.
+        if (state.IsSuppressed)
+            yield break;
+
+        yield return state.WriteInTransaction(hasBody: true);
+        yield return state.WriteInTransaction(hasBody: false);
+        yield return state.Commit();
+    }
 }

@@ -27,9 +27,7 @@ public sealed partial class SpellingPropertyTests
     [MemberData(nameof(Types))]
     public async Task Requests_conflict_only_if_their_bound_values_are_equal(string type)
     {
-        var start = typeof(SpellingPropertyTests).GetMethod(nameof(StartAsync), BindingFlags.NonPublic | BindingFlags.Static)!;
-        var valueType = typeof(AllTypes).GetProperty(type)!.PropertyType;
-        await using var app = await (Task<TestApp>)start.MakeGenericMethod(valueType).Invoke(null, [type])!;
+        await using var app = await StartForPropertyAsync(type);
         var random = new Random(Seed);
         (string Kind, string Source)[] endpoints =
         [
@@ -50,23 +48,35 @@ public sealed partial class SpellingPropertyTests
                 valid.Add((request, value));
         }
 
-        var outcomes = new HashSet<bool>();
+        var expectedStatuses = new HashSet<HttpStatusCode>();
         foreach (var (first, value) in valid)
         {
-            var equal = valid.FindAll(other => other.Value.Equals(value));
-            foreach (var (second, otherValue) in new[] { equal[random.Next(equal.Count)], valid[random.Next(valid.Count)] })
+            var withEqualValue = valid.FindAll(other => other.Value.Equals(value));
+            var equalRequest = withEqualValue[random.Next(withEqualValue.Count)];
+            var randomRequest = valid[random.Next(valid.Count)];
+            foreach (var (second, otherValue) in new[] { equalRequest, randomRequest })
             {
                 HttpStatusCode? status = null;
                 seen.DuringHandler = async () => status = await second.SendAsync(app.Http);
                 await first.SendAsync(app.Http);
-                status.ShouldBe(value.Equals(otherValue) ? HttpStatusCode.Conflict : HttpStatusCode.OK, $"{first} and {second}, with seed {Seed}");
-                outcomes.Add(value.Equals(otherValue));
+
+                var expectedStatus = value.Equals(otherValue) ? HttpStatusCode.Conflict : HttpStatusCode.OK;
+                status.ShouldBe(expectedStatus, $"{first} and {second}, with seed {Seed}");
+                expectedStatuses.Add(expectedStatus);
             }
         }
 
-        outcomes.Count.ShouldBe(2);
+        expectedStatuses.Count.ShouldBe(2, "The pairs must include both equal and different values.");
         valid.Select(entry => (entry.Request.Kind, entry.Request.Source)).Distinct().ShouldBe(endpoints);
         app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
+    }
+
+    /// <summary>Starts an application whose handlers bind the type of the specified <see cref="AllTypes"/> property.</summary>
+    private static Task<TestApp> StartForPropertyAsync(string propertyName)
+    {
+        var start = typeof(SpellingPropertyTests).GetMethod(nameof(StartAsync), BindingFlags.NonPublic | BindingFlags.Static)!;
+        var valueType = typeof(AllTypes).GetProperty(propertyName)!.PropertyType;
+        return (Task<TestApp>)start.MakeGenericMethod(valueType).Invoke(obj: null, [propertyName])!;
     }
 
     private static Task<TestApp> StartAsync<T>(string type) => TestApp.StartAsync(
@@ -99,7 +109,7 @@ public sealed partial class SpellingPropertyTests
     }
 
     [GeneratedRegex(@"^(true|false|-?(0|[1-9]\d*)(\.\d+)?(e-\d)?)$")]
-    private static partial Regex JsonLiteral();
+    private static partial Regex JsonLiteralRegex();
 
     private sealed record TestRequest(string Kind, string Source, string Type, string Text)
     {
@@ -114,11 +124,12 @@ public sealed partial class SpellingPropertyTests
                 _ => path,
             });
             request.Headers.Add("X-Value", Text);
-            var json = Type is not nameof(AllTypes.Text) && JsonLiteral().IsMatch(Text) ? Text : JsonSerializer.Serialize(Text);
+            var isJsonLiteral = Type is not nameof(AllTypes.Text) && JsonLiteralRegex().IsMatch(Text);
+            var json = isJsonLiteral ? Text : JsonSerializer.Serialize(Text);
             request.Content = Source switch
             {
                 "form" => new FormUrlEncodedContent([new(Kind is "page" ? $"Input.{Type}" : "value", Text)]),
-                "body" => new StringContent($$"""{"value":{{json}}}""", null, "application/json"),
+                "body" => new StringContent($$"""{"value":{{json}}}""", encoding: null, "application/json"),
                 _ => null,
             };
             using var response = await http.SendAsync(request);

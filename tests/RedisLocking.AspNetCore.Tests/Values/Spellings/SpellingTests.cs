@@ -106,10 +106,10 @@ public sealed class SpellingTests
             },
             services => OneController.Add<SpelledController<decimal>>(services.AddEndpointLocking().AddSingleton<SeenValue>()));
 
-        await app.Http.PostAsync("controller/form", new StringContent(form, null, "application/x-www-form-urlencoded"));
+        await app.Http.PostAsync("controller/form", new StringContent(form, encoding: null, "application/x-www-form-urlencoded"));
 
         app.Locks.Acquired.First().ShouldBe(name);
-        app.Services.GetRequiredService<SeenValue>().Value.ShouldBe(decimal.Parse(name[2..], CultureInfo.InvariantCulture));
+        app.Services.GetRequiredService<SeenValue>().Value.ShouldBe(decimal.Parse(name["v:".Length..], CultureInfo.InvariantCulture));
     }
 
     [Fact]

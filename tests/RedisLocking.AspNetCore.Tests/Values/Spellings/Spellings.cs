@@ -27,7 +27,7 @@ internal static class Spellings
         [nameof(AllTypes.Length)] = random => random.Pick("01:00:00", "1:00", "0.01:00:00", "1.00:00:00", "1"),
     };
 
-    private static T Pick<T>(this Random random, params T[] all) => all[random.Next(all.Length)];
+    private static T Pick<T>(this Random random, params T[] choices) => choices[random.Next(choices.Length)];
 
     private static string RandomizeCase(this Random random, string text) => random.Pick(text, text.ToUpperInvariant());
 
@@ -42,6 +42,7 @@ internal static class Spellings
             "2030-01-02T04:00:00Z", "2030-01-02T04:00:00.0Z", "2030-01-02T03:00:00.001Z");
 }
 
+/// <summary>A model with one property for each type of value that the spelling tests bind.</summary>
 public sealed class AllTypes
 {
     public int? Count { get; set; }
