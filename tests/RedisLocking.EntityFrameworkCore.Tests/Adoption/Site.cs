@@ -47,7 +47,8 @@ internal sealed class Site : IAsyncDisposable
         foreach (var (name, value) in headers)
             request.Headers.Add(name, value);
         using var response = await Client.SendAsync(request);
-        return $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}".Trim();
+        var responseBody = await response.Content.ReadAsStringAsync();
+        return $"{(int)response.StatusCode} {responseBody}".Trim();
     }
 
     public async ValueTask DisposeAsync()

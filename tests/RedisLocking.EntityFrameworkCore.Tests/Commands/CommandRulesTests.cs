@@ -15,6 +15,7 @@ public sealed class CommandRulesTests
     private const FenceSteps OpenTransactionSteps = FenceSteps.DependOnLocks | FenceSteps.RestartTransaction | FenceSteps.LockRow | FenceSteps.ForgetRowLocks;
     private const FenceSteps HiddenTransactionSteps = FenceSteps.BeginTransaction | FenceSteps.LimitIdleTime | FenceSteps.WatchForCommit;
 
+    // Each bit of the counter sets one Boolean fact.
     private static readonly (CommandFacts Facts, FenceSteps Steps)[] AllCommands =
     [
         .. from source in Enum.GetValues<CommandSource>().Distinct()
@@ -156,6 +157,8 @@ public sealed class CommandRulesTests
     {
         var commands = AllCommands.Where(command => applies(command.Facts)).ToList();
         commands.ShouldNotBeEmpty();
+
+        // A few examples keep the failure message short.
         commands.Where(command => !isSatisfied(command.Steps)).Take(3).ShouldBeEmpty();
     }
 }

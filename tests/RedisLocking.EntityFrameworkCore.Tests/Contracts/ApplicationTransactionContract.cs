@@ -185,6 +185,8 @@ public abstract class ApplicationTransactionContract(Databases databases, Provid
         await Should.ThrowAsync<InvalidOperationException>(() => RunAsync(async _ =>
         {
             await BuyAsync(Db);
+
+            // The handler swallows any exception and tries to continue.
             await Record.ExceptionAsync(() => end switch
             {
                 "commit" => Db.Database.CommitTransactionAsync(),

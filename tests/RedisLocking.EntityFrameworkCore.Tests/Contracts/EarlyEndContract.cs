@@ -93,7 +93,13 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
             await tables.Database.EnsureCreatedAsync();
         var runs = 0;
 
-        var statuses = await PostTwiceAsync(_ => Task.FromResult(Results.Ok(++runs)), tenant: tenant);
+        var statuses = await PostTwiceAsync(
+            _ =>
+            {
+                runs++;
+                return Task.FromResult(Results.Ok(runs));
+            },
+            tenant: tenant);
 
         statuses.ShouldAllBe(status => status == HttpStatusCode.InternalServerError);
         runs.ShouldBe(0);

@@ -38,6 +38,8 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         await StockShouldBeAsync(100);
         Db.ChangeTracker.Entries().ShouldHaveSingleItem().State.ShouldBe(EntityState.Unchanged);
         product!.Stock.ShouldBe(100);
+
+        // The context is still usable.
         await RunAsync(_ => BuyAsync(Db));
         await StockShouldBeAsync(99);
     }
@@ -62,9 +64,11 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         await RunAsync(async _ =>
         {
             await BuyAsync(Db);
-            (await Db.Products.FindAsync(Id))!.Stock--;
+            var product = await Db.Products.FindAsync(Id);
+            product!.Stock--;
         });
 
+        // The rejection doesn't discard the changes, so a second attempt also fails.
         await ShouldRejectAsync(() => Db.SaveChangesAsync(), "unsaved changes in ShopDb: Product is Modified");
         await ShouldRejectAsync(() => Db.SaveChangesAsync(), "unsaved changes in ShopDb: Product is Modified");
         await StockShouldBeAsync(99);
@@ -87,7 +91,8 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         else
             await Db.Entry(product).ReloadAsync();
         product.Stock = 7;
-        await Db.Update(product).Context.SaveChangesAsync();
+        Db.Update(product);
+        await Db.SaveChangesAsync();
 
         await StockShouldBeAsync(7);
     }
@@ -144,14 +149,14 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
     [Theory]
     [InlineData("query")]
     [InlineData("save")]
-    public async Task Connection_that_breaks_inside_the_handler_is_reported_as_an_outage(string next)
+    public async Task Connection_that_breaks_inside_the_handler_is_reported_as_an_outage(string nextOperation)
     {
         await Should.ThrowAsync<LockUnavailableException>(() => RunAsync(async _ =>
         {
             await BuyAsync(Db);
             await Database.BreakConnectionAsync(Db);
             Db.Add(new Product { Id = -Id });
-            if (next == "query")
+            if (nextOperation == "query")
                 await Db.Products.AnyAsync();
             else
                 await Db.SaveChangesAsync();
@@ -206,7 +211,8 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         await Should.ThrowAsync<InvalidOperationException>(() => RunAsync(async _ =>
         {
             await BuyAsync(Db);
-            await Should.ThrowAsync<DbException>(throughEf ? Db.Database.ExecuteSqlRawAsync(failingSql) : TestDatabase.ExecuteScalarAsync(Db, failingSql));
+            Task failingCommand = throughEf ? Db.Database.ExecuteSqlRawAsync(failingSql) : TestDatabase.ExecuteScalarAsync(Db, failingSql);
+            await Should.ThrowAsync<DbException>(failingCommand);
             if (throughEf)
                 await Should.ThrowAsync<Exception>(() => BuyInBulkAsync(Db));
         }));
@@ -276,7 +282,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
             first = scope.ServiceProvider.GetRequiredService<ShopDb>();
             await first.Database.BeginTransactionAsync();
             await first.GuardAsync(Lease);
-            await first.Database.GetDbConnection().CloseAsync();
+            await first.Database.GetDbConnection().CloseAsync(); // Fails the guarded transaction.
         }
 
         (await services.GetRequiredService<IAnswerStore>().FindAsync(Lease.Name)).ShouldBeNull();

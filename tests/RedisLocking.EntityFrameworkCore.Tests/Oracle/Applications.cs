@@ -28,12 +28,15 @@ internal sealed class Applications(TestDatabase database, DateTimeOffset now) : 
         {
             var relational = RelationalOptionsExtension.Extract(options.Options)
                 .WithExecutionStrategyFactory(dependencies => new FaultRetryingStrategy(dependencies));
+
+            // An extension is stored under its type argument, so dynamic selects the provider's concrete type.
             ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension((dynamic)relational);
         }
     }
 
     public IServiceProvider Get(Fencing fencing, Mapping mapping, Settings settings)
     {
+        // Only these two settings affect the registrations. A request applies the others to its context.
         var key = (fencing, mapping, settings & (Settings.RetryingStrategy | Settings.PooledContexts));
         if (!_providers.TryGetValue(key, out var services))
         {
@@ -73,7 +76,7 @@ internal sealed class Applications(TestDatabase database, DateTimeOffset now) : 
     }
 }
 
-internal sealed class InjectedFault(bool isRetried) : Exception("The test has failed a command.")
+internal sealed class InjectedFault(bool isRetried) : Exception("The test injected a failure into this command.")
 {
     public bool IsRetried => isRetried;
 }

@@ -54,17 +54,25 @@ internal static class Blocks
         NoCommit,
     ];
 
-    public static Operation[] Savepoints { get; } = [Savepoint(releases: true), Savepoint(releases: false)];
+    public static Operation ReleasedSavepoint { get; } = Savepoint(releases: true);
 
-    /// <summary>Gets the <c>TransactionScope</c> operations, which SQLite doesn't support.</summary>
-    public static Operation[] Scopes { get; } = [Scope(completes: true), Scope(completes: false)];
+    public static Operation RolledBackSavepoint { get; } = Savepoint(releases: false);
 
-    public static bool RollsBack(Step step) => step.Operation == Rollback || step.Operation == NoCommit || step.Operation == Savepoints[1];
+    public static Operation[] Savepoints { get; } = [ReleasedSavepoint, RolledBackSavepoint];
+
+    // SQLite supports neither of these TransactionScope operations.
+    public static Operation CompletedScope { get; } = Scope(completes: true);
+
+    public static Operation AbandonedScope { get; } = Scope(completes: false);
+
+    public static bool RollsBack(Step step) => step.Operation == Rollback || step.Operation == NoCommit || step.Operation == RolledBackSavepoint;
 
     private static Task CommitAsync(Call call, IDbContextTransaction transaction) => call.InvokeAsync(transaction.Commit, transaction.CommitAsync);
 
-    private static Operation Transaction(string end, Func<Call, IDbContextTransaction, Task> endAsync, IsolationLevel level = IsolationLevel.Unspecified) =>
-        InStrategy($"using (var transaction = db.Database.BeginTransaction~({(level == IsolationLevel.Unspecified ? "" : level)}))", end, async call =>
+    private static Operation Transaction(string end, Func<Call, IDbContextTransaction, Task> endAsync, IsolationLevel level = IsolationLevel.Unspecified)
+    {
+        var levelArgument = level == IsolationLevel.Unspecified ? "" : level.ToString();
+        return InStrategy($"using (var transaction = db.Database.BeginTransaction~({levelArgument}))", end, async call =>
         {
             var request = call.Request;
             var outer = request.Transaction;
@@ -81,6 +89,7 @@ internal static class Blocks
                 await call.InvokeAsync(transaction.Dispose, _ => transaction.DisposeAsync().AsTask());
             }
         });
+    }
 
     private static Operation Scope(bool completes) => InStrategy("using (var scope = new TransactionScope())", FormatScopeEnd(completes), async call =>
     {

@@ -1,5 +1,4 @@
 using System.Data.Common;
-using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
@@ -40,12 +39,7 @@ internal sealed class CommandWatcher(ShopModel model) : IDbCommandInterceptor, I
         DbTransaction transaction, TransactionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default) =>
         new(ReachPausePoint(eventData, "a commit", result));
 
-    // SQLite has no connection string option that stops a commit from waiting for the disk.
-    public void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData)
-    {
-        if (connection is SqliteConnection sqlite)
-            _ = SQLitePCL.raw.sqlite3_exec(sqlite.Handle, "PRAGMA synchronous = OFF");
-    }
+    public void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData) => Drivers.DisableDiskSync(connection);
 
     public Task ConnectionOpenedAsync(DbConnection connection, ConnectionEndEventData eventData, CancellationToken cancellationToken = default)
     {

@@ -33,6 +33,23 @@ internal static class Drivers
         _ => new MySqlConnection(connectionString),
     };
 
+    /// <summary>Stops SQLite commits from waiting for the disk, for which there is no connection string option. Other databases are unaffected.</summary>
+    public static void DisableDiskSync(DbConnection connection)
+    {
+        if (connection is SqliteConnection sqlite)
+            _ = SQLitePCL.raw.sqlite3_exec(sqlite.Handle, "PRAGMA synchronous = OFF");
+    }
+
+    /// <summary>Determines whether SQLite has an open write transaction. The driver would wait for it, so the native library is called directly.</summary>
+    public static bool HasSqliteWriter(DbConnection connection)
+    {
+        if (connection is not SqliteConnection sqlite)
+            return false;
+
+        var resultCode = SQLitePCL.raw.sqlite3_exec(sqlite.Handle, "BEGIN IMMEDIATE; ROLLBACK");
+        return resultCode != SQLitePCL.raw.SQLITE_OK;
+    }
+
     /// <summary>Returns the statement that makes a connection fail instead of waiting for a database lock.</summary>
     public static string GetNoWaitSql(Provider provider) => provider switch
     {

@@ -23,15 +23,24 @@ internal class ExecutionMode(Fencing fencing)
     /// <summary>Gets a value indicating whether an outermost locked step runs as one transaction.</summary>
     public virtual bool OwnsTransaction => fencing == Fencing.FencedAttribute;
 
+    /// <summary>Gets a value indicating whether a retrying execution strategy may retry an <see cref="InjectedFault"/>.</summary>
     public virtual bool RetriesFaults => true;
 
-    public static Task SendAsync(IServiceProvider scope, bool isFenced, int number, Func<Task> work) =>
-        scope.GetRequiredService<IMessageLocks>().RunAsync(isFenced ? new FencedRequest(number) : new LockedRequest(number), scope, _ => work());
+    /// <summary>Runs the work as the handler of a message that acquires the lock with the given number.</summary>
+    public static Task SendAsync(IServiceProvider scope, bool isFenced, int lockNumber, Func<Task> work)
+    {
+        object message = isFenced ? new FencedRequest(lockNumber) : new LockedRequest(lockNumber);
+        return scope.GetRequiredService<IMessageLocks>().RunAsync(message, scope, _ => work());
+    }
 
     public virtual Task LockAsync(Call call, bool isNested)
     {
-        var isFenced = fencing == Fencing.FencedAttribute && !(isNested && call.Step.Operation == Blocks.LockOnly);
-        return fencing == Fencing.None ? call.RunBodyAsync() : SendAsync(call.Request.Scope, isFenced, call.Number, call.RunBodyAsync);
+        if (fencing == Fencing.None)
+            return call.RunBodyAsync();
+
+        var omitsFencedAttribute = isNested && call.Step.Operation == Blocks.LockOnly;
+        var isFenced = fencing == Fencing.FencedAttribute && !omitsFencedAttribute;
+        return SendAsync(call.Request.Scope, isFenced, call.Number, call.RunBodyAsync);
     }
 
     public virtual async Task<IDbContextTransaction> BeginAsync(Call call, IsolationLevel level) =>
@@ -39,6 +48,7 @@ internal class ExecutionMode(Fencing fencing)
 
     public virtual Task<object?> RunAsync(Call call) => call.Step.Operation.RunAsync(call);
 
+    /// <summary>Runs after the body of a block, before the block commits or completes.</summary>
     public virtual void AfterBody(Call call)
     {
     }
@@ -64,7 +74,7 @@ internal sealed class DetectChangesAfterLockMode() : ExecutionMode(Fencing.None)
         }
         finally
         {
-            _ = call.Db.ChangeTracker.Entries();
+            _ = call.Db.ChangeTracker.Entries(); // Runs change detection, unless the application has turned it off.
         }
     }
 }

@@ -33,7 +33,7 @@ internal sealed record Handler(Mapping Mapping, Settings Settings, IReadOnlyList
         {
             foreach (var step in steps)
             {
-                text.Append(indent).AppendLine(step.Operation.End is null ? $"{step};" : $"{step} {{");
+                text.Append(indent).AppendLine(step.Operation.IsBlock ? $"{step} {{" : $"{step};");
                 Print(step.Body, indent + "    ");
                 if (step.Operation.End is { } end)
                     text.Append(indent).AppendLine(step.FillPlaceholders(end));
@@ -61,6 +61,8 @@ internal sealed record Step(Operation Operation, int Number, bool IsAsync, IRead
 /// <param name="End">The last line of a block. Null for a single statement.</param>
 internal sealed record Operation(string Code, Func<Call, Task<object?>> RunAsync, string? End = null)
 {
+    public bool IsBlock => End is not null;
+
     public static Operation Statement(string code, Func<Call, Task> runAsync) => new(code, async call =>
     {
         await runAsync(call);

@@ -3,6 +3,7 @@ using CsCheck;
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
 /// <summary>Generates the handler for a seed. Most changes are saved and most failures are caught, so that most handlers run to completion.</summary>
+/// <remarks>In each <c>Gen.Frequency</c> pair, the first element is the weight of the second.</remarks>
 internal sealed class HandlerGenerator
 {
     private static readonly Gen<Step[]> Nothing = Gen.Const<Step[]>([]);
@@ -13,9 +14,8 @@ internal sealed class HandlerGenerator
     private static readonly Gen<Step[]> Save = SingleStep(Writes.Save);
     private static readonly Gen<Step[]> Change = Gen.Frequency((1, SingleStep(Changes.Buy)), (4, SingleStep(Changes.All)));
 
-    // Each setting is enabled with a probability of one in five.
-    private static readonly Gen<Settings> AnySettings = Gen.Int[0, 4].Array[Enum.GetValues<Settings>().Length - 1]
-        .Select(dice => (Settings)dice.Select((die, bit) => die == 0 ? 1 << bit : 0).Sum());
+    // There is one roll for each setting other than None.
+    private static readonly Gen<Settings> AnySettings = Gen.Int[0, 4].Array[Enum.GetValues<Settings>().Length - 1].Select(ToSettings);
 
     private readonly Gen<Operation> _transactions;
     private readonly Gen<Handler> _handlers;
@@ -23,8 +23,10 @@ internal sealed class HandlerGenerator
     public HandlerGenerator(bool hasScopes)
     {
         _transactions = Gen.Frequency(
-            (2, Gen.Const(Blocks.Commit)), (6, Gen.OneOf(Blocks.Transactions)), (hasScopes ? 2 : 0, Gen.Const(Blocks.Scopes[0])),
-            (hasScopes ? 1 : 0, Gen.Const(Blocks.Scopes[1])));
+            (2, Gen.Const(Blocks.Commit)),
+            (6, Gen.OneOf(Blocks.Transactions)),
+            (hasScopes ? 2 : 0, Gen.Const(Blocks.CompletedScope)),
+            (hasScopes ? 1 : 0, Gen.Const(Blocks.AbandonedScope)));
 
         var locked = Block(Gen.Const(Blocks.Lock), Gen.Const(1), Body(depth: 2, min: 1, max: 5));
         var request = Sequence(
@@ -36,10 +38,20 @@ internal sealed class HandlerGenerator
             new Handler(mapping, settings, steps));
     }
 
-    public Handler Generate(int seed) => _handlers.Generate(new PCG(1, Scatter(seed)), null, out _);
+    public Handler Generate(int seed) => _handlers.Generate(SeededRandom.Create(stream: 1, seed), null, out _);
 
-    // Scatters the seed, because adjacent generator states produce similar first numbers.
-    private static ulong Scatter(int seed) => unchecked((ulong)(seed + 1) * 0x9E3779B97F4A7C15);
+    // A roll of zero enables the setting with the same bit index, so each is enabled with a probability of one in five.
+    private static Settings ToSettings(int[] rolls)
+    {
+        var settings = Settings.None;
+        for (var bit = 0; bit < rolls.Length; bit++)
+        {
+            if (rolls[bit] == 0)
+                settings |= (Settings)(1 << bit);
+        }
+
+        return settings;
+    }
 
     private static Gen<Step[]> UnlockedSteps() => Gen.Frequency(
         (3, SingleStep(Reads.Load)),
@@ -62,7 +74,11 @@ internal sealed class HandlerGenerator
         (1, Sequence(Maybe(Change), Caught(SingleStep(Writes.Failing)))),
         (2, Sequence(Change, SingleStep(Changes.AddDuplicate), Caught(Save), Maybe(SingleStep(Changes.Clear)))));
 
-    private Gen<Step[]> Body(int depth, int min, int max) => (depth == 0 ? Statement() : StatementOrBlock(depth - 1)).Array[min, max].Select(Join);
+    private Gen<Step[]> Body(int depth, int min, int max)
+    {
+        var element = depth == 0 ? Statement() : StatementOrBlock(depth - 1);
+        return element.Array[min, max].Select(Join);
+    }
 
     private Gen<Step[]> StatementOrBlock(int depth)
     {

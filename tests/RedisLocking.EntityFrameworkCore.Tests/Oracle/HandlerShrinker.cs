@@ -28,9 +28,18 @@ internal static class HandlerShrinker
             yield return handler with { Mapping = Mapping.Simple };
     }
 
-    private static IEnumerable<Step[]> GetSmallerVariants(IReadOnlyList<Step> steps) =>
-        steps.Select((_, index) => Replace(steps, index, []))
-            .Concat(steps.SelectMany((step, index) => GetReplacements(step).Select(others => Replace(steps, index, others))));
+    // Removals come first, because they shrink a handler the most.
+    private static IEnumerable<Step[]> GetSmallerVariants(IReadOnlyList<Step> steps)
+    {
+        for (var index = 0; index < steps.Count; index++)
+            yield return Replace(steps, index, []);
+
+        for (var index = 0; index < steps.Count; index++)
+        {
+            foreach (var replacement in GetReplacements(steps[index]))
+                yield return Replace(steps, index, replacement);
+        }
+    }
 
     private static IEnumerable<IReadOnlyList<Step>> GetReplacements(Step step)
     {
@@ -46,6 +55,6 @@ internal static class HandlerShrinker
             yield return [step with { IsAsync = false }];
     }
 
-    private static Step[] Replace(IReadOnlyList<Step> steps, int index, IReadOnlyList<Step> others) =>
-        [.. steps.Take(index), .. others, .. steps.Skip(index + 1)];
+    private static Step[] Replace(IReadOnlyList<Step> steps, int index, IReadOnlyList<Step> replacement) =>
+        [.. steps.Take(index), .. replacement, .. steps.Skip(index + 1)];
 }

@@ -17,6 +17,7 @@ internal enum Mapping
 
 internal sealed class OracleDb(DbContextOptions<OracleDb> options) : DbContext(options)
 {
+    // A pooled context can receive values only through its options, so the interceptor carries the model.
     private readonly ShopModel _model = options.FindExtension<CoreOptionsExtension>()!.Interceptors!.OfType<CommandWatcher>().Single().Model;
 
     public Mapping Mapping => _model.Mapping;

@@ -11,6 +11,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 public abstract class OracleTests(Databases databases, Provider provider, int defaultHandlers)
 {
     private const int DefaultScenarios = 200;
+    private const int SeedsPerProgressLine = 500;
 
     private static readonly Fencing[] FencingModes = [Fencing.FencedAttribute, Fencing.OwnTransactions];
 
@@ -27,16 +28,16 @@ public abstract class OracleTests(Databases databases, Provider provider, int de
         foreach (var seed in Enumerable.Range(ReadSetting("ORACLE_SEED", 0), count).TakeWhile(_ => findings.Count < maxFindings))
         {
             var handler = generator.Generate(seed);
-            if (seed % 500 == 0)
+            if (seed % SeedsPerProgressLine == 0)
                 TestContext.Current.TestOutputHelper!.WriteLine($"Seed {seed}, after {findings.Count} findings.");
-            var plain = await runner.RunAsync(handler, new ExecutionMode(Fencing.None));
+            var baselineRun = await runner.RunAsync(handler, new ExecutionMode(Fencing.None));
             foreach (var fencing in FencingModes)
             {
-                var finding = await rules.CheckAsync(plain, handler, fencing, seed);
+                var finding = await rules.CheckAsync(baselineRun, handler, fencing, seed);
                 if (finding is null)
                     continue;
 
-                var shrunk = await HandlerShrinker.ShrinkAsync(finding, smaller => CheckAsync(smaller, fencing));
+                var shrunk = await HandlerShrinker.ShrinkAsync(finding, smaller => CheckEveryPausePointAsync(smaller, fencing));
                 findings.Add($"ORACLE_SEED={seed} ORACLE_HANDLERS=1, shrunk. {shrunk}");
             }
         }
@@ -48,10 +49,10 @@ public abstract class OracleTests(Databases databases, Provider provider, int de
         rules.FencedCommits.ShouldBeGreaterThanOrEqualTo(count / 4);
         rules.Rejections.ShouldBeGreaterThanOrEqualTo(count / 5);
 
-        async Task<Finding?> CheckAsync(Handler handler, Fencing fencing)
+        async Task<Finding?> CheckEveryPausePointAsync(Handler handler, Fencing fencing)
         {
-            var expected = await runner.RunAsync(handler, new ExecutionMode(Fencing.None));
-            return await rules.CheckAsync(expected, handler, fencing, seed: null);
+            var baselineRun = await runner.RunAsync(handler, new ExecutionMode(Fencing.None));
+            return await rules.CheckAsync(baselineRun, handler, fencing, seed: null);
         }
     }
 
@@ -80,8 +81,8 @@ public abstract class OracleTests(Databases databases, Provider provider, int de
         }
 
         TestContext.Current.TestOutputHelper!.WriteLine(
-            $"{count} scenarios: {rules.Invalid} left out, {rules.Waiters} waiters, {rules.Rejections} rejected, "
-            + $"{rules.StoppedHolders} earlier holders stopped, {rules.ExplainedGaps} gaps with a warning.");
+            $"{count} scenarios: {rules.Invalid} skipped, {rules.Waiters} waiters, {rules.Rejections} rejected, "
+            + $"{rules.StoppedHolders} previous holders stopped, {rules.ExplainedGaps} gaps with a warning.");
         Assert.True(findings.Count == 0, string.Join('\n', findings));
 
         // These limits ensure that the rules don't pass vacuously.

@@ -27,6 +27,7 @@ internal sealed class Pause(int? pauseAt, SecondHolder secondHolder)
     /// <summary>Gets a value indicating whether the second holder has read while the request was still under the lock.</summary>
     public bool HasOvertaken { get; private set; }
 
+    /// <summary>Gets a description of the second holder's failure, or of the rows that changed after its read. It's null if neither occurred.</summary>
     public string? Violation { get; private set; }
 
     private string LastStep { get; set; } = "the start";
@@ -83,7 +84,7 @@ internal sealed class Pause(int? pauseAt, SecondHolder secondHolder)
     public void AfterStep(Step step)
     {
         if (pauseAt is not null)
-            LastStep = $"`{step}`{(step.Operation.End is null ? "" : " and its body")}";
+            LastStep = step.Operation.IsBlock ? $"`{step}` and its body" : $"`{step}`";
         if (_contestedLock is not null && _rowsSeenBySecondHolder is null)
             ReadAsSecondHolder(mayWait: false);
         ReachPausePoint("between two steps");
@@ -138,6 +139,7 @@ internal sealed class Pause(int? pauseAt, SecondHolder secondHolder)
     {
         public int Number => number;
 
+        /// <summary>Gets or sets the number of nested requests that are running under the lock.</summary>
         public int Requests { get; set; }
 
         /// <summary>Gets or sets whether a command was sent under the lock. If not, a commit contains only writes from before the lock.</summary>

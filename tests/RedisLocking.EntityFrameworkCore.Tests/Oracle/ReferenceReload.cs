@@ -11,8 +11,9 @@ internal sealed class ReferenceReload
 
     public void Track(Call call)
     {
-        var isUndetectedChange = call.Step.Operation == Changes.TagInPlace
-            && call.Db.Mapping is Mapping.SoftDeleteAndNoComparer or Mapping.ChangeTrackingProxies;
+        // With these mappings, EF Core doesn't detect a change inside the list of tags.
+        var ignoresInPlaceChanges = call.Db.Mapping is Mapping.SoftDeleteAndNoComparer or Mapping.ChangeTrackingProxies;
+        var isUndetectedChange = call.Step.Operation == Changes.TagInPlace && ignoresInPlaceChanges;
         if (isUndetectedChange && call.Request.Variables.GetValueOrDefault(call.Number) is { } item)
             _itemsWithUndetectedTags.Add(item);
     }
@@ -22,8 +23,9 @@ internal sealed class ReferenceReload
     {
         foreach (var item in _missing.Where(item => item.Id == id))
         {
-            object?[] parts = [item, item.Box, item.Label];
-            foreach (var entry in db.ChangeTracker.Entries().Where(entry => parts.Contains(entry.Entity)).ToList())
+            object?[] itemAndOwnedEntities = [item, item.Box, item.Label];
+            var entries = db.ChangeTracker.Entries().Where(entry => itemAndOwnedEntities.Contains(entry.Entity)).ToList();
+            foreach (var entry in entries)
                 entry.State = EntityState.Detached;
         }
     }
@@ -57,11 +59,17 @@ internal sealed class ReferenceReload
 
     private void Reload(EntityEntry entry, bool dropsChanges)
     {
-        if (entry.Entity is Item { Id: var id } item && !((OracleDb)entry.Context).Items.Any(row => row.Id == id))
-            _missing.Add(item);
+        // Unlike GetDatabaseValues, this query applies the filters, so it also detects a hidden row.
+        if (entry.Entity is Item { Id: var id } item)
+        {
+            var isRowVisible = ((OracleDb)entry.Context).Items.Any(row => row.Id == id);
+            if (!isRowVisible)
+                _missing.Add(item);
+        }
 
         // An item whose row is deleted remains tracked here, because saving a later change to it must fail.
-        if (entry.GetDatabaseValues() is not { } stored)
+        var stored = entry.GetDatabaseValues();
+        if (stored is null)
         {
             if (entry.Entity is Sale)
                 entry.Reload();
@@ -70,11 +78,17 @@ internal sealed class ReferenceReload
             return;
         }
 
+        CopyStoredValues(entry, stored, dropsChanges);
+    }
+
+    private void CopyStoredValues(EntityEntry entry, PropertyValues stored, bool dropsChanges)
+    {
         var hasOriginals = entry.Metadata.GetChangeTrackingStrategy() == ChangeTrackingStrategy.Snapshot;
         var properties = entry.Properties.Concat(entry.ComplexProperties.SelectMany(complex => complex.Properties));
         foreach (var property in properties.Where(property => !property.Metadata.IsKey()))
         {
-            var isCurrent = Equals(ToComparable(hasOriginals ? property.OriginalValue : property.CurrentValue), ToComparable(stored[property.Metadata]));
+            var loadedValue = hasOriginals ? property.OriginalValue : property.CurrentValue;
+            var isCurrent = Equals(ToComparable(loadedValue), ToComparable(stored[property.Metadata]));
             var hasUndetectedChange = property.Metadata.Name == nameof(Item.Tags) && _itemsWithUndetectedTags.Contains(entry.Entity);
             if ((isCurrent && !dropsChanges) || hasUndetectedChange)
                 continue;

@@ -20,6 +20,7 @@ internal sealed class Request(Handler handler, ExecutionMode mode, IServiceProvi
 
     public List<Outcome> Outcomes { get; } = [];
 
+    /// <summary>Gets the handler's variables, such as <c>item1</c>, by their number.</summary>
     public Dictionary<int, Item?> Variables { get; } = [];
 
     /// <summary>Gets or sets the innermost transaction that the handler has started.</summary>
@@ -143,6 +144,7 @@ internal sealed class Request(Handler handler, ExecutionMode mode, IServiceProvi
 
     private int[] GetTrackedItemIds()
     {
+        // Entries() would otherwise run change detection, which affects the handler's later steps.
         Db.ChangeTracker.AutoDetectChangesEnabled = false;
         int[] ids = [.. Db.ChangeTracker.Entries<Item>().Where(entry => entry.State != EntityState.Detached).Select(entry => entry.Entity.Id)];
         Db.ChangeTracker.AutoDetectChangesEnabled = !handler.Has(Settings.NoAutoDetectChanges);

@@ -2,7 +2,7 @@ using System.Data.Common;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
-/// <summary>Checks the invariants of every handler, alone and with a second holder.</summary>
+/// <summary>Checks the invariants of every handler, without contention and with a second holder.</summary>
 internal sealed class Rules(Runner runner)
 {
     /// <summary>
@@ -14,33 +14,33 @@ internal sealed class Rules(Runner runner)
     public int Rejections { get; private set; }
 
     /// <summary>Returns the first rule that the handler violates, or null.</summary>
-    /// <param name="plain">The run of the handler with plain EF Core.</param>
+    /// <param name="baselineRun">The run of the handler with plain EF Core.</param>
     /// <param name="handler">The handler.</param>
     /// <param name="fencing">The kind of fence to check.</param>
     /// <param name="seed">Selects the pause point. If null, every point is tried.</param>
-    public async Task<Finding?> CheckAsync(Run plain, Handler handler, Fencing fencing, int? seed)
+    public async Task<Finding?> CheckAsync(Run baselineRun, Handler handler, Fencing fencing, int? seed)
     {
-        var alone = await runner.RunAsync(handler, new ExecutionMode(fencing));
-        if (fencing == Fencing.OwnTransactions && FailsByOldSnapshot(alone))
+        var uncontendedRun = await runner.RunAsync(handler, new ExecutionMode(fencing));
+        if (fencing == Fencing.OwnTransactions && FailedWithStaleSnapshot(uncontendedRun))
             return null;
 
-        var difference = await FindDifferenceAsync(alone, plain, handler, fencing);
+        var difference = await FindDifferenceAsync(uncontendedRun, baselineRun, handler, fencing);
         if (difference is not null)
-            return new Finding(handler, fencing, "Alone, it differs from plain EF Core.", difference);
-        if (alone.HeldLocks.Count > 0)
-            return new Finding(handler, fencing, "Alone, it leaves a lock held.", string.Join(", ", alone.HeldLocks));
+            return new Finding(handler, fencing, "Without contention, the handler's result differs from plain EF Core.", difference);
+        if (uncontendedRun.HeldLocks.Count > 0)
+            return new Finding(handler, fencing, "Without contention, a lock is still held after the request.", string.Join(", ", uncontendedRun.HeldLocks));
 
-        if (fencing == Fencing.FencedAttribute && alone.Request is { OuterLocks: > 0, FencedFailure: null })
+        if (fencing == Fencing.FencedAttribute && uncontendedRun.Request is { OuterLocks: > 0, FencedFailure: null })
             FencedCommits++;
 
-        var pausePointCount = alone.Request.Pause.PausePoints;
+        var pausePointCount = uncontendedRun.Request.Pause.PausePoints;
         var pausePoints = Enumerable.Range(0, pausePointCount);
         if (seed is { } chosen)
             pausePoints = pausePoints.Where(point => point == chosen % pausePointCount);
 
         foreach (var pausePoint in pausePoints)
         {
-            var finding = await CheckPausedAsync(alone, handler, fencing, pausePoint);
+            var finding = await CheckPausedAsync(uncontendedRun, handler, fencing, pausePoint);
             if (finding is not null)
                 return finding;
         }
@@ -48,45 +48,52 @@ internal sealed class Rules(Runner runner)
         return null;
     }
 
-    // A snapshot that is older than the second holder fails with SQLSTATE 40001. See "Isolation levels" in docs/fencing/fencing-tokens.md.
+    // A snapshot that is older than the second holder causes a serialization failure. See "Isolation levels" in docs/fencing/fencing-tokens.md.
     private static bool ReportsLoss(Exception? failure) =>
-        failure is LockLostException || Outcome.GetCauses(failure).Any(cause => cause is DbException { SqlState: "40001" });
+        failure is LockLostException || Outcome.HasSqlState(failure, SqlStates.SerializationFailure);
 
-    // A snapshot also fails if the request's own second context has recorded the token since. If that context has locked the row, the failure is a timeout.
-    private static bool FailsByOldSnapshot(Run alone)
+    // A transaction also fails if the request's own second context has recorded the fencing token since the snapshot was created.
+    // If that context has locked the row, the failure is a lock timeout. Both are expected, so such a run isn't compared.
+    private static bool FailedWithStaleSnapshot(Run run)
     {
-        var usesSnapshot = alone.Outcomes.Exists(outcome => outcome.Step.Operation == Blocks.RepeatableRead);
-        return usesSnapshot && alone.Outcomes
+        var usesSnapshot = run.Outcomes.Exists(outcome => outcome.Step.Operation == Blocks.RepeatableRead);
+        return usesSnapshot && run.Outcomes
             .SkipWhile(outcome => outcome.Step.Operation != Reads.InSecondContext)
             .SelectMany(outcome => Outcome.GetCauses(outcome.Failure))
-            .Any(cause => cause is DbException { SqlState: "40001" or "55P03" });
+            .Any(cause => cause is DbException { SqlState: SqlStates.SerializationFailure or SqlStates.LockNotAvailable });
     }
 
-    private async Task<string?> FindDifferenceAsync(Run alone, Run plain, Handler handler, Fencing fencing)
+    private async Task<string?> FindDifferenceAsync(Run uncontendedRun, Run baselineRun, Handler handler, Fencing fencing)
     {
         if (fencing == Fencing.FencedAttribute)
-            return await AllowedDifferences.FindUnexpectedAsync(runner, handler, alone, plain);
-        if (alone.Compare(plain) is null)
+            return await AllowedDifferences.FindUnexpectedAsync(runner, handler, uncontendedRun, baselineRun);
+        if (uncontendedRun.Compare(baselineRun) is null)
             return null;
 
-        var expected = await runner.RunAsync(handler, new DetectChangesAfterLockMode());
-        return alone.Compare(expected);
+        // GuardOwnTransactions runs change detection when a locked request completes, to find unsaved changes.
+        // A difference is therefore accepted if plain EF Core has the same result with that extra change detection.
+        var modelRun = await runner.RunAsync(handler, new DetectChangesAfterLockMode());
+        return uncontendedRun.Compare(modelRun);
     }
 
-    private async Task<Finding?> CheckPausedAsync(Run alone, Handler handler, Fencing fencing, int pausePoint)
+    private async Task<Finding?> CheckPausedAsync(Run uncontendedRun, Handler handler, Fencing fencing, int pausePoint)
     {
-        var paused = await runner.RunAsync(handler, new ExecutionMode(fencing), pausePoint);
-        var moment = paused.Request.Pause.Moment;
-        if (paused.Request.Pause.Violation is { } violation)
-            return new Finding(handler, fencing, "The second holder has not seen the last write of the first.", $"{moment}\n{violation}");
-        if (paused.HeldLocks.Count > 0)
-            return new Finding(handler, fencing, "Paused, it leaves a lock held.", $"{moment}\n{string.Join(", ", paused.HeldLocks)}");
+        var pausedRun = await runner.RunAsync(handler, new ExecutionMode(fencing), pausePoint);
+        if (pausedRun.Request.Pause.Violation is { } violation)
+            return CreateFinding("The second holder failed, or didn't see the first holder's last write.", violation);
+        if (pausedRun.HeldLocks.Count > 0)
+            return CreateFinding("With a second holder, a lock is still held after the request.", string.Join(", ", pausedRun.HeldLocks));
 
-        var failures = paused.Outcomes.Select(outcome => outcome.Failure).Append(paused.Request.FencedFailure);
+        var failures = pausedRun.Outcomes.Select(outcome => outcome.Failure).Append(pausedRun.Request.FencedFailure);
         if (failures.Any(ReportsLoss))
+        {
             Rejections++;
-        else if (paused.Compare(alone) is { } difference)
-            return new Finding(handler, fencing, "Paused, it differs from its run alone without a LockLostException.", $"{moment}\n{difference}");
-        return null;
+            return null;
+        }
+
+        var difference = pausedRun.Compare(uncontendedRun);
+        return difference is null ? null : CreateFinding("A second holder changed the handler's result, but no LockLostException was thrown.", difference);
+
+        Finding CreateFinding(string rule, string evidence) => new(handler, fencing, rule, $"{pausedRun.Request.Pause.Moment}\n{evidence}");
     }
 }

@@ -1,3 +1,5 @@
+using System.Data.Common;
+
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
 /// <summary>Represents what a request has observed and what it has left behind.</summary>
@@ -9,23 +11,25 @@ internal sealed record Run(Request Request, Exception? Failure, string Rows, IRe
 {
     public List<Outcome> Outcomes => Request.Outcomes;
 
-    /// <summary>Returns the first outcome that differs from the expected run. Returns null if there is none, or if one run is a prefix of the other.</summary>
-    public (Outcome Actual, Outcome Expected)? FindFirstDifference(Run expected, Func<Step, bool>? mayDiffer = null) => Outcomes.Zip(expected.Outcomes)
-        .Where(pair => !pair.First.Matches(pair.Second, comparesValues: mayDiffer?.Invoke(pair.First.Step) != true))
-        .Select(pair => ((Outcome, Outcome)?)pair)
-        .FirstOrDefault();
-
     /// <summary>Describes the first difference in the outcomes or the rows. Returns null if there is none.</summary>
+    /// <param name="expected">The run to compare with.</param>
+    /// <param name="mayDiffer">Selects the steps whose values aren't compared. Their exceptions still are.</param>
     public string? Compare(Run expected, Func<Step, bool>? mayDiffer = null)
     {
-        if (FindFirstDifference(expected, mayDiffer) is var (actual, wanted))
-            return $"expected: {wanted}\nactual:   {actual}";
+        foreach (var (actualOutcome, expectedOutcome) in Outcomes.Zip(expected.Outcomes))
+        {
+            var comparesValues = mayDiffer is null || !mayDiffer(actualOutcome.Step);
+            if (!actualOutcome.Matches(expectedOutcome, comparesValues))
+                return $"expected: {expectedOutcome}\nactual:   {actualOutcome}";
+        }
+
         if (Outcomes.Count != expected.Outcomes.Count)
-            return $"It has run {Outcomes.Count} steps, and not {expected.Outcomes.Count}: {Outcome.Describe(Failure)}";
+            return $"The request ran {Outcomes.Count} steps instead of {expected.Outcomes.Count}: {Outcome.Describe(Failure)}";
         return CompareRows(expected.Rows, Rows);
     }
 
-    public static string? CompareRows(string expected, string actual) => expected == actual ? null : $"expected rows: {expected}\nactual rows:   {actual}";
+    public static string? CompareRows(string expected, string actual) =>
+        expected == actual ? null : $"expected rows: {expected}\nactual rows:   {actual}";
 }
 
 /// <summary>Represents the result of a step. A block completes after its body.</summary>
@@ -40,12 +44,14 @@ internal sealed record Outcome(Step Step, string? Value, Exception? Failure)
             yield return failure;
     }
 
+    public static bool HasSqlState(Exception? failure, string sqlState) => GetCauses(failure).OfType<DbException>().Any(cause => cause.SqlState == sqlState);
+
     public static string Describe(Exception? failure) => string.Join(" <- ", GetCauses(failure).Select(cause => $"{cause.GetType().Name}: {cause.Message}"));
 
     public bool Matches(Outcome other, bool comparesValues) =>
         ReferenceEquals(Step, other.Step) && Failure?.GetType() == other.Failure?.GetType() && (!comparesValues || Value == other.Value);
 
-    public override string ToString() => $"{Step} {(Failure is null ? $"gives {Value ?? "nothing"}" : $"throws {Describe(Failure)}")}";
+    public override string ToString() => Failure is null ? $"{Step} returns {Value ?? "nothing"}" : $"{Step} throws {Describe(Failure)}";
 }
 
 /// <summary>Represents a handler that violates a rule.</summary>

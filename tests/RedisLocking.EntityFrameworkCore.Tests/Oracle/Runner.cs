@@ -7,8 +7,8 @@ internal sealed class Runner(Shop main, Shop tenant) : IAsyncDisposable
 {
     private static readonly DateTimeOffset Start = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    private readonly Applications _first = new(main.Database, Start);
-    private readonly Applications _second = new(main.Database, Start.AddDays(1));
+    private readonly Applications _firstProcess = new(main.Database, Start);
+    private readonly Applications _secondProcess = new(main.Database, Start.AddDays(1));
     private (Handler? Handler, ExecutionMode? Mode) _lastRun;
 
     public static async Task<Runner> StartAsync(Databases databases, Provider provider)
@@ -31,13 +31,13 @@ internal sealed class Runner(Shop main, Shop tenant) : IAsyncDisposable
         }
         catch (DbException timeout)
         {
-            throw new InvalidOperationException($"A run has left a transaction open. The last was {_lastRun.Mode?.Fencing}:\n{_lastRun.Handler}", timeout);
+            throw new InvalidOperationException($"A run left a transaction open. The last run used {_lastRun.Mode?.Fencing}:\n{_lastRun.Handler}", timeout);
         }
 
         _lastRun = (handler, mode);
-        var secondHolder = new SecondHolder(() => _second.Get(mode.Fencing, Mapping.Simple, Settings.PooledContexts), mode.Fencing, shop);
+        var secondHolder = new SecondHolder(() => _secondProcess.Get(mode.Fencing, Mapping.Simple, Settings.PooledContexts), mode.Fencing, shop);
 
-        var scope = _first.Get(mode.Fencing, handler.Mapping, handler.Settings).CreateAsyncScope();
+        var scope = _firstProcess.Get(mode.Fencing, handler.Mapping, handler.Settings).CreateAsyncScope();
         var request = new Request(handler, mode, scope.ServiceProvider, shop, new Pause(pauseAt, secondHolder));
         var failure = await Record.ExceptionAsync(async () =>
         {
@@ -45,15 +45,16 @@ internal sealed class Runner(Shop main, Shop tenant) : IAsyncDisposable
                 await request.RunAsync();
         });
 
-        var held = _first.Locks.Held;
-        foreach (var name in held)
-            _first.Locks.Lose(name);
-        return new Run(request, failure, shop.ReadRows(), held);
+        // Revoke any lease that the request didn't release, so that it can't affect the next run.
+        var heldLocks = _firstProcess.Locks.Held;
+        foreach (var name in heldLocks)
+            _firstProcess.Locks.Lose(name);
+        return new Run(request, failure, shop.ReadRows(), heldLocks);
     }
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var owned in (IAsyncDisposable[])[_first, _second, main, tenant])
+        foreach (var owned in (IAsyncDisposable[])[_firstProcess, _secondProcess, main, tenant])
             await owned.DisposeAsync();
     }
 }

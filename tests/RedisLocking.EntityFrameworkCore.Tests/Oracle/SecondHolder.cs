@@ -38,6 +38,7 @@ internal sealed class SecondHolder(Func<IServiceProvider> application, Fencing f
         {
             await ExecutionMode.SendAsync(scope.ServiceProvider, fencing == Fencing.FencedAttribute, number, async () =>
             {
+                // The first query under the lock records the fencing token, which stops the first holder.
                 await db.Sales.CountAsync();
                 rows = shop.ReadRows();
             });

@@ -1,6 +1,5 @@
 using System.Data.Common;
 using System.Text;
-using Microsoft.Data.Sqlite;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
@@ -56,8 +55,7 @@ internal sealed class Shop : IAsyncDisposable
         await db.Database.EnsureCreatedAsync();
 
         await shop._connection.OpenAsync();
-        if (shop._connection is SqliteConnection sqlite)
-            _ = SQLitePCL.raw.sqlite3_exec(sqlite.Handle, "PRAGMA synchronous = OFF");
+        Drivers.DisableDiskSync(shop._connection);
         return shop;
     }
 
@@ -85,8 +83,7 @@ internal sealed class Shop : IAsyncDisposable
         return text.ToString();
     }
 
-    /// <summary>Returns whether SQLite has an open write transaction. The driver would wait for it, so the native library is called directly.</summary>
-    public bool HasSqliteWriter() => _connection is SqliteConnection sqlite && SQLitePCL.raw.sqlite3_exec(sqlite.Handle, "BEGIN IMMEDIATE; ROLLBACK") != 0;
+    public bool HasSqliteWriter() => Drivers.HasSqliteWriter(_connection);
 
     public async ValueTask DisposeAsync()
     {

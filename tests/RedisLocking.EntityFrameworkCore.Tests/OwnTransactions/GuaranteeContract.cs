@@ -9,7 +9,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
 {
     private ModuleDb Module => Scope.GetRequiredService<ModuleDb>();
 
-    private FakeLease Previous => new(HeldLease.Name, HeldLease.FencingToken.Value - 1);
+    private FakeLease PreviousLease => new(HeldLease.Name, HeldLease.FencingToken.Value - 1);
 
     [Theory]
     [InlineData("second context")]
@@ -110,7 +110,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
 
         await RunLockedAsync(async () =>
         {
-            var failure = await Record.ExceptionAsync(() => BuyElsewhereAsync(Previous));
+            var failure = await Record.ExceptionAsync(() => BuyElsewhereAsync(PreviousLease));
             (failure is LockLostException).ShouldBe(recordsOnAcquire);
         });
 
@@ -132,23 +132,25 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
     {
         StartModules(recordsOnAcquire: false);
 
-        await Should.ThrowAsync<LockLostException>(() => SignAsync(pause: () => Locks.Lose()));
+        await Should.ThrowAsync<LockLostException>(() => SaveInBothModulesAsync(betweenSaves: () => Locks.Lose()));
         await StockShouldBeAsync(100);
+
+        // Without the loss, the same handler stores both changes.
         StartModules(recordsOnAcquire: false);
-        await SignAsync(pause: null);
+        await SaveInBothModulesAsync(betweenSaves: null);
 
         await StockShouldBeAsync(99);
         (await Db.Products.CountAsync(product => product.Id == -Id)).ShouldBe(1);
         Log.Lines.ShouldBeEmpty();
 
         // Follows the example in docs/fencing/ef-core.md.
-        Task SignAsync(Action? pause) => RunLockedAsync(
+        Task SaveInBothModulesAsync(Action? betweenSaves) => RunLockedAsync(
             async () =>
             {
                 Module.Database.SetDbConnection(Db.Database.GetDbConnection());
                 await using var joined = await Module.Database.UseTransactionAsync(Db.Database.CurrentTransaction!.GetDbTransaction());
                 await BuyAsync(Db);
-                pause?.Invoke();
+                betweenSaves?.Invoke();
                 Module.Add(new Product { Id = -Id });
                 await Module.SaveChangesAsync();
             },
@@ -171,16 +173,17 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
     public async Task Changes_that_a_fenced_handler_leaves_in_a_second_module_are_fenced_when_they_are_saved(bool hasNewerHolder)
     {
         StartModules(recordsOnAcquire: false);
-        FakeLease later = null!;
+        FakeLease newerLease = null!;
         await RunLockedAsync(
             async () =>
             {
-                (await Module.Products.SingleAsync(product => product.Id == Id)).Stock -= 10;
-                later = NewerLease;
+                var product = await Module.Products.SingleAsync(row => row.Id == Id);
+                product.Stock -= 10;
+                newerLease = NewerLease;
             },
             new FencedSell(Id));
         if (hasNewerHolder)
-            await BuyElsewhereAsync(later);
+            await BuyElsewhereAsync(newerLease);
 
         var failure = await Record.ExceptionAsync(() => Module.SaveChangesAsync());
 
@@ -245,7 +248,7 @@ public sealed class PostgreSqlGuaranteeTests(Databases databases) : GuaranteeCon
                 module.Database.SetDbConnection(Db.Database.GetDbConnection());
                 await using var joined = await module.Database.UseTransactionAsync(Db.Database.CurrentTransaction!.GetDbTransaction());
                 await BuyAsync(Db);
-                await BuyElsewhereAsync(NewerLease);
+                await BuyElsewhereAsync(NewerLease); // Waits until the idle limit terminates this handler's transaction.
                 module.Add(new Product { Id = -Id });
                 await module.SaveChangesAsync();
             },
@@ -258,9 +261,11 @@ public sealed class PostgreSqlGuaranteeTests(Databases databases) : GuaranteeCon
     [Fact]
     public async Task Save_after_a_failed_deferred_constraint_is_not_reported_as_a_second_commit()
     {
+        // The deferred constraint fails a commit if two rows have the same negative stock.
         await TestDatabase.ExecuteScalarAsync(Db, $"ALTER TABLE products ADD CONSTRAINT sole{Id} EXCLUDE (stock WITH =) WHERE (stock < 0) INITIALLY DEFERRED");
         Start();
-        await Db.Add(new Product { Id = -Id, Stock = -1 }).Context.SaveChangesAsync();
+        Db.Add(new Product { Id = -Id, Stock = -1 });
+        await Db.SaveChangesAsync();
 
         await RunLockedAsync(async () =>
         {

@@ -43,14 +43,14 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
     public async Task Later_change_to_a_saved_entity_does_not_depend_on_the_released_lock()
     {
         Start();
-        FakeLease later = null!;
+        FakeLease newerLease = null!;
         await RunLockedAsync(() =>
         {
-            later = NewerLease;
+            newerLease = NewerLease;
             return ChangeAsync();
         });
         await Db.SaveChangesAsync();
-        await BuyElsewhereAsync(later);
+        await BuyElsewhereAsync(newerLease);
 
         await Should.NotThrowAsync(() => BuyAsync(Db));
     }
@@ -91,17 +91,17 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
     public async Task Unsaved_changes_hold_the_lock_for_one_TTL_and_their_later_save_is_still_fenced()
     {
         Start();
-        FakeLease later = null!;
+        FakeLease newerLease = null!;
         await RunLockedAsync(() =>
         {
-            later = NewerLease;
+            newerLease = NewerLease;
             return ChangeAsync();
         });
 
         Time.Advance(LeaseOptions.DefaultTtl);
 
         Locks.Held.ShouldBeEmpty();
-        await BuyElsewhereAsync(later);
+        await BuyElsewhereAsync(newerLease);
         await Should.ThrowAsync<LockLostException>(() => Db.SaveChangesAsync());
     }
 
@@ -134,15 +134,15 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
     {
         Start();
         var background = NewContext();
-        FakeLease later = null!;
+        FakeLease newerLease = null!;
         await RunLockedAsync(async () =>
         {
             background.Add(new Product { Id = -Id, Stock = await background.Products.CountAsync() });
-            later = NewerLease;
+            newerLease = NewerLease;
         });
 
         (await IsFreeAsync()).ShouldBeTrue();
-        await BuyElsewhereAsync(later);
+        await BuyElsewhereAsync(newerLease);
 
         (await background.SaveChangesAsync()).ShouldBe(1);
         Log.CountEvent(LogEventIds.SavedAfterRequest).ShouldBe(1);

@@ -20,6 +20,7 @@ public abstract class LockedShopTest(Databases databases, Provider provider) : S
     /// <summary>Gets the lease of a newer holder that acquires the lock while this process is paused.</summary>
     protected FakeLease NewerLease => new(HeldLease.Name, HeldLease.FencingToken.Value + 1);
 
+    /// <summary>Builds the application, and sets <see cref="ShopTest.Scope"/> to a new request scope.</summary>
     protected void Start(bool guards = true, TestDatabase? database = null, TimeSpan? idleLimit = null)
     {
         var services = new ServiceCollection()

@@ -93,18 +93,18 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     public async Task Changes_that_are_saved_after_the_handler_are_still_fenced(bool hasOtherHolder)
     {
         Start();
-        FakeLease? later = null;
+        FakeLease? newerLease = null;
         for (var round = 0; round < 2; round++)
         {
             await RunLockedAsync(async () =>
             {
                 (await Db.Products.SingleAsync(product => product.Id == Id)).Stock -= 10;
-                later = NewerLease;
+                newerLease = NewerLease;
             });
         }
 
         if (hasOtherHolder)
-            await BuyElsewhereAsync(later!);
+            await BuyElsewhereAsync(newerLease!);
 
         if (hasOtherHolder)
             await Should.ThrowAsync<LockLostException>(() => Db.SaveChangesAsync());

@@ -17,7 +17,10 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
         Start(database: Database with { ConnectionString = $"{Database.ConnectionString};Options=-c default_transaction_isolation=serializable" });
 
         await RunLockedAsync(async () =>
-            (await Db.Database.SqlQuery<string>($"SELECT current_setting('transaction_isolation') AS \"Value\"").SingleAsync()).ShouldBe("serializable"));
+        {
+            var isolationLevel = await Db.Database.SqlQuery<string>($"SELECT current_setting('transaction_isolation') AS \"Value\"").SingleAsync();
+            isolationLevel.ShouldBe("serializable");
+        });
     }
 
     [Theory]
@@ -78,6 +81,7 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
         await RunLockedAsync(async () =>
         {
             var sold = Db.Products.FromSql($"UPDATE products SET stock = stock - 1 WHERE id = {Id} RETURNING *").AsNoTracking();
+            // The second context would wait for the row if the streamed update were still uncommitted.
             await foreach (var product in sold.AsAsyncEnumerable())
                 await BuyInBulkAsync(NewContext());
         });
@@ -135,10 +139,15 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
             await Database.BreakConnectionAsync(Db);
             var newerTransaction = await newerHolder.Database.BeginTransactionAsync();
             await fence.GuardAsync(newerTransaction.GetDbTransaction(), NewerLease);
-            var other = (await second.Database.BeginTransactionAsync()).GetDbTransaction();
+            var secondTransaction = await second.Database.BeginTransactionAsync();
 
-            var rejection = await Should.ThrowAsync<LockLostException>(
-                async () => await (usesSqlFence ? fence.GuardAsync(other, HeldLease) : BuyInBulkAsync(NewContext())));
+            var rejection = await Should.ThrowAsync<LockLostException>(async () =>
+            {
+                if (usesSqlFence)
+                    await fence.GuardAsync(secondTransaction.GetDbTransaction(), HeldLease);
+                else
+                    await BuyInBulkAsync(NewContext());
+            });
             rejection.Message.ShouldContain("the database terminated the connection");
         });
 
@@ -168,18 +177,18 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
     {
         Start();
         await using var transaction = await Db.Database.BeginTransactionAsync();
-        var raw = transaction.GetDbTransaction();
-        await raw.SaveAsync("before");
-        FakeLease later = null!;
+        var driverTransaction = transaction.GetDbTransaction();
+        await driverTransaction.SaveAsync("before");
+        FakeLease newerLease = null!;
         await RunLockedAsync(() =>
         {
-            later = NewerLease;
+            newerLease = NewerLease;
             return Task.CompletedTask;
         });
-        await raw.RollbackAsync("before");
+        await driverTransaction.RollbackAsync("before");
         await RunLockedAsync(() => Db.Database.ExecuteSqlAsync($"SET LOCAL lock_timeout = 0"));
 
-        await BuyElsewhereAsync(later);
+        await BuyElsewhereAsync(newerLease);
 
         await Should.ThrowAsync<LockLostException>(() => transaction.CommitAsync());
     }

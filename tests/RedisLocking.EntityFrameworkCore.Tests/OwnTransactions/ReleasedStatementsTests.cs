@@ -3,7 +3,8 @@ namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 /// <summary>
 /// Verifies that a process of version 0.5.0 and a current process fence each other through one row. The statements are copied from that version.
 /// </summary>
-public abstract class ReleasedStatementsTests(Databases databases, Provider provider, string record, string check) : LockedShopTest(databases, provider)
+/// <remarks>In these tests, <i>released</i> refers to that published version, and not to the release of a lock.</remarks>
+public abstract class ReleasedStatementsTests(Databases databases, Provider provider, string recordSql, string checkSql) : LockedShopTest(databases, provider)
 {
     [Fact]
     public async Task Released_holder_is_rejected_after_a_current_holder_has_read_and_can_commit_before_that()
@@ -12,14 +13,14 @@ public abstract class ReleasedStatementsTests(Databases databases, Provider prov
 
         await RunLockedAsync(async () =>
         {
-            var older = HeldLease.FencingToken.Value - 1;
-            (await RunReleasedAsync(record, older)).ShouldBeTrue();
-            (await RunReleasedAsync(check, older)).ShouldBeTrue();
+            var olderToken = HeldLease.FencingToken.Value - 1;
+            (await IsAcceptedAsync(recordSql, olderToken)).ShouldBeTrue();
+            (await IsAcceptedAsync(checkSql, olderToken)).ShouldBeTrue();
 
             await BuyAsync(Db);
 
-            (await RunReleasedAsync(check, older)).ShouldBeFalse();
-            (await RunReleasedAsync(record, older)).ShouldBeFalse();
+            (await IsAcceptedAsync(checkSql, olderToken)).ShouldBeFalse();
+            (await IsAcceptedAsync(recordSql, olderToken)).ShouldBeFalse();
         });
     }
 
@@ -31,18 +32,18 @@ public abstract class ReleasedStatementsTests(Databases databases, Provider prov
         await RunLockedAsync(async () =>
         {
             await BuyAsync(Db);
-            (await RunReleasedAsync(record, NewerLease.Token)).ShouldBeTrue();
+            (await IsAcceptedAsync(recordSql, NewerLease.Token)).ShouldBeTrue();
 
             await Should.ThrowAsync<LockLostException>(() => BuyAsync(Db));
 
-            (await RunReleasedAsync(check, NewerLease.Token)).ShouldBeTrue();
+            (await IsAcceptedAsync(checkSql, NewerLease.Token)).ShouldBeTrue();
         });
 
         await StockShouldBeAsync(99);
     }
 
-    /// <summary>Returns whether the statements have accepted the lease.</summary>
-    private async Task<bool> RunReleasedAsync(string statements, long token)
+    /// <summary>Runs statements of version 0.5.0, and returns whether they accept the fencing token.</summary>
+    private async Task<bool> IsAcceptedAsync(string statements, long token)
     {
         await using var db = Database.NewShop();
         var sql = statements.Replace("@resource", $"'product:{Id}'").Replace("@token", $"{token}").Replace("@lease_id", "'released'");

@@ -9,6 +9,8 @@ namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 /// <summary>A commit that writes updates the fence row, so that an older snapshot fails. That update must not block the same request.</summary>
 public abstract class SnapshotTests(Databases databases, Provider provider) : LockedShopTest(databases, provider)
 {
+    private const string SerializationFailure = "40001";
+
     [Theory]
     [InlineData(false, false)]
     [InlineData(true, false)]
@@ -21,6 +23,8 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
         {
             await using var transaction = hasTransaction ? await Db.Database.BeginTransactionAsync() : null;
             await Db.Products.CountAsync();
+
+            // The next holder creates its snapshot now, in a separate async flow so that it isn't under this lock.
             await SeparateAsyncFlow.RunAsync(async () =>
             {
                 await waiting.Database.BeginTransactionAsync(IsolationLevel.RepeatableRead);
@@ -36,7 +40,8 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
 
         var failure = await Should.ThrowAsync<Exception>(() => RunLockedAsync(() => BuyAsync(waiting)));
 
-        failure.GetBaseException().ShouldBeAssignableTo<DbException>().ShouldNotBeNull().SqlState.ShouldBe("40001");
+        var databaseError = failure.GetBaseException().ShouldBeAssignableTo<DbException>().ShouldNotBeNull();
+        databaseError.SqlState.ShouldBe(SerializationFailure);
         Log.CountEvent(LogEventIds.SnapshotBeforeLock).ShouldBe(1);
     }
 

@@ -8,8 +8,6 @@ namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 [Tier.System]
 public sealed class SnapshotWaitTests(Databases databases) : LockedShopTest(databases, Provider.PostgreSql)
 {
-    private const int SnapshotBeforeLock = 122;
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -18,7 +16,7 @@ public sealed class SnapshotWaitTests(Databases databases) : LockedShopTest(data
         var seesCommit = await WaitForPreviousHolderAsync(IsolationLevel.RepeatableRead, beginsBeforeLock: true, isFenced);
 
         seesCommit.ShouldBeFalse();
-        Log.CountEvent(SnapshotBeforeLock).ShouldBe(1);
+        Log.CountEvent(LogEventIds.SnapshotBeforeLock).ShouldBe(1);
     }
 
     [Theory]
@@ -30,7 +28,7 @@ public sealed class SnapshotWaitTests(Databases databases) : LockedShopTest(data
         var seesCommit = await WaitForPreviousHolderAsync(level, beginsBeforeLock, isFenced);
 
         seesCommit.ShouldBeTrue();
-        Log.CountEvent(SnapshotBeforeLock).ShouldBe(0);
+        Log.CountEvent(LogEventIds.SnapshotBeforeLock).ShouldBe(0);
     }
 
     /// <summary>Commits an insert of the previous holder while the next holder waits for it. Returns whether the next holder then sees that insert.</summary>

@@ -84,15 +84,15 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
     public async Task Cleared_changes_do_not_tie_a_later_save_to_their_lease()
     {
         Start();
-        FakeLease later = null!;
+        FakeLease newerLease = null!;
         await RunLockedAsync(async () =>
         {
             (await Db.Products.SingleAsync(product => product.Id == Id)).Stock = 0;
-            later = NewerLease;
+            newerLease = NewerLease;
         });
         Db.ChangeTracker.Clear();
 
-        await BuyElsewhereAsync(later);
+        await BuyElsewhereAsync(newerLease);
         await BuyAsync(Db);
 
         await StockShouldBeAsync(98);

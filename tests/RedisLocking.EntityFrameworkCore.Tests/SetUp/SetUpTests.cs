@@ -27,12 +27,19 @@ public sealed class SetUpTests
     [MemberData(nameof(Registrations))]
     public async Task Fencing_works_in_any_registration_order(string registration)
     {
-        Action<IServiceCollection>[] others = [Contexts[registration], services => services.AddRedisLocking(_ => { }), services => services.AddTestLocking()];
-        for (var position = 0; position <= others.Length; position++)
+        Action<IServiceCollection>[] otherSteps =
+        [
+            Contexts[registration],
+            services => services.AddRedisLocking(_ => { }),
+            services => services.AddTestLocking(),
+        ];
+        for (var position = 0; position <= otherSteps.Length; position++)
         {
+            var steps = otherSteps.ToList();
+            steps.Insert(position, collection => collection.AddFencing<ShopDb>());
             var services = new ServiceCollection();
-            foreach (var add in others[..position].Append(services => services.AddFencing<ShopDb>()).Concat(others[position..]))
-                add(services);
+            foreach (var register in steps)
+                register(services);
             await using var provider = services.BuildServiceProvider(validateScopes: true);
 
             Should.NotThrow(() => Fenced.CheckSetUp(provider));
@@ -87,8 +94,11 @@ public sealed class SetUpTests
         await using var services = new ServiceCollection().AddDbContext<SelfMadeDb>()
             .AddFencing<SelfMadeDb>(options => options.GuardOwnTransactions = true).BuildServiceProvider();
 
-        (await Should.ThrowAsync<InvalidOperationException>(() => services.GetRequiredService<IHostedService>().StartAsync(CancellationToken.None)))
-            .Message.ShouldContain("Give it a constructor that takes DbContextOptions<SelfMadeDb>");
+        var startupCheck = services.GetRequiredService<IHostedService>();
+
+        var failure = await Should.ThrowAsync<InvalidOperationException>(() => startupCheck.StartAsync(CancellationToken.None));
+
+        failure.Message.ShouldContain("Give it a constructor that takes DbContextOptions<SelfMadeDb>");
     }
 
     [Fact]
@@ -166,10 +176,12 @@ public sealed class SetUpTests
     [Fact]
     public async Task Unreachable_database_is_reported_as_an_outage()
     {
-        using var unresponsive = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        unresponsive.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        var closed = new TestDatabase(Provider.PostgreSql, $"Host=127.0.0.1;Port={((IPEndPoint)unresponsive.LocalEndPoint!).Port};Username=shop");
-        foreach (var database in new[] { closed, closed with { Retries = true } })
+        // The socket reserves a port but doesn't listen, so every connection attempt fails.
+        using var reservedSocket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        reservedSocket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var port = ((IPEndPoint)reservedSocket.LocalEndPoint!).Port;
+        var unreachable = new TestDatabase(Provider.PostgreSql, $"Host=127.0.0.1;Port={port};Username=shop");
+        foreach (var database in new[] { unreachable, unreachable with { Retries = true } })
         {
             await using var services = new ServiceCollection().AddFencing<ShopDb>().AddDbContext<ShopDb>(database.Configure).BuildServiceProvider();
 

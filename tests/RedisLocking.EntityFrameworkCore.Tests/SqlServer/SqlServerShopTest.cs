@@ -9,11 +9,11 @@ public abstract class SqlServerShopTest(Databases databases) : LockedShopTest(da
     protected int UnguardedSqlWarnings => Log.CountEvent(LogEventIds.UnguardedSql);
 
     /// <summary>Records the token of a newer holder. It doesn't access any product, so it doesn't wait for the test's writes.</summary>
-    protected async Task RecordNewerTokenAsync(ILockLease later)
+    protected async Task RecordNewerTokenAsync(ILockLease newerLease)
     {
         await using var db = Database.NewShop();
         await using var transaction = await db.Database.BeginTransactionAsync();
-        await db.GuardAsync(later);
+        await db.GuardAsync(newerLease);
         await transaction.CommitAsync();
     }
 }

@@ -9,6 +9,7 @@ public sealed record FakeLease(LockName Name, long Token = 1, TimeSpan? Ttl = nu
 
     public CancellationToken Lost => CancellationToken.None;
 
+    /// <summary>Gets the lease of the next holder of the same lock.</summary>
     public FakeLease Next => this with { Token = Token + 1 };
 
     public static FakeLease New() => new(Guid.NewGuid().ToString());

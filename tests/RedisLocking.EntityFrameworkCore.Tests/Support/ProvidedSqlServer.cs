@@ -6,7 +6,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Support;
 /// <summary>Represents the SQL Server in <c>SQLSERVER_CONNECTION_STRING</c>. It outlives the tests, so their databases are dropped at the end.</summary>
 internal sealed class ProvidedSqlServer : IAsyncDisposable
 {
-    private readonly string _server = Environment.GetEnvironmentVariable("SQLSERVER_CONNECTION_STRING")?.Trim() ?? "";
+    private readonly string _connectionString = Environment.GetEnvironmentVariable("SQLSERVER_CONNECTION_STRING")?.Trim() ?? "";
     private readonly ConcurrentQueue<string> _reserved = [];
 
     /// <summary>
@@ -28,8 +28,8 @@ internal sealed class ProvidedSqlServer : IAsyncDisposable
     /// </summary>
     public string Reserve(string name)
     {
-        Assert.SkipWhen(_server.Length == 0, "Set SQLSERVER_CONNECTION_STRING to run this on a SQL Server.");
-        var database = new SqlConnectionStringBuilder(_server) { InitialCatalog = name, MultipleActiveResultSets = false };
+        Assert.SkipWhen(_connectionString.Length == 0, "Set SQLSERVER_CONNECTION_STRING to run this on a SQL Server.");
+        var database = new SqlConnectionStringBuilder(_connectionString) { InitialCatalog = name, MultipleActiveResultSets = false };
         _reserved.Enqueue(name);
         return database.ConnectionString;
     }
@@ -40,7 +40,7 @@ internal sealed class ProvidedSqlServer : IAsyncDisposable
             return;
 
         SqlConnection.ClearAllPools();
-        await using var connection = new SqlConnection(_server);
+        await using var connection = new SqlConnection(_connectionString);
         await connection.OpenAsync();
         while (_reserved.TryDequeue(out var name))
         {

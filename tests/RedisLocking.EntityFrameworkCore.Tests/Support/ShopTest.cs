@@ -15,6 +15,7 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
 
     protected TestDatabase Database { get; private set; } = null!;
 
+    /// <summary>Gets the ID of this test's product. It's positive and unique, so a test can use <c>-Id</c> for a second product.</summary>
     protected int Id { get; } = NewId();
 
     protected FakeLease Lease { get; } = FakeLease.New();
@@ -116,9 +117,13 @@ public abstract class ShopTest(Databases databases, Provider provider) : IAsyncL
     protected async Task StockShouldBeAsync(int stock)
     {
         await using var db = Database.NewShop();
-        (await db.Products.FindAsync(Id))!.Stock.ShouldBe(stock);
+        var product = await db.Products.FindAsync(Id);
+        product!.Stock.ShouldBe(stock);
     }
 
-    protected static async Task ShouldRejectAsync(Func<Task> act, string reason) =>
-        (await Should.ThrowAsync<InvalidOperationException>(act)).Message.ShouldContain(reason);
+    protected static async Task ShouldRejectAsync(Func<Task> act, string reason)
+    {
+        var rejection = await Should.ThrowAsync<InvalidOperationException>(act);
+        rejection.Message.ShouldContain(reason);
+    }
 }

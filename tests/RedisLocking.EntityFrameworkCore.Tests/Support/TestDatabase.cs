@@ -55,8 +55,10 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
             return;
         }
 
-        var id = await ExecuteScalarAsync(context, IsMySql ? "SELECT CONNECTION_ID()" : "SELECT pg_backend_pid()");
-        await ExecuteScalarAsync(other, IsMySql ? $"KILL {id}" : $"SELECT pg_terminate_backend({id}, 30000)");
+        var sessionId = await ExecuteScalarAsync(context, IsMySql ? "SELECT CONNECTION_ID()" : "SELECT pg_backend_pid()");
+
+        // The second argument makes PostgreSQL wait up to 30 seconds for the session to exit.
+        await ExecuteScalarAsync(other, IsMySql ? $"KILL {sessionId}" : $"SELECT pg_terminate_backend({sessionId}, 30000)");
     }
 
     /// <summary>Runs a statement directly on the connection of a context, as Dapper would, so that EF Core doesn't see it.</summary>
@@ -82,10 +84,11 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
         return command;
     }
 
-    private void ConfigureRetries<TBuilder>(Func<Func<ExecutionStrategyDependencies, IExecutionStrategy>, TBuilder> use)
+    // The providers' option builders have different types, so each passes its own ExecutionStrategy method.
+    private void ConfigureRetries<TBuilder>(Func<Func<ExecutionStrategyDependencies, IExecutionStrategy>, TBuilder> setExecutionStrategy)
     {
         if (Retries)
-            use(dependencies => new AlwaysRetryStrategy(dependencies));
+            setExecutionStrategy(dependencies => new AlwaysRetryStrategy(dependencies));
     }
 
     private sealed class AlwaysRetryStrategy(ExecutionStrategyDependencies dependencies) : ExecutionStrategy(dependencies, maxRetryCount: 3, TimeSpan.Zero)

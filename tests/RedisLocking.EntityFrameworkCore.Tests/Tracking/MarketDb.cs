@@ -18,6 +18,8 @@ public sealed class MarketDb(DbContextOptions<MarketDb> options) : DbContext(opt
         modelBuilder.AddLockingTables();
         var offer = modelBuilder.Entity<Offer>().HasQueryFilter(offer => offer.DeletedAt == null && !offer.Seller.IsBlocked);
         offer.Property(offer => offer.Words).HasConversion(words => string.Join(',', words), text => text.Split(',', StringSplitOptions.None).ToList());
+
+        // This converter adds a random 36-character prefix, so like encryption, it never stores the same value twice.
         offer.Property(offer => offer.Secret).HasConversion(secret => $"{Guid.NewGuid()}{secret[0]}", text => new List<string> { text.Substring(36) });
         offer.OwnsOne(offer => offer.Address);
         offer.OwnsMany(offer => offer.Notes, notes => notes.Ignore(note => note.Author).HasKey("Id"));

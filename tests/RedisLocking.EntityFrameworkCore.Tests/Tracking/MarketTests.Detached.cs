@@ -40,17 +40,19 @@ public abstract partial class MarketTests
     [InlineData("a time that the database rounds")]
     [InlineData("its seller")]
     [InlineData("its seller in bulk")]
-    public async Task Row_that_the_handler_has_hidden_remains_tracked(string by)
+    public async Task Row_that_the_handler_has_hidden_remains_tracked(string hiddenBy)
     {
         await RunGuardedAsync(async () =>
         {
             var offer = await _db.Offers.Include(offer => offer.Seller).SingleAsync(offer => offer.Id == _id);
-            if (by == "its seller")
+            if (hiddenBy == "its seller")
                 offer.Seller.IsBlocked = true;
-            else if (by == "its seller in bulk")
+            else if (hiddenBy == "its seller in bulk")
                 await _db.Sellers.Where(seller => seller.Id == _sellerId).ExecuteUpdateAsync(set => set.SetProperty(seller => seller.IsBlocked, true));
             else
                 offer.DeletedAt = new DateTime(2020, 1, 1, 0, 0, 0, DateTimeKind.Utc).AddTicks(7);
+
+            // The first guard saves any pending change. The second must not treat the hidden row as another holder's change.
             await GuardAsync();
             await GuardAsync();
             offer.Refund = 5;
@@ -81,7 +83,7 @@ public abstract partial class MarketTests
     [Fact]
     public async Task Guard_detaches_a_row_that_a_navigation_filter_now_hides()
     {
-        await _db.Sellers.IgnoreQueryFilters().CountAsync();
+        await _db.Sellers.IgnoreQueryFilters().CountAsync(); // Ignoring the filters in an unrelated query must not keep the offer tracked.
         await LoadAsync();
         await ChangeElsewhereAsync(offer => offer.Seller.IsBlocked = true);
 
@@ -202,9 +204,12 @@ public abstract partial class MarketTests
         await _db.DisposeAsync();
         offer.Stock--;
 
+        // The pool's next user must not be rejected for that change to a detached entity.
         _db = pool.CreateDbContext();
         _db.ShouldBeSameAs(first);
         await _db.SaveChangesAsync();
+
+        // Hidden rows are still detected in the reused context.
         await ChangeElsewhereAsync(offer => offer.Seller.IsBlocked = false);
         await LoadAsync();
         await ChangeElsewhereAsync(offer => offer.Seller.IsBlocked = true);
@@ -221,8 +226,12 @@ public abstract partial class MarketTests
 
         await RunGuardedAsync(async () => (await ReadAsync(6)).Stock.ShouldBe(6));
 
-        async Task<Result> ReadAsync(int stock) =>
-            (await _db.Set<Result>(type).FromSqlRaw(QuoteIdentifiers("SELECT 1 AS \"Id\", {0} AS \"Stock\""), stock).ToListAsync()).Single();
+        async Task<Result> ReadAsync(int stock)
+        {
+            var sql = QuoteIdentifiers("SELECT 1 AS \"Id\", {0} AS \"Stock\"");
+            var results = await _db.Set<Result>(type).FromSqlRaw(sql, stock).ToListAsync();
+            return results.Single();
+        }
     }
 
     [Fact]

@@ -105,8 +105,12 @@ public abstract partial class ReloadTests
         await using var transaction = await BeginGuardedAsync();
         await ChangeExternallyAsync("a list of values");
         _order.Labels.Add("mine");
+
+        // Deleting a row that doesn't exist makes the save fail.
         var missing = _db.Remove(new Customer { Id = -1 });
         await Should.ThrowAsync<DbUpdateConcurrencyException>(() => _db.SaveChangesAsync());
+
+        // Discard both changes, so that the next save succeeds without writing the stale property.
         _order.Labels.Clear();
         missing.State = EntityState.Detached;
         _db.Entry(_order).State = EntityState.Unchanged;
@@ -241,7 +245,8 @@ public abstract partial class ReloadTests
 
         await _db.GuardAsync(FakeLease.New());
 
-        (await _db.Orders.CountAsync(stored => stored.Id == order.Id && stored.Address!.Number == 7)).ShouldBe(state == EntityState.Deleted ? 0 : 1);
+        var storedCount = await _db.Orders.CountAsync(stored => stored.Id == order.Id && stored.Address!.Number == 7);
+        storedCount.ShouldBe(state == EntityState.Deleted ? 0 : 1);
     }
 
     private async Task<IDbContextTransaction> BeginGuardedAsync()
@@ -251,8 +256,11 @@ public abstract partial class ReloadTests
         return transaction;
     }
 
-    private async Task NestedGuardShouldRejectAsync() =>
-        (await Should.ThrowAsync<InvalidOperationException>(() => _db.GuardAsync(FakeLease.New()))).Message.ShouldContain("has changes from before the guard");
+    private async Task NestedGuardShouldRejectAsync()
+    {
+        var rejection = await Should.ThrowAsync<InvalidOperationException>(() => _db.GuardAsync(FakeLease.New()));
+        rejection.Message.ShouldContain("has changes from before the guard");
+    }
 
     private Task ChangeExternallyAsync(string change) => ChangeExternallyAsync((_, order) => Changes[change](order));
 
@@ -262,7 +270,8 @@ public abstract partial class ReloadTests
         await using var other = NewDb();
         other.Database.SetDbConnection(_db.Database.GetDbConnection());
         await other.Database.UseTransactionAsync(_db.Database.CurrentTransaction!.GetDbTransaction());
-        change(other, await LoadAsync(other));
+        var order = await LoadAsync(other);
+        change(other, order);
         await other.SaveChangesAsync();
     }
 }

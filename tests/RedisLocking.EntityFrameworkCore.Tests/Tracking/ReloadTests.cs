@@ -139,7 +139,8 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
             });
 
             // EF Core can't find JSON elements that a save has moved to a lower index, so the change tracker is cleared.
-            if (saves && change is "a JSON element is removed" or "a JSON element in the middle is removed")
+            var shiftsJsonElements = change is "a JSON element is removed" or "a JSON element in the middle is removed";
+            if (saves && shiftsJsonElements)
                 _db.ChangeTracker.Entries().ShouldBeEmpty();
             else
                 await ShouldBeAsStoredAsync();
@@ -243,7 +244,8 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
     private async Task ChangeElsewhereAsync(Action<OrdersDb, Order> change)
     {
         await using var other = NewDb();
-        change(other, await LoadAsync(other));
+        var order = await LoadAsync(other);
+        change(other, order);
         await other.SaveChangesAsync();
     }
 
@@ -258,7 +260,8 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
     {
         await using var other = NewDb();
         Sort(_order);
-        JsonSerializer.Serialize(_order).ShouldBe(JsonSerializer.Serialize(await LoadAsync(other)));
+        var storedOrder = await LoadAsync(other);
+        JsonSerializer.Serialize(_order).ShouldBe(JsonSerializer.Serialize(storedOrder));
         _db.Entry(_order).State.ShouldBe(EntityState.Unchanged);
         _db.ChangeTracker.HasChanges().ShouldBeFalse(_db.ChangeTracker.DebugView.ShortView);
     }

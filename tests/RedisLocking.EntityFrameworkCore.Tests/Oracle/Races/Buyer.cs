@@ -9,7 +9,8 @@ internal sealed class Buyer(Purchase purchase, RaceServer server, int orderId)
     public const int ProductId = 1, OtherProductId = 2;
     public const string LockName = "product";
 
-    private TaskCompletionSource _isPaused = NewSignal(), _mayContinue = NewSignal();
+    private TaskCompletionSource _isPaused = NewSignal();
+    private TaskCompletionSource _mayContinue = NewSignal();
     private Task _run = Task.CompletedTask;
     private IServiceProvider _scope = null!;
 
@@ -17,6 +18,7 @@ internal sealed class Buyer(Purchase purchase, RaceServer server, int orderId)
 
     public bool IsAboutToLock => NextStep == "lock";
 
+    /// <summary>Gets a value indicating whether the request has called for its lock. It remains true after the release.</summary>
     public bool HasLocked { get; private set; }
 
     public bool HoldsLock => server.Locks.Held.Count > 0;
@@ -29,12 +31,14 @@ internal sealed class Buyer(Purchase purchase, RaceServer server, int orderId)
 
     private ShopDb Db => _scope.GetRequiredService<ShopDb>();
 
+    /// <summary>Starts the request, and runs it until it pauses before its first step.</summary>
     public Task StartAsync()
     {
         _run = SeparateAsyncFlow.RunAsync(async () => Failure = await Record.ExceptionAsync(RunAsync));
         return Task.WhenAny(_isPaused.Task, _run);
     }
 
+    /// <summary>Resumes the request, and runs it until it pauses before the next step or completes.</summary>
     public Task StepAsync()
     {
         var current = _mayContinue;
@@ -109,9 +113,9 @@ internal sealed class Buyer(Purchase purchase, RaceServer server, int orderId)
         }
     }
 
-    private async Task InTransactionAsync(bool applies, Func<Task> work)
+    private async Task InTransactionAsync(bool beginsHere, Func<Task> work)
     {
-        if (!applies || purchase.Transaction == TransactionStyle.None)
+        if (!beginsHere || purchase.Transaction == TransactionStyle.None)
         {
             await work();
             return;
@@ -126,7 +130,8 @@ internal sealed class Buyer(Purchase purchase, RaceServer server, int orderId)
             await work();
             await PauseBeforeAsync("commit");
             scope?.Complete();
-            await (transaction?.CommitAsync() ?? Task.CompletedTask);
+            if (transaction is not null)
+                await transaction.CommitAsync();
         }
         finally
         {

@@ -48,7 +48,7 @@ internal sealed record Purchase(ReadStyle Read, WriteStyle Write)
 
     public ReadStyle? ReadAfterCommit { get; init; }
 
-    public bool UsesUnfencedReader => Read >= ReadStyle.UnfencedType;
+    public bool UsesUnfencedReader => Read is ReadStyle.UnfencedType or ReadStyle.SeparateConnection;
 
     /// <summary>
     /// Determines whether the transaction is READ COMMITTED or begins after the lock is acquired. All generated purchases meet the other conditions of the

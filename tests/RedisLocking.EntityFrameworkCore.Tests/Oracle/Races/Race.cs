@@ -15,12 +15,13 @@ internal sealed record Race(Purchase First, Purchase Second, bool LeaseExpires, 
 
     public static Race Generate(Provider provider, int seed)
     {
-        // The first numbers of neighboring states are similar.
-        var dice = new PCG(3, unchecked((ulong)(seed + 1) * 0x9E3779B97F4A7C15));
-        var first = GeneratePurchase(provider, dice);
-        var second = GeneratePurchase(provider, dice);
-        var recordsOnAcquire = first.UsesUnfencedReader || second.UsesUnfencedReader || dice.Next(8) == 0;
-        return new Race(first, second, LeaseExpires: dice.Next(3) > 0, recordsOnAcquire, Schedule: dice.Next()) { FenceRowExists = dice.Next(2) == 0 };
+        var random = SeededRandom.Create(stream: 3, seed);
+        var first = GeneratePurchase(provider, random);
+        var second = GeneratePurchase(provider, random);
+        var recordsOnAcquire = first.UsesUnfencedReader || second.UsesUnfencedReader || random.Next(8) == 0;
+        var leaseExpires = random.Next(3) > 0;
+        var schedule = random.Next();
+        return new Race(first, second, leaseExpires, recordsOnAcquire, schedule) { FenceRowExists = random.Next(2) == 0 };
     }
 
     public bool IsWithinGuarantee(Provider provider) => First.IsWithinGuarantee(provider) && Second.IsWithinGuarantee(provider);
@@ -29,11 +30,11 @@ internal sealed record Race(Purchase First, Purchase Second, bool LeaseExpires, 
 
     public bool MayMissCommit(Provider provider) => First.MayMissCommit(provider) || Second.MayMissCommit(provider);
 
-    private static Purchase GeneratePurchase(Provider provider, PCG dice)
+    private static Purchase GeneratePurchase(Provider provider, PCG random)
     {
         var isSqlite = provider == Provider.Sqlite;
         var transaction = Pick(TransactionStyle.None, TransactionStyle.Context, isSqlite ? TransactionStyle.None : TransactionStyle.Scope);
-        var beginsBeforeLock = transaction != TransactionStyle.None && dice.Next(2) == 0;
+        var beginsBeforeLock = transaction != TransactionStyle.None && random.Next(2) == 0;
         var write = Pick(Enum.GetValues<WriteStyle>());
 
         // These combinations would write outside of the request's transaction.
@@ -49,14 +50,16 @@ internal sealed record Race(Purchase First, Purchase Second, bool LeaseExpires, 
             Transaction = transaction,
             Isolation = isSqlite ? IsolationLevel.Unspecified : PickIsolation(transaction),
             BeginsBeforeLock = beginsBeforeLock,
-            ReadsBeforeLock = dice.Next(2) == 0,
-            ReadAfterCommit = dice.Next(3) == 0 ? null : Pick(ReadStyle.ScopedContext, ReadStyle.FromSql, ReadStyle.FactoryContext, ReadStyle.SecondFencedType),
+            ReadsBeforeLock = random.Next(2) == 0,
+            ReadAfterCommit = random.Next(3) == 0
+                ? null
+                : Pick(ReadStyle.ScopedContext, ReadStyle.FromSql, ReadStyle.FactoryContext, ReadStyle.SecondFencedType),
         };
 
         IsolationLevel PickIsolation(TransactionStyle style) => Pick(
             IsolationLevel.ReadCommitted, IsolationLevel.RepeatableRead, IsolationLevel.Serializable,
             style == TransactionStyle.Context ? IsolationLevel.Unspecified : IsolationLevel.ReadCommitted);
 
-        T Pick<T>(params T[] choices) => choices[dice.Next((uint)choices.Length)];
+        T Pick<T>(params T[] choices) => choices[random.Next((uint)choices.Length)];
     }
 }

@@ -1,5 +1,3 @@
-using System.Data.Common;
-using RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 using RedisLocking.Testing;
 using RedisLocking.TestSupport;
 
@@ -16,7 +14,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Races;
 /// </summary>
 internal sealed class RaceRunner : IAsyncDisposable
 {
-    private const int FullStock = 100, StatementFailed = 115, SnapshotBeforeLock = 122;
+    private const int FullStock = 100;
 
     // Clocks that start at the same time share their tokens, so no other test may start at these times. The later clock gives the newer tokens.
     private readonly TestLocks _olderLocks = new(new ManualTime(new DateTimeOffset(2035, 1, 1, 0, 0, 0, TimeSpan.Zero)));
@@ -44,29 +42,33 @@ internal sealed class RaceRunner : IAsyncDisposable
         var runner = new RaceRunner(await databases.NewAsync(provider));
         await runner._observer.Database.EnsureCreatedAsync();
         await runner._observer.Database.OpenConnectionAsync();
-        MomentWatcher.DisableDiskSync(runner._observer.Database.GetDbConnection());
+        Drivers.DisableDiskSync(runner._observer.Database.GetDbConnection());
         return runner;
     }
 
     /// <summary>Returns a description of the first rule that the race violates, or null.</summary>
     public async Task<string?> CheckAsync(Race race)
     {
-        WithinGuarantee += race.IsWithinGuarantee(_database.Provider) ? 1 : 0;
+        if (race.IsWithinGuarantee(_database.Provider))
+            WithinGuarantee++;
         if (!race.HasOldSnapshot(_database.Provider))
             return await CheckNoUpdateIsLostAsync(race);
 
-        // A process logs each warning only once.
+        // A process logs each warning only once, so this race needs new processes to show whether it causes one.
         await using var older = new RaceServer(_olderLocks, _database, race.RecordsOnAcquire);
         await using var newer = new RaceServer(_newerLocks, _database, race.RecordsOnAcquire);
         var result = await RunAsync(race, older, newer);
-        RejectedSnapshots += HasSqlState(result.Second, "40001") ? 1 : 0;
+        if (Outcome.HasSqlState(result.Second, SqlStates.SerializationFailure))
+            RejectedSnapshots++;
         if (result.LostUpdates == 0)
             return null;
 
         LostWithWarning++;
-        if (!newer.Warnings.Contains(SnapshotBeforeLock))
-            return $"An update is lost without a warning. {result}";
-        return result.LostUpdates > 0 && MayLeaveRowUnchanged(race) ? null : $"An old snapshot has passed the fence. {result}";
+        if (!newer.Warnings.Contains(LogEventIds.SnapshotBeforeLock))
+            return $"An update was lost without a warning. {result}";
+
+        var isDocumentedLoss = result.LostUpdates > 0 && MayLeaveRowUnchanged(race);
+        return isDocumentedLoss ? null : $"The fence accepted a write that was based on a stale snapshot. {result}";
     }
 
     public async ValueTask DisposeAsync()
@@ -75,12 +77,21 @@ internal sealed class RaceRunner : IAsyncDisposable
             await owned.DisposeAsync();
     }
 
-    private static bool HasSqlState(Exception? failure, string state) =>
-        Outcome.GetCauses(failure).Any(cause => cause is DbException { SqlState: var actual } && actual == state);
-
+    // The test connections fail instead of waiting for a database lock.
     private static bool WouldHaveWaited(Exception? failure) => Outcome.GetCauses(failure).Any(Drivers.IsLockTimeout);
 
-    // The cases that docs/fencing/ef-core-details.md lists under warning 122.
+    // At REPEATABLE READ and above, the database reports a newer holder or an overlap as a serialization failure.
+    private static bool IsExpectedDatabaseError(Exception? failure, bool hasOverlapped) =>
+        WouldHaveWaited(failure) || (hasOverlapped && Outcome.HasSqlState(failure, SqlStates.SerializationFailure));
+
+    // Determines whether the second request tries to lock before the first one has acquired it or while the first one holds it.
+    private static bool IsAboutToOverlap(Buyer first, Buyer second)
+    {
+        var isFirstYetToLock = !first.HasLocked && !first.IsDone;
+        return second.IsAboutToLock && (first.HoldsLock || isFirstYetToLock);
+    }
+
+    // Determines whether the fence row can't reveal the missed commit. See the cases under warning 122 in docs/fencing/ef-core-details.md.
     private bool MayLeaveRowUnchanged(Race race)
     {
         var first = race.First;
@@ -98,29 +109,38 @@ internal sealed class RaceRunner : IAsyncDisposable
         if (result.LostUpdates != 0)
             return $"The stock doesn't match the successful requests. {result}";
 
-        // At REPEATABLE READ and above, the database reports a newer holder or an overlap as a serialization failure.
         Exception?[] failures = [result.First, result.Second];
-        var databaseErrors = Array.FindAll(failures, failure => WouldHaveWaited(failure) || (result.HasOverlapped && HasSqlState(failure, "40001")));
-        var isFirstRejected = result is { HasOverlapped: true, First: LockLostException };
-        RejectedHolders += isFirstRejected ? 1 : 0;
-        if (failures.Count(failure => failure is not null) > databaseErrors.Length + (isFirstRejected ? 1 : 0))
-            return $"A request has failed without a reason. {result}";
+        var databaseErrorCount = failures.Count(failure => IsExpectedDatabaseError(failure, result.HasOverlapped));
+        var expectedFailureCount = databaseErrorCount;
+        if (result is { HasOverlapped: true, First: LockLostException })
+        {
+            RejectedHolders++;
+            expectedFailureCount++;
+        }
 
-        // Warning 115 only explains a database error.
+        if (failures.Count(failure => failure is not null) > expectedFailureCount)
+            return $"A request failed with an unexpected exception. {result}";
+
         var warnings = servers.SelectMany((server, index) => server.Warnings.Skip(loggedBefore[index])).ToList();
-        if (databaseErrors.Length > 0)
-            warnings.RemoveAll(id => id == StatementFailed);
+
+        // This warning only explains a database error, so it's expected together with one.
+        if (databaseErrorCount > 0)
+            warnings.RemoveAll(id => id == LogEventIds.StatementFailed);
         if (race.MayMissCommit(_database.Provider))
-            warnings.RemoveAll(id => id == SnapshotBeforeLock);
-        return warnings.Count == 0 ? null : $"It logs the warnings {string.Join(", ", warnings)}. {result}";
+            warnings.RemoveAll(id => id == LogEventIds.SnapshotBeforeLock);
+        return warnings.Count == 0 ? null : $"The race logged unexpected warnings: {string.Join(", ", warnings)}. {result}";
     }
 
     private RaceServer GetServer(TestLocks locks, Race race)
     {
-        // A process logs each warning only once, so an expected warning would hide a later unexpected one.
+        // A process logs each warning only once, so an expected warning would hide a later unexpected one. Races that may warn use separate processes.
         var key = (locks, race.RecordsOnAcquire, MayWarn: race.MayMissCommit(_database.Provider));
         if (!_servers.TryGetValue(key, out var server))
-            _servers[key] = server = new RaceServer(locks, _database, race.RecordsOnAcquire);
+        {
+            server = new RaceServer(locks, _database, race.RecordsOnAcquire);
+            _servers[key] = server;
+        }
+
         return server;
     }
 
@@ -137,7 +157,7 @@ internal sealed class RaceRunner : IAsyncDisposable
         while (!first.IsDone || !second.IsDone)
         {
             var next = SelectNext(race, first, second, steps.Count);
-            hasOverlapped |= next == second && second.IsAboutToLock && (first.HoldsLock || !(first.HasLocked || first.IsDone));
+            hasOverlapped |= next == second && IsAboutToOverlap(first, second);
             steps.Add($"{(next == first ? "first" : "second")}: {next.NextStep}");
             await next.StepAsync();
         }

@@ -1,7 +1,6 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.Logging;
-using RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 using RedisLocking.Testing;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Races;
@@ -34,7 +33,7 @@ internal sealed class RaceServer : IAsyncDisposable
 
     public TestDatabase Database { get; }
 
-    /// <inheritdoc cref="Server.Warnings"/>
+    /// <summary>Gets the event IDs of the library's warnings. Each is logged only once for a message type.</summary>
     public IReadOnlyCollection<int> Warnings => _log.Ids;
 
     public ValueTask DisposeAsync() => Services.DisposeAsync();
@@ -42,7 +41,7 @@ internal sealed class RaceServer : IAsyncDisposable
     /// <summary>Applies the settings that a connection string can't contain.</summary>
     public static async Task PrepareAsync(DbConnection connection)
     {
-        MomentWatcher.DisableDiskSync(connection);
+        Drivers.DisableDiskSync(connection);
         if (connection is not MySqlConnector.MySqlConnection)
             return;
 

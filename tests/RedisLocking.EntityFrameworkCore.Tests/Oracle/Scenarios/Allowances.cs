@@ -26,16 +26,21 @@ internal static class Allowances
     };
 
     /// <summary>Returns whether a gap is a documented limit for which the library logs no warning.</summary>
-    public static bool NeedsNoWarning(LockAcquisition acquisition, ScenarioRun run, Scenario scenario) =>
-
+    public static bool NeedsNoWarning(LockAcquisition acquisition, ScenarioRun run, Scenario scenario)
+    {
         // The library doesn't see commands on a connection that was open before the lock.
-        acquisition.HasUsedOlderConnection
+        if (acquisition.HasUsedOlderConnection)
+            return true;
+        if (acquisition.Request.IsExclusive)
+            return false;
 
         // It also doesn't see what Dapper sends under a read lock or a permit, which are never fenced.
-        || (!acquisition.Request.IsExclusive && scenario.AllSteps.Any(step => step.Act == Act.DapperExecute))
+        if (scenario.AllSteps.Any(step => step.Act == Act.DapperExecute))
+            return true;
 
         // A write under a read lock or a permit may be fenced by another lock.
-        || (!acquisition.Request.IsExclusive && run.Acquisitions.Exists(other => other.Request.IsExclusive));
+        return run.Acquisitions.Exists(other => other.Request.IsExclusive);
+    }
 
     /// <summary>Returns whether a step can fail without a newer holder, because its lease is known to be lost.</summary>
     /// <remarks><c>SqlFence</c> and <c>[Fenced]</c> check the lease in addition to the fence row.</remarks>

@@ -29,5 +29,12 @@ internal sealed class LockAcquisition(LockedRequest request, ILockLease lease, S
     }
 
     /// <summary>Formats the changed rows of a database that belong to this request.</summary>
-    public string Describe(SortedDictionary<int, int>? changes) => string.Join(", ", changes?.Where(row => Rows.Contains(row.Key)) ?? []);
+    public string Describe(SortedDictionary<int, int>? changes)
+    {
+        if (changes is null)
+            return "";
+
+        var ownChanges = changes.Where(row => Rows.Contains(row.Key));
+        return string.Join(", ", ownChanges);
+    }
 }

@@ -3,6 +3,7 @@ using System.Text;
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 
 /// <summary>Specifies what a step does. Each handler, second context and <c>SqlFence</c> uses a separate row, so their writes never block each other.</summary>
+/// <remarks>The order matters, because <see cref="ScenarioStep"/> identifies blocks and tenant switches by their range.</remarks>
 internal enum Act
 {
     // Statements of EF Core.
@@ -119,9 +120,18 @@ internal sealed record Scenario(Setup Setup, IReadOnlyList<ScenarioStep> Steps)
 
     private static IEnumerable<ScenarioStep> Flatten(IReadOnlyList<ScenarioStep> steps) => steps.SelectMany(step => Flatten(step.Body).Prepend(step));
 
-    private static IEnumerable<ScenarioStep[]> GetSmallerVariants(IReadOnlyList<ScenarioStep> steps) =>
-        steps.Select((_, index) => Replace(steps, index, []))
-            .Concat(steps.SelectMany((step, index) => GetReplacements(step).Select(others => Replace(steps, index, others))));
+    // Removals come first, because they shrink a scenario the most.
+    private static IEnumerable<ScenarioStep[]> GetSmallerVariants(IReadOnlyList<ScenarioStep> steps)
+    {
+        for (var index = 0; index < steps.Count; index++)
+            yield return Replace(steps, index, []);
+
+        for (var index = 0; index < steps.Count; index++)
+        {
+            foreach (var replacement in GetReplacements(steps[index]))
+                yield return Replace(steps, index, replacement);
+        }
+    }
 
     private static IEnumerable<IReadOnlyList<ScenarioStep>> GetReplacements(ScenarioStep step)
     {
@@ -133,6 +143,6 @@ internal sealed record Scenario(Setup Setup, IReadOnlyList<ScenarioStep> Steps)
             yield return [step with { Body = body }];
     }
 
-    private static ScenarioStep[] Replace(IReadOnlyList<ScenarioStep> steps, int index, IReadOnlyList<ScenarioStep> others) =>
-        [.. steps.Take(index), .. others, .. steps.Skip(index + 1)];
+    private static ScenarioStep[] Replace(IReadOnlyList<ScenarioStep> steps, int index, IReadOnlyList<ScenarioStep> replacement) =>
+        [.. steps.Take(index), .. replacement, .. steps.Skip(index + 1)];
 }

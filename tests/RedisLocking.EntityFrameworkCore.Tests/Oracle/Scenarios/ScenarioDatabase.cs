@@ -1,5 +1,4 @@
 using System.Data.Common;
-using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 
@@ -49,8 +48,7 @@ internal sealed class ScenarioDatabase : IAsyncDisposable
         _ => SqlFenceDialect.MySql,
     };
 
-    /// <summary>Gets whether SQLite has an open write transaction. The driver would wait for it, so the native library is called directly.</summary>
-    public bool HasSqliteWriter => _connection is SqliteConnection sqlite && SQLitePCL.raw.sqlite3_exec(sqlite.Handle, "BEGIN IMMEDIATE; ROLLBACK") != 0;
+    public bool HasSqliteWriter => Drivers.HasSqliteWriter(_connection);
 
     /// <summary>Creates the default database, a tenant's database, and an empty tenant database whose tables the scenario creates.</summary>
     public static async Task<ScenarioDatabase[]> CreateAsync(Databases databases, Provider provider)
@@ -120,7 +118,7 @@ internal sealed class ScenarioDatabase : IAsyncDisposable
             await creator.CreateAsync();
 
         await _connection.OpenAsync();
-        MomentWatcher.DisableDiskSync(_connection);
+        Drivers.DisableDiskSync(_connection);
         if (Database.Provider == Provider.PostgreSql)
             Execute($"CREATE SCHEMA {Name}");
         await creator.CreateTablesAsync();

@@ -5,6 +5,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 /// <summary>
 /// Generates the scenario for a seed. It can generate steps on which plain EF Core would deadlock, because <see cref="ScenarioRun"/> skips those.
 /// </summary>
+/// <remarks>Each private method that returns steps is a grammar rule. In a pair of a number and a choice, the number is the weight of that choice.</remarks>
 internal sealed class ScenarioGenerator
 {
     private readonly PCG _random;
@@ -13,11 +14,10 @@ internal sealed class ScenarioGenerator
     private ScenarioGenerator(Provider provider, int seed)
     {
         _provider = provider;
-
-        // The seed is scattered, because adjacent generator states produce similar first numbers.
-        _random = new PCG(2, unchecked((ulong)(seed + 1) * 0x9E3779B97F4A7C15));
+        _random = SeededRandom.Create(stream: 2, seed);
     }
 
+    // A weight of zero excludes a choice that the provider doesn't support.
     private int ServerWeight => _provider == Provider.Sqlite ? 0 : 1;
 
     private int PostgreSqlWeight => _provider == Provider.PostgreSql ? 1 : 0;
@@ -26,7 +26,9 @@ internal sealed class ScenarioGenerator
 
     private Scenario Generate()
     {
-        var setup = Pick((2, Setup.None), (ServerWeight, Setup.PoolOfOne)) | Pick((1, Setup.None), (1, Setup.FenceRowsExist));
+        var poolSetup = Pick((2, Setup.None), (ServerWeight, Setup.PoolOfOne));
+        var fenceSetup = Pick((1, Setup.None), (1, Setup.FenceRowsExist));
+        var setup = poolSetup | fenceSetup;
 
         // Creating tables takes as long as ten other scenarios, so it is rare.
         return _random.Next(40) switch
@@ -40,12 +42,17 @@ internal sealed class ScenarioGenerator
     private ScenarioStep[] Caller(Func<ScenarioStep[]> requests) =>
     [
         .. OneOf((3, Nothing), (1, Statement)),
-        .. OneOf((6, requests), (4, () => InTransaction([.. requests(), .. Maybe(LateSave)])), (1, () => Step(Act.OpenConnection, requests()))),
+        .. OneOf(
+            (6, requests),
+            (4, () => InTransaction([.. requests(), .. Maybe(LateSave)])),
+            (1, () => Step(Act.OpenConnection, requests()))),
         .. OneOf((1, Nothing), (3, LateSave)),
     ];
 
     private ScenarioStep[] Requests() => OneOf(
-        (5, () => Send(depth: 2)), (2, () => [.. Send(depth: 1), .. Send(depth: 1)]), (1, () => Step(Act.CatchAndClear, Send(depth: 2))));
+        (5, () => Send(depth: 2)),
+        (2, () => [.. Send(depth: 1), .. Send(depth: 1)]),
+        (1, () => Step(Act.CatchAndClear, Send(depth: 2))));
 
     private ScenarioStep[] LateSave() => OneOf((3, Save), (1, () => InTransaction(Save())));
 
@@ -66,7 +73,11 @@ internal sealed class ScenarioGenerator
         (1, () => Step(Act.CatchAndClear, [.. Body(depth - 1, 2), .. Maybe(() => Step(Act.Throw))]))));
 
     private ScenarioStep[] Statement() => OneOf(
-        (30, SavedStatement), (3, Change), (1, Save), (1, () => Step(Act.Throw)), (1, () => Step(Act.ExecuteSqlWithOwnCommit)),
+        (30, SavedStatement),
+        (3, Change),
+        (1, Save),
+        (1, () => Step(Act.Throw)),
+        (1, () => Step(Act.ExecuteSqlWithOwnCommit)),
         (1, () => [.. Step(Act.QueryOnReadOnlyConnection), .. Write()]));
 
     private ScenarioStep[] SavedStatement() => OneOf((2, Read), (3, Write), (2, () => [.. Read(), .. Write()]));

@@ -5,11 +5,12 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 /// <summary>
 /// Checks the invariants of every scenario, except for the <see cref="Allowances"/>:
 /// <list type="number">
-/// <item>Alone, or while another request waits for the lock, its results and rows match plain EF Core. No lock outlasts its work.</item>
-/// <item>Nothing is rejected unless a newer holder has recorded its token, or its snapshot has missed the commit of an earlier holder.</item>
+/// <item>Without contention, or while another request waits for the lock, its results and rows match plain EF Core. No lock outlasts its work.</item>
+/// <item>Nothing is rejected unless a newer holder has recorded its token, or its snapshot has missed the commit of a previous holder.</item>
 /// <item>A write is committed after a newer holder's read only if a warning explains the gap. The scenario can be either holder.</item>
 /// </list>
 /// </summary>
+/// <remarks>A <i>visit</i> is a competing request or a lease loss at one moment. A <i>gap</i> lets another holder run between a read and its write.</remarks>
 internal sealed class ScenarioRules(ScenarioRunner runner)
 {
     /// <summary>Gets the number of scenarios that were skipped because they also fail in the database with plain EF Core.</summary>
@@ -18,7 +19,7 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
     /// <summary>Gets the number of waiters that have run.</summary>
     public int Waiters { get; private set; }
 
-    /// <summary>Gets the number of scenarios that have failed because a later holder had read.</summary>
+    /// <summary>Gets the number of scenarios that have failed because a newer holder had read.</summary>
     public int Rejections { get; private set; }
 
     /// <summary>Gets the number of previous holders that a read of the scenario has stopped.</summary>
@@ -27,15 +28,8 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
     /// <summary>Gets the number of gaps that a warning has explained.</summary>
     public int ExplainedGaps { get; private set; }
 
-    /// <summary>
-    /// Checks the scenario alone, and with the visits that the seed selects. A previous holder always visits after the first read in a tenant.
-    /// </summary>
-    public Task<Violation?> CheckAsync(Scenario scenario, int seed) => CheckAsync(scenario, visits => visits
-        .GroupBy(visit => visit.Kind)
-        .Where(kind => kind.Key != (seed % 2 == 0 ? VisitKind.LaterHolderAfterLoss : VisitKind.LossWithoutOtherHolder))
-        .Select(kind => kind.ElementAt(seed / 2 % kind.Count()))
-        .Union(visits.Where(visit => visit is { Kind: VisitKind.EarlierHolder, Place.Number: > 0 }).Take(1))
-        .OrderBy(visit => visit.Kind));
+    /// <summary>Checks the scenario without contention, and with the visits that the seed selects.</summary>
+    public Task<Violation?> CheckAsync(Scenario scenario, int seed) => CheckAsync(scenario, visits => SelectVisits(visits, seed));
 
     /// <summary>Removes parts of a scenario for as long as it still violates the same rule at some moment.</summary>
     public async Task<Violation> ShrinkAsync(Violation violation)
@@ -50,78 +44,116 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
         return violation;
     }
 
+    // Selects one visit of each kind, and always a previous holder's visit after the first read in a tenant.
+    private static IEnumerable<Visit> SelectVisits(Visit[] visits, int seed)
+    {
+        // The lowest bit of the seed omits one of the two kinds that lose the lease. The other bits select a visit within each kind.
+        var omittedKind = seed % 2 == 0 ? VisitKind.LaterHolderAfterLoss : VisitKind.LossWithoutOtherHolder;
+        var onePerKind = visits
+            .Where(visit => visit.Kind != omittedKind)
+            .GroupBy(visit => visit.Kind)
+            .Select(group => group.ElementAt(seed / 2 % group.Count()));
+        var firstInTenant = visits.Where(visit => visit is { Kind: VisitKind.EarlierHolder, Place.Number: > 0 }).Take(1);
+        return onePerKind.Union(firstInTenant).OrderBy(visit => visit.Kind);
+    }
+
     private static bool ReportsLoss(Exception? failure) => Outcome.GetCauses(failure).Any(cause => cause is LockLostException);
 
-    // See warning 122 in docs/fencing/ef-core-details.md. Without the failure, the earlier holder's update would be lost.
-    private static bool IsRejectedForMissedCommit(ScenarioRun visited, ScenarioRun plain)
+    private static bool HasDatabaseError(Result result) => Outcome.GetCauses(result.Failure).Any(cause => cause is DbException);
+
+    // See warning 122 in docs/fencing/ef-core-details.md. Without the failure, the previous holder's update would be lost.
+    private static bool IsRejectedForMissedCommit(ScenarioRun visitedRun, ScenarioRun baselineRun)
     {
-        var hasEarlierHolderCommitted = visited.Visitor is { Visit.Kind: VisitKind.EarlierHolder, HasRun: true };
-        var failure = visited.FindFirstDifference(plain)?.Actual?.Failure;
-        return hasEarlierHolderCommitted && Outcome.GetCauses(failure).Any(cause => cause is DbException { SqlState: "40001" });
+        var hasPreviousHolderCommitted = visitedRun.Visitor is { Visit.Kind: VisitKind.EarlierHolder, HasRun: true };
+        var failure = visitedRun.FindFirstDifference(baselineRun)?.Actual?.Failure;
+        return hasPreviousHolderCommitted && Outcome.HasSqlState(failure, SqlStates.SerializationFailure);
     }
 
     // A visitor needs the tables to exist from the beginning.
     private static bool CanVisit(Scenario scenario, Visit visit) => !scenario.Has(Setup.TenantIsEmpty) || visit.Place.Number == 0;
 
-    private async Task<Violation?> CheckAsync(Scenario scenario, Func<Visit[], IEnumerable<Visit>> choose)
+    private async Task<Violation?> CheckAsync(Scenario scenario, Func<Visit[], IEnumerable<Visit>> selectVisits)
     {
-        var plain = await runner.RunAsync(scenario, hasFencing: false);
-        if (plain.Results.Find(result => Outcome.GetCauses(result.Failure).Any(cause => cause is DbException)) is { } invalid)
+        var baselineRun = await runner.RunAsync(scenario, hasFencing: false);
+        if (baselineRun.Results.Find(HasDatabaseError) is { } failedResult)
         {
-            TestContext.Current.TestOutputHelper!.WriteLine($"Left out, because plain EF Core fails:\n{scenario}{invalid}");
+            TestContext.Current.TestOutputHelper!.WriteLine($"Skipped, because the scenario also fails with plain EF Core:\n{scenario}{failedResult}");
             Invalid++;
             return null;
         }
 
-        var alone = await runner.RunAsync(scenario, hasFencing: true);
-        if (alone.Compare(plain) is { } difference)
-            return new Violation(scenario, Visit: null, "Alone, it differs from plain EF Core.", difference);
-        if (alone.LateRelease is { } lateRelease)
-            return new Violation(scenario, Visit: null, "Alone, a lock outlasts its work.", lateRelease);
+        var uncontendedRun = await runner.RunAsync(scenario, hasFencing: true);
+        if (uncontendedRun.Compare(baselineRun) is { } difference)
+            return new Violation(scenario, Visit: null, "Without contention, the scenario's result differs from plain EF Core.", difference);
+        if (uncontendedRun.LateRelease is { } lateRelease)
+            return new Violation(scenario, Visit: null, "Without contention, a lock is still held after its work has completed.", lateRelease);
 
-        foreach (var visit in choose([.. alone.PossibleVisits.Distinct().Where(visit => CanVisit(scenario, visit))]))
+        var possibleVisits = uncontendedRun.PossibleVisits.Distinct().Where(visit => CanVisit(scenario, visit)).ToArray();
+        foreach (var visit in selectVisits(possibleVisits))
         {
-            var visited = await runner.RunAsync(scenario, hasFencing: true, visit);
-            var brokenRule = await FindBrokenRuleAsync(scenario, visited, plain);
-            if (brokenRule is var (rule, evidence))
-                return new Violation(scenario, visit.Kind, rule, $"{visited.Visitor!.Moment}\n{evidence}");
+            var visitedRun = await runner.RunAsync(scenario, hasFencing: true, visit);
+            var brokenRule = await FindBrokenRuleAsync(scenario, visitedRun, baselineRun);
+            if (brokenRule is not null)
+                return new Violation(scenario, visit.Kind, brokenRule.Rule, $"{visitedRun.Visitor!.Moment}\n{brokenRule.Evidence}");
         }
 
         return null;
     }
 
-    private async Task<(string Rule, string Evidence)?> FindBrokenRuleAsync(Scenario scenario, ScenarioRun visited, ScenarioRun plain)
+    private async Task<BrokenRule?> FindBrokenRuleAsync(Scenario scenario, ScenarioRun visitedRun, ScenarioRun baselineRun)
     {
-        var visitor = visited.Visitor!;
+        var visitor = visitedRun.Visitor!;
         var kind = visitor.Visit.Kind;
         if (visitor.Failure is not null || (kind == VisitKind.Waiter && !visitor.HasRun))
-            return ("The other request has failed.", Outcome.Describe(visitor.Failure));
-        if (visited.LeftHeld.Count > 0)
-            return ("It leaves a lock held.", string.Join(", ", visited.LeftHeld));
+            return new BrokenRule("The competing request failed or never ran.", Outcome.Describe(visitor.Failure));
+        if (visitedRun.LeftHeld.Count > 0)
+            return new BrokenRule("A lock is still held after the scenario.", string.Join(", ", visitedRun.LeftHeld));
 
         if (kind == VisitKind.Waiter)
             Waiters++;
         if (kind == VisitKind.EarlierHolder && !visitor.HasRun)
             StoppedHolders++;
-        if (visited.Compare(plain) is { } difference && !IsRejectedForMissedCommit(visited, plain))
-        {
-            if (visited.FindFirstDifference(plain)?.Actual is not { } first || !ReportsLoss(first.Failure))
-                return ("It differs from plain EF Core without a LockLostException.", difference);
-            var hasLaterHolderRun = (kind is VisitKind.LaterHolder or VisitKind.LaterHolderAfterLoss) && visitor.HasRun;
-            var isLeaseLost = kind is VisitKind.LossWithoutOtherHolder or VisitKind.LaterHolderAfterLoss;
-            if (hasLaterHolderRun)
-                Rejections++;
-            else if (!isLeaseLost || !Allowances.MayRejectLostLease(scenario, first))
-                return (kind == VisitKind.Waiter ? "It is rejected while a waiter runs." : "It is rejected although no newer token is recorded.", difference);
-        }
 
-        return await FindSilentGapAsync(scenario, visited);
+        if (FindUnjustifiedDifference(scenario, visitedRun, baselineRun) is { } brokenRule)
+            return brokenRule;
+
+        return await FindSilentGapAsync(scenario, visitedRun);
     }
 
-    private async Task<(string Rule, string Evidence)?> FindSilentGapAsync(Scenario scenario, ScenarioRun visited)
+    // A visit may change the scenario's result only by causing a justified rejection.
+    private BrokenRule? FindUnjustifiedDifference(Scenario scenario, ScenarioRun visitedRun, ScenarioRun baselineRun)
     {
-        var visit = visited.Visitor!.Visit;
-        var gaps = visited.Visitor.FindInterleavedRequests(visited).Where(gap => !Allowances.NeedsNoWarning(gap.Acquisition, visited, scenario));
+        var difference = visitedRun.Compare(baselineRun);
+        if (difference is null || IsRejectedForMissedCommit(visitedRun, baselineRun))
+            return null;
+
+        var differingResult = visitedRun.FindFirstDifference(baselineRun)?.Actual;
+        if (differingResult is null || !ReportsLoss(differingResult.Failure))
+            return new BrokenRule("The scenario's result differs from plain EF Core, but no LockLostException was thrown.", difference);
+
+        var visitor = visitedRun.Visitor!;
+        var kind = visitor.Visit.Kind;
+        var hasNewerHolderRun = (kind is VisitKind.LaterHolder or VisitKind.LaterHolderAfterLoss) && visitor.HasRun;
+        if (hasNewerHolderRun)
+        {
+            Rejections++;
+            return null;
+        }
+
+        var isLeaseLost = kind is VisitKind.LossWithoutOtherHolder or VisitKind.LaterHolderAfterLoss;
+        if (isLeaseLost && Allowances.MayRejectLostLease(scenario, differingResult))
+            return null;
+
+        var rule = kind == VisitKind.Waiter
+            ? "The scenario was rejected although the competing request waited for the lock."
+            : "The scenario was rejected although no newer fencing token was recorded.";
+        return new BrokenRule(rule, difference);
+    }
+
+    private async Task<BrokenRule?> FindSilentGapAsync(Scenario scenario, ScenarioRun visitedRun)
+    {
+        var visit = visitedRun.Visitor!.Visit;
+        var gaps = visitedRun.Visitor.FindInterleavedRequests(visitedRun).Where(gap => !Allowances.NeedsNoWarning(gap.Acquisition, visitedRun, scenario));
         foreach (var (acquisition, evidence) in gaps)
         {
             var warnings = await runner.CollectWarningsAsync(scenario, visit);
@@ -132,16 +164,18 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
             }
 
             var rule = visit.Kind == VisitKind.EarlierHolder
-                ? "An earlier holder has committed between its read and its write, and no warning explains the gap."
-                : "It has committed after a later holder's read, and no warning explains the gap.";
-            return (rule, $"{evidence}\nwarnings: {string.Join(", ", warnings)}");
+                ? "A previous holder committed between the scenario's read and its write, and no warning explains the gap."
+                : "The scenario committed after a newer holder's read, and no warning explains the gap.";
+            return new BrokenRule(rule, $"{evidence}\nwarnings: {string.Join(", ", warnings)}");
         }
 
         return null;
     }
+
+    private sealed record BrokenRule(string Rule, string Evidence);
 }
 
-/// <summary>Represents a scenario that violates a rule, either alone or with one kind of visit.</summary>
+/// <summary>Represents a scenario that violates a rule, either without contention or with one kind of visit.</summary>
 internal sealed record Violation(Scenario Scenario, VisitKind? Visit, string Rule, string Evidence)
 {
     public override string ToString() => $"{Rule}\n{Scenario}{Evidence}\n";

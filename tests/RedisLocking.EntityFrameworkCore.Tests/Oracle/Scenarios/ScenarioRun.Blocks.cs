@@ -63,6 +63,7 @@ internal sealed partial class ScenarioRun
         catch (HandlerException) when (!wasHeld && !HasTransaction)
         {
             _lastStep = $"the handler of `{step}` has thrown";
+            // Unless a transaction needs it, a failed handler must release its lock immediately.
             RecordLateRelease(server.Locks.Held.Where(name => name == request.Name));
             throw;
         }
@@ -80,9 +81,10 @@ internal sealed partial class ScenarioRun
         try
         {
             await RunAsync(step.Body, frame);
-            await (step.Act == Act.Transaction
-                ? DoAsync(step, transaction.Commit, transaction.CommitAsync)
-                : DoAsync(step, transaction.Rollback, transaction.RollbackAsync));
+            if (step.Act == Act.Transaction)
+                await DoAsync(step, transaction.Commit, transaction.CommitAsync);
+            else
+                await DoAsync(step, transaction.Rollback, transaction.RollbackAsync);
         }
         finally
         {
@@ -138,13 +140,14 @@ internal sealed partial class ScenarioRun
         var fence = new SqlFence(dialect: main.Dialect);
         await using var connection = Drivers.CreateConnection(main.Database.Provider, frame.Session.Database.GetConnectionString(isPoolOfOne: false));
         await connection.OpenAsync();
-        MomentWatcher.DisableDiskSync(connection);
+        Drivers.DisableDiskSync(connection);
         await using var transaction = await connection.BeginTransactionAsync(Level);
 
         // Only the innermost lease is guarded, so no other lock protects this row.
         var acquisition = frame.Acquisitions[^1];
         await fence.GuardAsync(transaction, acquisition.Lease);
-        await ScalarAsync(step, connection, transaction, GetUpdateSql(WithNewRow(frame with { Acquisitions = [acquisition] }).Row));
+        var row = WithNewRow(frame with { Acquisitions = [acquisition] }).Row;
+        await ScalarAsync(step, connection, transaction, GetUpdateSql(row));
         _isInSqlFence = true;
         try
         {
@@ -175,6 +178,8 @@ internal sealed partial class ScenarioRun
             paused.SetResult();
             await resume.Task;
             Results.Add(new Result(step, $"{detections} calls of DetectChanges from another thread", Failure: null));
+
+            // Each step records its own failure, so the exception is ignored.
             if (failure is null)
                 _ = await Record.ExceptionAsync(() => RunAsync([Save, Change, Save], inside));
         });

@@ -12,7 +12,11 @@ internal sealed partial class ScenarioRun
     private static string GetUpdateSql(int row) => $"UPDATE articles SET stock = stock - 10 WHERE id = {row}";
 
     // GO in the SQL Server script is a command for its client tools, and isn't valid T-SQL.
-    private static string CreateScript(StoreDb db) => string.Join('\n', db.Database.GenerateCreateScript().Split('\n').Where(line => line.Trim() != "GO"));
+    private static string CreateScript(StoreDb db)
+    {
+        var lines = db.Database.GenerateCreateScript().Split('\n');
+        return string.Join('\n', lines.Where(line => line.Trim() != "GO"));
+    }
 
     private static async Task<object?> EvaluateAsync<T>(ScenarioStep step, Func<T> run, Func<Task<T>> runAsync) => step.IsAsync ? await runAsync() : run();
 
@@ -41,10 +45,10 @@ internal sealed partial class ScenarioRun
         return article;
     }
 
-    private static void RecordRead(Frame frame, int place)
+    private static void RecordRead(Frame frame, int databaseNumber)
     {
         foreach (var acquisition in frame.Acquisitions)
-            acquisition.DatabasesRead.Add(place);
+            acquisition.DatabasesRead.Add(databaseNumber);
     }
 
     // Dapper opens a closed connection for one command, and closes it again.
@@ -106,8 +110,8 @@ internal sealed partial class ScenarioRun
                 return loaded.Stock;
             case Act.Add:
                 session.HasChanges = true;
-                _added++;
-                return db.Add(new Article { Id = StoreDb.RowCount + _added }).State;
+                _addedRowCount++;
+                return db.Add(new Article { Id = StoreDb.RowCount + _addedRowCount }).State;
             case Act.SaveChanges:
                 var saved = await EvaluateAsync(step, db.SaveChanges, () => db.SaveChangesAsync());
                 session.HasChanges = false;

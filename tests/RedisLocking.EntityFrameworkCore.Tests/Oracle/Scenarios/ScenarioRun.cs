@@ -13,7 +13,7 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
     private readonly List<(TaskCompletionSource Resume, Task Task)> _background = [];
     private IServiceProvider _scope = null!;
     private int _lastRow = StoreDb.CallerRowId;
-    private int _added;
+    private int _addedRowCount;
     private bool _isInSqlFence;
     private bool _hasDroppedChanges;
     private string _lastStep = "the start";
@@ -38,7 +38,10 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
 
     public Visitor? Visitor => visitor;
 
-    private int Moments { get; set; }
+    // The index of the next moment at which a visit can occur: between two steps, or before a command or a commit.
+    private int NextMoment { get; set; }
+
+    private bool HasUnusedRow => _lastRow < StoreDb.RowCount;
 
     private static bool IsInScope => System.Transactions.Transaction.Current is not null;
 
@@ -50,20 +53,67 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
 
     public async Task RunAsync()
     {
-        foreach (var place in UsedDatabases)
-        {
-            if (place == tenant && scenario.Has(Setup.TenantIsEmpty))
-                place.DropTables();
-            else
-                place.Reset(scenario.Has(Setup.FenceRowsExist));
-        }
-
+        ResetDatabases();
         if (visitor is not null)
             await visitor.StartAsync();
+
+        await RunInServiceScopeAsync();
+        await CompleteBackgroundTasksAsync();
+
+        if (visitor is not null)
+            await visitor.EndAsync(this);
+        LeftHeld = server.Locks.Held;
+        foreach (var database in UsedDatabases)
+            Changes[database.Number] = database.ReadChanges();
+    }
+
+    /// <summary>Describes the first difference in the results or the rows. Returns null if there is none.</summary>
+    public string? Compare(ScenarioRun expected)
+    {
+        if (FindFirstDifference(expected) is { } difference)
+            return $"expected: {difference.Expected}\nactual:   {difference.Actual}";
+
+        return Run.CompareRows(expected.DescribeRows(), DescribeRows());
+    }
+
+    /// <summary>Returns the first pair of results that differ, or null if there is none. A result is null if its run had already stopped.</summary>
+    public (Result? Actual, Result? Expected)? FindFirstDifference(ScenarioRun expected)
+    {
+        var count = Math.Max(Results.Count, expected.Results.Count);
+        for (var index = 0; index < count; index++)
+        {
+            var actualResult = Results.ElementAtOrDefault(index);
+            var expectedResult = expected.Results.ElementAtOrDefault(index);
+            if (actualResult is null || !actualResult.Matches(expectedResult))
+                return (actualResult, expectedResult);
+        }
+
+        return null;
+    }
+
+    private static string DescribeTable(SortedDictionary<int, int>? rows) => rows is null ? "no table" : string.Join(", ", rows);
+
+    private string DescribeRows() => string.Join("; ", Changes.Select(database => $"database {database.Key}: {DescribeTable(database.Value)}"));
+
+    private void ResetDatabases()
+    {
+        foreach (var database in UsedDatabases)
+        {
+            if (database == tenant && scenario.Has(Setup.TenantIsEmpty))
+                database.DropTables();
+            else
+                database.Reset(scenario.Has(Setup.FenceRowsExist));
+        }
+    }
+
+    private async Task RunInServiceScopeAsync()
+    {
         await using (var scope = server.Services.CreateAsyncScope())
         {
             _scope = scope.ServiceProvider;
             _sessions.Add(NewSession(_scope.GetRequiredService<StoreDb>(), main));
+
+            // Each step records its own failure, so the exception is ignored.
             _ = await Record.ExceptionAsync(() => RunAsync(scenario.Steps, new Frame(_sessions[0], StoreDb.CallerRowId, [])));
         }
 
@@ -71,32 +121,16 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
         _lastStep = "the end of the scope";
         RecordLateRelease(server.Locks.Held);
         ReachMoment("between two steps");
+    }
+
+    private async Task CompleteBackgroundTasksAsync()
+    {
         foreach (var (resume, task) in _background)
         {
             resume.SetResult();
             await task;
         }
-
-        if (visitor is not null)
-            await visitor.EndAsync(this);
-        LeftHeld = server.Locks.Held;
-        foreach (var place in UsedDatabases)
-            Changes[place.Number] = place.ReadChanges();
     }
-
-    /// <summary>Describes the first difference in the results or the rows. Returns null if there is none.</summary>
-    public string? Compare(ScenarioRun expected) => FindFirstDifference(expected) is var (actual, wanted)
-        ? $"expected: {wanted}\nactual:   {actual}"
-        : Run.CompareRows(expected.DescribeRows(), DescribeRows());
-
-    public (Result? Actual, Result? Expected)? FindFirstDifference(ScenarioRun expected) => Enumerable.Range(0, Math.Max(Results.Count, expected.Results.Count))
-        .Select(index => (Actual: Results.ElementAtOrDefault(index), Expected: expected.Results.ElementAtOrDefault(index)))
-        .Where(pair => pair.Actual?.Matches(pair.Expected) != true)
-        .Select(pair => ((Result?, Result?)?)pair)
-        .FirstOrDefault();
-
-    private string DescribeRows() =>
-        string.Join("; ", Changes.Select(place => $"place {place.Key}: {(place.Value is null ? "no table" : string.Join(", ", place.Value))}"));
 
     private async Task RunAsync(IReadOnlyList<ScenarioStep> steps, Frame frame)
     {
@@ -127,8 +161,14 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
     private bool CanRun(ScenarioStep step, Frame frame)
     {
         var session = frame.Session;
-        var mayWrite = !main.IsSqlite || !(_isInSqlFence || _sessions.Exists(other => other != session && other.IsInTransaction));
-        var mayConnect = _lastRow < StoreDb.RowCount && !(HoldsConnection && (IsInScope || scenario.Has(Setup.PoolOfOne)));
+
+        // SQLite allows only one writer, so a write would wait forever for another connection's transaction.
+        var hasOtherTransaction = _isInSqlFence || _sessions.Exists(other => other != session && other.IsInTransaction);
+        var mayWrite = !main.IsSqlite || !hasOtherTransaction;
+
+        // A second open connection would need a distributed transaction in a scope, and would wait forever for a pool of one.
+        var allowsOnlyOneConnection = IsInScope || scenario.Has(Setup.PoolOfOne);
+        var mayConnect = HasUnusedRow && !(HoldsConnection && allowsOnlyOneConnection);
         var isInTransaction = session.IsInTransaction || IsInScope;
         return step.Act switch
         {
@@ -145,16 +185,31 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
             Act.OpenConnection => !session.HoldsConnection,
             Act.ContextOfFactory or Act.ContextOfNewScope => mayConnect,
             Act.BackgroundTaskThatSavesLater => mayConnect && !IsInScope,
-            Act.SqlFenceOnOwnConnection => _lastRow < StoreDb.RowCount && frame.Acquisitions is [.., { Request.IsExclusive: true }]
-                && !_isInSqlFence && !IsInScope && !(main.IsSqlite && HasTransaction),
-            _ => LockedRequest.Find(step.Act) is not { } request
-                || (_lastRow < StoreDb.RowCount && session == _sessions[0] && !frame.Acquisitions.Any(acquisition => acquisition.Request.Name == request.Name)),
+            Act.SqlFenceOnOwnConnection => CanUseSqlFence(frame),
+            _ => LockedRequest.Find(step.Act) is not { } request || CanSend(request, frame),
         };
     }
 
-    // Changes that the caller has discarded can defer the release of a lease until the scope is disposed.
-    private bool MayRemainHeld(LockName name) => (HasTransaction || _sessions[0].HasChanges || _hasDroppedChanges)
-        && Acquisitions.Exists(acquisition => acquisition.Request.IsExclusive && name == acquisition.Request.Name);
+    private bool CanUseSqlFence(Frame frame)
+    {
+        var isInnermostLockExclusive = frame.Acquisitions is [.., { Request.IsExclusive: true }];
+        var wouldWaitForSqliteWriter = main.IsSqlite && HasTransaction;
+        return HasUnusedRow && isInnermostLockExclusive && !_isInSqlFence && !IsInScope && !wouldWaitForSqliteWriter;
+    }
+
+    private bool CanSend(LockedRequest request, Frame frame)
+    {
+        var usesScopedContext = frame.Session == _sessions[0];
+        var isUnderSameLock = frame.Acquisitions.Any(acquisition => acquisition.Request.Name == request.Name);
+        return HasUnusedRow && usesScopedContext && !isUnderSameLock;
+    }
+
+    private bool MayRemainHeld(LockName name)
+    {
+        // Changes that the caller has discarded can defer the release of a lease until the scope is disposed.
+        var mayDeferRelease = HasTransaction || _sessions[0].HasChanges || _hasDroppedChanges;
+        return mayDeferRelease && Acquisitions.Exists(acquisition => acquisition.Request.IsExclusive && name == acquisition.Request.Name);
+    }
 
     private void RecordLateRelease(IEnumerable<LockName> held)
     {
@@ -165,21 +220,21 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
     private void ReachMoment(string moment)
     {
         if (visitor is null)
-            PossibleVisits.AddRange(Visit.GetPossibleVisits(Moments, Acquisitions, [.. UsedDatabases], server));
+            PossibleVisits.AddRange(Visit.GetPossibleVisits(NextMoment, Acquisitions, [.. UsedDatabases], server));
         else
-            visitor.OnMoment(this, Moments, $"{moment}, after {_lastStep}");
-        Moments++;
+            visitor.OnMoment(this, NextMoment, $"{moment}, after {_lastStep}");
+        NextMoment++;
     }
 
-    private Session NewSession(StoreDb db, ScenarioDatabase place)
+    private Session NewSession(StoreDb db, ScenarioDatabase database)
     {
         db.OnMoment = ReachMoment;
-        if (place != main)
-            db.Database.SetConnectionString(GetConnectionString(place));
-        return new Session(db) { Database = place };
+        if (database != main)
+            db.Database.SetConnectionString(GetConnectionString(database));
+        return new Session(db) { Database = database };
     }
 
-    private string GetConnectionString(ScenarioDatabase place) => place.GetConnectionString(scenario.Has(Setup.PoolOfOne));
+    private string GetConnectionString(ScenarioDatabase database) => database.GetConnectionString(scenario.Has(Setup.PoolOfOne));
 
     private Frame WithNewRow(Frame frame)
     {
@@ -216,5 +271,5 @@ internal sealed record Result(ScenarioStep Step, string? Value, Exception? Failu
     public bool Matches(Result? other) =>
         other is not null && Step.Act == other.Step.Act && Failure?.GetType() == other.Failure?.GetType() && Value == other.Value;
 
-    public override string ToString() => $"{Step} {(Failure is null ? $"gives {Value ?? "nothing"}" : $"throws {Outcome.Describe(Failure)}")}";
+    public override string ToString() => Failure is null ? $"{Step} returns {Value ?? "nothing"}" : $"{Step} throws {Outcome.Describe(Failure)}";
 }

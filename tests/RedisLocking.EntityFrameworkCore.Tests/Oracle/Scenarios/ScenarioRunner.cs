@@ -24,6 +24,13 @@ internal sealed class ScenarioRunner : IAsyncDisposable
         _locks = new TestLocks(_time);
     }
 
+    // These follow the order in which ScenarioDatabase.CreateAsync returns the databases.
+    private ScenarioDatabase MainDatabase => _databases[0];
+
+    private ScenarioDatabase TenantDatabase => _databases[1];
+
+    private ScenarioDatabase EmptyTenantDatabase => _databases[2];
+
     public static async Task<ScenarioRunner> StartAsync(Databases databases, Provider provider)
     {
         var created = await ScenarioDatabase.CreateAsync(databases, provider);
@@ -37,7 +44,7 @@ internal sealed class ScenarioRunner : IAsyncDisposable
     public async Task<int[]> CollectWarningsAsync(Scenario scenario, Visit visit)
     {
         await using var server = NewServer(_locks, hasFencing: true, scenario.Has(Setup.PoolOfOne));
-        await RunAsync(scenario, server, visit);
+        _ = await RunAsync(scenario, server, visit); // Only the warnings are needed.
         return [.. server.Warnings];
     }
 
@@ -56,10 +63,11 @@ internal sealed class ScenarioRunner : IAsyncDisposable
             _ => _laterLocks,
         };
         var visitor = visit is null ? null : new Visitor(visit, GetOrCreateServer(visitorLocks, hasFencing: true, isPoolOfOne: false));
-        var tenant = scenario.Has(Setup.TenantIsEmpty) ? _databases[2] : _databases[1];
-        var run = new ScenarioRun(scenario, server, main: _databases[0], tenant, visitor);
+        var tenant = scenario.Has(Setup.TenantIsEmpty) ? EmptyTenantDatabase : TenantDatabase;
+        var run = new ScenarioRun(scenario, server, MainDatabase, tenant, visitor);
         await run.RunAsync();
 
+        // Free every lock for the next run: revoke the remaining leases, and let each minimum hold time elapse.
         if (_locks.Held.Count > 0)
             _locks.Lose();
         _time.Advance(TimeSpan.FromMilliseconds(LockedRequest.MinHoldMilliseconds + 1));
@@ -79,5 +87,5 @@ internal sealed class ScenarioRunner : IAsyncDisposable
     }
 
     private Server NewServer(TestLocks locks, bool hasFencing, bool isPoolOfOne) =>
-        new(locks, _databases[0].Database with { ConnectionString = _databases[0].GetConnectionString(isPoolOfOne) }, hasFencing);
+        new(locks, MainDatabase.Database with { ConnectionString = MainDatabase.GetConnectionString(isPoolOfOne) }, hasFencing);
 }

@@ -1,5 +1,4 @@
 using System.Data.Common;
-using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
@@ -56,13 +55,6 @@ internal sealed class MomentWatcher : IDbCommandInterceptor, IDbTransactionInter
 {
     public static MomentWatcher Instance { get; } = new();
 
-    // SQLite has no connection string option that stops a commit from waiting for the disk.
-    public static void DisableDiskSync(DbConnection connection)
-    {
-        if (connection is SqliteConnection sqlite)
-            _ = SQLitePCL.raw.sqlite3_exec(sqlite.Handle, "PRAGMA synchronous = OFF");
-    }
-
     public InterceptionResult<DbDataReader> ReaderExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result) =>
         NotifyMoment(eventData, "a command", result);
 
@@ -84,11 +76,11 @@ internal sealed class MomentWatcher : IDbCommandInterceptor, IDbTransactionInter
         DbTransaction transaction, TransactionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default) =>
         new(NotifyMoment(eventData, "a commit", result));
 
-    public void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData) => DisableDiskSync(connection);
+    public void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData) => Drivers.DisableDiskSync(connection);
 
     public Task ConnectionOpenedAsync(DbConnection connection, ConnectionEndEventData eventData, CancellationToken cancellationToken = default)
     {
-        DisableDiskSync(connection);
+        Drivers.DisableDiskSync(connection);
         return Task.CompletedTask;
     }
 

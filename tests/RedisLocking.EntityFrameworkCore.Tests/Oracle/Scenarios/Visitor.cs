@@ -83,10 +83,7 @@ internal sealed class Visitor(Visit visit, Server server)
 
     public void OnMoment(ScenarioRun run, int moment, string description)
     {
-        var isDue = visit.Kind == VisitKind.Waiter
-            ? moment >= visit.Moment && !HasRun && !run.Server.Holds(visit.Name)
-            : moment == visit.Moment;
-        if (!isDue || Failure is not null)
+        if (!IsDue(run, moment) || Failure is not null)
             return;
 
         Moment = $"{visit.Kind} of '{visit.Name}' in database {visit.Place.Number}, {description}.";
@@ -95,18 +92,25 @@ internal sealed class Visitor(Visit visit, Server server)
         if (visit.Kind == VisitKind.LossWithoutOtherHolder || visit.Place.HasSqliteWriter)
             return;
 
-        var isEarlier = visit.Kind == VisitKind.EarlierHolder;
+        // A previous holder has already started, and waits for this signal to write.
+        var isPreviousHolder = visit.Kind == VisitKind.EarlierHolder;
         _mayWrite.TrySetResult(true);
-        var request = isEarlier ? _earlierRequest : SeparateAsyncFlow.RunAsync(SendRequestAsync);
+        var request = isPreviousHolder ? _earlierRequest : SeparateAsyncFlow.RunAsync(SendRequestAsync);
         HasRun = request.GetAwaiter().GetResult();
         if (!HasRun)
             return;
 
-        _seenChanges = SeparateAsyncFlow.RunAsync(() => Task.FromResult(visit.Place.ReadChanges())).GetAwaiter().GetResult();
-        var ofSameLock = run.Acquisitions.Where(acquisition => acquisition.Request.Name == visit.Name);
-        _overtaken = [.. ofSameLock.Where(acquisition => !isEarlier || acquisition.DatabasesRead.Contains(visit.Place.Number))];
+        // The rows are read in a separate async flow, so that the scenario's TransactionScope doesn't apply.
+        var reading = SeparateAsyncFlow.RunAsync(() => Task.FromResult(visit.Place.ReadChanges()));
+        _seenChanges = reading.GetAwaiter().GetResult();
+
+        var overtaken = run.Acquisitions.Where(acquisition => acquisition.Request.Name == visit.Name);
+        if (isPreviousHolder)
+            overtaken = overtaken.Where(acquisition => acquisition.DatabasesRead.Contains(visit.Place.Number));
+        _overtaken = [.. overtaken];
     }
 
+    /// <summary>Gives a waiter its last chance to run, and lets a previous holder that is still paused complete without writing.</summary>
     public async Task EndAsync(ScenarioRun run)
     {
         OnMoment(run, int.MaxValue, "at the end");
@@ -114,6 +118,15 @@ internal sealed class Visitor(Visit visit, Server server)
         await _earlierRequest;
     }
 
+    private bool IsDue(ScenarioRun run, int moment)
+    {
+        if (visit.Kind != VisitKind.Waiter)
+            return moment == visit.Moment;
+
+        return moment >= visit.Moment && !HasRun && !run.Server.Holds(visit.Name);
+    }
+
+    // Returns true if the request completed, and false if it failed or wasn't allowed to write.
     private async Task<bool> SendRequestAsync()
     {
         await using var scope = server.Services.CreateAsyncScope();
@@ -130,8 +143,9 @@ internal sealed class Visitor(Visit visit, Server server)
         }
         catch (Exception failure)
         {
-            var isExpected = Outcome.GetCauses(failure).Any(Drivers.IsLockTimeout) || (visit.Kind == VisitKind.EarlierHolder && failure is LockLostException);
-            Failure = isExpected ? null : failure;
+            var wouldHaveWaited = Outcome.GetCauses(failure).Any(Drivers.IsLockTimeout);
+            var isRejectedPreviousHolder = visit.Kind == VisitKind.EarlierHolder && failure is LockLostException;
+            Failure = wouldHaveWaited || isRejectedPreviousHolder ? null : failure;
             return false;
         }
     }

@@ -164,27 +164,30 @@ public abstract class ConcurrencyContract(Driver driver)
         await using var writer = await database.BeginAsync();
         await database.ResponseStore.KeepAsync(writer.Transaction, new AnswerToKeep("key", new(5), Request, Response, Day));
 
-        var next = database.ResponseStore.BeginAsync("key", new(6), Request, Day).AsTask();
+        var duplicate = database.ResponseStore.BeginAsync("key", new(6), Request, Day).AsTask();
         await database.WaitUntilBlockedAsync();
         await writer.CommitAsync();
 
-        (await next.WithTestTimeout()).Answer!.Value.ToArray().ShouldBe(Response);
+        var record = await duplicate.WithTestTimeout();
+        record.Answer!.Value.ToArray().ShouldBe(Response);
     }
 
-    // On MySQL, the two waiting requests deadlock.
+    // On MySQL, the two waiting requests deadlock, and the store must recover from that.
     [Fact]
     public async Task Two_requests_that_wait_for_a_rolled_back_response_both_continue()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         await using var writer = await database.BeginAsync();
         await database.ResponseStore.KeepAsync(writer.Transaction, new AnswerToKeep("key", new(5), Request, Response, Day));
-        var next = Task.WhenAll(
-            database.ResponseStore.BeginAsync("key", new(6), Request, Day).AsTask(), database.ResponseStore.BeginAsync("key", new(7), Request, Day).AsTask());
+        var waitingRequests = Task.WhenAll(
+            database.ResponseStore.BeginAsync("key", new(6), Request, Day).AsTask(),
+            database.ResponseStore.BeginAsync("key", new(7), Request, Day).AsTask());
         await database.WaitUntilBlockedAsync(count: 2);
 
         await writer.RollbackAsync();
 
-        (await next.WithTestTimeout())[1].Token.Value.ShouldBe(7);
+        var records = await waitingRequests.WithTestTimeout();
+        records[1].Token.Value.ShouldBe(7);
     }
 
     [Fact]
@@ -195,6 +198,8 @@ public abstract class ConcurrencyContract(Driver driver)
             await database.GuardAsync(new TestLease(name, 1));
         foreach (var name in (string[])["a", "key", "z"])
             await database.ResponseStore.BeginAsync(name, new(5), Request, Day);
+
+        // Make every row old enough to be removed, and then lock some of them. Only "a" and "z" remain unlocked in each table.
         await database.ExecuteAsync($"UPDATE lock_fence SET guarded_at = {driver.DaysAgo(3)}; UPDATE idempotent_answers SET ends_at = {driver.DaysAgo(1)}");
         await using var writer = await database.BeginAsync();
         await database.Fence.GuardAsync(

@@ -10,6 +10,7 @@ public abstract class HistoryContract(Driver driver)
     private const int MaxConcurrency = 20;
     private const int ResourceCount = 4;
     private const int TokenRange = 60;
+    private const int MaxTokenJitter = 20;
     private const int MySqlDeadlockError = 1213;
 
     [Fact]
@@ -60,14 +61,15 @@ public abstract class HistoryContract(Driver driver)
         var leases = new List<TestLease>();
         for (var number = 0; number < TransactionCount; number++)
         {
-            if (number > 0 && random.Next(5) == 0)
+            var reusesLease = number > 0 && random.Next(5) == 0;
+            if (reusesLease)
             {
                 leases.Add(leases[random.Next(number)]);
             }
             else
             {
                 var name = GetLockName(random.Next(ResourceCount));
-                var token = (number * TokenRange / TransactionCount) + random.Next(-20, 20);
+                var token = (number * TokenRange / TransactionCount) + random.Next(-MaxTokenJitter, MaxTokenJitter);
                 leases.Add(new TestLease(name, Math.Max(1, token)));
             }
         }
@@ -92,9 +94,12 @@ public abstract class HistoryContract(Driver driver)
             return Outcome.Deadlock;
         }
 
-        for (var write = random.Next(1, 4); write > 0; write--)
+        var writeCount = random.Next(1, 4);
+        for (var write = 0; write < writeCount; write++)
             await writer.WriteAsync(lease);
-        if (random.Next(5) == 0)
+
+        var rollsBack = random.Next(5) == 0;
+        if (rollsBack)
             return Outcome.RolledBack;
         await writer.CommitAsync();
         return Outcome.Committed;

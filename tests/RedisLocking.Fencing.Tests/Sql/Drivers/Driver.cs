@@ -17,6 +17,8 @@ public abstract class Driver
     public abstract Task<string> CreateAsync(string name);
 
     /// <summary>Closes the pooled connections, and removes what would outlive the tests.</summary>
+    /// <param name="closed">A closed connection that identifies the pool.</param>
+    /// <param name="name">The name that was passed to <see cref="CreateAsync"/>.</param>
     public abstract Task RemoveAsync(DbConnection closed, string name);
 
     /// <summary>Returns a SQL expression for a time in the past.</summary>
@@ -38,7 +40,7 @@ public abstract class Driver
     /// <summary>Gets a query for the setting that terminates an idle transaction.</summary>
     public virtual string ReadIdleLimitSql => throw new NotSupportedException();
 
-    /// <summary>Gets a statement that sets that setting to one minute for the connection.</summary>
+    /// <summary>Gets a statement that sets the connection's timeout for idle transactions to one minute.</summary>
     public virtual string SetIdleLimitSql => throw new NotSupportedException();
 
     protected async Task ExecuteAsync(string connectionString, string sql)

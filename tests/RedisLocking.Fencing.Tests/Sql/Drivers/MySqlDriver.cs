@@ -53,8 +53,12 @@ internal sealed class MySqlDriver(MySqlServerFixture mySql, DbProviderFactory fa
     public override async Task<int> CountWaitingAsync(DbConnection connection)
     {
         string status = (await connection.QuerySingleAsync("SHOW ENGINE INNODB STATUS")).Status;
-        return status[status.IndexOf("LIST OF TRANSACTIONS", StringComparison.Ordinal)..].Split("---TRANSACTION")
-            .Count(transaction =>
-                transaction.Contains("LOCK WAIT", StringComparison.Ordinal) && transaction.Contains(connection.Database, StringComparison.Ordinal));
+
+        // In this section of the status, each entry starts with "---TRANSACTION", and includes "LOCK WAIT" and the database name while it's blocked.
+        var transactionList = status[status.IndexOf("LIST OF TRANSACTIONS", StringComparison.Ordinal)..];
+        return transactionList
+            .Split("---TRANSACTION")
+            .Where(entry => entry.Contains("LOCK WAIT", StringComparison.Ordinal))
+            .Count(entry => entry.Contains(connection.Database, StringComparison.Ordinal));
     }
 }

@@ -13,7 +13,8 @@ internal sealed class SqliteDriver : Driver
 
     public override async Task<string> CreateAsync(string name)
     {
-        var connectionString = $"Data Source={Directory.CreateDirectory(GetFolder(name)).FullName}/test.db";
+        var folder = Directory.CreateDirectory(GetFolder(name));
+        var connectionString = $"Data Source={folder.FullName}/test.db";
         await ExecuteAsync(connectionString, "PRAGMA journal_mode = WAL");
         return connectionString;
     }

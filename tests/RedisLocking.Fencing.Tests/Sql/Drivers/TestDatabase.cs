@@ -106,8 +106,9 @@ internal sealed class TestDatabase : IAsyncDisposable
     {
         await using var connection = await OpenAsync();
         var rows = await connection.QueryAsync("SELECT resource, token, lease_id FROM lock_fence ORDER BY resource");
-        return [.. rows.Cast<IDictionary<string, object>>()
-            .Select(row => string.Join(' ', row.Values.Select(value => value is byte[] text ? Encoding.UTF8.GetString(text) : value)))];
+        return [.. rows.Cast<IDictionary<string, object>>().Select(row => string.Join(' ', row.Values.Select(DecodeIfBinary)))];
+
+        static object DecodeIfBinary(object value) => value is byte[] bytes ? Encoding.UTF8.GetString(bytes) : value;
     }
 
     /// <summary>Waits until the given number of statements are blocked by another transaction's lock.</summary>

@@ -23,13 +23,21 @@ internal sealed class Writer(DbConnection connection, DbTransaction transaction)
     public Task RollbackAsync() => transaction.RollbackAsync();
 
     /// <summary>Continues as if the transaction hadn't failed, and asserts that every write fails. The commit can either fail or commit nothing.</summary>
+    /// <param name="lease">The lease whose token is written.</param>
+    /// <param name="savepoint">A savepoint statement to try first, which must also fail.</param>
     public async Task ContinueAfterFailureAsync(ILockLease lease, string? savepoint = null)
     {
         if (savepoint is not null)
-            (await Record.ExceptionAsync(() => connection.ExecuteAsync(savepoint, transaction: transaction))).ShouldNotBeNull();
-        (await Record.ExceptionAsync(() => WriteAsync(lease))).ShouldNotBeNull();
-        (await Record.ExceptionAsync(() => WriteAsync(connection, lease))).ShouldNotBeNull();
-        await Record.ExceptionAsync(CommitAsync);
+            await ShouldFailAsync(() => connection.ExecuteAsync(savepoint, transaction: transaction));
+        await ShouldFailAsync(() => WriteAsync(lease));
+        await ShouldFailAsync(() => WriteAsync(connection, lease));
+        _ = await Record.ExceptionAsync(CommitAsync);
+
+        static async Task ShouldFailAsync(Func<Task> action)
+        {
+            var failure = await Record.ExceptionAsync(action);
+            failure.ShouldNotBeNull();
+        }
     }
 
     public async ValueTask DisposeAsync()
