@@ -6,8 +6,8 @@ namespace RedisLocking.Simulation.Tests;
 internal static class SeedRunner
 {
     /// <summary>
-    /// Prints the first seed that breaks each promise, with the last lines of its trace. If <paramref name="lines"/> is zero, stops at the first
-    /// failure.
+    /// Prints the first seed that violates each invariant, with the last lines of its trace. If <paramref name="lines"/> is zero, stops at the first
+    /// failure. Returns the exit code.
     /// </summary>
     public static int Play(int first, int count, int lines) => RunOnOneThread(async () =>
     {
@@ -17,19 +17,20 @@ internal static class SeedRunner
             var failure = await new Run(seed, traces: false).PlayAsync();
             if (failure is null)
                 continue;
-            var promise = failure.Split(':')[0];
-            if (failures.TryAdd(promise, []))
+
+            var invariant = failure.Split(':')[0];
+            if (failures.TryAdd(invariant, []))
                 await ReportAsync(seed, lines);
-            failures[promise].Add(seed);
+            failures[invariant].Add(seed);
             if (lines == 0)
                 return 1;
         }
 
-        foreach (var (promise, seeds) in failures)
-            Console.WriteLine($"{seeds.Count} seeds break: {promise}. The first: {string.Join(", ", seeds.Take(10))}");
+        foreach (var (invariant, seeds) in failures)
+            Console.WriteLine($"{seeds.Count} seeds violate: {invariant}. The first seeds: {string.Join(", ", seeds.Take(10))}");
         var failed = failures.Values.Sum(seeds => seeds.Count);
         Console.WriteLine($"{count - failed} passed, {failed} failed");
-        return Math.Sign(failed);
+        return failed == 0 ? 0 : 1;
     });
 
     /// <summary>Prints the complete trace of each seed.</summary>
@@ -49,8 +50,8 @@ internal static class SeedRunner
     {
         var run = new Run(seed, traces: true);
         var failure = await run.PlayAsync();
-        Console.WriteLine($"Seed {seed} breaks a promise: {failure ?? "the seed does not repeat its failure"}");
-        Console.WriteLine($"Repeat it with: tests/run.sh simulate --first {seed} --seeds 1\n{run.Scenario}");
+        Console.WriteLine($"Seed {seed} violates an invariant: {failure ?? "the seed did not reproduce its failure"}");
+        Console.WriteLine($"Reproduce it with: tests/run.sh simulate --first {seed} --seeds 1\n{run.Scenario}");
         Console.WriteLine(string.Join('\n', run.Timeline.Lines.TakeLast(lines)));
     }
 

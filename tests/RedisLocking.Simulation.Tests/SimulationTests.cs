@@ -8,7 +8,7 @@ public sealed class SimulationTests
 {
     [Fact]
     [Tier.System]
-    public async Task Every_seed_keeps_the_promises()
+    public async Task Every_seed_satisfies_the_invariants()
     {
         var output = await GetOutputAsync("play", "1", "10000", "40");
 
@@ -21,20 +21,20 @@ public sealed class SimulationTests
     [InlineData("338561")] // A handoff message arrives while its provider closes.
     [InlineData("434333")] // A reply that grants the lock arrives while its provider closes.
     [InlineData("458937")] // A join arrives during a hold-off, after its leave.
-    [InlineData("664607")] // A permit that Redis has lost is passed during its turn, after the budget.
+    [InlineData("664607")] // A permit that Redis has lost is passed during its turn, after LocalPassBudget has elapsed.
     [InlineData("751969")] // A promoted replica has the reader, but not its upgrade.
-    public async Task Seed_with_a_rare_race_keeps_the_promises(string seed) =>
+    public async Task Seed_with_a_rare_race_satisfies_the_invariants(string seed) =>
         (await GetOutputAsync("play", seed, "1", "40")).Trim().ShouldBe("1 passed, 0 failed");
 
     [Fact]
     [Tier.System]
     public async Task Seed_reproduces_its_run_in_another_process_and_after_other_seeds()
     {
-        var all = await GetOutputAsync("trace", "1", "200");
-        var last = await GetOutputAsync("trace", "51", "150");
+        var fullTrace = await GetOutputAsync("trace", "1", "200");
+        var laterSeedsTrace = await GetOutputAsync("trace", "51", "150");
 
-        last.ShouldStartWith("Seed 51:");
-        all.EndsWith(last, StringComparison.Ordinal).ShouldBeTrue();
+        laterSeedsTrace.ShouldStartWith("Seed 51:");
+        fullTrace.EndsWith(laterSeedsTrace, StringComparison.Ordinal).ShouldBeTrue();
     }
 
     [Fact]
@@ -50,10 +50,10 @@ public sealed class SimulationTests
             .. families.SelectMany(family => operations.Select(operation => $"runs {family}/{operation}")),
             "runs Permits/downgrade", "runs MultiLocks/acquire", "runs Quorum/writeback", "runs Quorum/minhold", "runs Quorum/admit", "runs DELIFEQ",
             "runs Idempotency/acquire", "runs Idempotency/begin", "runs Idempotency/keep",
-            "hears 'v1", "hears 'alert", "hears 'ends", "HELDOFF", "OOM", "NOREPLICAS", "NOSCRIPT",
-            "it was not sent", "the connection broke", "did not respond in time", "has no network", "pauses", "crashes", "exits", "closes its session",
+            "receives 'v1", "receives 'alert", "receives 'ends", "HELDOFF", "OOM", "NOREPLICAS", "NOSCRIPT",
+            "it was not sent", "the connection broke", "did not respond in time", "cannot reach", "pauses", "crashes", "exits", "closes its session",
             "evicts locks:{order:1}\n", "evicts locks:{order:1}:queue", "fails over", "is flushed",
-            "as an upgrade", "in a session", "has the lock", "gets a conflict", "is cancelled",
+            "as an upgrade", "in a session", "acquires the lock", "gets a conflict", "is canceled",
             "gets LockUnavailableException", "releases its lost lease", "returns False",
         ];
         expected.Where(words => !trace.Contains(words, StringComparison.Ordinal)).ShouldBeEmpty();
@@ -65,7 +65,7 @@ public sealed class SimulationTests
     private static async Task<string> GetOutputAsync(params string[] arguments)
     {
         var startInfo = new ProcessStartInfo("dotnet", [typeof(SeedRunner).Assembly.Location, .. arguments]) { RedirectStandardOutput = true };
-        using var seeds = Process.Start(startInfo)!;
-        return await seeds.StandardOutput.ReadToEndAsync();
+        using var process = Process.Start(startInfo)!;
+        return await process.StandardOutput.ReadToEndAsync();
     }
 }

@@ -17,12 +17,13 @@ public sealed class PlantedBugTests
     [MemberData(nameof(Patches))]
     public void Code_that_each_planted_bug_patches_still_exists(string patch)
     {
-        var files = RepositoryRoot.Read($"{Folder}/{patch}").Split("\n+++ b/")[1..];
+        // The diff of each file starts with "+++ b/PATH". Its context lines start with a space, and its removed lines with a minus sign.
+        var fileDiffs = RepositoryRoot.Read($"{Folder}/{patch}").Split("\n+++ b/")[1..];
 
-        files.ShouldNotBeEmpty();
-        foreach (var file in files)
+        fileDiffs.ShouldNotBeEmpty();
+        foreach (var fileDiff in fileDiffs)
         {
-            var lines = file.Split("\ndiff ")[0].Split('\n');
+            var lines = fileDiff.Split("\ndiff ")[0].Split('\n');
             var path = lines[0];
             var originalLines = lines[1..].Where(line => line is [' ' or '-', ..]).Select(line => line[1..]);
             RepositoryRoot.Read(path).ShouldContain(string.Join('\n', originalLines), Case.Sensitive);

@@ -31,7 +31,7 @@ internal sealed class Interpreter : IDisposable
 
     // Stored in a field, so that the delegate stays alive for as long as Lua can call it.
     private readonly LuaFunction _command;
-    private Keyspace _keys = null!;
+    private Keyspace _keyspace = null!;
 
     public Interpreter()
     {
@@ -43,7 +43,7 @@ internal sealed class Interpreter : IDisposable
     /// <summary>Runs a script and returns its reply in the format that <see cref="Keyspace"/> uses.</summary>
     public object? Run(Keyspace keyspace, string script, string[] keys, string[] arguments)
     {
-        _keys = keyspace;
+        _keyspace = keyspace;
         keyspace.BeginCall();
         Push(keys);
         _lua.SetGlobal("KEYS");
@@ -73,10 +73,11 @@ internal sealed class Interpreter : IDisposable
 
     private int RunCommand()
     {
+        // The Lua stack is indexed from 1. It contains the command name, followed by the arguments.
         var words = new string[_lua.GetTop() - 1];
         for (var index = 0; index < words.Length; index++)
             words[index] = ReadWord(index + 2);
-        Push(_keys.Run(ReadWord(1), words));
+        Push(_keyspace.Run(ReadWord(1), words));
         return 1;
     }
 
@@ -109,7 +110,7 @@ internal sealed class Interpreter : IDisposable
                 PushField("err", error.Text);
                 break;
             default:
-                _lua.PushBoolean(false);
+                _lua.PushBoolean(false); // Redis converts a null reply to false.
                 break;
         }
     }

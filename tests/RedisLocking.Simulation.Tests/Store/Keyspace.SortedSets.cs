@@ -17,6 +17,13 @@ internal sealed partial class Keyspace
     private static object[] ToReply(IEnumerable<Member> members, bool withScores) =>
         withScores ? [.. members.SelectMany(member => (string[])[member.Name, FormatScore(member.Score)])] : [.. members.Select(member => member.Name)];
 
+    private static long? FindRank(Member[] members, string name)
+    {
+        var index = Array.FindIndex(members, member => member.Name == name);
+        return index >= 0 ? index : null;
+    }
+
+    // The words are KEY START STOP [WITHSCORES]. A negative rank is measured from the end.
     private static object[] GetRange(Member[] members, string[] words)
     {
         var first = Math.Max(ParseRank(words[1]), 0);
@@ -39,8 +46,8 @@ internal sealed partial class Keyspace
         return command switch
         {
             "ZCARD" => (long)members.Length,
-            "ZRANK" => Array.FindIndex(members, member => member.Name == words[1]) is var rank and >= 0 ? (long)rank : null,
-            "ZSCORE" => Array.Find(members, member => member.Name == words[1]) is { Name: not null } found ? FormatScore(found.Score) : null,
+            "ZRANK" => FindRank(members, words[1]),
+            "ZSCORE" => FindRank(members, words[1]) is { } rank ? FormatScore(members[rank].Score) : null,
             "ZRANGE" => GetRange(members, words),
             "ZREVRANGE" => GetRange([.. Enumerable.Reverse(members)], words),
             "ZADD" => Add(),
@@ -50,20 +57,23 @@ internal sealed partial class Keyspace
             _ => throw new NotSupportedException($"The simulated Redis does not support {command}."),
         };
 
+        // The words are KEY [XX] SCORE MEMBER [SCORE MEMBER ...]. Returns the number of new members.
         long Add()
         {
             var updatesOnly = words[1] == "XX";
-            var all = members.ToList();
-            foreach (var pair in words[(updatesOnly ? 2 : 1)..].Chunk(2))
+            var firstScore = updatesOnly ? 2 : 1;
+            var updated = members.ToList();
+            foreach (var pair in words[firstScore..].Chunk(2))
             {
-                var existed = all.RemoveAll(member => member.Name == pair[1]) > 0;
+                var name = pair[1];
+                var existed = updated.RemoveAll(member => member.Name == name) > 0;
                 if (existed || !updatesOnly)
-                    all.Add(new Member(pair[1], ParseScore(pair[0])));
+                    updated.Add(new Member(name, ParseScore(pair[0])));
             }
 
-            all.Sort();
-            Replace([.. all]);
-            return all.Count - members.Length;
+            updated.Sort();
+            Replace([.. updated]);
+            return updated.Count - members.Length;
         }
 
         object[] Pop()
@@ -72,6 +82,7 @@ internal sealed partial class Keyspace
             return ToReply(members.Take(1), withScores: true);
         }
 
+        // Returns the number of removed members.
         long RetainOnly(Member[] kept)
         {
             if (kept.Length < members.Length)
@@ -79,6 +90,11 @@ internal sealed partial class Keyspace
             return members.Length - kept.Length;
         }
 
-        void Replace(Member[] next) => this[words[0]] = next.Length == 0 ? null : new Entry(Text: null, next, entry?.Ends ?? Entry.Never);
+        // Redis deletes an empty set.
+        void Replace(Member[] next)
+        {
+            var expiresAt = entry?.ExpiresAt ?? Entry.Never;
+            this[words[0]] = next.Length == 0 ? null : new Entry(Text: null, next, expiresAt);
+        }
     }
 }

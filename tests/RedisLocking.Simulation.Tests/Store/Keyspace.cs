@@ -24,11 +24,12 @@ internal sealed partial class Keyspace(IHost host)
     /// </summary>
     public bool LacksReplicas { get; set; }
 
+    /// <summary>Gets the server's time, in milliseconds.</summary>
     public long Now => host.Microseconds / 1000;
 
     public Entry? this[string key]
     {
-        get => _keys.TryGetValue(key, out var entry) && entry.Ends >= Now ? entry : null;
+        get => _keys.TryGetValue(key, out var entry) && entry.ExpiresAt >= Now ? entry : null;
         set
         {
             if (value is null)
@@ -52,18 +53,20 @@ internal sealed partial class Keyspace(IHost host)
     /// <summary>Resets the per-call state. Call this method before each script, and before each command outside a script.</summary>
     public void BeginCall() => _hasWritten = false;
 
+    /// <summary>Runs a command and returns its reply. <paramref name="words"/> contains the arguments, which usually start with the key.</summary>
     public object? Run(string command, string[] words)
     {
         var addsData = command is "SET" or "APPEND" or "ZADD" or "HMSET";
         var isWrite = addsData || command is "DEL" or "DELIFEQ" or "PEXPIRE" or "ZREM" or "ZPOPMIN" or "ZREMRANGEBYSCORE";
+        var isSortedSetCommand = command[0] == 'Z';
         if (!isWrite)
-            return command[0] == 'Z' ? RunSortedSetCommand(command, words) : Read(command, words);
+            return isSortedSetCommand ? RunSortedSetCommand(command, words) : Read(command, words);
         if (LacksReplicas)
             return NoReplicas;
         if (IsFull && addsData && !_hasWritten)
             return OutOfMemory;
         _hasWritten = true;
-        return command[0] == 'Z' ? RunSortedSetCommand(command, words) : Write(command, words);
+        return isSortedSetCommand ? RunSortedSetCommand(command, words) : Write(command, words);
     }
 
     private static long ParseInt64(string word) => long.Parse(word, CultureInfo.InvariantCulture);
@@ -73,7 +76,7 @@ internal sealed partial class Keyspace(IHost host)
 
     private object? Read(string command, string[] words) => command switch
     {
-        "GET" => this[words[0]] is { } entry ? entry.Text ?? (object)WrongType : null,
+        "GET" => GetString(words[0]),
         "MGET" => Array.ConvertAll(words, key => (object?)this[key]?.Text),
         "HMGET" => Array.ConvertAll(words[1..], name => (object?)this[words[0]]?.Fields.GetValueOrDefault(name)),
         "EXISTS" => (long)words.Count(key => this[key] is not null),
@@ -86,24 +89,53 @@ internal sealed partial class Keyspace(IHost host)
         _ => throw new NotSupportedException($"The simulated Redis does not support {command}."),
     };
 
-    private object? Write(string command, string[] words) => (command, this[words[0]]) switch
+    private object? Write(string command, string[] words)
     {
-        ("DEL", _) => (long)words.Count(Delete),
-        ("DELIFEQ", var entry) => entry?.Text == words[1] && Delete(words[0]) ? 1L : 0L,
-        ("SET", not null) when words.AsSpan(2).Contains("NX") => null,
-        ("SET", _) => Put(words[0], new Entry(words[1], [], words is [_, _, .., "PX", var ttl] ? Now + ParseInt64(ttl) : Entry.Never), Ok),
-        ("APPEND", { Text: { } text } entry) => Put(words[0], entry with { Text = text + words[1] }, (long)text.Length + words[1].Length),
-        ("HMSET", var entry) => Put(words[0], WithFields(entry ?? new Entry(null, [], Entry.Never), words[1..]), Ok),
-        ("PEXPIRE", null) => 0L,
-        ("PEXPIRE", var entry) => Put(words[0], ParseInt64(words[1]) > 0 ? entry with { Ends = Now + ParseInt64(words[1]) } : null, 1L),
-        _ => throw new NotSupportedException($"The simulated Redis does not support {command} {string.Join(' ', words)}."),
+        var key = words[0];
+        var entry = this[key];
+        switch (command)
+        {
+            case "DEL":
+                return DeleteAll(words);
+            case "DELIFEQ":
+                return entry?.Text == words[1] ? DeleteAll([key]) : 0L;
+            case "SET" when entry is not null && words.AsSpan(2).Contains("NX"):
+                return null;
+            case "SET":
+                var expiresAt = words is [_, _, .., "PX", var setTtl] ? Now + ParseInt64(setTtl) : Entry.Never;
+                this[key] = new Entry(words[1], Members: [], expiresAt);
+                return Ok;
+            case "APPEND" when entry is { Text: { } text }:
+                this[key] = entry with { Text = text + words[1] };
+                return (long)text.Length + words[1].Length;
+            case "HMSET":
+                var hash = entry ?? new Entry(Text: null, Members: [], Entry.Never);
+                this[key] = WithFields(hash, words[1..]);
+                return Ok;
+            case "PEXPIRE":
+                if (entry is null)
+                    return 0L;
+
+                var ttl = ParseInt64(words[1]);
+                this[key] = ttl > 0 ? entry with { ExpiresAt = Now + ttl } : null;
+                return 1L;
+            default:
+                throw new NotSupportedException($"The simulated Redis does not support {command} {string.Join(' ', words)}.");
+        }
+    }
+
+    private object? GetString(string key) => this[key] switch
+    {
+        null => null,
+        { Text: { } text } => text,
+        _ => WrongType,
     };
 
     private long GetTtl(string key) => this[key] switch
     {
         null => -2,
-        { Ends: Entry.Never } => -1,
-        { } entry => entry.Ends - Now,
+        { ExpiresAt: Entry.Never } => -1,
+        { } entry => entry.ExpiresAt - Now,
     };
 
     private string GetTypeName(string key) => this[key] switch
@@ -113,18 +145,20 @@ internal sealed partial class Keyspace(IHost host)
         _ => "string",
     };
 
-    private object Put(string key, Entry? entry, object reply)
+    // Returns the number of keys that existed.
+    private long DeleteAll(string[] keys)
     {
-        this[key] = entry;
-        return reply;
-    }
+        var count = 0L;
+        foreach (var key in keys)
+        {
+            if (this[key] is null)
+                continue;
 
-    private bool Delete(string key)
-    {
-        if (this[key] is null)
-            return false;
-        this[key] = null;
-        return true;
+            this[key] = null;
+            count++;
+        }
+
+        return count;
     }
 
     private long Publish(string channel, string message)

@@ -17,6 +17,13 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
 
     private const long HandoffWindow = 2 * Unit;
     private const long QueueTtl = 9 * Unit;
+    private const int TokenCount = 2;
+    private const int ProviderStartTime = 0;
+
+    // The join modes of the poll script.
+    private const int DoNotJoin = 0;
+    private const int JoinAtTail = 1;
+    private const int JoinAtHead = 2;
 
     private readonly string _lock = prefix + ":{order}";
     private readonly string _queue = prefix + ":{order}" + LockKeys.QueueSuffix;
@@ -27,36 +34,40 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
     /// <summary>Sets the counter far ahead of the clock, so that tokens are consecutive.</summary>
     public Task InitializeAsync() => RunCommandAsync("SET", _counter, 8_000_000_000_000_000);
 
-    /// <summary>Makes a call and returns its reply with rounded times.</summary>
+    /// <summary>Makes a call and returns its reply with rounded times. The header of each script documents its keys and arguments.</summary>
+    /// <param name="call">The operation.</param>
+    /// <param name="id">The lease ID.</param>
+    /// <param name="ttl">The TTL, the remaining MinHold, or the time by which to advance, in milliseconds.</param>
+    /// <param name="useVariant">
+    /// Whether to use the less common form of the operation: acquire without waiting, join at the head, request a probe with the keep-alive, release
+    /// with no MinHold remaining, or evict the queue instead of the lock.
+    /// </param>
     public async Task<object?> CallAsync(string call, string id, long ttl, bool useVariant) => call switch
     {
-        "acquire" when scripts.AcquireArgumentCount == 2 => RoundTimes(AcquireReply.From(
-            await RunBatchScriptAsync(scripts.Acquire, [_counter, _lock], ttl, 2, id))),
-        "acquire" => RoundTimes(AcquireReply.From(
-            await RunBatchScriptAsync(scripts.Acquire, [_counter, _lock, _queue], ttl, 1, HandoffWindow, Channels, 0, QueueTtl, useVariant ? id : id + "?"))),
-        "join" or "ask" => RoundTimes(AcquireReply.From(
-            await RunLockScriptAsync(scripts.Poll, id, ttl, 2, GetJoinMode(call, useVariant), HandoffWindow, Channels, QueueTtl, 0))),
-        "stay" => RoundTimes(KeepAliveReply.From(
-            await RunBatchScriptAsync(scripts.KeepAlive, [_counter, _lock, _queue], Channels, QueueTtl, useVariant ? id + "!" : id))),
+        "acquire" => await AcquireAsync(id, ttl, isWillingToWait: !useVariant),
+        "join" => await PollAsync(id, ttl, useVariant ? JoinAtHead : JoinAtTail),
+        "poll" => await PollAsync(id, ttl, DoNotJoin),
+        "keep alive" => await KeepAliveAsync(id, requestsProbe: useVariant),
         "renew" => await RunBatchScriptAsync(scripts.Renew, [_lock], ttl, id),
-        "extend" => ExtendReply.From(await RunLockScriptAsync(scripts.Extend, id, ttl, 2)),
+        "extend" => ExtendReply.From(await RunLockScriptAsync(scripts.Extend, id, ttl, TokenCount)),
         "release" => await RunBatchScriptAsync(scripts.Release, [_counter, _lock, _queue], HandoffWindow, Channels, id),
         "leave" => (long)await RunLockScriptAsync(scripts.Leave, id, HandoffWindow, Channels),
-        "leave at" => (long)await RunLockScriptAsync(
+        "release with MinHold" => (long)await RunLockScriptAsync(
             scripts.ReleaseWithMinHold, id, HandoffWindow, Channels, LeaseIdText.ToReleasedId(id), useVariant ? 0 : ttl, 0),
         "evict" => (long)await RunCommandAsync("DEL", useVariant ? _queue : _lock),
-        _ => await AdvanceTimeAsync(ttl),
+        "advance time" => await AdvanceTimeAsync(ttl),
+        _ => throw new ArgumentOutOfRangeException(nameof(call)),
     };
 
     /// <summary>Returns the holders and the remaining time of their leases, in units.</summary>
     public async Task<List<(string Id, long Left)>> GetHoldersAsync()
     {
         if (await GetMutexValueAsync() is { } holder)
-            return [(holder.TrimEnd('+'), ToUnits((long)await RunCommandAsync("PTTL", _lock)))];
+            return [(holder.TrimEnd(Entry.WaiterMarker), ToUnits((long)await RunCommandAsync("PTTL", _lock)))];
         var time = (long[])(await RunCommandAsync("TIME"))!;
         var now = (time[0] * 1000) + (time[1] / 1000);
         var members = await GetMembersAsync();
-        return [.. members.Where(member => member.Ends > now).Select(member => (member.Id, ToUnits(member.Ends - now))).Order()];
+        return [.. members.Where(member => member.ExpiresAt > now).Select(member => (member.Id, ToUnits(member.ExpiresAt - now))).Order()];
     }
 
     /// <summary>Returns the queue entries, each followed by its score.</summary>
@@ -64,26 +75,43 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
 
     public async Task<long> GetLastTokenAsync() => (long)await RunCommandAsync("GET", _counter);
 
-    private static int GetJoinMode(string call, bool useVariant)
-    {
-        if (call == "ask")
-            return 0;
-        return useVariant ? 2 : 1;
-    }
-
     private static long ToUnits(long milliseconds) => (long)Math.Ceiling(milliseconds / (double)Unit);
 
     private static AcquireReply RoundTimes(AcquireReply reply) => reply.Status == AcquireStatus.Granted ? reply : reply with { Number = ToUnits(reply.Number) };
 
     private static KeepAliveReply? RoundTimes(KeepAliveReply? reply) =>
-        reply is { } stays ? stays with { HolderTtl = TimeSpan.FromMilliseconds(ToUnits((long)stays.HolderTtl.TotalMilliseconds)) } : null;
+        reply is { } queued ? queued with { HolderTtl = TimeSpan.FromMilliseconds(ToUnits((long)queued.HolderTtl.TotalMilliseconds)) } : null;
 
     private static string[] ToWords(object[] values) => Array.ConvertAll(values, value => $"{value}");
 
+    private async Task<AcquireReply> AcquireAsync(string id, long ttl, bool isWillingToWait)
+    {
+        // The mutex script never joins the queue, so it has fewer keys and arguments.
+        var isMutex = scripts.AcquireArgumentCount == 2;
+        var idArgument = isWillingToWait ? id + "?" : id;
+        var reply = isMutex
+            ? await RunBatchScriptAsync(scripts.Acquire, [_counter, _lock], ttl, TokenCount, id)
+            : await RunBatchScriptAsync(scripts.Acquire, [_counter, _lock, _queue], ttl, 1, HandoffWindow, Channels, ProviderStartTime, QueueTtl, idArgument);
+        return RoundTimes(AcquireReply.From(reply));
+    }
+
+    private async Task<AcquireReply> PollAsync(string id, long ttl, int joinMode)
+    {
+        var reply = await RunLockScriptAsync(scripts.Poll, id, ttl, TokenCount, joinMode, HandoffWindow, Channels, QueueTtl, ProviderStartTime);
+        return RoundTimes(AcquireReply.From(reply));
+    }
+
+    private async Task<KeepAliveReply?> KeepAliveAsync(string id, bool requestsProbe)
+    {
+        var idArgument = requestsProbe ? id + "!" : id;
+        var reply = await RunBatchScriptAsync(scripts.KeepAlive, [_counter, _lock, _queue], Channels, QueueTtl, idArgument);
+        return RoundTimes(KeepAliveReply.From(reply));
+    }
+
     private async Task<object?> AdvanceTimeAsync(long milliseconds)
     {
-        foreach (var (id, ends) in await GetMembersAsync())
-            await RunCommandAsync("ZADD", _lock, ends - milliseconds, id);
+        foreach (var (id, expiresAt) in await GetMembersAsync())
+            await RunCommandAsync("ZADD", _lock, expiresAt - milliseconds, id);
         foreach (var key in (string[])[_lock, _queue])
         {
             var ttl = (long)await RunCommandAsync("PTTL", key);
@@ -95,7 +123,7 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
 
     private async Task<string?> GetMutexValueAsync() => (string?)(await RunCommandAsync("MGET", _lock))[0];
 
-    private async Task<List<(string Id, long Ends)>> GetMembersAsync()
+    private async Task<List<(string Id, long ExpiresAt)>> GetMembersAsync()
     {
         var mutexHolder = await GetMutexValueAsync();
         if (mutexHolder is not null)

@@ -13,6 +13,7 @@ namespace RedisLocking.Simulation.Tests.Store;
 [Tier.System]
 public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
+    // The suffix of a lease ID specifies its type: none for a mutex, "sN" for a semaphore with N permits, "r" for a reader, and "w" for a writer.
     [Theory]
     [InlineData("")]
     [InlineData("s1")]
@@ -34,10 +35,11 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
 
     private sealed class StorePair : IHost
     {
+        // Repeated entries are chosen more often.
         private static readonly string[] Calls =
         [
-            "acquire", "acquire", "join", "join", "join", "ask", "ask", "stay", "stay", "stay", "stay",
-            "renew", "extend", "release", "release", "leave", "leave at", "listen", "pass", "pass", "evict",
+            "acquire", "acquire", "join", "join", "join", "poll", "poll", "keep alive", "keep alive", "keep alive", "keep alive",
+            "renew", "extend", "release", "release", "leave", "release with MinHold", "toggle subscription", "advance time", "advance time", "evict",
         ];
 
         private readonly RespConnection _subscriber;
@@ -61,7 +63,7 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
             LockScripts scripts = suffixes == "" ? MutexScripts.Default : PermitScripts.Default;
             _real = new((script, keys, words) => database.ScriptEvaluateAsync(script, [.. keys], [.. words]), scripts, prefix);
             _simulated = new((script, keys, words) => Task.FromResult(Client.ToResult(lua.Run(keyspace, script, keys, words))), scripts, prefix);
-            CreateId();
+            _ = CreateId(); // The first call might need a known ID.
         }
 
         // Time must also advance here, because a holder's position in the set depends on the millisecond of its acquisition.
@@ -91,13 +93,9 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
             var id = call is "acquire" or "join" ? CreateId() : await ChooseKnownIdAsync();
             _trace.Add($"{call} {id}, TTL {ttl}, {useVariant}");
             var trace = string.Join('\n', _trace);
-            if (call == "listen")
+            if (call == "toggle subscription")
             {
-                var channel = _real.Channels + id.Split('/')[^2];
-                var wasSubscribed = _channels.Remove(channel);
-                if (!wasSubscribed)
-                    _channels.Add(channel);
-                await _subscriber.SendAsync(wasSubscribed ? "UNSUBSCRIBE" : "SUBSCRIBE", channel);
+                await ToggleSubscriptionAsync(id);
                 return;
             }
 
@@ -107,6 +105,16 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
             (await _simulated.GetHoldersAsync()).ShouldBe(await _real.GetHoldersAsync(), trace);
             (await _simulated.GetQueueEntriesAsync()).ShouldBe(await _real.GetQueueEntriesAsync(), trace);
             (await _simulated.GetLastTokenAsync()).ShouldBe(await _real.GetLastTokenAsync(), trace);
+        }
+
+        private async Task ToggleSubscriptionAsync(string id)
+        {
+            // The channel of a process is named after the random part of its lease IDs, which precedes the sequence number.
+            var channel = _real.Channels + id.Split('/')[^2];
+            var wasSubscribed = _channels.Remove(channel);
+            if (!wasSubscribed)
+                _channels.Add(channel);
+            await _subscriber.SendAsync(wasSubscribed ? "UNSUBSCRIBE" : "SUBSCRIBE", channel);
         }
 
         /// <summary>Returns the messages that Redis has published since the last call. The reply to PING marks their end.</summary>
@@ -125,8 +133,11 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
 
         private string CreateId()
         {
-            _ids.Add($"v1/machine/1/{_dice.OneOf("oaa", "obb", "occ", "ddd")}/{_ids.Count}{_dice.OneOf<string>(_suffixes)}");
-            return _ids[^1];
+            var randomPart = _dice.OneOf("oaa", "obb", "occ", "ddd");
+            var suffix = _dice.OneOf<string>(_suffixes);
+            var id = $"v1/machine/1/{randomPart}/{_ids.Count}{suffix}";
+            _ids.Add(id);
+            return id;
         }
 
         // Usually returns a holder or a waiter, because a call for any other ID changes nothing.
@@ -134,8 +145,9 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
         {
             var holders = await _simulated.GetHoldersAsync();
             var queued = await _simulated.GetQueueEntriesAsync();
-            return _dice.OneOf<string>([.. holders.SelectMany(holder => Enumerable.Repeat(holder.Id, 3)),
-                .. queued.Chunk(2).Take(4).Select(entry => entry[0]), .. _ids.TakeLast(2)]);
+            var weightedHolderIds = holders.SelectMany(holder => Enumerable.Repeat(holder.Id, 3));
+            var firstWaiterIds = queued.Chunk(2).Take(4).Select(idAndScore => idAndScore[0]);
+            return _dice.OneOf<string>([.. weightedHolderIds, .. firstWaiterIds, .. _ids.TakeLast(2)]);
         }
     }
 }

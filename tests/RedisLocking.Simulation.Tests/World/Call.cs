@@ -14,7 +14,8 @@ internal sealed record Call(RedisScript? Script, string[] Keys, string[] Argumen
     /// <summary>Gets a value indicating whether the script's header allows the call to run twice.</summary>
     public bool MayRepeat => Script?.Operation is "renew" or "leave" or "extend" or "stay" or "release" or "begin" or "keep";
 
-    public IEnumerable<string> Ids => Arguments.Where(argument => argument.StartsWith("v1/", StringComparison.Ordinal));
+    /// <summary>Gets the arguments that start with a lease ID.</summary>
+    public IEnumerable<string> Ids => Arguments.Where(SimulatedLeaseId.HasPrefix);
 
     // Omit the ID of a response's writer, which is random, because a seed must reproduce its trace.
     private string[] TracedArguments => Script?.Operation == "keep" ? Arguments[..4] : Arguments;

@@ -87,10 +87,16 @@ internal sealed class Client
     {
         if (command == "COMMAND")
             return Task.FromResult(ToResult(new object?[] { null, _hasNativeDelete ? "DELIFEQ" : null }));
+
+        // The probe for DELIFEQ passes an empty value.
         if (command == "DELIFEQ" && words[1].Length > 0)
             return _connection.SendAsync(new Call(Script: null, words[..1], words[1..], HasText: false));
-        if (command != "EVAL" || FindScript(Hashes.GetValue(words[0], GetHash)) is not { Operation: not "denied" } script)
+
+        var script = command == "EVAL" ? FindScript(Hashes.GetValue(words[0], GetHash)) : null;
+        if (script is null || script.Operation == "denied")
             return Task.FromResult(ToResult(0L));
+
+        // The words are SCRIPT KEY_COUNT, followed by the keys and the arguments.
         var firstArgument = 2 + int.Parse(words[1]);
         return _connection.SendAsync(new Call(script, words[2..firstArgument], words[firstArgument..], HasText: true));
     }

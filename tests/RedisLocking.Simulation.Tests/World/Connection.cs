@@ -11,29 +11,29 @@ internal sealed class Connection(Run run, Process process, Server server)
     /// <summary>The maximum delay of a late packet.</summary>
     public static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(8);
 
-    private readonly Dictionary<string, Action<string>> _subscribers = [];
-    private readonly HashSet<string> _subscribed = [];
+    private readonly Dictionary<string, Action<string>> _messageHandlers = [];
+    private readonly HashSet<string> _channelsOnServer = [];
     private Action? _heldMessages;
     private TimeSpan _outageUntil;
-    private TimeSpan _lastToServer;
-    private TimeSpan _lastToProcess;
+    private TimeSpan _lastArrivalAtServer;
+    private TimeSpan _lastArrivalAtProcess;
 
     /// <summary>Gets or sets the action that runs in the process when a broken connection is restored.</summary>
     public Action? OnReconnected { get; set; }
 
     private Scenario Scenario => run.Scenario;
 
-    public bool IsSubscribed(string channel) => !process.HasEnded && _subscribed.Contains(channel);
+    public bool IsSubscribed(string channel) => !process.HasEnded && _channelsOnServer.Contains(channel);
 
     public void Subscribe(string channel, Action<string> onMessage)
     {
-        _subscribers[channel] = onMessage;
-        SendToServer(() => _subscribed.Add(channel));
+        _messageHandlers[channel] = onMessage;
+        SendToServer(() => _channelsOnServer.Add(channel));
     }
 
-    public void Unsubscribe(string channel) => _subscribers.Remove(channel);
+    public void Unsubscribe(string channel) => _messageHandlers.Remove(channel);
 
-    public void LoseSubscriptions() => _subscribed.Clear();
+    public void LoseSubscriptions() => _channelsOnServer.Clear();
 
     public void Publish(string channel, string message)
     {
@@ -43,20 +43,20 @@ internal sealed class Connection(Run run, Process process, Server server)
         // Messages use a separate connection. A late message is most harmful if it crosses the release of the lock that it hands off.
         if (Scenario.Has(Fault.LateMessage) && !Scenario.IsHealed && run.Dice.Chance(0.5))
             _heldMessages += Deliver;
-        else if (NextTransitTime(keepsOrder: false, ref _lastToProcess) is { } transitTime)
+        else if (NextTransitTime(keepsOrder: false, ref _lastArrivalAtProcess) is { } transitTime)
             process.Schedule(transitTime, Deliver);
 
         void Deliver()
         {
-            run.Trace?.Invoke($"{process.Name} hears '{message}'");
+            run.Trace?.Invoke($"{process.Name} receives '{message}'");
             process.Messages.Add((message, run.Now));
-            _subscribers.GetValueOrDefault(channel)?.Invoke(message);
+            _messageHandlers.GetValueOrDefault(channel)?.Invoke(message);
         }
     }
 
     public void BeginOutage(TimeSpan duration)
     {
-        run.Trace?.Invoke($"{process.Name} has no network to {server.Name} for {duration.TotalMilliseconds:0} ms");
+        run.Trace?.Invoke($"{process.Name} cannot reach {server.Name} for {duration.TotalMilliseconds:0} ms");
         _outageUntil = run.Now + duration;
     }
 
@@ -80,19 +80,10 @@ internal sealed class Connection(Run run, Process process, Server server)
         if (call.MayRepeat && Scenario.Happens(Fault.Repeated))
             run.Timeline.Schedule(NextLateTransitTime(), () => RunWhenServerIsUp(RunCall));
         if (Scenario.Happens(Fault.Cut))
-            process.Schedule(Scenario.Latency + run.Dice.UpTo(Scenario.Latency), Cut);
-        if (Scenario.Happens(Fault.Pause) && run.Dice.Chance(0.2))
-            process.Schedule(TimeSpan.Zero, () => process.Pause(NextLateTransitTime()));
-
-        // A token request is often in flight while a lock entry has no lease.
-        if (call.Script?.Operation == "extend" && process.Name == 'A' && Scenario.Happens(Fault.Close))
-            process.Schedule(run.Dice.UpTo(Scenario.Latency), () => _ = process.CloseAsync());
-        if (call.Script?.Operation == "release" && _heldMessages is { } held)
-        {
-            _heldMessages = null;
-            process.Schedule(TimeSpan.Zero, held);
-        }
-
+            process.Schedule(Scenario.Latency + run.Dice.UpTo(Scenario.Latency), BreakConnection);
+        InjectProcessFaults(call);
+        if (call.Script?.Operation == "release")
+            DeliverHeldMessages();
         return completion.Task;
 
         void RunCall()
@@ -101,9 +92,10 @@ internal sealed class Connection(Run run, Process process, Server server)
             var ranAt = run.Now;
             run.Trace?.Invoke($"    {server.Name} runs {call}: {Describe(reply)}");
             run.History.OnCall(server, call);
-            if (Scenario.LosesPermits && call.Script?.Operation is "acquire" or "ask" && Scenario.Happens(Fault.Failover))
+            var mayGrantLock = call.Script?.Operation is "acquire" or "ask";
+            if (Scenario.LosesPermits && mayGrantLock && Scenario.Happens(Fault.Failover))
                 server.FailOverAfter(run.Dice.UpTo(8 * Scenario.Latency));
-            if (NextTransitTime(Scenario.KeepsOrder, ref _lastToProcess) is { } transitTime)
+            if (NextTransitTime(Scenario.KeepsOrder, ref _lastArrivalAtProcess) is { } transitTime)
                 process.Schedule(transitTime, () => DeliverReply(reply, ranAt));
         }
 
@@ -115,14 +107,14 @@ internal sealed class Connection(Run run, Process process, Server server)
             }
             else if (!completion.Task.IsCompleted)
             {
-                run.Trace?.Invoke($"{process.Name} gets the reply of {server.Name} to {call}");
+                run.Trace?.Invoke($"{process.Name} receives the reply of {server.Name} to {call}");
                 process.CompletedCalls.Add(new CompletedCall(call, sentAt, ranAt, run.Now));
                 completion.SetResult(Client.ToResult(reply));
             }
         }
 
         // When the client is closed, it fails its calls with socket exceptions.
-        void Cut()
+        void BreakConnection()
         {
             const string Reason = "the connection broke";
             if (!completion.Task.IsCompleted)
@@ -134,7 +126,7 @@ internal sealed class Connection(Run run, Process process, Server server)
         {
             if (completion.Task.IsCompleted)
                 return;
-            run.Trace?.Invoke($"{process.Name} gives up {call}: {error.Message}");
+            run.Trace?.Invoke($"{process.Name} fails {call}: {error.Message}");
             completion.SetException(error);
         }
     }
@@ -149,12 +141,32 @@ internal sealed class Connection(Run run, Process process, Server server)
         _ => $"{reply}",
     };
 
+    // A binary reply consists of 8-byte numbers, optionally followed by a 2-byte count.
     private static long ToNumber(byte[] bytes) =>
         bytes.Length == sizeof(long) ? BinaryPrimitives.ReadInt64BigEndian(bytes) : BinaryPrimitives.ReadUInt16BigEndian(bytes);
 
+    private void InjectProcessFaults(Call callInFlight)
+    {
+        if (Scenario.Happens(Fault.Pause) && run.Dice.Chance(0.2))
+            process.Schedule(TimeSpan.Zero, () => process.Pause(NextLateTransitTime()));
+
+        // Close the provider during a request for fencing tokens, because a lock entry often has no lease at that time.
+        if (callInFlight.Script?.Operation == "extend" && process.Name == 'A' && Scenario.Happens(Fault.Close))
+            process.Schedule(run.Dice.UpTo(Scenario.Latency), () => _ = process.CloseAsync());
+    }
+
+    private void DeliverHeldMessages()
+    {
+        if (_heldMessages is not { } deliver)
+            return;
+
+        _heldMessages = null;
+        process.Schedule(TimeSpan.Zero, deliver);
+    }
+
     private void SendToServer(Action onArrival)
     {
-        if (NextTransitTime(Scenario.KeepsOrder, ref _lastToServer) is { } transitTime)
+        if (NextTransitTime(Scenario.KeepsOrder, ref _lastArrivalAtServer) is { } transitTime)
             run.Timeline.Schedule(transitTime, () => RunWhenServerIsUp(onArrival));
     }
 
@@ -167,9 +179,12 @@ internal sealed class Connection(Run run, Process process, Server server)
     }
 
     /// <summary>Returns the transit time of a packet, or null if the packet is lost.</summary>
+    /// <param name="keepsOrder">Whether the packet arrives after the previous packets in its direction, unless it's late.</param>
+    /// <param name="lastArrival">The arrival time of the last ordered packet in that direction, which this method updates.</param>
     private TimeSpan? NextTransitTime(bool keepsOrder, ref TimeSpan lastArrival)
     {
-        if ((run.Now < _outageUntil && !Scenario.IsHealed) || Scenario.Happens(Fault.Lost))
+        var isInOutage = run.Now < _outageUntil && !Scenario.IsHealed;
+        if (isInOutage || Scenario.Happens(Fault.Lost))
             return null;
         if (Scenario.Happens(Fault.Late))
             return NextLateTransitTime();

@@ -1,6 +1,6 @@
 using System.Text;
 using RedisLocking.Core.Locks.Idempotency;
-using RedisLocking.Simulation.Tests.Promises;
+using RedisLocking.Simulation.Tests.Invariants;
 
 namespace RedisLocking.Simulation.Tests.World;
 
@@ -10,21 +10,23 @@ internal sealed class IdempotentWork(Run run, Process process)
     // Multiple records share the lock. With a single record, every request after the first response would be a replay.
     private readonly RecordToBegin _record = new($"request{run.Dice.Between(1, 4)}", "content"u8.ToArray(), TimeSpan.FromDays(1));
     private readonly IAnswerStore _responseStore = ((RedisLockProvider)process.Locks).Answers;
-    private AnswerRecord? _begun;
+
+    // The record, if the call that acquired the lock also began it.
+    private AnswerRecord? _recordFromAcquisition;
 
     public async ValueTask<ILockLease?> TryAcquireAsync(IDistributedLock mutex, TimeSpan wait, CancellationToken cancellationToken)
     {
         if (process.IsOlder)
             return await mutex.TryAcquireAsync(wait, cancellationToken);
         var (lease, records) = await ((ILockingResponseStore)_responseStore).TryAcquireAsync(mutex, [_record], wait, cancellationToken);
-        _begun = records?[0];
+        _recordFromAcquisition = records?[0];
         return lease;
     }
 
     public async Task RunAsync(Tenure tenure, Func<Task> work)
     {
         var token = tenure.Lease.FencingToken;
-        var record = _begun ?? await _responseStore.BeginAsync(_record.Name, token, _record.Request, _record.KeepFor);
+        var record = _recordFromAcquisition ?? await _responseStore.BeginAsync(_record.Name, token, _record.Request, _record.KeepFor);
         var response = record.Answer is { } stored ? Encoding.ASCII.GetString(stored.Span) : null;
         if (response is null && record.Token == token)
         {

@@ -2,6 +2,7 @@ using RedisLocking.Connections;
 using RedisLocking.Contention;
 using RedisLocking.Core.Locks;
 using RedisLocking.Leases;
+using StackExchange.Redis;
 
 namespace RedisLocking.Simulation.Tests.World;
 
@@ -25,17 +26,14 @@ internal sealed class Process
     {
         _run = run;
         Name = name;
-        IsOlder = run.Scenario.StallsHandOffs ? name == 'A' : !run.Scenario.IsQuorum && run.Dice.Chance(0.15);
+        IsOlder = ChooseIsOlderVersion(run, name);
         Connections = [.. run.Servers.Select(server => new Connection(run, this, server))];
         foreach (var (server, connection) in run.Servers.Zip(Connections))
             server.Connections.Add(connection);
 
         var clients = Array.ConvertAll(Connections, connection => new Client(connection, run.Scenario.HasNativeDelete).Multiplexer);
         Setup = CreateSetup();
-        Locks = run.Scenario.IsQuorum
-            ? new RedisQuorumLockProvider(Setup, (setup, address) =>
-                RedisConnection.FromClient(clients[Array.IndexOf(QuorumAddresses, address)], setup.Clock, setup.Logger))
-            : new RedisLockProvider(Setup, clients[0]);
+        Locks = run.Scenario.IsQuorum ? CreateQuorumProvider(Setup, clients) : new RedisLockProvider(Setup, clients[0]);
         Host = ((RedisLock)Locks.Mutex(Request.Main)).Kind.Host;
     }
 
@@ -98,7 +96,8 @@ internal sealed class Process
     /// <summary>Returns the session that the workers share, and opens a new one if there is none or it's no longer valid.</summary>
     public Task<ILockSession> GetSessionAsync()
     {
-        if (_session is null or { IsFaulted: true } or { IsCompletedSuccessfully: true, Result: Sessions.RedisSession { Entry.IsOver: true } })
+        var isSessionOver = _session is { IsCompletedSuccessfully: true, Result: Sessions.RedisSession { Entry.IsOver: true } };
+        if (_session is null || _session.IsFaulted || isSessionOver)
         {
             CloseSession();
             _session = Locks.OpenSessionAsync(_run.Scenario.Ttl).AsTask();
@@ -153,6 +152,16 @@ internal sealed class Process
         _run.Trace?.Invoke($"{Name} exits");
         Exit();
     }
+
+    private static bool ChooseIsOlderVersion(Run run, char name)
+    {
+        if (run.Scenario.StallsHandOffs)
+            return name == 'A';
+        return !run.Scenario.IsQuorum && run.Dice.Chance(0.15);
+    }
+
+    private static RedisQuorumLockProvider CreateQuorumProvider(ProviderSetup providerSetup, IConnectionMultiplexer[] clients) =>
+        new(providerSetup, (setup, address) => RedisConnection.FromClient(clients[Array.IndexOf(QuorumAddresses, address)], setup.Clock, setup.Logger));
 
     private ProviderSetup CreateSetup()
     {

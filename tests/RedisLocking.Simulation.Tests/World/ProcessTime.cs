@@ -18,17 +18,18 @@ internal sealed class ProcessTime(Run run, Process process) : TimeProvider
 
     private sealed class OneShotTimer(Process process, Action fire) : ITimer
     {
-        private int _changes;
+        private int _version;
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
-            var change = ++_changes;
+            _version++;
+            var scheduledVersion = _version;
             if (dueTime != Timeout.InfiniteTimeSpan)
-                process.Schedule(dueTime, () => FireUnlessChanged(change));
+                process.Schedule(dueTime, () => FireUnlessChanged(scheduledVersion));
             return true;
         }
 
-        public void Dispose() => _changes++;
+        public void Dispose() => _version++;
 
         public ValueTask DisposeAsync()
         {
@@ -36,9 +37,9 @@ internal sealed class ProcessTime(Run run, Process process) : TimeProvider
             return ValueTask.CompletedTask;
         }
 
-        private void FireUnlessChanged(int change)
+        private void FireUnlessChanged(int scheduledVersion)
         {
-            if (change == _changes)
+            if (scheduledVersion == _version)
                 fire();
         }
     }

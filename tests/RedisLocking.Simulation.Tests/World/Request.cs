@@ -29,15 +29,21 @@ internal sealed record Request(string[] Names, bool Reads, LeaseOptions Options,
             return Idempotent.TryAcquireAsync(locks.Mutex(Main, Options), Wait, cancellationToken);
 
         var parts = Array.ConvertAll(Names, name => CreateLock(locks, scenario, name));
-        var requested = parts is [var only] ? only : Session?.AllOf(parts) ?? locks.AllOf(parts);
-        return requested.TryAcquireAsync(Wait, cancellationToken);
+        if (parts is [var only])
+            return only.TryAcquireAsync(Wait, cancellationToken);
+
+        var multiLock = Session?.AllOf(parts) ?? locks.AllOf(parts);
+        return multiLock.TryAcquireAsync(Wait, cancellationToken);
     }
 
     /// <summary>Returns whether the two requests are equivalent, so that a process serves them in order.</summary>
-    public bool IsEquivalentTo(Request other) =>
-        Names is [var name] && other.Names is [var otherName] && name == otherName && Upgraded is null && other.Upgraded is null
-        && (Reads, Session, Options.Ttl, Options.Owner, Options.MinHold)
-            == (other.Reads, other.Session, other.Options.Ttl, other.Options.Owner, other.Options.MinHold);
+    public bool IsEquivalentTo(Request other)
+    {
+        var isSameSingleLock = Names is [var name] && other.Names is [var otherName] && name == otherName;
+        var hasUpgrade = Upgraded is not null || other.Upgraded is not null;
+        var hasSameOptions = Options.Ttl == other.Options.Ttl && Options.Owner == other.Options.Owner && Options.MinHold == other.Options.MinHold;
+        return isSameSingleLock && !hasUpgrade && hasSameOptions && Reads == other.Reads && Session == other.Session;
+    }
 
     public override string ToString()
     {

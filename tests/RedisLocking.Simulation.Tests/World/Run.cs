@@ -1,5 +1,5 @@
 using RedisLocking.Scripting;
-using RedisLocking.Simulation.Tests.Promises;
+using RedisLocking.Simulation.Tests.Invariants;
 using StackExchange.Redis;
 
 namespace RedisLocking.Simulation.Tests.World;
@@ -13,7 +13,7 @@ internal sealed class Run
     // Faults stop by this time at the latest, so that an infinite wait must eventually be served.
     private static readonly TimeSpan MaxFaultTime = TimeSpan.FromSeconds(30);
 
-    // Longer than all turns of all workers would take if they ran sequentially.
+    // Longer than all rounds of all workers would take if they ran sequentially.
     private static readonly TimeSpan MaxWorkTime = TimeSpan.FromMinutes(10);
 
     // Allows for a late packet, up to 5 s until the next sweep, and one more sweep that might have been lost.
@@ -32,8 +32,9 @@ internal sealed class Run
     // The engine starts calls without awaiting them, so their exceptions would otherwise be lost. The same applies to the workers.
     static Run() => AppDomain.CurrentDomain.FirstChanceException += (_, thrown) =>
     {
-        if (thrown.Exception is not (StoreFailure or LockException or RedisException or IOException
-            or TimeoutException or OperationCanceledException or ObjectDisposedException))
+        var isExpected = thrown.Exception
+            is StoreFailure or LockException or RedisException or IOException or TimeoutException or OperationCanceledException or ObjectDisposedException;
+        if (!isExpected)
             _unexpectedException ??= thrown.Exception;
     };
 
@@ -43,9 +44,11 @@ internal sealed class Run
         Timeline = new Timeline(traces);
         Scenario = new Scenario(Dice, seed);
         History = new History(this);
-        Servers = [.. Enumerable.Range(1, Scenario.IsQuorum ? 3 : 1).Select(number => new Server(this, number))];
-        Processes = [.. "ABC".Take(Scenario.StallsHandOffs ? 3 : Dice.Between(2, 3)).Select(name => new Process(this, name))];
-        Workers = [.. Processes.SelectMany(process => Enumerable.Range(1, ChooseWorkerCount(process)).Select(number => new Worker(this, process, number)))];
+        var serverCount = Scenario.IsQuorum ? 3 : 1;
+        Servers = [.. Enumerable.Range(1, serverCount).Select(number => new Server(this, number))];
+        var processCount = Scenario.StallsHandOffs ? 3 : Dice.Between(2, 3);
+        Processes = [.. "ABC".Take(processCount).Select(name => new Process(this, name))];
+        Workers = [.. Processes.SelectMany(CreateWorkers)];
         Referee = new Referee(this);
     }
 
@@ -70,9 +73,9 @@ internal sealed class Run
     /// <inheritdoc cref="Timeline.Trace"/>
     public Action<string>? Trace => Timeline.Trace;
 
-    public Process GetProcess(string leaseId) => Processes[leaseId["v1/".Length] - 'A'];
+    public Process GetProcess(string leaseId) => Processes[SimulatedLeaseId.GetProcessName(leaseId) - 'A'];
 
-    /// <summary>Runs the seed and returns a description of the broken promise or engine exception, or null if the run passed.</summary>
+    /// <summary>Runs the seed and returns a description of the violated invariant or engine exception, or null if the run passed.</summary>
     public async Task<string?> PlayAsync()
     {
         _unexpectedException = null;
@@ -84,7 +87,7 @@ internal sealed class Run
         }
         catch (Exception error)
         {
-            return error is BrokenPromiseException ? error.Message : $"the engine throws no other exception: {error}";
+            return error is InvariantViolationException ? error.Message : $"the engine throws no unexpected exception: {error}";
         }
         finally
         {
@@ -95,10 +98,14 @@ internal sealed class Run
                 process.Setup.Metrics.Dispose();
             }
 
+            // Run the remaining continuations now, so that they can't affect the next seed.
             while (ThreadPool.PendingWorkItemCount > 0)
                 await Task.Yield();
         }
     }
+
+    private IEnumerable<Worker> CreateWorkers(Process process) =>
+        Enumerable.Range(1, ChooseWorkerCount(process)).Select(number => new Worker(this, process, number));
 
     private int ChooseWorkerCount(Process process) => Scenario.Load switch
     {
@@ -114,12 +121,12 @@ internal sealed class Run
         foreach (var worker in Workers)
             _ = worker.RunAsync();
         Timeline.Schedule(Scenario.Latency, InjectFaults);
-        var sessionsEnd = MaxWorkTime / 2;
+        var hasClosedSessions = false;
         while (Array.Find(Workers, static worker => !worker.IsDone) is { } busy)
         {
-            if (Now > sessionsEnd)
+            if (!hasClosedSessions && Now > MaxWorkTime / 2)
             {
-                sessionsEnd = TimeSpan.MaxValue;
+                hasClosedSessions = true;
                 CloseSessionsOfLostReleases();
             }
 
@@ -127,14 +134,15 @@ internal sealed class Run
             if (canContinue)
                 canContinue = await StepAsync();
             if (!canContinue)
-                throw new BrokenPromiseException($"every wait ends: {busy.Name} still waits, long after the last fault");
+                throw new InvariantViolationException($"every wait completes: {busy.Name} is still waiting long after the last fault");
         }
     }
 
     // If a failover has lost the release of a session's lock, the lock remains held until the session is closed.
     private void CloseSessionsOfLostReleases()
     {
-        foreach (var id in History.GetIds(Servers[0], key: null).Where(id => id.Contains('@', StringComparison.Ordinal) && History.MayRemain(id)))
+        var sessionLeaseIds = History.GetIds(Servers[0], key: null).Where(id => id.Contains('@', StringComparison.Ordinal));
+        foreach (var id in sessionLeaseIds.Where(History.MayRemain))
             GetProcess(id).Schedule(TimeSpan.Zero, GetProcess(id).CloseSession);
     }
 
@@ -162,17 +170,18 @@ internal sealed class Run
             await StepAsync();
     }
 
+    /// <summary>Runs the next event and its continuations, and then checks the invariants. Returns false if there is no event.</summary>
     private async ValueTask<bool> StepAsync()
     {
         if (!Timeline.Step())
             return false;
         _steps++;
         if (_steps > MaxSteps)
-            throw new BrokenPromiseException("cost follows events: the run does not come to rest");
+            throw new InvariantViolationException("the engine becomes idle: the run exceeded its maximum number of steps");
         while (ThreadPool.PendingWorkItemCount > 0)
             await Task.Yield();
         if (_unexpectedException is { } error)
-            throw error as BrokenPromiseException ?? new BrokenPromiseException($"the engine throws no other exception: {error}");
+            throw error as InvariantViolationException ?? new InvariantViolationException($"the engine throws no unexpected exception: {error}");
         Referee.Check();
         return true;
     }
@@ -187,6 +196,13 @@ internal sealed class Run
         var process = Dice.OneOf<Process>(Processes);
         var server = Dice.OneOf<Server>(Servers);
         var duration = Dice.NextLogUniform(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(5));
+        InjectProcessFaults(process, duration);
+        InjectServerFaults(server, duration);
+        Timeline.Schedule(Dice.NextLogUniform(Scenario.Latency, TimeSpan.FromSeconds(3)), InjectFaults);
+    }
+
+    private void InjectProcessFaults(Process process, TimeSpan duration)
+    {
         if (Scenario.Happens(Fault.Outage))
         {
             var affectedConnections = Dice.Chance(0.5) ? process.Connections : process.Connections[..1];
@@ -204,6 +220,10 @@ internal sealed class Run
             process.Crash();
         if (Scenario.HasSessions && Dice.Chance(0.03))
             process.Schedule(TimeSpan.Zero, process.CloseSession);
+    }
+
+    private void InjectServerFaults(Server server, TimeSpan duration)
+    {
         if (Scenario.Happens(Fault.Eviction))
             server.Evict(Request.GetKey(Request.Main) + Dice.OneOf("", LockKeys.QueueSuffix));
         if (Scenario.Happens(Fault.Failover))
@@ -212,6 +232,5 @@ internal sealed class Run
             server.Flush();
         if (Scenario.Happens(Fault.FullMemory))
             server.FillMemory(duration);
-        Timeline.Schedule(Dice.NextLogUniform(Scenario.Latency, TimeSpan.FromSeconds(3)), InjectFaults);
     }
 }

@@ -14,6 +14,8 @@ internal sealed class Scenario
     private static readonly Fault[] ServerFaults = [Fault.Eviction, Fault.Failover, Fault.Flush, Fault.FullMemory];
 
     private readonly Dice _dice;
+
+    // The probability of each fault at each opportunity, indexed by the fault.
     private readonly double[] _rates;
 
     public Scenario(Dice dice, int seed)
@@ -24,11 +26,14 @@ internal sealed class Scenario
         var usesIdempotency = secondDice.Chance(0.1);
         StopsSlowly = secondDice.Chance(0.5);
         ClosesSessionLast = secondDice.Chance(0.3);
+
         // Some scenarios are too specific to occur by chance, so a fixed share of the seeds is reserved for each of them.
         StallsHandOffs = seed % 50 == 0;
         FillsMemory = seed % 50 == 25;
         PassesPermits = seed % 50 == 10;
         LosesPermits = seed % 100 == 30;
+
+        // Choose the workload and the features that it uses.
         Load = ChooseLoad();
         var upgrades = Load == Load.Upgrading;
         var needsMultiplePermits = PassesPermits || LosesPermits;
@@ -39,46 +44,27 @@ internal sealed class Scenario
         HasAllOf = Load is Load.Few or Load.Crowded or Load.Impatient && dice.Chance(0.2);
         HasSessions = Permits is null && !IsQuorum && Load != Load.Herd && dice.Chance(0.3);
         HasIdempotentRequests = usesIdempotency && Permits is null && !IsQuorum && !HasSessions;
+
+        // Choose the lease and provider options.
         HasMixedTtls = dice.Chance(0.2);
-        Ttl = TimeSpan.FromMilliseconds(Load switch
-        {
-            Load.Patient or Load.Upgrading => 30_000,
-            Load.Herd => 300,
-            _ => dice.OneOf(300, 3000, 30_000),
-        });
+        Ttl = ChooseTtl();
         MaxHold = Load != Load.Herd && dice.Chance(0.3) ? Ttl + dice.UpTo(Ttl) : null;
-        var maxMinHold = TimeSpan.FromSeconds(Load == Load.Patient ? 10 : 2);
-        var hasMinHold = Load is not (Load.Backlog or Load.Saturated) && dice.Chance(0.2);
-        MinHold = hasMinHold ? dice.NextLogUniform(TimeSpan.FromMilliseconds(1), maxMinHold) : null;
+        MinHold = ChooseMinHold();
         HoldOff = IsQuorum || dice.Chance(0.25) ? TimeSpan.FromSeconds(Math.Max(Ttl.TotalSeconds, 1)) : null;
         ReleasesInBackground = upgrades || dice.Chance(HasModeChanges ? 0.6 : 0.25);
         OperationDeadline = TimeSpan.FromMilliseconds(dice.OneOf(200, 2000));
-        LocalPassBudget = TimeSpan.FromMilliseconds(Load switch
-        {
-            Load.Backlog => 0.005,
-            Load.Saturated => secondDice.OneOf(2, 30, 500),
-            _ when PassesPermits => 500,
-            _ => dice.OneOf(0, 2, 2, 500),
-        });
+        LocalPassBudget = ChooseLocalPassBudget(secondDice);
         MaxOutage = TimeSpan.FromSeconds(dice.OneOf(0, 3, 30));
-        Latency = TimeSpan.FromMilliseconds(Load switch { Load.Herd => 20, Load.Backlog => 0.002, _ => dice.OneOf(0.2, 2, 20) });
+
+        // Choose the behavior of the network and the servers.
+        Latency = ChooseLatency();
         ServerSpeed = dice.OneOf(0.99, 1, 1.01);
         KeepsOrder = dice.Chance(upgrades ? 0.2 : 0.6);
         KnowsScripts = dice.Chance(0.9);
         HasNativeDelete = dice.Chance(0.2);
-        var possible = Load switch
-        {
-            _ when StallsHandOffs => [Fault.Pause],
-            Load.Saturated => secondDice.OneOf<Fault[]>([Fault.Failover], [Fault.Failover], [Fault.Failover, Fault.Late]),
-            _ when PassesPermits => [Fault.Late],
-            _ when FillsMemory => [Fault.FullMemory],
-            Load.Herd or Load.Impatient => [],
-            Load.Upgrading => [Fault.LateMessage],
-            Load.Backlog => [Fault.Flush],
-            Load.Patient => ProcessFaults,
-            _ => dice.OneOf([], ProcessFaults, [Fault.Close], ServerFaults, [.. Faults.Except(ServerFaults)], Faults),
-        };
-        _rates = [.. Faults.Select(fault => ChooseRate(fault, possible))];
+
+        var possibleFaults = ChoosePossibleFaults(secondDice);
+        _rates = [.. Faults.Select(fault => ChooseRate(fault, possibleFaults))];
         HasFaults = Faults.Any(Has);
         HasWorkingNetwork = Faults.Except(ProcessFaults).All(fault => !Has(fault));
     }
@@ -186,12 +172,17 @@ internal sealed class Scenario
 
     public bool HasNoFaultBut(Fault allowed) => Array.TrueForAll(Faults, fault => fault == allowed || !Has(fault));
 
+    /// <summary>Randomly decides whether to inject the fault now.</summary>
     public bool Happens(Fault fault) => !IsHealed && Has(fault) && _dice.Chance(_rates[(int)fault]);
 
-    public override string ToString() => string.Join(", ", [
-        .. GetType().GetProperties().Where(property => property.GetValue(this) is not (null or false))
-            .Select(property => $"{property.Name} {property.GetValue(this)}"),
-        .. Faults.Where(Has).Select(fault => $"{fault} {_rates[(int)fault]}")]);
+    public override string ToString()
+    {
+        var settings = GetType().GetProperties()
+            .Where(property => property.GetValue(this) is not (null or false))
+            .Select(property => $"{property.Name} {property.GetValue(this)}");
+        var faultRates = Faults.Where(Has).Select(fault => $"{fault} {_rates[(int)fault]}");
+        return string.Join(", ", settings.Concat(faultRates));
+    }
 
     private Load ChooseLoad()
     {
@@ -229,6 +220,49 @@ internal sealed class Scenario
         return _dice.OneOf<int?>(null, null, null, null, 1, 1, 1, 2, 3);
     }
 
+    private TimeSpan ChooseTtl() => TimeSpan.FromMilliseconds(Load switch
+    {
+        Load.Patient or Load.Upgrading => 30_000,
+        Load.Herd => 300,
+        _ => _dice.OneOf(300, 3000, 30_000),
+    });
+
+    private TimeSpan? ChooseMinHold()
+    {
+        var maxMinHold = TimeSpan.FromSeconds(Load == Load.Patient ? 10 : 2);
+        var hasMinHold = Load is not (Load.Backlog or Load.Saturated) && _dice.Chance(0.2);
+        return hasMinHold ? _dice.NextLogUniform(TimeSpan.FromMilliseconds(1), maxMinHold) : null;
+    }
+
+    private TimeSpan ChooseLocalPassBudget(Dice secondDice) => TimeSpan.FromMilliseconds(Load switch
+    {
+        Load.Backlog => 0.005,
+        Load.Saturated => secondDice.OneOf(2, 30, 500),
+        _ when PassesPermits => 500,
+        _ => _dice.OneOf(0, 2, 2, 500),
+    });
+
+    private TimeSpan ChooseLatency() => TimeSpan.FromMilliseconds(Load switch
+    {
+        Load.Herd => 20,
+        Load.Backlog => 0.002,
+        _ => _dice.OneOf(0.2, 2, 20),
+    });
+
+    private Fault[] ChoosePossibleFaults(Dice secondDice) => Load switch
+    {
+        _ when StallsHandOffs => [Fault.Pause],
+        Load.Saturated => secondDice.OneOf<Fault[]>([Fault.Failover], [Fault.Failover], [Fault.Failover, Fault.Late]),
+        _ when PassesPermits => [Fault.Late],
+        _ when FillsMemory => [Fault.FullMemory],
+        Load.Herd or Load.Impatient => [],
+        Load.Upgrading => [Fault.LateMessage],
+        Load.Backlog => [Fault.Flush],
+        Load.Patient => ProcessFaults,
+        _ => _dice.OneOf([], ProcessFaults, [Fault.Close], ServerFaults, [.. Faults.Except(ServerFaults)], Faults),
+    };
+
+    // If only a few faults are possible, all of them are frequent. Otherwise, about half of them are disabled.
     private double ChooseRate(Fault fault, Fault[] possible)
     {
         if (!possible.Contains(fault))
@@ -249,7 +283,7 @@ internal enum Load
     /// <summary>Many workers in one process keep a semaphore busy with short hold times, so that multiple permits are passed concurrently.</summary>
     Saturated,
 
-    /// <summary>Hold times are long and waits are infinite, so that waiters become quiet.</summary>
+    /// <summary>Hold times are long and waits are infinite, so that waiters stop polling and rely on messages.</summary>
     Patient,
 
     /// <summary>One or two workers cancel calls in flight and immediately try again. Without faults, most conflicts would be incorrect.</summary>
@@ -258,7 +292,7 @@ internal enum Load
     /// <summary>Readers upgrade, and release in the background while their handoff message is delayed. A long TTL reveals any leftovers.</summary>
     Upgrading,
 
-    /// <summary>Many workers in one process wait on a very fast network, and each hold time exceeds the budget. They reserve many tokens.</summary>
+    /// <summary>Many workers in one process wait on a very fast network, and each hold time exceeds LocalPassBudget. They reserve many tokens.</summary>
     Backlog,
 
     /// <summary>Many workers in one process each hold a separate lock with a different TTL.</summary>

@@ -12,7 +12,7 @@ internal sealed class Server : IHost
     private static readonly Interpreter Lua = new();
     private static readonly ConditionalWeakTable<string, string> OlderTexts = [];
 
-    // A failover also takes long enough for the clock to pass the interval in which tokens could repeat.
+    // A failover must take longer than the counter can be ahead of the clock. Otherwise, fencing tokens could repeat.
     private static readonly TimeSpan MinFailoverTime = TimeSpan.FromMilliseconds(5);
 
     private readonly Run _run;
@@ -30,8 +30,8 @@ internal sealed class Server : IHost
         Info = "run_id:1";
 
         // A counter that is far ahead of the clock issues consecutive tokens, so any token that wasn't reserved causes a collision.
-        var last = !run.Scenario.LosesData && run.Dice.Chance(0.2) ? 1L << 50 : 1;
-        Keys[Counter] = new Entry($"{last}", [], Entry.Never);
+        var lastToken = !run.Scenario.LosesData && run.Dice.Chance(0.2) ? 1L << 50 : 1;
+        Keys[Counter] = new Entry($"{lastToken}", [], Entry.Never);
         Keys[Counter + ":member"] = new Entry("1", [], Entry.Never);
         Keys[Counter + ":promotion"] = new Entry("1/", [], Entry.Never);
     }
@@ -44,21 +44,34 @@ internal sealed class Server : IHost
 
     public string Info { get; private set; }
 
-    public long Microseconds =>
-        Math.Max(_busyUntil, (long)(_run.Now.TotalMicroseconds * _run.Scenario.ServerSpeed) + (Timeline.StartTime.ToUnixTimeMilliseconds() * 1000));
+    public long Microseconds
+    {
+        get
+        {
+            var start = Timeline.StartTime.ToUnixTimeMilliseconds() * 1000;
+            var elapsed = (long)(_run.Now.TotalMicroseconds * _run.Scenario.ServerSpeed);
+            return Math.Max(_busyUntil, start + elapsed);
+        }
+    }
 
     /// <summary>Gets the time for which a packet that arrives now must wait for the server.</summary>
     public TimeSpan Downtime => _downUntil - _run.Now;
 
     /// <summary>Converts the start of a millisecond on the server's clock to the time of the processes.</summary>
-    public TimeSpan ToProcessTime(long millisecond) =>
-        millisecond == Entry.Never ? TimeSpan.MaxValue
-            : TimeSpan.FromMilliseconds((millisecond - Timeline.StartTime.ToUnixTimeMilliseconds()) / _run.Scenario.ServerSpeed);
+    public TimeSpan ToProcessTime(long millisecond)
+    {
+        if (millisecond == Entry.Never)
+            return TimeSpan.MaxValue;
+
+        var elapsed = millisecond - Timeline.StartTime.ToUnixTimeMilliseconds();
+        return TimeSpan.FromMilliseconds(elapsed / _run.Scenario.ServerSpeed);
+    }
 
     public bool IsSubscribed(string channel) => Connections.Exists(connection => connection.IsSubscribed(channel));
 
     public void Publish(string channel, string message)
     {
+        // The scripts of older versions don't send these messages.
         if (_isCallerOlder && message.Split(' ')[0] is "alert" or "ends" or "echo")
             return;
         foreach (var connection in Connections)
@@ -84,9 +97,7 @@ internal sealed class Server : IHost
             return new ErrorReply("NOSCRIPT No matching script.");
 
         _isCallerOlder = isOlder;
-        var text = isOlder
-            ? OlderTexts.GetValue(script.Text, static text => text.Replace("WANTS_ALERT = 0.25", "WANTS_ALERT = 0", StringComparison.Ordinal))
-            : script.Text;
+        var text = isOlder ? OlderTexts.GetValue(script.Text, DisableAlertRequests) : script.Text;
         var reply = Lua.Run(Keys, text, call.Keys, call.Arguments);
 
         // A real server doesn't grant more than one lock per microsecond.
@@ -110,7 +121,7 @@ internal sealed class Server : IHost
 
     public void FillMemory(TimeSpan duration)
     {
-        _run.Trace?.Invoke($"{Name} is full for {duration.TotalMilliseconds:0} ms");
+        _run.Trace?.Invoke($"{Name} is out of memory for {duration.TotalMilliseconds:0} ms");
         Keys.IsFull = true;
         _run.Timeline.Schedule(duration, () => Keys.IsFull = false);
     }
@@ -119,13 +130,16 @@ internal sealed class Server : IHost
     public void FailOverAfter(TimeSpan lag)
     {
         var snapshot = Keys.Snapshot();
-        var losses = _run.History.LossCount;
+        var lossCountAtSnapshot = _run.History.LossCount;
         _run.Timeline.Schedule(lag, () =>
         {
-            if (!_run.Scenario.IsHealed && losses == _run.History.LossCount)
+            // Skip the failover after another data loss, because the snapshot would restore the lost data.
+            if (!_run.Scenario.IsHealed && lossCountAtSnapshot == _run.History.LossCount)
                 FailOver(snapshot, lag);
         });
     }
+
+    private static string DisableAlertRequests(string script) => script.Replace("WANTS_ALERT = 0.25", "WANTS_ALERT = 0", StringComparison.Ordinal);
 
     private void FailOver(Dictionary<string, Entry> snapshot, TimeSpan lag)
     {
@@ -143,7 +157,7 @@ internal sealed class Server : IHost
             _run.Timeline.Schedule(_run.Dice.UpTo(TimeSpan.FromMilliseconds(300)), () => Keys.LacksReplicas = false);
         }
 
-        // Behind a proxy, the connections stay open.
+        // Only half of the failovers cause a reconnect, because connections remain open behind a proxy.
         if (_run.Dice.Chance(0.5))
         {
             foreach (var connection in Connections)

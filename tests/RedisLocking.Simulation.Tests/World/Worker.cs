@@ -1,15 +1,15 @@
 using RedisLocking.Scripting;
-using RedisLocking.Simulation.Tests.Promises;
+using RedisLocking.Simulation.Tests.Invariants;
 
 namespace RedisLocking.Simulation.Tests.World;
 
-/// <summary>Simulates application code that acquires, holds, and releases a lock a few times, and reports each call and result to the referee.</summary>
+/// <summary>Simulates application code that acquires, holds, and releases a lock a few times, and reports each call and result to the checkers.</summary>
 internal sealed class Worker(Run run, Process process, int number)
 {
     private static readonly string MainQueue = Request.GetKey(Request.Main) + LockKeys.QueueSuffix;
 
     private readonly WorkerBehavior _behavior = new(run, process, number);
-    private TaskCompletionSource? _holding;
+    private TaskCompletionSource? _workCompletion;
 
     public Process Process => process;
 
@@ -21,13 +21,13 @@ internal sealed class Worker(Run run, Process process, int number)
 
     public async Task RunAsync()
     {
-        for (var turns = _behavior.ChooseTurnCount(); turns > 0; turns--)
+        for (var remainingRounds = _behavior.ChooseRoundCount(); remainingRounds > 0; remainingRounds--)
         {
             await process.DelayAsync(_behavior.ChooseRestTime());
             try
             {
                 if (process.ClosingSince is null)
-                    await TakeTurnAsync();
+                    await RunRoundAsync();
             }
             catch (Exception error) when (error is LockException or ObjectDisposedException)
             {
@@ -41,14 +41,14 @@ internal sealed class Worker(Run run, Process process, int number)
     /// <summary>Makes the worker finish its work under the lock soon, like a handler whose cancellation token is canceled.</summary>
     public void Stop()
     {
-        if (_holding is not { } holding)
+        if (_workCompletion is not { } workCompletion)
             return;
 
         var maxDelay = run.Scenario.StopsSlowly ? 4 * run.Scenario.Latency : run.Scenario.Latency;
-        process.Schedule(run.Dice.UpTo(maxDelay), () => holding.TrySetResult());
+        process.Schedule(run.Dice.UpTo(maxDelay), () => workCompletion.TrySetResult());
     }
 
-    private async Task TakeTurnAsync()
+    private async Task RunRoundAsync()
     {
         var request = _behavior.ChooseRequest();
         if (_behavior.UsesSession())
@@ -86,8 +86,8 @@ internal sealed class Worker(Run run, Process process, int number)
     {
         using var cancellation = new CancellationTokenSource();
         var attempt = Referee.OnRequested(this, request, cancellation.Token);
-        if (_behavior.ChooseCancellationDelay() is { } after)
-            process.Schedule(after, CancelIfOpen);
+        if (_behavior.ChooseCancellationDelay() is { } cancellationDelay)
+            process.Schedule(cancellationDelay, CancelIfOpen);
         try
         {
             var lease = await request.SendAsync(process.Locks, run.Scenario, cancellation.Token);
@@ -95,7 +95,7 @@ internal sealed class Worker(Run run, Process process, int number)
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            run.Trace?.Invoke($"{Name} is cancelled");
+            run.Trace?.Invoke($"{Name} is canceled");
             return null;
         }
         finally
@@ -127,18 +127,25 @@ internal sealed class Worker(Run run, Process process, int number)
 
     private Task WorkAsync()
     {
-        var holding = new TaskCompletionSource();
-        _holding = holding;
-        process.Schedule(process.ClosingSince is null ? _behavior.ChooseHoldTime() : TimeSpan.Zero, () => holding.TrySetResult());
-        return holding.Task;
+        var workCompletion = new TaskCompletionSource();
+        _workCompletion = workCompletion;
+        var holdTime = process.ClosingSince is null ? _behavior.ChooseHoldTime() : TimeSpan.Zero;
+        process.Schedule(holdTime, () => workCompletion.TrySetResult());
+        return workCompletion.Task;
+    }
+
+    private void PauseNextWaiter()
+    {
+        if (run.Servers[0].Keys[MainQueue]?.Members is [var head, ..])
+            run.GetProcess(head.Name).Pause(TimeSpan.FromSeconds(5));
     }
 
     private async Task ReleaseAsync(Tenure tenure)
     {
-        _holding = null;
+        _workCompletion = null;
         Referee.OnReleasing(tenure);
-        if (run.Scenario is { StallsHandOffs: true, IsHealed: false } && run.Servers[0].Keys[MainQueue]?.Members is [var head, ..])
-            run.GetProcess(head.Name).Pause(TimeSpan.FromSeconds(5));
+        if (run.Scenario is { StallsHandOffs: true, IsHealed: false })
+            PauseNextWaiter();
         try
         {
             if (_behavior.ReleasesInBackground())

@@ -18,7 +18,7 @@ internal sealed class WorkerBehavior(Run run, Process process, int number)
 
     private bool KeepsSemaphoreBusy => Scenario.Load == Load.Saturated && process.Name == 'A';
 
-    public int ChooseTurnCount() => Scenario.Load switch
+    public int ChooseRoundCount() => Scenario.Load switch
     {
         Load.Herd => 1,
         Load.Backlog => 2,
@@ -49,14 +49,15 @@ internal sealed class WorkerBehavior(Run run, Process process, int number)
         var names = Scenario.HasAllOf
             ? Dice.OneOf<string[]>([World.Request.Main], [World.Request.Second], [World.Request.Second, World.Request.Main])
             : [World.Request.Main];
-        var isPlain = Scenario.Load is Load.Backlog or Load.Saturated;
+        var needsEqualOptions = Scenario.Load is Load.Backlog or Load.Saturated;
         var options = new LeaseOptions
         {
-            Ttl = Scenario.HasMixedTtls && !isPlain ? Scenario.Ttl - TimeSpan.FromMilliseconds(Dice.Between(0, 2)) : null,
-            Owner = Dice.Chance(IsImpatient ? 0.5 : 0.1) && !isPlain ? $"owner{number}" : null,
+            Ttl = Scenario.HasMixedTtls && !needsEqualOptions ? Scenario.Ttl - TimeSpan.FromMilliseconds(Dice.Between(0, 2)) : null,
+            Owner = Dice.Chance(IsImpatient ? 0.5 : 0.1) && !needsEqualOptions ? $"owner{number}" : null,
             MinHold = !process.IsOlder && Dice.Chance(0.5) ? Scenario.MinHold : null,
         };
-        return new Request(names, Scenario.HasReaders && Dice.Chance(0.6), options, ChooseWait());
+        var isRead = Scenario.HasReaders && Dice.Chance(0.6);
+        return new Request(names, isRead, options, ChooseWait());
     }
 
     public TimeSpan ChooseWait() => Scenario.Load switch

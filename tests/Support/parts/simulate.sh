@@ -29,7 +29,7 @@ find_bugs() {
     git apply "$bug"
     build
     printf '%s: ' "$(basename "$bug" .patch)"
-    { simulate 1 10000 0 || true; } | grep -oE 'Seed [0-9]+ breaks.*' || { echo "NOT FOUND"; missed=1; }
+    { simulate 1 10000 0 || true; } | grep -oE 'Seed [0-9]+ violates.*' || { echo "NOT FOUND"; missed=1; }
     git apply --reverse "$bug"
   done
   return $missed

@@ -1,7 +1,7 @@
 using RedisLocking.Leases;
 using RedisLocking.Simulation.Tests.World;
 
-namespace RedisLocking.Simulation.Tests.Promises;
+namespace RedisLocking.Simulation.Tests.Invariants;
 
 /// <summary>Checks that the leases whose releases return true never exceeded the capacity of their lock, apart from the documented exceptions.</summary>
 internal sealed class ReleaseChecker(Run run)
@@ -34,12 +34,15 @@ internal sealed class ReleaseChecker(Run run)
         foreach (var overlap in _overlaps)
         {
             var part = overlap.Holders.Find(holder => holder.Tenure == tenure).Part;
-            if (part is null || WasReleasedWithinBudgetOfLoss(tenure, part) || MayBeGrantedAgainUnaware(tenure, part))
+            if (part is null || WasReleasedWithinBudgetOfLoss(tenure, part) || MayBeUnawareOfSecondHandoff(tenure, part))
                 continue;
 
             overlap.Successes++;
             if (overlap.IsViolated)
-                throw new BrokenPromiseException($"a release that returns true was alone: {tenure.Attempt.Worker.Name} overlapped with another holder");
+            {
+                throw new InvariantViolationException(
+                    $"a release returns true only if no holder overlapped: {tenure.Attempt.Worker.Name} overlapped with another holder");
+            }
         }
     }
 
@@ -47,11 +50,19 @@ internal sealed class ReleaseChecker(Run run)
     private bool WasReleasedWithinBudgetOfLoss(Tenure tenure, RedisLease part) =>
         run.History.GetLossTime(part.Entry) is { } lostAt && tenure.ReleasedAt <= lostAt + run.Scenario.LocalPassBudget;
 
-    // The holder is notified of a second handoff only by that handoff's message.
-    private bool MayBeGrantedAgainUnaware(Tenure tenure, RedisLease part) =>
-        run.History.WasQueuedAgain(part.Entry.Id) && !tenure.Process.Messages.Exists(message =>
-            message.ArrivedAt < tenure.ReleasedAt && message.Text.Split(' ') is ["v1", var token, _, var id, _]
-            && id == part.Entry.Id && long.Parse(token) > part.Entry.Tokens.First);
+    // A promoted replica can hand the lock to the same ID again. Until the message of that handoff arrives, a release can return true.
+    private bool MayBeUnawareOfSecondHandoff(Tenure tenure, RedisLease part)
+    {
+        if (!run.History.WasQueuedAgain(part.Entry.Id))
+            return false;
+
+        var wasNotified = tenure.Process.Messages.Exists(message => message.ArrivedAt < tenure.ReleasedAt && IsLaterHandoff(message.Text, part.Entry));
+        return !wasNotified;
+    }
+
+    // A handoff message has five fields. The second is the fencing token, and the fourth is the lease ID.
+    private static bool IsLaterHandoff(string message, LockEntry entry) =>
+        message.Split(' ') is ["v1", var token, _, var id, _] && id == entry.Id && long.Parse(token) > entry.Tokens.First;
 
     /// <summary>Represents overlapping leases, of which at most <paramref name="maxSuccesses"/> are allowed to return true from their release.</summary>
     private sealed class Overlap(List<(Tenure Tenure, RedisLease Part)> holders, int maxSuccesses)

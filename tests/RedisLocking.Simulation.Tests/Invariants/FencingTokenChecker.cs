@@ -2,7 +2,7 @@ using System.Globalization;
 using RedisLocking.Leases;
 using RedisLocking.Simulation.Tests.World;
 
-namespace RedisLocking.Simulation.Tests.Promises;
+namespace RedisLocking.Simulation.Tests.Invariants;
 
 /// <summary>Checks that fencing tokens only increase, and that the counter stays close to the clock, which replaces it after data loss.</summary>
 internal sealed class FencingTokenChecker(Run run)
@@ -11,48 +11,53 @@ internal sealed class FencingTokenChecker(Run run)
     private const long MaxLead = 2500 + 64;
 
     private readonly HashSet<(string Name, long Token)> _issued = [];
-    private readonly Dictionary<string, (long Overall, long Exclusive)> _last = [];
-    private readonly bool _isNearClock = !run.Scenario.IsQuorum && GetCounterLead(run.Servers[0]) < 0;
-    private int _version;
+    private readonly Dictionary<string, (long Overall, long Exclusive)> _lastTokens = [];
+
+    // Some runs start with a counter that is far ahead of the clock. Their lead isn't checked.
+    private readonly bool _startedBehindClock = !run.Scenario.IsQuorum && GetCounterLead(run.Servers[0]) < 0;
+    private int _checkedVersion;
 
     /// <summary>Returns the greatest token that any worker has received for the lock.</summary>
-    public long GetLastToken(string name) => _last.GetValueOrDefault(name).Overall;
+    public long GetLastToken(string name) => _lastTokens.GetValueOrDefault(name).Overall;
 
     public void Check()
     {
-        if (!_isNearClock || _version == run.History.Version)
+        if (!_startedBehindClock || _checkedVersion == run.History.Version)
             return;
-        _version = run.History.Version;
+        _checkedVersion = run.History.Version;
         var lead = GetCounterLead(run.Servers[0]);
         if (lead > MaxLead)
-            throw new BrokenPromiseException($"tokens follow the clock: the counter is {lead} microseconds ahead");
+            throw new InvariantViolationException($"fencing tokens follow the clock: the counter is {lead} microseconds ahead");
     }
 
     public void OnGranted(Tenure tenure)
     {
-        foreach (var (part, before) in tenure.Parts.Zip(tenure.Attempt.TokensBefore))
+        foreach (var (part, lastTokenAtRequest) in tenure.Parts.Zip(tenure.Attempt.TokensBefore))
         {
             var name = part.Name.Value;
             var token = part.FencingToken.Value;
-            var shares = tenure.Shares(part);
-            var (lastOverall, lastExclusive) = _last.GetValueOrDefault(name);
+            var isShared = tenure.Shares(part);
+            var (lastOverall, lastExclusive) = _lastTokens.GetValueOrDefault(name);
             if (!_issued.Add((name, token)))
-                throw new BrokenPromiseException($"tokens rise: {tenure.Attempt.Worker.Name} got {token}, which another lease has had");
+                throw new InvariantViolationException($"fencing tokens increase: {tenure.Attempt.Worker.Name} got {token}, which was already issued");
 
             // Overlapping acquisitions by readers or of a semaphore have no defined order.
             var minToken = lastOverall;
             if (name == Request.Main && run.Scenario.Permits > 1)
-                minToken = before;
-            else if (shares)
-                minToken = Math.Max(before, lastExclusive);
+                minToken = lastTokenAtRequest;
+            else if (isShared)
+                minToken = Math.Max(lastTokenAtRequest, lastExclusive);
 
             if (token < minToken && !MayBeUnawareOfLoss(part.Entry) && !part.Entry.IsOver)
-                throw new BrokenPromiseException($"tokens rise: {tenure.Attempt.Worker.Name} got {token} after {minToken}");
-            _last[name] = (Math.Max(lastOverall, token), shares ? lastExclusive : Math.Max(lastExclusive, token));
+                throw new InvariantViolationException($"fencing tokens increase: {tenure.Attempt.Worker.Name} got {token} after {minToken}");
+
+            var nextExclusive = isShared ? lastExclusive : Math.Max(lastExclusive, token);
+            _lastTokens[name] = (Math.Max(lastOverall, token), nextExclusive);
         }
     }
 
-    // Redis can lose a lock while the reply that grants it is in flight. After a loss, the lock can also pass to another lease, but only within the budget.
+    // Redis can lose a lock while the reply that grants it is in flight. After a loss, the process can also pass the lock to another
+    // lease, but only within LocalPassBudget.
     private bool MayBeUnawareOfLoss(LockEntry entry)
     {
         if (run.History.GetLossTime(entry) is not { } lostAt)

@@ -1,6 +1,6 @@
 using RedisLocking.Simulation.Tests.World;
 
-namespace RedisLocking.Simulation.Tests.Promises;
+namespace RedisLocking.Simulation.Tests.Invariants;
 
 /// <summary>Represents a worker's attempt to acquire a lock.</summary>
 /// <param name="worker">The caller.</param>

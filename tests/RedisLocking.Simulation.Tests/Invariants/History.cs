@@ -3,7 +3,7 @@ using RedisLocking.Scripting;
 using RedisLocking.Simulation.Tests.Store;
 using RedisLocking.Simulation.Tests.World;
 
-namespace RedisLocking.Simulation.Tests.Promises;
+namespace RedisLocking.Simulation.Tests.Invariants;
 
 /// <summary>
 /// Records the states of the servers and the data that they lost. The guarantees have exceptions for data loss, and validating a conflict requires
@@ -11,12 +11,12 @@ namespace RedisLocking.Simulation.Tests.Promises;
 /// </summary>
 internal sealed class History(Run run)
 {
-    private readonly List<(TimeSpan At, Server Server, string Key, Entry? Entry)> _changes = [];
+    private readonly List<Change> _changes = [];
     private readonly List<(TimeSpan At, string Id)> _lostIds = [];
     private readonly List<(TimeSpan At, string Id)> _evicted = [];
     private readonly HashSet<string> _idsThatMayRemain = [];
     private readonly HashSet<string> _queuedAgain = [];
-    private readonly HashSet<(Server, string)> _released = [];
+    private readonly HashSet<(Server, string)> _releasedVotes = [];
     private readonly Dictionary<string, string> _readerOfWriter = [];
 
     /// <summary>Gets the number of times that a server has lost data.</summary>
@@ -28,13 +28,14 @@ internal sealed class History(Run run)
     /// <summary>Gets a number that changes with each write, so that checks can skip steps without a write.</summary>
     public int Version { get; private set; }
 
+    /// <summary>Determines whether the key belongs to a lock itself, such as <c>locks:{order:1}</c>. Related keys have a suffix after the brace.</summary>
     public static bool IsLock(string key) => key[^1] == '}';
 
     public void OnChanged(Server server, string key, Entry? entry)
     {
         Version++;
         if (IsLock(key) || key.EndsWith(LockKeys.QueueSuffix, StringComparison.Ordinal))
-            _changes.Add((run.Now, server, key, entry));
+            _changes.Add(new Change(run.Now, server, key, entry));
     }
 
     /// <summary>Records the IDs that a server is about to lose.</summary>
@@ -61,24 +62,36 @@ internal sealed class History(Run run)
     /// <summary>Returns whether a promoted replica had the ID in a queue.</summary>
     public bool WasQueuedAgain(string id) => _queuedAgain.Contains(id);
 
+    /// <summary>Records the votes that a quorum server receives after their release, and the reader that each downgrade creates.</summary>
     public void OnCall(Server server, Call call)
     {
-        if (call.Name is "Quorum/release" or "Quorum/minhold")
-            _released.UnionWith(call.Ids.Select(id => (server, id.Split(' ')[0])));
-        else if (call.Name == "Quorum/acquire")
-            _idsThatMayRemain.UnionWith(call.Ids.Select(id => id.TrimEnd('?')).Where(id => _released.Contains((server, id))));
-        else if (call.Name == "Permits/downgrade")
-            _readerOfWriter[call.Arguments[0]] = call.Arguments[1];
+        switch (call.Name)
+        {
+            case "Quorum/release" or "Quorum/minhold":
+                // An argument of minhold has the form "ID REPLACEMENT_ID MILLISECONDS".
+                _releasedVotes.UnionWith(call.Ids.Select(argument => (server, argument.Split(' ')[0])));
+                break;
+            case "Quorum/acquire":
+                var lateVotes = call.Ids.Select(SimulatedLeaseId.FromArgument).Where(id => _releasedVotes.Contains((server, id)));
+                _idsThatMayRemain.UnionWith(lateVotes);
+                break;
+            case "Permits/downgrade":
+                _readerOfWriter[call.Arguments[0]] = call.Arguments[1];
+                break;
+        }
     }
 
     /// <summary>
     /// Returns whether the guarantees allow the ID to remain for its TTL, either after a failover or as a vote that arrived after its release.
     /// </summary>
-    public bool MayRemain(string id) => _idsThatMayRemain.Any(stored => RepresentsLease(stored, id));
+    public bool MayRemain(string id) => _idsThatMayRemain.Any(stored => SimulatedLeaseId.RepresentsLease(stored, id));
 
     /// <summary>Returns when a server last lost the entry, its session, or the reader that it was being downgraded to, or null if none did.</summary>
-    public TimeSpan? GetLossTime(LockEntry lockEntry) =>
-        GetLossTime(id => RepresentsLease(id, lockEntry.Id) || id == lockEntry.Session?.Id || id == _readerOfWriter.GetValueOrDefault(lockEntry.Id));
+    public TimeSpan? GetLossTime(LockEntry lockEntry)
+    {
+        var readerId = _readerOfWriter.GetValueOrDefault(lockEntry.Id);
+        return GetLossTime(id => SimulatedLeaseId.RepresentsLease(id, lockEntry.Id) || id == lockEntry.Session?.Id || id == readerId);
+    }
 
     public TimeSpan? GetLossTime(Func<string, bool> matchesId)
     {
@@ -87,41 +100,14 @@ internal sealed class History(Run run)
     }
 
     /// <summary>Returns whether a lock key was evicted after it had contained the ID for at least the specified time.</summary>
-    public bool WasEvictedAfter(TimeSpan age, string id) => _evicted.Exists(eviction => eviction.Id == id && _changes.Exists(change =>
-        change.At + age <= eviction.At && IsLock(change.Key) && GetIds(change.Key, change.Entry).Any(held => held.Id == id)));
+    public bool WasEvictedAfter(TimeSpan age, string id) => _evicted.Exists(eviction => eviction.Id == id && WasHolderBy(eviction.At - age, id));
 
-    /// <summary>Returns whether a stored ID represents the lease. Redis can replace a reader with its upgrade before the process is notified.</summary>
-    public static bool RepresentsLease(string stored, string leaseId)
-    {
-        if (stored == leaseId)
-            return true;
-        if (leaseId[^1] != 'r')
-            return false;
-
-        // The ID of an upgrade ends with "u" and the number of its reader. The character after "v1/" is the name of the process.
-        var readerNumber = leaseId[(leaseId.LastIndexOf('/') + 1)..^1];
-        return stored.EndsWith($"u{readerNumber}", StringComparison.Ordinal) && stored["v1/".Length] == leaseId["v1/".Length];
-    }
-
-    /// <summary>Returns the IDs that held a lock at any moment since the specified time.</summary>
+    /// <summary>Returns the IDs that held a lock, or optionally waited for it, at any moment since the specified time.</summary>
     public IEnumerable<string> GetIdsSince(string name, TimeSpan since, bool withWaiters)
     {
-        foreach (var server in run.Servers)
-        {
-            foreach (var key in (string[])[Request.GetKey(name), Request.GetKey(name) + (withWaiters ? LockKeys.QueueSuffix : "")])
-            {
-                var states = _changes.FindAll(change => change.Server == server && change.Key == key);
-                var firstRelevant = Math.Max(states.FindLastIndex(state => state.At < since), 0);
-                foreach (var (_, _, _, entry) in states[firstRelevant..])
-                {
-                    foreach (var (id, ends) in GetIds(key, entry))
-                    {
-                        if (ends == Entry.Never || server.ToProcessTime(ends + 1) >= since)
-                            yield return id;
-                    }
-                }
-            }
-        }
+        var lockKey = Request.GetKey(name);
+        string[] keys = withWaiters ? [lockKey, lockKey + LockKeys.QueueSuffix] : [lockKey];
+        return run.Servers.SelectMany(server => keys.SelectMany(key => GetIdsInKeySince(server, key, since)));
     }
 
     /// <summary>
@@ -135,14 +121,14 @@ internal sealed class History(Run run)
         return _changes
             .Where(change => change.Key == watchedKey)
             .Reverse()
-            .TakeWhile(change => ShowsOtherWaiter(change.Server, change.Entry))
+            .TakeWhile(change => ShowsOtherWaiter(change.Server, change.Value))
             .Min(change => (TimeSpan?)change.At);
 
         bool ShowsOtherWaiter(Server server, Entry? entry)
         {
-            if (entry is null || server.ToProcessTime(entry.Ends) <= run.Now)
+            if (entry is null || server.ToProcessTime(entry.ExpiresAt) <= run.Now)
                 return false;
-            return isMutex ? entry.Text!.EndsWith('+') : entry.Members.Any(member => run.GetProcess(member.Name) != process);
+            return isMutex ? entry.Text!.EndsWith(Entry.WaiterMarker) : entry.Members.Any(member => run.GetProcess(member.Name) != process);
         }
     }
 
@@ -150,15 +136,35 @@ internal sealed class History(Run run)
     public static IEnumerable<string> GetIds(Server server, string? key) => server.Keys.Snapshot()
         .Where(pair => key is null || pair.Key == key)
         .SelectMany(pair => GetIds(pair.Key, pair.Value))
-        .Where(holder => holder.Ends >= server.Keys.Now)
+        .Where(holder => holder.ExpiresAt >= server.Keys.Now)
         .Select(holder => holder.Id);
 
-    private static IEnumerable<(string Id, long Ends)> GetIds(string key, Entry? entry)
+    private static IEnumerable<(string Id, long ExpiresAt)> GetIds(string key, Entry? entry)
     {
         if (entry is null)
             return [];
         if (key.EndsWith(LockKeys.QueueSuffix, StringComparison.Ordinal))
-            return entry.Members.Select(member => (member.Name, entry.Ends));
-        return entry.Holders.Where(holder => holder.Id.StartsWith("v1/", StringComparison.Ordinal));
+            return entry.Members.Select(member => (member.Name, entry.ExpiresAt));
+        return entry.Holders.Where(holder => SimulatedLeaseId.HasPrefix(holder.Id));
     }
+
+    private bool WasHolderBy(TimeSpan time, string id) => _changes
+        .Where(change => change.At <= time && IsLock(change.Key))
+        .SelectMany(change => GetIds(change.Key, change.Value))
+        .Any(holder => holder.Id == id);
+
+    private IEnumerable<string> GetIdsInKeySince(Server server, string key, TimeSpan since)
+    {
+        // Include the last change before that time, because its value was still current then.
+        var changes = _changes.FindAll(change => change.Server == server && change.Key == key);
+        var firstRelevant = Math.Max(changes.FindLastIndex(change => change.At < since), 0);
+        return changes
+            .Skip(firstRelevant)
+            .SelectMany(change => GetIds(key, change.Value))
+            .Where(holder => holder.ExpiresAt == Entry.Never || server.ToProcessTime(holder.ExpiresAt + 1) >= since)
+            .Select(holder => holder.Id);
+    }
+
+    /// <summary>Represents a write to the key of a lock or its queue. The value is null if the key was deleted.</summary>
+    private readonly record struct Change(TimeSpan At, Server Server, string Key, Entry? Value);
 }

@@ -1,10 +1,10 @@
 using RedisLocking.Leases;
 using RedisLocking.Simulation.Tests.World;
 
-namespace RedisLocking.Simulation.Tests.Promises;
+namespace RedisLocking.Simulation.Tests.Invariants;
 
 /// <summary>
-/// Receives each worker's calls and results, and runs the promise checks. A result is checked when it arrives, and the other promises after each
+/// Receives each worker's calls and results, and runs the invariant checks. A result is checked when it arrives, and the other invariants after each
 /// step.
 /// </summary>
 internal sealed class Referee(Run run)
@@ -24,6 +24,7 @@ internal sealed class Referee(Run run)
     /// <summary>Gets all attempts so far, in order.</summary>
     public List<Attempt> Attempts { get; } = [];
 
+    /// <summary>Gets the attempts that haven't completed.</summary>
     public List<Attempt> OpenAttempts { get; } = [];
 
     public List<Tenure> Tenures { get; } = [];
@@ -49,6 +50,7 @@ internal sealed class Referee(Run run)
         return attempt;
     }
 
+    /// <summary>Checks the result of an attempt. Returns the new tenure, or null for a conflict.</summary>
     public Tenure? OnResult(Attempt attempt, ILockLease? lease)
     {
         if (lease is null)
@@ -73,9 +75,11 @@ internal sealed class Referee(Run run)
     public void OnFailed(Worker worker, Exception error)
     {
         run.Trace?.Invoke($"{worker.Name} gets {error.GetType().Name}: {error.Message}");
+
+        // Even without faults, a session can be closed while it's in use, and a lease can reach MaxHold.
         var isExpected = run.Scenario.HasSessions || (error is LockLostException && run.Scenario.MaxHold is not null);
         if (!run.Scenario.HasFaults && !run.Scenario.StartsTooSlowly && !isExpected)
-            throw new BrokenPromiseException($"without a fault, no call fails: {worker.Name} got '{error.Message}'");
+            throw new InvariantViolationException($"without a fault, no call fails: {worker.Name} got '{error.Message}'");
     }
 
     public void OnReleasing(Tenure tenure)
@@ -97,7 +101,9 @@ internal sealed class Referee(Run run)
 
     private Tenure OpenTenure(Tenure tenure)
     {
-        run.Trace?.Invoke($"{tenure.Attempt.Worker.Name} has the lock as {string.Join(" and ", tenure.Parts.Select(Describe))}");
+        run.Trace?.Invoke($"{tenure.Attempt.Worker.Name} acquires the lock as {string.Join(" and ", tenure.Parts.Select(Describe))}");
+
+        // An upgrade or downgrade replaces the worker's current lease.
         if (OpenTenures.Find(open => open.Attempt.Worker == tenure.Attempt.Worker) is { } replaced)
         {
             CloseTenure(replaced);

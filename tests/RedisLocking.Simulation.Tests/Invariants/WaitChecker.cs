@@ -1,7 +1,7 @@
 using RedisLocking.Simulation.Tests.World;
 using RedisLocking.Waiting;
 
-namespace RedisLocking.Simulation.Tests.Promises;
+namespace RedisLocking.Simulation.Tests.Invariants;
 
 /// <summary>
 /// Checks that every wait completes in time, including releases and provider shutdown, and that adjacent waiters in a process are served in order.
@@ -22,36 +22,50 @@ internal sealed class WaitChecker(Run run)
         foreach (var attempt in run.Referee.OpenAttempts)
         {
             if (!attempt.Process.HasEnded)
-                Check(attempt);
+                CheckAttempt(attempt);
         }
 
-        // Callers that are served in the same step can continue in any order.
+        CheckOrder();
+        CheckReleases();
+        CheckShutdown();
+    }
+
+    private void CheckOrder()
+    {
+        // Callers that are served in the same step can continue in any order, so this is checked only after the step.
         foreach (var (earlier, later) in _overtaken)
         {
             if (earlier.EndedAt is null)
-                throw new BrokenPromiseException($"waiters are served in their order: {later.Worker.Name} has overtaken {earlier.Worker.Name}");
+                throw new InvariantViolationException($"waiters are served in order: {later.Worker.Name} has overtaken {earlier.Worker.Name}");
         }
 
         _overtaken.Clear();
+    }
 
-        // A release that passes the lock might need an extension first.
+    private void CheckReleases()
+    {
+        // Allow time for two calls, because a release that passes the lock might need an extension first.
         _releasing.RemoveAll(static tenure => tenure.EndedAt is not null || tenure.Process.HasEnded);
         foreach (var tenure in _releasing)
         {
             if (tenure.Process.RunningTime > tenure.ReleasedAfter + (2 * _maxCallTime))
-                throw new BrokenPromiseException($"every wait ends: the release of {tenure.Attempt.Worker.Name} has no result");
+                throw new InvariantViolationException($"every wait completes: the release of {tenure.Attempt.Worker.Name} is still pending");
         }
+    }
 
+    // Only the first process closes its provider.
+    private void CheckShutdown()
+    {
         // Allow time for the releases, one second for the sweeps, and time to unsubscribe.
         var maxCloseTime = (2 * _maxCallTime) + TimeSpan.FromSeconds(1);
         if (run.Processes[0] is { HasEnded: false } closing && closing.RunningTime > closing.ClosingSince + maxCloseTime)
-            throw new BrokenPromiseException($"every wait ends: {closing.Name} still closes its provider");
+            throw new InvariantViolationException($"every wait completes: {closing.Name} is still closing its provider");
     }
 
     // Compare only adjacent waiters with the same request, because the calls of other waiters can be reordered.
     public void OnGranted(Attempt granted)
     {
-        if (run.Scenario.LocalPassBudget == TimeSpan.Zero || granted.Request.Wait == TimeSpan.Zero || MayAwaitCleanUp(granted))
+        if (run.Scenario.LocalPassBudget == TimeSpan.Zero || granted.Request.Wait == TimeSpan.Zero || MayAwaitCleanup(granted))
             return;
         if (granted.Request.Reads && run.Scenario.HasAllOf)
             return; // A part of AllOf can be queued between two readers, and each reader then makes a separate call.
@@ -63,31 +77,32 @@ internal sealed class WaitChecker(Run run)
                 continue;
             if (!earlier.Request.IsEquivalentTo(granted.Request))
                 return;
-            if (earlier.EndedAt is null && !MayAwaitCleanUp(earlier))
+            if (earlier.EndedAt is null && !MayAwaitCleanup(earlier))
                 _overtaken.Add((earlier, granted));
         }
     }
 
-    // If such a caller gets a conflict, it waits for its process's pending cleanup calls and then tries once more without a wait.
-    private bool MayAwaitCleanUp(Attempt attempt) => run.Scenario.ReleasesInBackground || attempt.FollowsAbandoned;
+    // If a caller gets a conflict while its process has a background release or an abandoned call in flight, it waits for those calls and then
+    // tries once more without a wait.
+    private bool MayAwaitCleanup(Attempt attempt) => run.Scenario.ReleasesInBackground || attempt.FollowsAbandoned;
 
-    private void Check(Attempt attempt)
+    private void CheckAttempt(Attempt attempt)
     {
         var request = attempt.Request;
         var name = attempt.Worker.Name;
 
         // AllOf and upgrades first wait for a pending call, or release what they have acquired.
         var isSimple = request is { Names.Length: 1, Upgraded: null };
-        var mayAwaitCleanUp = MayAwaitCleanUp(attempt);
-        var isInterruptedByClose = attempt.Process.ClosingSince is not null && !mayAwaitCleanUp;
+        var mayAwaitCleanup = MayAwaitCleanup(attempt);
+        var isInterruptedByClose = attempt.Process.ClosingSince is not null && !mayAwaitCleanup;
         if (isSimple && (attempt.Cancellation.IsCancellationRequested || isInterruptedByClose))
-            throw new BrokenPromiseException($"every wait ends: {name} was cancelled or closed, and still waits");
+            throw new InvariantViolationException($"every wait completes: {name} is still waiting after a cancellation or shutdown");
 
         // A wait that expires during a call gets that call's result. The longest chain is an extension, a release, and an attempt. During an outage,
         // a caller without a wait gets the result of the next poll.
-        var maxCalls = isSimple && !mayAwaitCleanUp ? 3 : 7;
+        var maxCalls = isSimple && !mayAwaitCleanup ? 3 : 7;
         var grace = (maxCalls * _maxCallTime) + WaitTimes.PollInterval;
         if (request.Wait >= TimeSpan.Zero && attempt.RunningTime > request.Wait + grace)
-            throw new BrokenPromiseException($"every wait ends: {name} still waits, long after its timeout");
+            throw new InvariantViolationException($"every wait completes: {name} is still waiting long after its timeout");
     }
 }

@@ -4,7 +4,7 @@ using RedisLocking.Core.Locks;
 using RedisLocking.Scripting;
 using RedisLocking.Simulation.Tests.World;
 
-namespace RedisLocking.Simulation.Tests.Promises;
+namespace RedisLocking.Simulation.Tests.Invariants;
 
 /// <summary>Checks that after all workers finish, no lock is stuck and free locks use no memory.</summary>
 internal static class LeftoverChecker
@@ -17,12 +17,12 @@ internal static class LeftoverChecker
         foreach (var id in run.Servers.SelectMany(server => History.GetIds(server, key: null)))
         {
             // A closing provider can't wait for an unresponsive Redis server.
-            var hasTriedAll = run.GetProcess(id) is { HasEnded: false } || run.Scenario.HasNoFaultBut(Fault.Close);
+            var couldCleanUp = run.GetProcess(id) is { HasEnded: false } || run.Scenario.HasNoFaultBut(Fault.Close);
 
-            // The lock of an expired session is considered free.
+            // The lock of an expired session is considered free. The ID of a session's lease ends with "@" and the key suffix of the session.
             var isOrphan = id.Split('@') is [_, var session] && run.Servers[0].Keys[$"locks:session:{session}"] is null;
-            if (hasTriedAll && !isOrphan && !LeaseIdText.IsReleased(id) && !run.History.MayRemain(id))
-                throw new BrokenPromiseException($"no lock is stuck: Redis still has {id}");
+            if (couldCleanUp && !isOrphan && !LeaseIdText.IsReleased(id) && !run.History.MayRemain(id))
+                throw new InvariantViolationException($"no lock is stuck: Redis still has {id}");
         }
     }
 
@@ -32,15 +32,16 @@ internal static class LeftoverChecker
         foreach (var process in run.Processes.Where(process => !process.HasEnded))
         {
             if (FindLeftoverPath(process.Locks, new HashSet<object>(ReferenceEqualityComparer.Instance)) is { } path)
-                throw new BrokenPromiseException($"nothing is left in memory: {process.Name} still has {path}");
+                throw new InvariantViolationException($"nothing is left in memory: {process.Name} still has {path}");
         }
     }
 
+    // Returns the chain of types that leads to a lock name or lease ID, such as "Provider > Table > 'order:1'", or null if there is none.
     private static string? FindLeftoverPath(object? value, HashSet<object> seen)
     {
         if (value is string text)
         {
-            var isLeaseId = text.StartsWith("v1/", StringComparison.Ordinal) && text[^1] != '/';
+            var isLeaseId = SimulatedLeaseId.HasPrefix(text) && text[^1] != '/'; // A string that ends with a slash is only the start of an ID.
             var hasLockName = text.Contains("order:", StringComparison.Ordinal);
             return isLeaseId || hasLockName ? $"'{text}'" : null;
         }
@@ -61,7 +62,7 @@ internal static class LeftoverChecker
         return array.GetType().GetElementType()!.IsPrimitive ? [] : array.Cast<object?>();
     }
 
-    // A few batches are pooled for later calls and retain their last arguments.
+    // Skip runtime objects and the simulation itself. Also skip batches, because a few are pooled and retain their last arguments.
     private static bool IsExcluded(object value) =>
         value is ScriptBatch or RedisScript or Instrument or Meter or MemberInfo or DispatchProxy or Pointer
             || value.GetType().Assembly == typeof(Run).Assembly;

@@ -2,7 +2,7 @@ using RedisLocking.Core.Locks;
 using RedisLocking.Simulation.Tests.World;
 using RedisLocking.Waiting;
 
-namespace RedisLocking.Simulation.Tests.Promises;
+namespace RedisLocking.Simulation.Tests.Invariants;
 
 /// <summary>
 /// Checks that a conflict is reported only if another caller held the lock, never for an outage, a hold-off, or an acquisition that no caller
@@ -15,34 +15,43 @@ internal sealed class ConflictChecker(Run run)
     public void Check(Attempt rejected)
     {
         var request = rejected.Request;
-        var name = rejected.Worker.Name;
+        var workerName = rejected.Worker.Name;
 
-        // If two readers upgrade, the second is rejected immediately.
-        var limit = request.Upgraded is null ? rejected.StartedAt + request.Wait : run.Now;
-        if (request.Upgraded is null && (request.Wait < TimeSpan.Zero || run.Now < limit))
-            throw new BrokenPromiseException($"a caller waits as long as it is willing to: {name} got a conflict before its timeout");
+        // An upgrade can fail before its timeout. If two readers upgrade, the second is rejected immediately.
+        var hasTimedOut = request.Wait >= TimeSpan.Zero && run.Now >= rejected.StartedAt + request.Wait;
+        if (request.Upgraded is null && !hasTimedOut)
+            throw new InvariantViolationException($"a caller waits until its timeout: {workerName} got a conflict too early");
 
-        // A waiter polls four times per second, or else when its wait expires. It can share a call that started before its own.
-        var canFailImmediately = request.Wait == TimeSpan.Zero || request.Upgraded is not null;
-        var lastAttempt = canFailImmediately ? rejected.StartedAt : limit - WaitTimes.PollInterval;
-        var earliestReply = lastAttempt - (6 * Scenario.Latency) - TimeSpan.FromMilliseconds(6);
-        var since = earliestReply - (Scenario.HasFaults ? rejected.Process.TotalPauseTime + (2 * Scenario.OperationDeadline) : TimeSpan.Zero);
-        if (request.Names.Any(lockName => HadLocalCompetitor(rejected, lockName, Scenario.HasFaults ? since : rejected.StartedAt)))
+        var since = GetEarliestCauseTime(rejected);
+        var localSince = Scenario.HasFaults ? since : rejected.StartedAt;
+        if (request.Names.Any(lockName => HadLocalCompetitor(rejected, lockName, localSince)))
             return;
-        if (request.Names.Any(lockName => HadLocalPart(rejected, lockName, since)))
+        if (request.Names.Any(lockName => WasHeldByLocalMultiLock(rejected, lockName, since)))
             return;
         if (!rejected.Process.CompletedCalls.Exists(call => call.ArrivedAt >= since))
         {
-            throw new BrokenPromiseException(
-                $"an outage is never a conflict: {name} got a conflict, and Redis has not replied since {since.TotalMilliseconds:0} ms");
+            throw new InvariantViolationException(
+                $"an outage is never a conflict: {workerName} got a conflict, and Redis has not replied since {since.TotalMilliseconds:0} ms");
         }
 
         var recentIds = request.Names.SelectMany(lockName => run.History.GetIdsSince(lockName, since, WaitersCauseConflict(lockName)));
         if (!recentIds.Any(id => CanCauseConflict(id, rejected)))
         {
-            throw new BrokenPromiseException(
-                $"a conflict has a holder: {name} got a conflict, and no other caller has had the lock since {since.TotalMilliseconds:0} ms");
+            throw new InvariantViolationException(
+                $"a conflict has a holder: {workerName} got a conflict, and no other caller has held the lock since {since.TotalMilliseconds:0} ms");
         }
+    }
+
+    // Returns the earliest time at which the state of the lock can have caused the conflict.
+    private TimeSpan GetEarliestCauseTime(Attempt rejected)
+    {
+        // A waiter polls four times per second, or else when its wait expires. It can share a call that started before its own.
+        var request = rejected.Request;
+        var canFailImmediately = request.Wait == TimeSpan.Zero || request.Upgraded is not null;
+        var lastPoll = canFailImmediately ? rejected.StartedAt : rejected.StartedAt + request.Wait - WaitTimes.PollInterval;
+        var earliestReply = lastPoll - (6 * Scenario.Latency) - TimeSpan.FromMilliseconds(6);
+        var faultDelay = Scenario.HasFaults ? rejected.Process.TotalPauseTime + (2 * Scenario.OperationDeadline) : TimeSpan.Zero;
+        return earliestReply - faultDelay;
     }
 
     // A new caller doesn't overtake the waiters for a permit. During a hold-off, however, waiters can be queued for a free lock.
@@ -55,7 +64,9 @@ internal sealed class ConflictChecker(Run run)
     // A caller that doesn't wait also gets a conflict while its own process is waiting for the lock.
     private bool HadLocalCompetitor(Attempt rejected, string name, TimeSpan since)
     {
-        var hadLocalHolder = run.Referee.Tenures.Exists(tenure => IsCompetitor(tenure.Attempt, rejected, name) && !(tenure.EndedAt < since));
+        var hadLocalHolder = run.Referee.Tenures
+            .Where(tenure => tenure.EndedAt is null || tenure.EndedAt >= since)
+            .Any(tenure => IsCompetitor(tenure.Attempt, rejected, name));
         if (hadLocalHolder)
             return true;
         if (Scenario.HasFaults && rejected.Request.Wait != TimeSpan.Zero)
@@ -70,7 +81,7 @@ internal sealed class ConflictChecker(Run run)
     }
 
     // An AllOf caller holds the first locks while it waits for a later one, and has no lease yet. It detects a loss within one TTL.
-    private bool HadLocalPart(Attempt rejected, string name, TimeSpan since)
+    private bool WasHeldByLocalMultiLock(Attempt rejected, string name, TimeSpan since)
     {
         if (!run.Referee.OpenAttempts.Exists(other => other.Request.Names.Length > 1 && IsCompetitor(other, rejected, name)))
             return false;
@@ -85,10 +96,15 @@ internal sealed class ConflictChecker(Run run)
             return false;
         if (other.Worker != rejected.Worker)
             return true;
+
+        // A previous attempt of the same worker competes too, unless it was canceled or the rejected attempt is an upgrade.
         return other != rejected && rejected.Request.Upgraded is null && !other.Cancellation.IsCancellationRequested;
     }
 
     // After a fault, or if its calls are reordered, a process can conflict with an ID that it has abandoned.
-    private bool CanCauseConflict(string id, Attempt rejected) =>
-        run.GetProcess(id) != rejected.Process || LeaseIdText.IsReleased(id) || Scenario.HasFaults || !Scenario.KeepsOrder || !Scenario.KnowsScripts;
+    private bool CanCauseConflict(string id, Attempt rejected)
+    {
+        var mayHaveAbandonedId = Scenario.HasFaults || !Scenario.KeepsOrder || !Scenario.KnowsScripts;
+        return run.GetProcess(id) != rejected.Process || LeaseIdText.IsReleased(id) || mayHaveAbandonedId;
+    }
 }

@@ -1,7 +1,7 @@
 using RedisLocking.Leases;
 using RedisLocking.Simulation.Tests.World;
 
-namespace RedisLocking.Simulation.Tests.Promises;
+namespace RedisLocking.Simulation.Tests.Invariants;
 
 /// <summary>Represents the period from a worker's acquisition of a lock to its release.</summary>
 internal sealed class Tenure(Attempt attempt, ILockLease lease, bool reads, TimeSpan startedAt)
@@ -12,6 +12,7 @@ internal sealed class Tenure(Attempt attempt, ILockLease lease, bool reads, Time
 
     public ILockLease Lease => lease;
 
+    /// <summary>Gets the lease of each lock. Only <c>AllOf</c> has more than one.</summary>
     public RedisLease[] Parts { get; } = lease is RedisLease single ? [single] : [.. lease.Parts.Cast<RedisLease>()];
 
     public TimeSpan StartedAt => startedAt;
@@ -30,5 +31,6 @@ internal sealed class Tenure(Attempt attempt, ILockLease lease, bool reads, Time
     /// <summary>Gets or sets the time when the release or replacement completed.</summary>
     public TimeSpan? EndedAt { get; set; }
 
+    /// <summary>Determines whether the lease is a read lease, or is being downgraded to one.</summary>
     public bool Shares(RedisLease part) => part.Name == Request.Main && (reads || IsDowngrading);
 }

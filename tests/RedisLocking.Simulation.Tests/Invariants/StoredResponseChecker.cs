@@ -1,6 +1,6 @@
 using RedisLocking.Simulation.Tests.World;
 
-namespace RedisLocking.Simulation.Tests.Promises;
+namespace RedisLocking.Simulation.Tests.Invariants;
 
 /// <summary>
 /// Checks that while Redis keeps its data, all clients of a key get the same response, and only a request that has lost its lock gets none.
@@ -22,12 +22,12 @@ internal sealed class StoredResponseChecker(Run run)
         if (response is null)
         {
             if (HolderChecker.ConsidersHeld(tenure.Process, tenure.Parts[0]))
-                throw new BrokenPromiseException($"the holder of a key can respond: {worker} was rejected for {key}");
+                throw new InvariantViolationException($"the holder of an idempotency key can store its response: {worker} was rejected for {key}");
             return;
         }
 
         _firstResponses.TryAdd(key, response);
         if (_firstResponses[key] != response)
-            throw new BrokenPromiseException($"a key has one response: {worker} gave {response} after {_firstResponses[key]}");
+            throw new InvariantViolationException($"an idempotency key has one response: {worker} returned {response} after {_firstResponses[key]}");
     }
 }
