@@ -16,4 +16,5 @@ internal sealed class ConcurrencyDetector(IConnectionMultiplexer redis)
     }
 }
 
+/// <summary>Represents a request body from which a lock name is read.</summary>
 internal sealed record Named(string Name);

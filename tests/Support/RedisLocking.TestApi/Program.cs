@@ -23,7 +23,7 @@ if (args is not [_, "unlocked"])
     app.UseLocking();
 app.MapPost("/gated/{id}", [Locked("gated:{id}")] (Gate gate) => gate.PassAsync());
 app.MapPost("/open-gate", (Gate gate) => gate.Open());
-app.MapPost("/in-turn/{id}", [Locked("in-turn:{id}", Policy = "patient")] (ConcurrencyDetector presence) => presence.CheckAsync());
+app.MapPost("/in-turn/{id}", [Locked("in-turn:{id}", Policy = "patient")] (ConcurrencyDetector detector) => detector.CheckAsync());
 app.MapPost("/names", [Locked("name:{body:name|lower}")] (Named named) => Results.Ok(named));
 app.MapRazorPages();
 await app.StartAsync();

@@ -75,9 +75,9 @@ internal sealed class LockLoop(RedisLockProvider locks, Action<string> write, Ti
             return;
 
         requestedAt = Now;
-        await using var exchanged = isWriter ? await lease.DowngradeAsync() : await lease.TryUpgradeAsync(hold);
-        if (exchanged is not null)
-            await HoldAsync(isWriter ? "read" : "write", exchanged, requestedAt, random);
+        await using var convertedLease = isWriter ? await lease.DowngradeAsync() : await lease.TryUpgradeAsync(hold);
+        if (convertedLease is not null)
+            await HoldAsync(isWriter ? "read" : "write", convertedLease, requestedAt, random);
     }
 
     private async Task HoldAsync(string kind, IDistributedLock distributedLock, Random random)

@@ -40,12 +40,12 @@ public sealed class RequestFramerTests
         var framer = new RequestFramer();
         var bytes = Encoding.ASCII.GetBytes(Get + "*" + Set);
 
-        var (first, request) = framer.Take(bytes);
-        var (rest, none) = framer.Take(bytes.AsSpan(first));
+        var (firstLength, firstRequest) = framer.Take(bytes);
+        var (secondLength, secondRequest) = framer.Take(bytes.AsSpan(firstLength));
 
-        Encoding.ASCII.GetString(request!).ShouldBe(Get);
-        rest.ShouldBe(bytes.Length - first);
-        none.ShouldBeNull();
+        Encoding.ASCII.GetString(firstRequest!).ShouldBe(Get);
+        secondLength.ShouldBe(bytes.Length - firstLength);
+        secondRequest.ShouldBeNull();
         framer.Take(Encoding.ASCII.GetBytes(Get)).ShouldBe((Get.Length, null));
     }
 }

@@ -26,14 +26,14 @@ public sealed class ManualTimeTests
     {
         var utc = _time.GetUtcNow();
         var timestamp = _time.GetTimestamp();
-        using var fired = CreateRecorder(TimeSpan.FromMinutes(1));
+        using var timer = CreateRecorder(TimeSpan.FromMinutes(1));
 
         _time.StepWallClock(TimeSpan.FromHours(-2));
         _time.Advance(TimeSpan.FromSeconds(59));
 
         (_time.GetUtcNow() - utc).ShouldBe(TimeSpan.FromHours(-2) + TimeSpan.FromSeconds(59));
         _time.GetElapsedTime(timestamp).ShouldBe(TimeSpan.FromSeconds(59));
-        fired.Times.ShouldBeEmpty();
+        timer.Times.ShouldBeEmpty();
     }
 
     [Fact]

@@ -17,7 +17,7 @@ public sealed class VendorRedisTests
         await using var vendor = await VendorRedis.StartAsync(VendorProfile.All.Single(profile => profile.Name == name));
         await using var redis = await vendor.ConnectAsync();
 
-        await vendor.Primaries[0].CliAsync(command);
+        await vendor.Primaries[0].CliAsync(command); // A direct connection bypasses the rules, so this doesn't throw.
         (await GetErrorAsync(redis, command)).ShouldContain(error);
     }
 
@@ -27,7 +27,9 @@ public sealed class VendorRedisTests
         await using var vendor = await VendorRedis.StartAsync(VendorProfile.ElastiCacheServerless);
         await using var redis = await vendor.ConnectAsync();
 
-        (await redis.SendAsync("CLUSTER", "SLOTS")).Items.ShouldHaveSingleItem().Items[2].Items[1].Number.ShouldBe(vendor.Port);
+        // A slot range is an array of the first slot, the last slot, and the primary as [host, port, ID].
+        var slotRange = (await redis.SendAsync("CLUSTER", "SLOTS")).Items.ShouldHaveSingleItem();
+        slotRange.Items[2].Items[1].Number.ShouldBe(vendor.Port);
         (await redis.SendAsync("CLUSTER", "KEYSLOT", "x{a}{b}")).Number.ShouldBe(CommandKeys.GetSlot("x{a}{b}"));
         (await GetErrorAsync(redis, "EVAL", "return 1", "0")).ShouldContain("without any input keys");
         (await GetErrorAsync(redis, "EVAL", "return redis.call('TIME')", "1", "a")).ShouldContain("not allowed from script");

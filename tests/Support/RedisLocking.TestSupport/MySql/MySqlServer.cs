@@ -74,6 +74,7 @@ public sealed class MySqlServer : IAsyncDisposable
         await StopAsync();
     }
 
+    // Starts the program and waits until isDone returns true. It receives the log and whether the program has exited.
     private async Task RunAsync(string option, Func<string, bool, bool> isDone)
     {
         _process = ServerProcess.Start(_directory, [_program, .. GetSettings(), option]);

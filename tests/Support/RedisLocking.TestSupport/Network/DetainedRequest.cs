@@ -12,8 +12,10 @@ public sealed class DetainedRequest
     /// <summary>Gets a task that completes when the request has been intercepted and the client is disconnected.</summary>
     public Task Caught => _caught.Task;
 
+    /// <summary>Gets a task that completes when the test requests the delivery.</summary>
     internal Task Delivery => _delivery.Task;
 
+    /// <summary>Gets or sets the task that completes when the server has run the request.</summary>
     internal Task Delivered { get; set; } = Task.CompletedTask;
 
     /// <summary>Delivers the request and waits until the server has run it.</summary>

@@ -41,6 +41,7 @@ internal static class LoopbackPort
     }
 
     // A process reserves a block by binding its first port for UDP, which the tests don't otherwise use.
+    // The search starts at the specified block, which is updated to the block that was reserved.
     private static Socket? TryReserveBlock(ref int block)
     {
         for (var attempt = 0; attempt < BlockCount; attempt++)

@@ -16,8 +16,10 @@ internal sealed class ProxiedConnection : IDisposable
     private readonly Socket _server;
     private readonly IConnectionRewriter? _rewriter;
     private readonly CancellationTokenSource _dropped = new();
-    private readonly TrafficGate _traffic = new();
-    private volatile RequestTrap? _cutBy;
+    private readonly TrafficGate _freezeGate = new();
+
+    // The trap that a request on this connection has triggered. After that request, no more traffic is forwarded.
+    private volatile RequestTrap? _triggeredTrap;
     private volatile bool _isClientCut;
     private bool _awaitsReply;
 
@@ -39,12 +41,12 @@ internal sealed class ProxiedConnection : IDisposable
     {
         var requests = ForwardUntilClosedAsync(ForwardRequestsAsync);
         await ForwardUntilClosedAsync(ForwardRepliesAsync);
-        if (_cutBy is not null)
+        if (_triggeredTrap is not null)
             Drop();
 
         CloseSockets();
         await requests;
-        _cutBy?.SetDone();
+        _triggeredTrap?.SetDone();
     }
 
     /// <summary>Resets the connection on both sides, which simulates a host failure.</summary>
@@ -57,7 +59,7 @@ internal sealed class ProxiedConnection : IDisposable
     }
 
     /// <summary>Stops forwarding traffic until the connection is dropped.</summary>
-    public void Freeze() => _traffic.Close();
+    public void Freeze() => _freezeGate.Close();
 
     /// <summary>Disconnects only the client. Unlike closing the socket, shutting it down preserves unread bytes.</summary>
     public void CutClient()
@@ -90,23 +92,26 @@ internal sealed class ProxiedConnection : IDisposable
         var framer = new RequestFramer();
         var requests = new List<byte[]>();
         var buffer = new byte[16 * 1024];
-        while (_cutBy is null)
+        while (_triggeredTrap is null)
         {
-            var read = await ReadFromClientAsync(buffer);
-            if (read == 0)
+            var byteCount = await ReadFromClientAsync(buffer);
+            if (byteCount == 0)
                 break;
 
             await DelayAsync(_proxy.DelayToServer);
             requests.Clear();
-            var forwardCount = TakeUntilTrapped(framer, buffer.AsSpan(0, read), requests);
+            var forwardCount = TakeUntilTrapped(framer, buffer.AsSpan(0, byteCount), requests);
             var bytes = buffer.AsMemory(0, forwardCount);
-            if (_cutBy?.Detained is { } detained)
+            if (_triggeredTrap?.Detained is { } detained)
                 await DetainAsync(detained);
             await _proxy.Commands.PassAsync(_dropped.Token);
             await Requests.PassAsync(_dropped.Token);
-            await _traffic.PassAsync(_dropped.Token);
+            await _freezeGate.PassAsync(_dropped.Token);
             Volatile.Write(ref _awaitsReply, true);
-            await SendAsync(_server, _rewriter is null ? bytes : requests.SelectMany(_rewriter.RewriteRequest).ToArray());
+            var outgoing = bytes;
+            if (_rewriter is not null)
+                outgoing = requests.SelectMany(_rewriter.RewriteRequest).ToArray();
+            await SendAsync(_server, outgoing);
             _proxy.CountToServer(bytes.Length);
         }
 
@@ -147,7 +152,7 @@ internal sealed class ProxiedConnection : IDisposable
             _proxy.CountRequest(request);
             if (_proxy.Trap is { } trap && trap.TryTrigger(request))
             {
-                _cutBy = trap;
+                _triggeredTrap = trap;
                 break;
             }
         }
@@ -160,26 +165,26 @@ internal sealed class ProxiedConnection : IDisposable
         var buffer = new byte[16 * 1024];
         while (true)
         {
-            var read = await _server.ReceiveAsync(buffer, _dropped.Token);
-            if (read == 0)
+            var byteCount = await _server.ReceiveAsync(buffer, _dropped.Token);
+            if (byteCount == 0)
                 return;
 
             await DelayAsync(_proxy.DelayToClient);
             await _proxy.Replies.PassAsync(_dropped.Token);
             await Replies.PassAsync(_dropped.Token);
-            await _traffic.PassAsync(_dropped.Token);
-            if (_cutBy is not null || _isClientCut)
+            await _freezeGate.PassAsync(_dropped.Token);
+            if (_triggeredTrap is not null || _isClientCut)
                 continue;
 
             var isFirstReply = Interlocked.Exchange(ref _awaitsReply, false);
             if (isFirstReply)
                 _proxy.CountRoundTrip();
 
-            ReadOnlyMemory<byte> bytes = buffer.AsMemory(0, read);
+            ReadOnlyMemory<byte> bytes = buffer.AsMemory(0, byteCount);
             if (_rewriter is not null)
                 bytes = _rewriter.RewriteReplies(bytes);
             await SendAsync(_client, bytes);
-            _proxy.CountToClient(read);
+            _proxy.CountToClient(byteCount);
         }
     }
 

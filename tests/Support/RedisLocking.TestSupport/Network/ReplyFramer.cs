@@ -24,6 +24,8 @@ internal sealed class ReplyFramer
         return replies;
     }
 
+    // Returns the position after the reply that starts at the specified position, or null if that reply is incomplete.
+    // For example, "*2\r\n:1\r\n$2\r\nok\r\n" is one reply: an array of an integer and a bulk string.
     private static int? FindEnd(string text, int position)
     {
         for (var remaining = 1; remaining > 0; remaining--)
@@ -42,7 +44,7 @@ internal sealed class ReplyFramer
                 if (length >= 0 && isBulkString)
                     next += length + "\r\n".Length;
                 else if (length >= 0)
-                    remaining += kind == '%' ? 2 * length : length;
+                    remaining += kind == '%' ? 2 * length : length; // A map has a key and a value for each element.
             }
 
             if (next > text.Length)

@@ -22,7 +22,8 @@ internal sealed class RequestFramer
         for (var index = 0; index < bytes.Length && !_isMalformed; index++)
         {
             _request.Add(bytes[index]);
-            if (Completes(bytes[index]))
+            var isComplete = ProcessByte(bytes[index]);
+            if (isComplete)
             {
                 byte[] request = [.. _request];
                 _request.Clear();
@@ -34,7 +35,8 @@ internal sealed class RequestFramer
         return (bytes.Length, null);
     }
 
-    private bool Completes(byte last)
+    // Updates the parser's state for the byte that was just added. Returns true if it completes the request.
+    private bool ProcessByte(byte last)
     {
         if (_payloadLeft > 0)
         {
@@ -47,11 +49,11 @@ internal sealed class RequestFramer
             return _argumentsLeft == 0;
         }
 
-        return last == '\n' && CompletesWithLine();
+        return last == '\n' && ProcessLine();
     }
 
     // A request is an array header such as "*2", followed by a length such as "$3" and a payload for each argument. Any other line is an inline command.
-    private bool CompletesWithLine()
+    private bool ProcessLine()
     {
         var kind = _request[_lineStart];
         if (kind is not ((byte)'*' or (byte)'$'))

@@ -6,7 +6,7 @@ namespace RedisLocking.TestSupport;
 /// <summary>Parses and formats RESP requests. Each character represents one byte, so binary values are preserved.</summary>
 internal static class RespRequest
 {
-    /// <summary>Parses a complete request from <see cref="RequestFramer"/>.</summary>
+    /// <summary>Parses a complete request from <see cref="RequestFramer"/>, such as <c>*2\r\n$3\r\nGET\r\n$1\r\nk\r\n</c> or <c>PING\r\n</c>.</summary>
     public static string[] Parse(byte[] request)
     {
         var text = Encoding.Latin1.GetString(request);
@@ -25,9 +25,13 @@ internal static class RespRequest
         return words;
     }
 
-    public static byte[] Format(params string[] words) =>
-        Encoding.Latin1.GetBytes($"*{words.Length}\r\n{string.Concat(words.Select(word => $"${word.Length}\r\n{word}\r\n"))}");
+    public static byte[] Format(params string[] words)
+    {
+        var bulkStrings = words.Select(word => $"${word.Length}\r\n{word}\r\n");
+        return Encoding.Latin1.GetBytes($"*{words.Length}\r\n{string.Concat(bulkStrings)}");
+    }
 
+    // Reads the number in a header line, such as "*2" or "$3", and advances the position to the next line.
     private static int ReadLength(string text, ref int position)
     {
         var digits = (position + 1)..text.IndexOf('\r', position);

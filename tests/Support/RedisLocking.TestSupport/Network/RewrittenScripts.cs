@@ -5,13 +5,13 @@ using System.Text;
 namespace RedisLocking.TestSupport;
 
 /// <summary>Rewrites scripts before they reach the server, and maps between the original and rewritten script hashes.</summary>
-internal sealed class RewrittenScripts(Func<string, string> change)
+internal sealed class RewrittenScripts(Func<string, string> rewrite)
 {
     private readonly ConcurrentDictionary<string, string> _scripts = [];
-    private readonly ConcurrentDictionary<string, string> _serverHashes = new(StringComparer.OrdinalIgnoreCase);
-    private readonly ConcurrentDictionary<string, string> _clientHashes = [];
+    private readonly ConcurrentDictionary<string, string> _serverHashByClientHash = new(StringComparer.OrdinalIgnoreCase);
+    private readonly ConcurrentDictionary<string, string> _clientHashByServerHash = [];
 
-    public bool IsEmpty => _serverHashes.IsEmpty;
+    public bool IsEmpty => _serverHashByClientHash.IsEmpty;
 
     /// <summary>Returns the request with its script or script hash replaced. Other requests are returned unchanged.</summary>
     public string[] Rewrite(string[] words) => words.Length < 2 ? words : words[0].ToUpperInvariant() switch
@@ -23,24 +23,24 @@ internal sealed class RewrittenScripts(Func<string, string> change)
         _ => words,
     };
 
-    public string GetClientHash(string serverHash) => _clientHashes.GetValueOrDefault(serverHash, serverHash);
+    public string GetClientHash(string serverHash) => _clientHashByServerHash.GetValueOrDefault(serverHash, serverHash);
 
-    private string GetServerHash(string clientHash) => _serverHashes.GetValueOrDefault(clientHash, clientHash);
+    private string GetServerHash(string clientHash) => _serverHashByClientHash.GetValueOrDefault(clientHash, clientHash);
 
     private string GetRewrittenScript(string script) => _scripts.GetOrAdd(script, RewriteAndRecordHashes);
 
     private string RewriteAndRecordHashes(string script)
     {
-        var changed = change(script);
-        if (changed != script)
+        var rewritten = rewrite(script);
+        if (rewritten != script)
         {
             var clientHash = ComputeHash(script);
-            var serverHash = ComputeHash(changed);
-            _clientHashes[serverHash] = clientHash;
-            _serverHashes[clientHash] = serverHash;
+            var serverHash = ComputeHash(rewritten);
+            _clientHashByServerHash[serverHash] = clientHash;
+            _serverHashByClientHash[clientHash] = serverHash;
         }
 
-        return changed;
+        return rewritten;
     }
 
 #pragma warning disable CA5350 // Redis identifies cached scripts by their SHA-1.

@@ -4,7 +4,7 @@ namespace RedisLocking.TestSupport;
 /// <param name="command">The initially supported command, or null.</param>
 public sealed class SimulatedNativeDelete(string? command) : IConnectionRewriter
 {
-    private const string Delete = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0";
+    private const string CompareAndDeleteScript = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0";
 
     private int _calls;
     private int _commandInfoCalls;
@@ -43,6 +43,6 @@ public sealed class SimulatedNativeDelete(string? command) : IConnectionRewriter
         var error = name == Command ? Error : $"ERR unknown command '{name}'";
         return error is not null
             ? RespRequest.Format("EVAL", "return { err = ARGV[1] }", "0", error)
-            : RespRequest.Format("EVAL", Delete, "1", key, value);
+            : RespRequest.Format("EVAL", CompareAndDeleteScript, "1", key, value);
     }
 }

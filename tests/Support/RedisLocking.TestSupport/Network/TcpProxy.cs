@@ -247,7 +247,9 @@ public sealed class TcpProxy : IAsyncDisposable
     internal void CountRequest(ReadOnlySpan<byte> request)
     {
         Interlocked.Increment(ref _requests);
-        if (request.IndexOf("\r\nEVAL"u8) >= 0 || request.StartsWith("*4\r\n$5\r\nDELEX"u8) || request.StartsWith("*3\r\n$7\r\nDELIFEQ"u8))
+        var isScript = request.IndexOf("\r\nEVAL"u8) >= 0;
+        var isNativeDelete = request.StartsWith("*4\r\n$5\r\nDELEX"u8) || request.StartsWith("*3\r\n$7\r\nDELIFEQ"u8);
+        if (isScript || isNativeDelete)
             Interlocked.Increment(ref _scriptCalls);
     }
 
@@ -298,7 +300,7 @@ public sealed class TcpProxy : IAsyncDisposable
 
     private async Task RunAsync(ProxiedConnection connection)
     {
-        await Task.Yield();
+        await Task.Yield(); // Return to the caller, which holds the lock and hasn't registered the connection yet.
         await connection.RunAsync();
         lock (_gate)
             _connections.Remove(connection); // No other thread can drop the connection now, so it's safe to dispose.

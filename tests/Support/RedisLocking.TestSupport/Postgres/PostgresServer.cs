@@ -63,6 +63,7 @@ public sealed class PostgresServer : IAsyncDisposable
             Directory.Delete(_directory, recursive: true);
     }
 
+    // Returns false if the port is in use, and throws for any other failure.
     private async Task<bool> TryStartAsync()
     {
         _process = ServerProcess.Start(_directory, PostgresProgram.CreateCommand([_program, "-D", "data", .. GetSettings()]));

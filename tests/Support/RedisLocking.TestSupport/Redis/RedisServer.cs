@@ -112,6 +112,7 @@ public sealed class RedisServer : IAsyncDisposable
         }
     }
 
+    // Returns false if the port is in use, and throws for any other failure.
     private async Task<bool> TryStartAsync()
     {
         _process = await RedisSource.StartAsync(Port, _directory, [.. GetArguments()]);

@@ -29,9 +29,9 @@ internal static class RedisSource
     public static async Task CheckAsync(RedisServerOptions options)
     {
         RunningTest.RequireTier(TestTier.Redis, "uses a Redis");
-        var isPlain = options is { Password: null, AppendOnly: false, ExtraArguments: [], SentinelConfiguration: null };
+        var hasDefaultOptions = options is { Password: null, AppendOnly: false, ExtraArguments: [], SentinelConfiguration: null };
         var source = await SelectedSource.Value;
-        if (source == Garnet && (RunningTest.IsNotForGarnet || !isPlain))
+        if (source == Garnet && (RunningTest.IsNotForGarnet || !hasDefaultOptions))
             Assert.Skip(NeedsRealRedis);
     }
 

@@ -9,15 +9,15 @@ namespace RedisLocking.TestSupport;
 public sealed class RespConnection : IAsyncDisposable
 {
     private readonly NetworkStream _stream;
-    private readonly TimeSpan _deadline;
+    private readonly TimeSpan _timeout;
     private readonly byte[] _buffer = new byte[4096];
-    private int _read;
-    private int _filled;
+    private int _position;
+    private int _bufferedCount;
 
     private RespConnection(NetworkStream stream, TimeSpan deadline)
     {
         _stream = stream;
-        _deadline = deadline;
+        _timeout = deadline;
     }
 
     /// <summary>Connects to a loopback port.</summary>
@@ -44,7 +44,7 @@ public sealed class RespConnection : IAsyncDisposable
     /// <exception cref="TimeoutException">No reply came within the connection's deadline.</exception>
     public async Task<RedisReply> SendAsync(params string[] command)
     {
-        using var deadline = new CancellationTokenSource(_deadline);
+        using var deadline = new CancellationTokenSource(_timeout);
         try
         {
             await _stream.WriteAsync(Encode(command), deadline.Token);
@@ -52,21 +52,21 @@ public sealed class RespConnection : IAsyncDisposable
         }
         catch (OperationCanceledException) when (deadline.IsCancellationRequested)
         {
-            throw new TimeoutException($"No reply to '{string.Join(' ', command)}' came within {_deadline.TotalSeconds} s.");
+            throw new TimeoutException($"No reply to '{string.Join(' ', command)}' came within {_timeout.TotalSeconds} s.");
         }
     }
 
     /// <summary>Reads an unsolicited reply, such as a pub/sub message.</summary>
     public async Task<RedisReply> ReadAsync()
     {
-        using var deadline = new CancellationTokenSource(_deadline);
+        using var deadline = new CancellationTokenSource(_timeout);
         try
         {
             return await ReadReplyAsync(deadline.Token);
         }
         catch (OperationCanceledException) when (deadline.IsCancellationRequested)
         {
-            throw new TimeoutException($"No message came within {_deadline.TotalSeconds} s.");
+            throw new TimeoutException($"No message came within {_timeout.TotalSeconds} s.");
         }
     }
 
@@ -126,21 +126,22 @@ public sealed class RespConnection : IAsyncDisposable
 
     private ValueTask<byte> ReadByteAsync(CancellationToken cancellationToken)
     {
-        if (_read >= _filled)
+        if (_position >= _bufferedCount)
             return FillAsync(cancellationToken);
 
-        var value = _buffer[_read];
-        _read++;
+        var value = _buffer[_position];
+        _position++;
         return new ValueTask<byte>(value);
     }
 
+    // Refills the buffer and consumes its first byte.
     private async ValueTask<byte> FillAsync(CancellationToken cancellationToken)
     {
-        _filled = await _stream.ReadAsync(_buffer, cancellationToken);
-        if (_filled == 0)
+        _bufferedCount = await _stream.ReadAsync(_buffer, cancellationToken);
+        if (_bufferedCount == 0)
             throw new EndOfStreamException("The server closed the connection.");
 
-        _read = 1;
+        _position = 1;
         return _buffer[0];
     }
 }

@@ -8,6 +8,8 @@ namespace RedisLocking.TestSupport;
 /// Represents a running Garnet server. All servers of a test process share one RedisLocking.TestGarnet process, because each new process would spend
 /// seconds on JIT compilation. That process exits when its input is closed.
 /// </summary>
+/// <param name="port">The port of the server.</param>
+/// <param name="error">The reason that the server failed to start, or an empty string if it started.</param>
 internal sealed class RunningGarnetServer(int port, string error) : IRunningServer
 {
     private static readonly string HostAssemblyPath =

@@ -119,9 +119,11 @@ public sealed class ManualTime : TimeProvider
                 Arm(timer, _elapsed + period);
         }
 
+        // The timer is due immediately.
         ThreadPool.QueueUserWorkItem(static due => due.Fire(), timer, preferLocal: false);
     }
 
+    // Moves the clock to the next due timer and returns that timer. If none is due by the end, moves the clock to the end and returns null.
     private ManualTimer? TakeNextDue(TimeSpan end)
     {
         lock (_gate)

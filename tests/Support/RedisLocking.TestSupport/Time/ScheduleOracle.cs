@@ -16,13 +16,19 @@ public sealed class ScheduleOracle
     // The UTC offset, in minutes, at each minute.
     private readonly int[] _offsets = new int[Days * MinutesPerDay];
 
-    private ScheduleOracle(TimeZoneInfo zone, int[] hourly)
+    private ScheduleOracle(TimeZoneInfo zone, int[] hourlyOffsets)
     {
         Zone = zone;
         for (var minute = 0; minute < _offsets.Length; minute++)
-            _offsets[minute] = hourly[minute / 60] == hourly[(minute / 60) + 1] ? hourly[minute / 60] : OffsetAt(zone, minute);
-        Changes = [.. Enumerable.Range(1, _offsets.Length - 1).Where(minute => _offsets[minute] != _offsets[minute - 1])
-            .Select(minute => Start.AddMinutes(minute))];
+        {
+            // Query the zone only in hours in which the offset changes, because doing so for every minute is slow.
+            var hour = minute / 60;
+            var isConstantHour = hourlyOffsets[hour] == hourlyOffsets[hour + 1];
+            _offsets[minute] = isConstantHour ? hourlyOffsets[hour] : GetOffsetMinutes(zone, minute);
+        }
+
+        var changeMinutes = Enumerable.Range(1, _offsets.Length - 1).Where(minute => _offsets[minute] != _offsets[minute - 1]);
+        Changes = [.. changeMinutes.Select(minute => Start.AddMinutes(minute))];
     }
 
     public static DateTimeOffset Start { get; } = new(2027, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -57,14 +63,14 @@ public sealed class ScheduleOracle
         var seen = new HashSet<string>();
         foreach (var zone in TimeZoneInfo.GetSystemTimeZones())
         {
-            int[] hourly = [.. Enumerable.Range(0, (Days * 24) + 1).Select(hour => OffsetAt(zone, hour * 60))];
-            var changes = Enumerable.Range(0, hourly.Length).Where(hour => hour == 0 || hourly[hour] != hourly[hour - 1]);
+            int[] hourlyOffsets = [.. Enumerable.Range(0, (Days * 24) + 1).Select(hour => GetOffsetMinutes(zone, hour * 60))];
+            var changes = Enumerable.Range(0, hourlyOffsets.Length).Where(hour => hour == 0 || hourlyOffsets[hour] != hourlyOffsets[hour - 1]);
 
-            // Ireland has the same offsets as Britain, but defines winter time as the adjustment.
-            var changeList = string.Join(' ', changes.Select(hour => (hour, hourly[hour])));
+            // Ireland has the same offsets as Britain, but defines winter time as the adjustment, so the offsets alone don't distinguish them.
+            var changeList = string.Join(' ', changes.Select(hour => (hour, hourlyOffsets[hour])));
             var signature = $"{zone.BaseUtcOffset} {zone.IsDaylightSavingTime(Start)} {changeList}";
             if (seen.Add(signature))
-                yield return new ScheduleOracle(zone, hourly);
+                yield return new ScheduleOracle(zone, hourlyOffsets);
         }
     }
 
@@ -72,13 +78,14 @@ public sealed class ScheduleOracle
     public IReadOnlyList<DateTimeOffset> Find(ReferenceSchedule schedule)
     {
         ArgumentNullException.ThrowIfNull(schedule);
-        bool[] times = [.. Enumerable.Range(0, MinutesPerDay).Select(minute => schedule.MatchesTime(minute / 60, minute % 60))];
+        bool[] matchesMinuteOfDay = [.. Enumerable.Range(0, MinutesPerDay).Select(minute => schedule.MatchesTime(minute / 60, minute % 60))];
         var found = new List<DateTimeOffset>();
         var latestLocalMinute = _offsets[0];
         for (var minute = 1; minute < _offsets.Length; minute++)
         {
             var localMinute = minute + _offsets[minute];
-            var isDue = localMinute <= latestLocalMinute && schedule.IsInterval && Matches(localMinute);
+            var isRepeatedMinute = localMinute <= latestLocalMinute;
+            var isDue = isRepeatedMinute && schedule.IsInterval && Matches(localMinute);
 
             // This loop runs more than once when clocks go forward.
             while (latestLocalMinute < localMinute)
@@ -94,8 +101,9 @@ public sealed class ScheduleOracle
         return found;
 
         bool Matches(int localMinute) =>
-            times[(localMinute + MinutesPerDay) % MinutesPerDay] && (schedule.MatchesDay?.Invoke(Start.DateTime.AddMinutes(localMinute)) ?? true);
+            matchesMinuteOfDay[(localMinute + MinutesPerDay) % MinutesPerDay]
+            && (schedule.MatchesDay?.Invoke(Start.DateTime.AddMinutes(localMinute)) ?? true);
     }
 
-    private static int OffsetAt(TimeZoneInfo zone, int minute) => (int)zone.GetUtcOffset(Start.AddMinutes(minute)).TotalMinutes;
+    private static int GetOffsetMinutes(TimeZoneInfo zone, int minute) => (int)zone.GetUtcOffset(Start.AddMinutes(minute)).TotalMinutes;
 }

@@ -17,12 +17,12 @@ public sealed class RedisCluster : IAsyncDisposable
 
     private readonly List<RedisServer> _nodes = [];
     private readonly Dictionary<RedisServer, string> _ids = [];
-    private readonly int _primaries;
+    private readonly int _primaryCount;
     private TimeSpan _nodeTimeout;
 
     private RedisCluster(int primaries, TimeSpan nodeTimeout)
     {
-        _primaries = primaries;
+        _primaryCount = primaries;
         _nodeTimeout = nodeTimeout;
     }
 
@@ -54,10 +54,11 @@ public sealed class RedisCluster : IAsyncDisposable
         var cluster = new RedisCluster(primaries, nodeTimeout);
         try
         {
-            for (var node = 0; node < (withReplicas ? 2 * primaries : primaries); node++)
+            var nodeCount = withReplicas ? 2 * primaries : primaries;
+            for (var node = 0; node < nodeCount; node++)
                 await cluster.StartNodeAsync(nodeTimeout);
-            await cluster.MeetAsync();
-            await cluster.ShareSlotsAsync();
+            await cluster.ConnectNodesAsync();
+            await cluster.AssignSlotsAndReplicasAsync();
             return cluster;
         }
         catch
@@ -71,7 +72,7 @@ public sealed class RedisCluster : IAsyncDisposable
     public Task WaitUntilHealthyAsync() => WaitForAllNodesAsync("every node reports a healthy cluster", async node =>
     {
         var info = RedisInfo.ParseFields(await node.CliAsync("CLUSTER", "INFO"));
-        return info["cluster_state"] == "ok" && info["cluster_slots_assigned"] == Format(Slots) && info["cluster_size"] == Format(_primaries);
+        return info["cluster_state"] == "ok" && info["cluster_slots_assigned"] == Format(Slots) && info["cluster_size"] == Format(_primaryCount);
     });
 
     /// <summary>Returns the hash slot of a key.</summary>
@@ -99,6 +100,8 @@ public sealed class RedisCluster : IAsyncDisposable
                 return replicas.Items.Count > 0;
             },
             "a primary knows its replica");
+
+        // Each line of the reply starts with the node ID.
         var id = replicas.Texts.Single()!.Split(' ')[0];
         return _nodes.Single(node => _ids[node] == id);
     }
@@ -212,7 +215,7 @@ public sealed class RedisCluster : IAsyncDisposable
             await node.CliAsync("CONFIG", "SET", "cluster-node-timeout", Format((int)timeout.TotalMilliseconds));
     }
 
-    private async Task MeetAsync()
+    private async Task ConnectNodesAsync()
     {
         foreach (var (number, node) in _nodes.Index())
             await node.CliAsync("CLUSTER", "SET-CONFIG-EPOCH", Format(number + 1));
@@ -225,25 +228,25 @@ public sealed class RedisCluster : IAsyncDisposable
         });
     }
 
-    private async Task ShareSlotsAsync()
+    private async Task AssignSlotsAndReplicasAsync()
     {
-        for (var number = 0; number < _primaries; number++)
+        for (var number = 0; number < _primaryCount; number++)
         {
-            var first = number * Slots / _primaries;
-            var end = (number + 1) * Slots / _primaries;
+            var first = number * Slots / _primaryCount;
+            var end = (number + 1) * Slots / _primaryCount;
             await _nodes[number].CliAsync(["CLUSTER", "ADDSLOTS", .. Enumerable.Range(first, end - first).Select(Format)]);
-            if (_nodes.ElementAtOrDefault(number + _primaries) is { } replica)
+            if (_nodes.ElementAtOrDefault(number + _primaryCount) is { } replica)
                 await replica.CliAsync("CLUSTER", "REPLICATE", _ids[_nodes[number]]);
         }
 
         await WaitUntilHealthyAsync();
-        foreach (var replica in _nodes.Skip(_primaries))
+        foreach (var replica in _nodes.Skip(_primaryCount))
             await Eventually.BecomesTrueAsync(() => replica.HasRoleAsync("slave"), "a replica follows its primary", TestTimeouts.LongOperation);
         await WaitForAllNodesAsync("every node has discovered every replica", async node =>
         {
             var nodes = await node.CliAsync("CLUSTER", "NODES");
             var replicaCount = nodes.Text!.Split('\n').Count(line => line.Contains("slave"));
-            return replicaCount == _nodes.Count - _primaries;
+            return replicaCount == _nodes.Count - _primaryCount;
         });
     }
 

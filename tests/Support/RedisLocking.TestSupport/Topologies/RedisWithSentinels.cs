@@ -19,7 +19,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     private readonly List<RedisServer> _sentinels = [];
     private readonly string? _password;
     private readonly string? _sentinelPassword;
-    private int _primary;
+    private int _primaryIndex;
     private TimeSpan _downAfter = LongDownAfter;
 
     private RedisWithSentinels(string? password, bool secureSentinels)
@@ -29,7 +29,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     }
 
     /// <summary>Gets the primary as of the last awaited failover.</summary>
-    public RedisServer Primary => _servers[_primary];
+    public RedisServer Primary => _servers[_primaryIndex];
 
     /// <summary>Gets the three servers, starting with the initial primary.</summary>
     public IReadOnlyList<RedisServer> Servers => _servers;
@@ -41,8 +41,15 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     public string ConnectionString => string.Join(',', _servers.Select(server => server.Endpoint));
 
     /// <summary>Gets a connection string that makes the client query the Sentinels for the primary.</summary>
-    public string SentinelConnectionString =>
-        $"{string.Join(',', _sentinels.Select(sentinel => sentinel.Endpoint))},serviceName={ServiceName}{(_password is null ? "" : $",password={_password}")}";
+    public string SentinelConnectionString
+    {
+        get
+        {
+            var endpoints = string.Join(',', _sentinels.Select(sentinel => sentinel.Endpoint));
+            var passwordOption = _password is null ? "" : $",password={_password}";
+            return $"{endpoints},serviceName={ServiceName}{passwordOption}";
+        }
+    }
 
     /// <summary>Starts the topology, and waits until the replicas are connected and the Sentinels have discovered all nodes.</summary>
     /// <param name="password">The password for the servers, or null.</param>
@@ -122,7 +129,8 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     public async Task SettleAsync()
     {
         await SetDownAfterAsync(LongDownAfter);
-        await Eventually.BecomesTrueAsync(IsSettledAsync, "the Sentinels agree on a primary, and the other servers follow", TestTimeouts.LongOperation);
+        await Eventually.BecomesTrueAsync(
+            RefreshPrimaryAndCheckAgreementAsync, "the Sentinels agree on a primary, and the other servers follow", TestTimeouts.LongOperation);
     }
 
     /// <summary>Waits until the Sentinels report a different primary and that server has the primary role.</summary>
@@ -139,17 +147,17 @@ public sealed class RedisWithSentinels : IAsyncDisposable
             },
             "Sentinels promoted a replica",
             TestTimeouts.LongOperation);
-        _primary = _servers.IndexOf(promoted!);
+        _primaryIndex = _servers.IndexOf(promoted!);
     }
 
     /// <summary>Polls the replicas until one reports that it's a primary. Returns that server and the timestamp from just before the poll.</summary>
     public async Task<(RedisServer Promoted, long At)> ObservePromotionAsync()
     {
-        using var seen = new CancellationTokenSource();
-        var watching = _servers.Where(server => server != Primary).Select(server => WatchAsync(server, seen.Token)).ToList();
+        using var stopPolling = new CancellationTokenSource();
+        var watching = _servers.Where(server => server != Primary).Select(server => PollUntilPromotedAsync(server, stopPolling.Token)).ToList();
         var completed = await Task.WhenAny(watching).WaitAsync(TestTimeouts.LongOperation);
         var first = await completed;
-        await seen.CancelAsync();
+        await stopPolling.CancelAsync();
         return first;
     }
 
@@ -207,7 +215,7 @@ public sealed class RedisWithSentinels : IAsyncDisposable
     }
 
     // A Sentinel closes a server's client connections when it promotes the server, so reconnect after a failure.
-    private static async Task<(RedisServer, long)> WatchAsync(RedisServer replica, CancellationToken cancellationToken)
+    private static async Task<(RedisServer, long)> PollUntilPromotedAsync(RedisServer replica, CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -232,18 +240,19 @@ public sealed class RedisWithSentinels : IAsyncDisposable
 
     private static async Task<bool> HasDiscoveredAllAsync(RedisServer sentinel)
     {
-        var known = RedisInfo.ParsePairs(await sentinel.CliAsync("SENTINEL", "MASTER", ServiceName));
-        return known["num-slaves"] == "2" && known["num-other-sentinels"] == "2" && known["flags"] == "master";
+        var primaryState = RedisInfo.ParsePairs(await sentinel.CliAsync("SENTINEL", "MASTER", ServiceName));
+        return primaryState["num-slaves"] == "2" && primaryState["num-other-sentinels"] == "2" && primaryState["flags"] == "master";
     }
 
-    private async Task<bool> IsSettledAsync()
+    // Sets Primary to the server that the first Sentinel reports. Returns true if all Sentinels and servers agree with it.
+    private async Task<bool> RefreshPrimaryAndCheckAgreementAsync()
     {
         var reported = await GetReportedPrimaryAsync();
-        _primary = _servers.IndexOf(reported!);
+        _primaryIndex = _servers.IndexOf(reported!);
         foreach (var sentinel in _sentinels)
         {
-            var known = RedisInfo.ParsePairs(await sentinel.CliAsync("SENTINEL", "MASTER", ServiceName));
-            if (known["flags"] != "master" || known["port"] != Format(Primary.Port))
+            var primaryState = RedisInfo.ParsePairs(await sentinel.CliAsync("SENTINEL", "MASTER", ServiceName));
+            if (primaryState["flags"] != "master" || primaryState["port"] != Format(Primary.Port))
                 return false;
         }
 

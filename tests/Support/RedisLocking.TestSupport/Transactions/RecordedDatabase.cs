@@ -22,6 +22,7 @@ internal sealed class RecordedDatabase(IAnswerStore responseStore) : IAnswerStor
         return Task.FromException(failure);
     };
 
+    /// <summary>Records a step and runs its <see cref="Before"/> callback, if any.</summary>
     public async Task StepAsync(string step)
     {
         _steps.Enqueue(step);
@@ -85,6 +86,8 @@ internal sealed class RecordedDatabase(IAnswerStore responseStore) : IAnswerStor
             if (_response is not null)
                 await responseStore.KeepAsync(_response);
             IsCommitted = true;
+
+            // The "reply" step isn't recorded. Its callback simulates a failure or delay after the commit has taken effect.
             if (database.Before.TryGetValue("reply", out var reply))
                 await reply();
         }

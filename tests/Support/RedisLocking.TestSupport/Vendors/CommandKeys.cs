@@ -26,7 +26,7 @@ internal static class CommandKeys
     /// <summary>Returns the keys of a command. The command name must be uppercase.</summary>
     public static IEnumerable<string> GetKeys(string[] words) => words[0] switch
     {
-        var name when IsScript(name) => words.Skip(3).Take(int.TryParse(words.ElementAtOrDefault(2), CultureInfo.InvariantCulture, out var count) ? count : 0),
+        var name when IsScript(name) => GetScriptKeys(words),
         var name when OnlyKeys.Contains(name) => words.Skip(1),
         var name when KeysAndValues.Contains(name) => words.Where((_, index) => index % 2 == 1),
         var name when WithoutKeys.Contains(name) => [],
@@ -47,11 +47,18 @@ internal static class CommandKeys
         return crc % RedisCluster.Slots;
     }
 
-    /// <summary>Returns the part of a key that is hashed.</summary>
+    /// <summary>Returns the part of a key that is hashed: <c>a</c> for <c>x{a}</c>, or the whole key if it has no nonempty tag.</summary>
     public static string GetHashTag(string key)
     {
         var start = key.IndexOf('{', StringComparison.Ordinal) + 1;
         var end = start == 0 ? 0 : key.IndexOf('}', start);
         return end > start ? key[start..end] : key;
+    }
+
+    // The words are EVAL SCRIPT KEY_COUNT, followed by the keys and the arguments.
+    private static IEnumerable<string> GetScriptKeys(string[] words)
+    {
+        var keyCount = int.TryParse(words.ElementAtOrDefault(2), CultureInfo.InvariantCulture, out var parsed) ? parsed : 0;
+        return words.Skip(3).Take(keyCount);
     }
 }

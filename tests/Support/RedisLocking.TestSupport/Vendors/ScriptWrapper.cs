@@ -23,10 +23,12 @@ internal static partial class ScriptWrapper
 
         var tables = string.Join(", ", ToLuaSet(CommandKeys.OnlyKeys), ToLuaSet(CommandKeys.KeysAndValues), ToLuaSet(CommandKeys.WithoutKeys));
         var wrapper = $"local redis = (function(...) {ReadAsSingleLine("commands.lua")} {statements} {ReadAsSingleLine("facade.lua")} end)({tables}); ";
-        var body = script.StartsWith("#!", StringComparison.Ordinal) ? script.IndexOf('\n', StringComparison.Ordinal) + 1 : 0;
+
+        // A shebang must remain on the first line, so insert the wrapper after it.
+        var bodyStart = script.StartsWith("#!", StringComparison.Ordinal) ? script.IndexOf('\n', StringComparison.Ordinal) + 1 : 0;
 
         // Redis reports the line that called the innermost C function. coroutine.wrap returns one, so an error has the line of the script's call.
-        return script[..body] + wrapper + CallRegex().Replace(script[body..], "coroutine.wrap($&)");
+        return script[..bodyStart] + wrapper + CallRegex().Replace(script[bodyStart..], "coroutine.wrap($&)");
     }
 
     // The lines are joined, so these files can contain only full-line comments.

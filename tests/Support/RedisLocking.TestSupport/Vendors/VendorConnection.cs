@@ -26,7 +26,8 @@ internal sealed partial class VendorConnection(
             return request;
 
         var call = ParseCall(words);
-        if (rules.Select(rule => rule.Check(call)).FirstOrDefault(error => error is not null) is { } rejection)
+        var rejection = rules.Select(rule => rule.Check(call)).FirstOrDefault(error => error is not null);
+        if (rejection is not null)
         {
             _errors.Enqueue(rejection);
             return RespRequest.Format(UnknownCommand);
@@ -43,17 +44,18 @@ internal sealed partial class VendorConnection(
     {
         var name = words[0].ToUpperInvariant();
         var subcommand = words.Length < 2 || CommandKeys.IsScript(name) ? "" : words[1].ToUpperInvariant();
-        return new VendorCall(
-            name,
-            subcommand,
-            [.. CommandKeys.GetKeys([name, .. words[1..]])],
-            _isInTransaction,
-            _isInTransaction || name == "WATCH" ? _transactionKeys : []);
+        List<string> keys = [.. CommandKeys.GetKeys([name, .. words[1..]])];
+        List<string> transactionKeys = _isInTransaction || name == "WATCH" ? _transactionKeys : [];
+        return new VendorCall(name, subcommand, keys, _isInTransaction, transactionKeys);
     }
 
     private void TrackTransaction(VendorCall call)
     {
-        _isInTransaction = call.Name == "MULTI" || (_isInTransaction && call.Name is not ("EXEC" or "DISCARD"));
+        if (call.Name == "MULTI")
+            _isInTransaction = true;
+        else if (call.Name is "EXEC" or "DISCARD")
+            _isInTransaction = false;
+
         if (_isInTransaction || call.Name == "WATCH")
             _transactionKeys.AddRange(call.Keys);
         else if (call.Name is "EXEC" or "DISCARD" or "UNWATCH")

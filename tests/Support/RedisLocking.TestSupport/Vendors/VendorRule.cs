@@ -19,13 +19,13 @@ public sealed partial class VendorRule
     /// Gets a rule that requires the keys of a script, command, or transaction to be in one hash slot. Outside a transaction, the six commands that
     /// the Redis Software proxy splits are exempt.
     /// </summary>
-    public static VendorRule OneSlotForEachCall { get; } = KeepTogether(CommandKeys.GetSlot);
+    public static VendorRule OneSlotForEachCall { get; } = RequireOneShard(CommandKeys.GetSlot);
 
     /// <summary>
     /// Gets a rule like <see cref="OneSlotForEachCall"/> that requires equal hash tags. This is the worst case for a proxy with a custom hash
     /// function.
     /// </summary>
-    public static VendorRule OneTagForEachCall { get; } = KeepTogether(CommandKeys.GetHashTag);
+    public static VendorRule OneTagForEachCall { get; } = RequireOneShard(CommandKeys.GetHashTag);
 
     /// <summary>
     /// Gets a rule that runs a script on the shard of its first key, assuming the worst case of one shard per slot. SCAN and KEYS see only that
@@ -73,7 +73,7 @@ public sealed partial class VendorRule
         InScript = _ => CreateRejectionRule(commands, "ERR This Redis command is not allowed from script"),
     };
 
-    private static VendorRule KeepTogether<TShard>(Func<string, TShard> getShard) => new()
+    private static VendorRule RequireOneShard<TShard>(Func<string, TShard> getShard) => new()
     {
         Check = call =>
         {

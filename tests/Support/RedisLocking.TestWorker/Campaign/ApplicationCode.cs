@@ -48,12 +48,12 @@ internal sealed class ApplicationCode : ILoggerFactory, ILogger
         _activities?.Dispose();
     }
 
-    public void OnLost() => Run("lost");
+    public void OnLost() => InjectFault("lost");
 
     public bool IsEnabled(LogLevel logLevel) => _parts.Contains("logger");
 
     public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-        Run("logger");
+        InjectFault("logger");
 
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;
@@ -64,7 +64,7 @@ internal sealed class ApplicationCode : ILoggerFactory, ILogger
 
     public void Dispose() => Detach();
 
-    private void Run(string part)
+    private void InjectFault(string part)
     {
         if (_parts.Contains(part))
             _fault?.Invoke();
@@ -80,9 +80,9 @@ internal sealed class ApplicationCode : ILoggerFactory, ILogger
                     listener.EnableMeasurementEvents(instrument);
             },
         };
-        meters.SetMeasurementEventCallback<int>((_, _, _, _) => Run("meters"));
-        meters.SetMeasurementEventCallback<long>((_, _, _, _) => Run("meters"));
-        meters.SetMeasurementEventCallback<double>((_, _, _, _) => Run("meters"));
+        meters.SetMeasurementEventCallback<int>((_, _, _, _) => InjectFault("meters"));
+        meters.SetMeasurementEventCallback<long>((_, _, _, _) => InjectFault("meters"));
+        meters.SetMeasurementEventCallback<double>((_, _, _, _) => InjectFault("meters"));
         meters.Start();
         return meters;
     }
@@ -93,8 +93,8 @@ internal sealed class ApplicationCode : ILoggerFactory, ILogger
         {
             ShouldListenTo = source => source.Name == Library,
             Sample = (ref _) => ActivitySamplingResult.AllDataAndRecorded,
-            ActivityStarted = _ => Run("activities"),
-            ActivityStopped = _ => Run("activities"),
+            ActivityStarted = _ => InjectFault("activities"),
+            ActivityStopped = _ => InjectFault("activities"),
         };
         ActivitySource.AddActivityListener(activities);
         return activities;

@@ -7,16 +7,16 @@ namespace RedisLocking.TestWorker.Campaign;
 internal static class Backlog
 {
     // With one token per waiter, 40 turns per second on each mutex reserve more than the one million tokens per second that the clock provides.
-    private const int Mutexes = 12;
+    private const int MutexCount = 12;
     private const int CallersPerMutex = 2048;
 
     // This is longer than LocalPassBudget, so each turn needs new tokens.
-    private static readonly TimeSpan Work = TimeSpan.FromMilliseconds(3);
-    private static readonly TimeSpan Wait = TimeSpan.FromSeconds(1.2);
+    private static readonly TimeSpan HoldTime = TimeSpan.FromMilliseconds(3);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1.2);
 
     public static Task RunAsync(ILockProvider locks, string prefix, TimeSpan ttl)
     {
-        var mutexes = Enumerable.Range(0, Mutexes)
+        var mutexes = Enumerable.Range(0, MutexCount)
             .Select(number => WorkerLocks.Create(locks, "mutex", FormattableString.Invariant($"{prefix}{number}"), ttl))
             .ToList();
         return Task.WhenAll(Enumerable.Range(0, CallersPerMutex).SelectMany(_ => mutexes).Select(CallAsync));
@@ -26,9 +26,9 @@ internal static class Backlog
     {
         try
         {
-            await using var lease = await mutex.TryAcquireAsync(Wait);
+            await using var lease = await mutex.TryAcquireAsync(MaxWait);
             if (lease is not null)
-                await Task.Delay(Work);
+                await Task.Delay(HoldTime);
         }
         catch (LockUnavailableException)
         {

@@ -8,7 +8,7 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
     private readonly LockChooser _chooser = new(random, options);
 
     // Completes when the results of all background releases have been logged.
-    private Task _released = Task.CompletedTask;
+    private Task _backgroundReleases = Task.CompletedTask;
 
     public async Task RunAsync(Providers providers, CancellationToken stop)
     {
@@ -18,11 +18,11 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
                 await AcquireAndReleaseAsync(providers.Current, _chooser.Next(), _chooser.NextWait(), cancellation.Token);
 
             // Sometimes skip the delay, so that the next acquisition overlaps the pending release.
-            if (_released.IsCompleted || random.Next(2) == 0)
+            if (_backgroundReleases.IsCompleted || random.Next(2) == 0)
                 await Task.Delay(random.Next(20), CancellationToken.None);
         }
 
-        await _released;
+        await _backgroundReleases;
     }
 
     /// <summary>Repeatedly acquires one lock until <paramref name="stop"/> completes.</summary>
@@ -34,7 +34,7 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
             await Task.Delay(RetryInterval);
         }
 
-        await _released;
+        await _backgroundReleases;
     }
 
     /// <summary>Acquires, holds and releases once.</summary>
@@ -56,7 +56,7 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
             await held.Lease.DisposeAsync();
         var release = held.ReleaseAsync();
         if (options.ReleasesInBackground && !choice.IsProbe)
-            _released = Task.WhenAll(_released, release);
+            _backgroundReleases = Task.WhenAll(_backgroundReleases, release);
         else
             await release;
     }
@@ -68,8 +68,9 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
         () => choice.CreateLock(provider).TryAcquireAsync(wait, cancellation),
         failure => provider.IsClosedError(failure) || (choice.InSession && failure is LockLostException or ObjectDisposedException));
 
+    // Logs an acquire attempt and its outcome. An exception for which isExpectedFailure returns true is logged like an outage instead of propagating.
     private async Task<HeldLease?> AttemptAsync(
-        IReadOnlyList<LockChoicePart> parts, TimeSpan wait, Func<ValueTask<ILockLease?>> acquire, Predicate<Exception> isDocumented)
+        IReadOnlyList<LockChoicePart> parts, TimeSpan wait, Func<ValueTask<ILockLease?>> acquire, Predicate<Exception> isExpectedFailure)
     {
         var requestedAt = EventLog.Now;
         int[] attemptIds = [.. parts.Select(part => log.LogRequested(requestedAt, part, wait))];
@@ -80,7 +81,7 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
             if (lease is not null)
                 return new HeldLease(log, watch, parts, attemptIds, lease);
         }
-        catch (Exception failure) when (failure is LockUnavailableException or OperationCanceledException || isDocumented(failure))
+        catch (Exception failure) when (failure is LockUnavailableException or OperationCanceledException || isExpectedFailure(failure))
         {
             outcome = "unavailable";
         }
@@ -134,13 +135,14 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
     private async Task WorkAsync(HeldLease held)
     {
         // Most hold times are short, and many are zero, which lets a newer server release without a script. A few are long enough to require renewal.
-        var hold = random.Next(20) == 0
+        var isLongHold = random.Next(20) == 0;
+        var holdTime = isLongHold
             ? options.MaxHoldTime * (1 + (2 * random.NextDouble())) / 3
             : TimeSpan.FromMilliseconds(Math.Max(0, random.Next(-15, 30)));
 
         // Checking an expired lease cancels its Lost token. Only a holder that doesn't check can verify that the token is canceled automatically.
         var checksLease = random.Next(2) == 0;
-        while (watch.HoldUntilLost || TimeProvider.System.GetElapsedTime(held.GrantedAt) < hold)
+        while (watch.HoldUntilLost || TimeProvider.System.GetElapsedTime(held.GrantedAt) < holdTime)
         {
             var queriesLease = !held.IsWatched || (checksLease && watch.CanCheckLeases);
             if (queriesLease)

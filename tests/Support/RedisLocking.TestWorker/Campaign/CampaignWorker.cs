@@ -21,7 +21,7 @@ internal static class CampaignWorker
             using var registers = await ConnectionMultiplexer.ConnectAsync(options.Register);
             using var connection = options.TrustedCertificateHash is { } hash ? await ConnectAsync(options.ConnectionString, hash) : null;
             var watch = new HolderWatch(log, application);
-            await using (var providers = new Providers(() => Open(options, connection, application), log, watch, options))
+            await using (var providers = new Providers(() => CreateProvider(options, connection, application), log, watch, options))
             {
                 await Console.Out.WriteLineAsync("ready");
                 var register = new FencedRegister(registers, log);
@@ -30,8 +30,10 @@ internal static class CampaignWorker
                 Task[] flows =
                 [
                     .. Enumerable.Range(0, options.Flows).Select(flow => Task.Run(() => CreateFlow(flow).RunAsync(providers, stop.Token))),
-                    ReportAsync(log, stop.Token),
+                    ReportResourceUsageAsync(log, stop.Token),
                 ];
+
+                // A flow completes early only if it fails. Its exception is thrown when all flows are awaited.
                 await Task.WhenAny(commands.RunAsync(), Task.WhenAny(flows));
                 await stop.CancelAsync();
                 await Task.WhenAll(flows);
@@ -46,7 +48,7 @@ internal static class CampaignWorker
         }
     }
 
-    private static async Task ReportAsync(EventLog log, CancellationToken stop)
+    private static async Task ReportResourceUsageAsync(EventLog log, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
@@ -55,7 +57,7 @@ internal static class CampaignWorker
         }
     }
 
-    private static ILockProvider Open(CampaignOptions options, IConnectionMultiplexer? connection, ILoggerFactory logs)
+    private static ILockProvider CreateProvider(CampaignOptions options, IConnectionMultiplexer? connection, ILoggerFactory logs)
     {
         var settings = new RedisLockOptions { ReleaseInBackground = options.ReleasesInBackground };
 

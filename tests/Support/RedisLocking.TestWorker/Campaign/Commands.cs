@@ -9,6 +9,8 @@ internal sealed class Commands(
     private readonly Probes _probes = new(providers, createFlow, options);
     private readonly List<Task> _running = [];
     private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    // Completes when the "heal" command ends the current fault, which stops the work that was started for that fault.
     private TaskCompletionSource _healed = new();
 
     /// <summary>Reads commands on a dedicated thread, because the thread pool might be blocked. Completes after "stop" or the end of the input.</summary>
@@ -41,16 +43,16 @@ internal sealed class Commands(
                 watch.HoldUntilLost = true;
                 break;
             case ["probe", var prefix]:
-                Probe(prefix, () => _probes.RunAsync(prefix, healed));
+                StartProbe(prefix, () => _probes.RunAsync(prefix, healed));
                 break;
             case ["close", var prefix, var delay]:
-                Probe(prefix, () => _probes.CloseUnderLoadAsync(prefix, ParseMilliseconds(delay)));
+                StartProbe(prefix, () => _probes.CloseUnderLoadAsync(prefix, ParseMilliseconds(delay)));
                 break;
             case ["backlog", var prefix]:
-                Probe(prefix, () => Backlog.RunAsync(providers.Current.Locks, prefix, options.Ttl));
+                StartProbe(prefix, () => Backlog.RunAsync(providers.Current.Locks, prefix, options.Ttl));
                 break;
             case ["ttls", var prefix]:
-                Probe(prefix, () => ManyTtls.RunAsync(providers, createFlow(0), prefix, options));
+                StartProbe(prefix, () => ManyTtls.RunAsync(providers, createFlow(0), prefix, options));
                 break;
             case ["keep", var name, var mode]:
                 var choice = LockChoice.Create("mutex", name, options.Ttl) with { InSession = mode == "session" };
@@ -87,7 +89,7 @@ internal sealed class Commands(
         _healed = new TaskCompletionSource();
     }
 
-    private void Probe(string prefix, Func<Task> probe) => Start(async () =>
+    private void StartProbe(string prefix, Func<Task> probe) => Start(async () =>
     {
         await LogFailureAsync(probe());
         log.LogProbed(prefix);

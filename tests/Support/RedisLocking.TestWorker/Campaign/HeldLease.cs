@@ -15,7 +15,7 @@ internal sealed class HeldLease
         _attemptIds = attemptIds;
         Parts = parts;
         Lease = lease;
-        _leases = [.. parts.Select(part => lease.Parts.FirstOrDefault(partLease => partLease.Name.ToString() == part.Name) ?? lease)];
+        _leases = [.. parts.Select(part => GetLeaseOfLock(lease, part.Name))];
         foreach (var (attemptId, partLease) in attemptIds.Zip(_leases))
         {
             log.LogGranted(GrantedAt, attemptId, partLease);
@@ -79,7 +79,7 @@ internal sealed class HeldLease
     public void BeginRelease()
     {
         Unwatch();
-        _ = LogIfHeld("releasing");
+        _ = LogIfHeld("releasing"); // A lost lease is released too.
     }
 
     /// <summary>Releases the lease, or waits for the release that disposal started, and logs the result.</summary>
@@ -100,4 +100,7 @@ internal sealed class HeldLease
         foreach (var attemptId in _attemptIds)
             _log.LogReleased(at, attemptId, outcome);
     }
+
+    // Only an AllOf lease has parts. Any other lease is returned itself.
+    private static ILockLease GetLeaseOfLock(ILockLease lease, string name) => lease.Parts.FirstOrDefault(part => part.Name.ToString() == name) ?? lease;
 }

@@ -7,7 +7,7 @@ internal sealed class LockChooser(Random random, CampaignOptions options)
 
     private LeaseOptions DefaultOptions => new() { Ttl = options.Ttl };
 
-    // MaxHold is just above the TTL, so even the first renewal is shortened. All callers use the same value, because a local handoff requires equal options.
+    // MaxHold is just above the TTL, so even the first renewal is shortened. All callers use the same value, because passing a lock requires equal options.
     private LeaseOptions WithMaxHold => new() { Ttl = options.Ttl, MaxHold = options.Ttl * 1.1 };
 
     public LockChoice Next() => random.Next(100) switch
@@ -67,10 +67,20 @@ internal sealed class LockChooser(Random random, CampaignOptions options)
     private LeaseOptions ChooseOptions() => ChooseOptions(allowsMinHold: true);
 
     // Most callers use the default options, so that they can pass a lock to each other.
-    private LeaseOptions ChooseOptions(bool allowsMinHold) => random.Next(3) > 0 ? DefaultOptions : new()
+    private LeaseOptions ChooseOptions(bool allowsMinHold)
     {
-        Ttl = options.Ttl - TimeSpan.FromMilliseconds(random.Next(2) == 0 ? 0 : random.Next((int)options.Ttl.TotalMilliseconds / 5)),
-        Owner = random.Next(2) == 0 ? Owners[random.Next(Owners.Length)] : null,
-        MinHold = allowsMinHold && random.Next(3) == 0 ? TimeSpan.FromMilliseconds(random.Next(10, 200)) : null,
-    };
+        if (random.Next(3) > 0)
+            return DefaultOptions;
+
+        var maxTtlReduction = (int)options.Ttl.TotalMilliseconds / 5;
+        var ttlReduction = random.Next(2) == 0 ? 0 : random.Next(maxTtlReduction);
+        var owner = random.Next(2) == 0 ? Owners[random.Next(Owners.Length)] : null;
+        var hasMinHold = allowsMinHold && random.Next(3) == 0;
+        return new LeaseOptions
+        {
+            Ttl = options.Ttl - TimeSpan.FromMilliseconds(ttlReduction),
+            Owner = owner,
+            MinHold = hasMinHold ? TimeSpan.FromMilliseconds(random.Next(10, 200)) : null,
+        };
+    }
 }

@@ -6,7 +6,7 @@ namespace RedisLocking.TestWorker.Campaign;
 /// </summary>
 internal static class ManyTtls
 {
-    private const int Leases = 300;
+    private const int LeaseCount = 300;
 
     public static async Task RunAsync(Providers providers, CampaignFlow flow, string prefix, CampaignOptions options)
     {
@@ -14,12 +14,12 @@ internal static class ManyTtls
         TimeSpan GetTtl(int number) => maxTtl - TimeSpan.FromMilliseconds(number);
 
         await using var other = providers.OpenAnother();
-        var witness = await AcquireAsync(flow, other, $"{prefix}witness", GetTtl(Leases) / 3);
+        var witness = await AcquireAsync(flow, other, $"{prefix}witness", GetTtl(LeaseCount) / 3);
         if (witness is null)
             return;
 
         var leases = await Task.WhenAll(
-            from number in Enumerable.Range(0, Leases)
+            from number in Enumerable.Range(0, LeaseCount)
             select AcquireAsync(flow, providers.Current, FormattableString.Invariant($"{prefix}{number}"), GetTtl(number)));
         await Task.Delay(maxTtl);
         await Task.WhenAll(leases.OfType<HeldLease>().Select(ReleaseAsync));

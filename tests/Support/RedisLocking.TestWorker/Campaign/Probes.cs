@@ -4,16 +4,19 @@ namespace RedisLocking.TestWorker.Campaign;
 /// Acquires and releases locks that no other process uses. Their TTL is long, so an orphaned lock doesn't expire before the campaign detects it.
 /// Probes overlap, so many calls are in flight when a connection is closed.
 /// </summary>
+/// <param name="providers">The worker's providers.</param>
+/// <param name="createFlow">Creates a flow. The argument is added to the seed, and probes use numbers that the regular flows don't.</param>
+/// <param name="options">The worker's options.</param>
 internal sealed class Probes(Providers providers, Func<int, CampaignFlow> createFlow, CampaignOptions options)
 {
-    private const int OtherProviders = 3;
+    private const int OtherProviderCount = 3;
     private const int CallersPerLock = 4;
 
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan Wait = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(3);
 
     private readonly TimeSpan _ttl = options.LimitTtl(TimeSpan.FromMinutes(10));
-    private int _started;
+    private int _lastProbeNumber;
 
     /// <summary>Starts probes until <paramref name="stop"/> completes, and then waits for all of them.</summary>
     public async Task RunAsync(string prefix, Task stop)
@@ -21,7 +24,7 @@ internal sealed class Probes(Providers providers, Func<int, CampaignFlow> create
         var probes = new List<Task>();
         while (!stop.IsCompleted)
         {
-            var number = Interlocked.Increment(ref _started);
+            var number = Interlocked.Increment(ref _lastProbeNumber);
             probes.Add(Task.Run(() => ProbeAsync(prefix, number)));
             await Task.Delay(ProbeInterval);
         }
@@ -36,7 +39,7 @@ internal sealed class Probes(Providers providers, Func<int, CampaignFlow> create
     public Task CloseUnderLoadAsync(string prefix, TimeSpan delay) => Task.WhenAll(
     [
         CloseUnderLoadAsync(providers.Current, prefix, () => providers.ReplaceAsync(delay)),
-        .. Enumerable.Range(0, OtherProviders)
+        .. Enumerable.Range(0, OtherProviderCount)
             .Select(_ => providers.OpenAnother())
             .Select(other => CloseUnderLoadAsync(other, prefix, () => providers.CloseAsync(other, delay))),
     ]);
@@ -45,18 +48,18 @@ internal sealed class Probes(Providers providers, Func<int, CampaignFlow> create
     {
         while (!provider.IsClosed)
         {
-            await flow.AcquireAndReleaseAsync(provider, choice, Wait, CancellationToken.None);
+            await flow.AcquireAndReleaseAsync(provider, choice, MaxWait, CancellationToken.None);
             await Task.Delay(1);
         }
     }
 
     private async Task CloseUnderLoadAsync(WorkerProvider provider, string prefix, Func<Task> close)
     {
-        var number = Interlocked.Increment(ref _started);
+        var number = Interlocked.Increment(ref _lastProbeNumber);
         var choice = CreateChoice(prefix, number);
 
         // The provider might be new. The first call waits until it's connected.
-        await createFlow(-number).AcquireAndReleaseAsync(provider, choice, Wait, CancellationToken.None);
+        await createFlow(-number).AcquireAndReleaseAsync(provider, choice, MaxWait, CancellationToken.None);
         var callers = Enumerable.Range(0, CallersPerLock).Select(caller => AcquireUntilClosedAsync(provider, choice, createFlow(-number - caller)));
         await Task.WhenAll([.. callers, close()]);
     }
@@ -69,7 +72,7 @@ internal sealed class Probes(Providers providers, Func<int, CampaignFlow> create
         // A second caller queues behind the first, so it either receives a handoff or calls Redis after the first caller fails.
         var first = createFlow(options.Flows + number).AcquireAndReleaseAsync(provider, choice, TimeSpan.Zero, CancellationToken.None);
         if (number % 2 == 0)
-            await createFlow(-number).AcquireAndReleaseAsync(provider, choice, Wait, CancellationToken.None);
+            await createFlow(-number).AcquireAndReleaseAsync(provider, choice, MaxWait, CancellationToken.None);
         await first;
     }
 

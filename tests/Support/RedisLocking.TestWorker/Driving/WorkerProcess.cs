@@ -20,7 +20,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
     private static readonly string MinClientPath = Path.GetFullPath(Path.Combine(DefaultPath, "..", "..", "least-client", Path.GetFileName(DefaultPath)));
 
     // The worker uses the same StackExchange.Redis version as the tests. See LeastClient.targets.
-    private static readonly string Assembly = new DirectoryInfo(AppContext.BaseDirectory).Name is "least-client" ? MinClientPath : DefaultPath;
+    private static readonly string WorkerPath = new DirectoryInfo(AppContext.BaseDirectory).Name is "least-client" ? MinClientPath : DefaultPath;
 
     private readonly Process _process;
 
@@ -32,18 +32,18 @@ internal sealed class WorkerProcess : IAsyncDisposable
 
     /// <summary>Starts a worker for a connection string, which can list multiple servers, and waits until it's ready.</summary>
     public static Task<WorkerProcess> StartAsync(string connectionString, params IEnumerable<string> arguments) =>
-        LaunchAsync(Assembly, connectionString, arguments);
+        LaunchAsync(WorkerPath, connectionString, arguments);
 
     /// <summary>Starts a worker that uses the minimum supported StackExchange.Redis version, regardless of the version that the tests use.</summary>
     public static Task<WorkerProcess> StartWithMinClientAsync(string connectionString, params IEnumerable<string> arguments) =>
         LaunchAsync(MinClientPath, connectionString, arguments);
 
-    private static async Task<WorkerProcess> LaunchAsync(string assembly, string connectionString, IEnumerable<string> arguments)
+    private static async Task<WorkerProcess> LaunchAsync(string workerPath, string connectionString, IEnumerable<string> arguments)
     {
         RunningTest.RequireTier(TestTier.System, "starts a program");
         string[] command =
         [
-            "-c", Launcher, "sh", Environment.ProcessId.ToString(CultureInfo.InvariantCulture), "dotnet", assembly, connectionString, .. arguments,
+            "-c", Launcher, "sh", Environment.ProcessId.ToString(CultureInfo.InvariantCulture), "dotnet", workerPath, connectionString, .. arguments,
         ];
         var start = new ProcessStartInfo("/bin/sh", command) { RedirectStandardInput = true, RedirectStandardOutput = true };
         var worker = new WorkerProcess(Process.Start(start)!);

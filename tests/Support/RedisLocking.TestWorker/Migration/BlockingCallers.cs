@@ -59,14 +59,7 @@ internal static class BlockingCallers
                 RunAllCases(new RedisLockProvider(ConnectionMultiplexer.Connect(redis), options));
                 break;
             case "together":
-                // The old libraries rely on the client's timeout, and a busy machine can exceed its default of 5 s.
-                var client = ConnectionMultiplexer.Connect(redis, settings => settings.SyncTimeout = (int)CallTimeout.TotalMilliseconds);
-                var ours = new RedisLockProvider(client, options);
-                RunUncontendedRedLockCase(ours.TogetherWith(RedLockFactory.Create([new RedLockMultiplexer(client)])));
-
-                // DistributedLock itself needs a second thread to dispose a handle.
-                ThreadPool.SetMaxThreads(short.MaxValue, threads);
-                RunUncontendedDistributedLockCase(ours.TogetherWith(new RedisDistributedSynchronizationProvider(client.GetDatabase())));
+                RunMigrationCases(redis, options, threads);
                 break;
             case "given":
                 var starved = new DistributedSynchronizationProvider(new RedisLockProvider(ConnectionMultiplexer.Connect(redis)));
@@ -77,6 +70,18 @@ internal static class BlockingCallers
                 RunAllCases(new InMemoryLockProvider());
                 break;
         }
+    }
+
+    private static void RunMigrationCases(string redis, RedisLockOptions options, int threads)
+    {
+        // The old libraries rely on the client's timeout, and a busy machine can exceed its default of 5 s.
+        var client = ConnectionMultiplexer.Connect(redis, settings => settings.SyncTimeout = (int)CallTimeout.TotalMilliseconds);
+        var locks = new RedisLockProvider(client, options);
+        RunUncontendedRedLockCase(locks.TogetherWith(RedLockFactory.Create([new RedLockMultiplexer(client)])));
+
+        // Let the pool grow, because DistributedLock itself needs a second thread to dispose a handle.
+        ThreadPool.SetMaxThreads(short.MaxValue, threads);
+        RunUncontendedDistributedLockCase(locks.TogetherWith(new RedisDistributedSynchronizationProvider(client.GetDatabase())));
     }
 
     private static void RunAllCases(ILockProvider locks)

@@ -58,6 +58,7 @@ internal sealed class MigratingWorker(MigratingInstance instance, IDatabase data
         }
     }
 
+    // Acquires the first lock, and recursively acquires the others while holding it.
     private async Task HoldAsync(ReadOnlyMemory<string> names)
     {
         if (names.IsEmpty)

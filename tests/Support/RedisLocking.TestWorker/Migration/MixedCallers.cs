@@ -7,7 +7,7 @@ namespace RedisLocking.TestWorker.Migration;
 /// <summary>Runs cases in which synchronous callers wait for a lock, and a different thread performs the next step on their behalf.</summary>
 internal static class MixedCallers
 {
-    private const int Callers = 4;
+    private const int CallerCount = 4;
 
     // The time for all callers to start waiting. If a caller is slower, the case covers less but still passes.
     private static readonly TimeSpan CallerStartDelay = TimeSpan.FromMilliseconds(300);
@@ -27,7 +27,7 @@ internal static class MixedCallers
     private static void RunBehindHolder(string name, ValueTask<IDistributedSynchronizationHandle> holding, Func<IDisposable> acquire)
     {
         var holder = holding.AsTask().Result;
-        RunCase(name, Callers, _ => acquire().Dispose(), concurrentAction: () =>
+        RunCase(name, CallerCount, _ => acquire().Dispose(), concurrentAction: () =>
         {
             Thread.Sleep(CallerStartDelay);
             _ = holder.DisposeAsync().AsTask();
@@ -37,9 +37,9 @@ internal static class MixedCallers
     // The last free pool thread processes the semaphore's steps while the callers queue theirs. A metrics callback blocks it there.
     private static void RunBehindLastFreeThread(IDistributedSemaphore semaphore)
     {
-        var passed = semaphore.AcquireAsync().AsTask().Result;
-        var released = semaphore.TryAcquire()!;
-        var next = semaphore.AcquireAsync().AsTask();
+        var passedPermit = semaphore.AcquireAsync().AsTask().Result;
+        var releasedPermit = semaphore.TryAcquire()!;
+        var nextWaiter = semaphore.AcquireAsync().AsTask();
         var threadBlocked = new TaskCompletionSource();
         var resume = new TaskCompletionSource();
         using var listener = ListenForHandoffs(() =>
@@ -47,19 +47,19 @@ internal static class MixedCallers
             if (threadBlocked.TrySetResult())
                 resume.Task.Wait();
         });
-        _ = Task.Run(() => passed.DisposeAsync().AsTask());
+        _ = Task.Run(() => passedPermit.DisposeAsync().AsTask());
         threadBlocked.Task.Wait();
-        released.Dispose();
+        releasedPermit.Dispose();
 
-        RunCase("last free thread", Callers, _ => semaphore.Acquire().Dispose(), concurrentAction: () =>
+        RunCase("last free thread", CallerCount, _ => semaphore.Acquire().Dispose(), concurrentAction: () =>
         {
             Thread.Sleep(CallerStartDelay);
             resume.SetResult();
         });
-        next.Result.Dispose();
+        nextWaiter.Result.Dispose();
     }
 
-    private static MeterListener ListenForHandoffs(Action handle)
+    private static MeterListener ListenForHandoffs(Action onHandoff)
     {
         var listener = new MeterListener
         {
@@ -69,7 +69,7 @@ internal static class MixedCallers
                     listening.EnableMeasurementEvents(instrument);
             },
         };
-        listener.SetMeasurementEventCallback<long>((_, _, _, _) => handle());
+        listener.SetMeasurementEventCallback<long>((_, _, _, _) => onHandoff());
         listener.Start();
         return listener;
     }

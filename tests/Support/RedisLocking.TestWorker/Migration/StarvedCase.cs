@@ -22,20 +22,20 @@ internal static class StarvedCase
     public static string? FindFirstError(int callers, Action<int> call, TimeSpan timeout, Action? concurrentAction = null)
     {
         var errors = new ConcurrentQueue<string>();
-        var blocked = new TaskCompletionSource();
+        var poolBlocked = new TaskCompletionSource();
         var completed = new TaskCompletionSource();
         var remaining = callers;
         for (var caller = 0; caller < callers; caller++)
             ThreadPool.UnsafeQueueUserWorkItem(Call, caller, preferLocal: false);
-        using var others = new BlockedPool();
-        blocked.SetResult();
+        using var blockedPool = new BlockedPool();
+        poolBlocked.SetResult();
         concurrentAction?.Invoke();
         var haveCompleted = completed.Task.Wait(timeout);
         return haveCompleted ? errors.FirstOrDefault() : "the callers timed out";
 
         void Call(int caller)
         {
-            blocked.Task.Wait();
+            poolBlocked.Task.Wait();
             try
             {
                 call(caller);

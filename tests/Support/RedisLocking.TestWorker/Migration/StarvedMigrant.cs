@@ -17,13 +17,14 @@ internal static class StarvedMigrant
     {
         var timeout = TimeSpan.FromSeconds(30);
         await using var connection = await ConnectionMultiplexer.ConnectAsync(redis);
-        using var ours = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis, OperationDeadline = timeout, Ttl = TimeSpan.FromMinutes(5) });
+        using var provider = new RedisLockProvider(
+            new RedisLockOptions { ConnectionString = redis, OperationDeadline = timeout, Ttl = TimeSpan.FromMinutes(5) });
         using var redLocks = RedLockFactory.Create([new RedLockMultiplexer(connection)]);
-        var both = ours.TogetherWith(new RedisDistributedSynchronizationProvider(connection.GetDatabase(), options => options.Expiry(expiry)));
+        var both = provider.TogetherWith(new RedisDistributedSynchronizationProvider(connection.GetDatabase(), options => options.Expiry(expiry)));
         IDistributedLock[] locks =
         [
             both.Mutex("mutex"), both.ReadLock("reader"), both.WriteLock("writer"), both.Semaphore("permit", 1),
-            ours.TogetherWith(redLocks).Mutex("redlock", new LeaseOptions { Ttl = expiry }),
+            provider.TogetherWith(redLocks).Mutex("redlock", new LeaseOptions { Ttl = expiry }),
         ];
         foreach (var distributedLock in locks)
         {

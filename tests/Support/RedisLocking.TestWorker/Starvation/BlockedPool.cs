@@ -3,13 +3,13 @@ namespace RedisLocking.TestWorker.Starvation;
 /// <summary>Blocks all thread pool threads, including newly added threads, until it's disposed.</summary>
 internal sealed class BlockedPool : IDisposable
 {
-    private const int Requests = 400;
+    private const int WorkItemCount = 400;
 
     private readonly ManualResetEventSlim _release = new();
 
     public BlockedPool()
     {
-        for (var request = 0; request < Requests; request++)
+        for (var index = 0; index < WorkItemCount; index++)
             ThreadPool.UnsafeQueueUserWorkItem(static release => ((ManualResetEventSlim)release!).Wait(), _release);
     }
 
