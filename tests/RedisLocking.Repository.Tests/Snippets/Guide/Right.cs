@@ -2,6 +2,7 @@ using System.Data.Common;
 using MediatR;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using RedisLocking.Jobs;
 using RedisLocking.Testing;
 using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
 
@@ -51,6 +52,15 @@ internal static class Right
         {
             await lease.DetachAsync();
         }
+        #endregion
+    }
+
+    public static async Task TestJobAsync(TestLocks locks)
+    {
+        #region testing-job
+        await using var lease = await locks.Mutex("report").AcquireAsync(TimeSpan.Zero);
+        var occurrence = new DateTimeOffset(2030, 1, 1, 2, 0, 0, TimeSpan.Zero);
+        await new Report().RunAsync(new JobRun(occurrence, Attempt: 1, lease), lease.Lost);
         #endregion
     }
 
