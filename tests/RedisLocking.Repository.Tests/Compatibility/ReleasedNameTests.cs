@@ -19,6 +19,7 @@ public sealed partial class ReleasedNameTests
     [Fact]
     public void Released_log_events_keep_their_IDs_names_and_properties()
     {
+        // The file has one line for each event, and another for each of its properties. The empty property produces the event's line.
         var events =
             from logEvent in LogEvent.All
             from property in Placeholder().Matches(logEvent.Message).Select(match => match.Groups[1].Value).Prepend("")
@@ -76,6 +77,7 @@ public sealed partial class ReleasedNameTests
         names.Where(name => Type.GetType(name) is null).ShouldBeEmpty();
     }
 
+    // Returns a path for each leaf value, such as "$.locks[].name". An enum has one path for each of its members, such as "$.kind=Mutex".
     private static IEnumerable<string> GetJsonPaths(JsonSerializerContext context, Type type, string path)
     {
         type = Nullable.GetUnderlyingType(type) ?? type;

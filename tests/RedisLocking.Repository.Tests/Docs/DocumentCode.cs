@@ -23,8 +23,15 @@ internal sealed partial record DocumentCode(string Location, string? Region, str
         return found;
     }
 
-    private static string? GetSnippetName(string[] lines, int open) =>
-        open > 0 && Comment().Match(lines[open - 1]) is { Success: true } match ? match.Groups["name"].Value : null;
+    // The line above the opening fence can specify the region, as in "<!-- snippet: quick-start -->".
+    private static string? GetSnippetName(string[] lines, int open)
+    {
+        if (open == 0)
+            return null;
+
+        var match = Comment().Match(lines[open - 1]);
+        return match.Success ? match.Groups["name"].Value : null;
+    }
 
     [GeneratedRegex("^ *```")]
     private static partial Regex Fence();

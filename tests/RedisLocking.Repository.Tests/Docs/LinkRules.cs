@@ -6,21 +6,29 @@ internal static class LinkRules
     public static IReadOnlyList<string> FindViolations(IReadOnlyList<MarkdownPage> pages, Func<string, bool> exists)
     {
         var byPath = pages.ToDictionary(page => page.Path, StringComparer.Ordinal);
-        return [.. pages.SelectMany(page => page.Links.Select(link => Check(page, link, byPath, exists)).OfType<string>())];
+        var violations =
+            from page in pages
+            from link in page.Links
+            select FindViolation(page, link, byPath, exists);
+        return [.. violations.OfType<string>()];
     }
 
-    private static string? Check(MarkdownPage page, string link, Dictionary<string, MarkdownPage> pages, Func<string, bool> exists)
+    private static string? FindViolation(MarkdownPage page, string link, Dictionary<string, MarkdownPage> pages, Func<string, bool> exists)
     {
         if (link.Contains("://", StringComparison.Ordinal))
             return null;
-        var (file, anchor) = link.Split('#') switch { [var only] => (only, null), [var first, var second, ..] => (first, second), _ => ("", null) };
+
+        // A link has the form "page.md", "page.md#heading", or "#heading".
+        var parts = link.Split('#');
+        var file = parts[0];
+        var anchor = parts.ElementAtOrDefault(1);
         var target = file.Length == 0 ? page.Path : Resolve(page.Path, file);
         if (!exists(target))
             return $"{page.Path}: {link} leads to {target}, which does not exist";
         if (anchor is null)
             return null;
         if (!pages.TryGetValue(target, out var linked))
-            return $"{page.Path}: {link} names a heading of a file that is no document";
+            return $"{page.Path}: {link} refers to a heading, but its target isn't one of the checked pages";
         return linked.Anchors.Contains(anchor) ? null : $"{page.Path}: {target} has no heading for {link}";
     }
 

@@ -28,12 +28,15 @@ internal sealed partial class MarkdownPage
         var anchors = new HashSet<string>(StringComparer.Ordinal);
         foreach (var heading in Heading().Matches(text).Select(match => ToAnchor(match.Groups["text"].Value)))
         {
+            // GitHub makes the anchors of duplicate headings unique by appending "-1", "-2", and so on.
             var anchor = heading;
             for (var suffix = 1; !anchors.Add(anchor); suffix++)
                 anchor = $"{heading}-{suffix}";
         }
 
-        return new(path, anchors, [.. Link().Matches(InlineCode().Replace(text, "")).Select(match => match.Groups["target"].Value)]);
+        var prose = InlineCode().Replace(text, "");
+        var links = Link().Matches(prose).Select(match => match.Groups["target"].Value);
+        return new(path, anchors, [.. links]);
     }
 
     // Creates an anchor as GitHub does: letters, digits, hyphens, and underscores are preserved, and spaces become hyphens.

@@ -22,7 +22,7 @@ internal sealed partial record MarkdownTable(string Path, IReadOnlyList<string> 
 
     /// <summary>Returns the only table on the page whose first header cell has the specified text.</summary>
     public static MarkdownTable Find(string path, string header) =>
-        FindIn(path).Where(table => table.Header[0] == header).ShouldHaveSingleItem($"{path} has no single table '{header}'");
+        FindIn(path).Where(table => table.Header[0] == header).ShouldHaveSingleItem($"{path} must have exactly one table that starts with '{header}'.");
 
     /// <summary>Returns the code spans in a cell.</summary>
     public static IReadOnlyList<string> GetCodeSpans(string cell) => [.. Code().Matches(cell).Select(match => match.Groups["code"].Value)];

@@ -17,15 +17,18 @@ public sealed partial class PermissionTableTests
     private static readonly string[] TimeFallback = ["pexpireat"];
 
     [Fact]
-    public void First_permission_row_lists_the_mutex_commands() =>
-        Granted(DocumentedPermissions.Row(DocumentedPermissions.Mutexes)).Except(Sent).Concat(TimeFallback).Order(StringComparer.Ordinal)
-            .ShouldBe(
-                GetCommands(
-                    "src/RedisLocking/Scripting",
-                    "src/RedisLocking/Mutexes",
-                    "src/RedisLocking/Waiting",
-                    "src/RedisLocking/Sessions",
-                    "src/RedisLocking/Quorum").Order(StringComparer.Ordinal));
+    public void First_permission_row_lists_the_mutex_commands()
+    {
+        var documented = GetDocumentedCommands(DocumentedPermissions.Mutexes).Except(Sent).Concat(TimeFallback);
+        var used = GetUsedCommands(
+            "src/RedisLocking/Scripting",
+            "src/RedisLocking/Mutexes",
+            "src/RedisLocking/Waiting",
+            "src/RedisLocking/Sessions",
+            "src/RedisLocking/Quorum");
+
+        documented.Order(StringComparer.Ordinal).ShouldBe(used.Order(StringComparer.Ordinal));
+    }
 
     [Theory]
     [InlineData("reader-writer locks", "src/RedisLocking/Permits", "src/RedisLocking/MultiLocks")]
@@ -36,24 +39,40 @@ public sealed partial class PermissionTableTests
     [InlineData("lifetimes of versioned values", "src/RedisLocking.Optimistic/Lifetimes")]
     [InlineData("history of versioned values", "src/RedisLocking.Optimistic/History")]
     [InlineData("listing versioned values", "src/RedisLocking.Optimistic/Listing")]
-    public void Each_other_permission_row_lists_the_additional_commands_of_its_feature(string feature, params string[] folders) =>
-        Granted(DocumentedPermissions.Row(feature)).Order(StringComparer.Ordinal)
-            .ShouldBe(GetCommands(folders).Except(Granted(DocumentedPermissions.Row(DocumentedPermissions.Mutexes))).Order(StringComparer.Ordinal));
+    public void Each_other_permission_row_lists_the_additional_commands_of_its_feature(string feature, params string[] folders)
+    {
+        var documented = GetDocumentedCommands(feature);
+        var additional = GetUsedCommands(folders).Except(GetDocumentedCommands(DocumentedPermissions.Mutexes));
+
+        documented.Order(StringComparer.Ordinal).ShouldBe(additional.Order(StringComparer.Ordinal));
+    }
 
     [Fact]
-    public void Documented_ACL_command_covers_all_lock_types() =>
-        DocumentedPermissions.Line.Order(StringComparer.Ordinal)
-            .ShouldBe(
-                new[] { DocumentedPermissions.Mutexes, "reader-writer locks", "administration", "elections" }.SelectMany(DocumentedPermissions.Row)
-                    .Distinct().Order(StringComparer.Ordinal));
+    public void Documented_ACL_command_covers_all_lock_types()
+    {
+        string[] features = [DocumentedPermissions.Mutexes, "reader-writer locks", "administration", "elections"];
+        var rules = features.SelectMany(DocumentedPermissions.Row).Distinct();
 
-    private static IEnumerable<string> GetCommands(params string[] folders) =>
-        folders.SelectMany(folder => RepositoryFiles.Find(folder, "*.lua"))
+        DocumentedPermissions.Line.Order(StringComparer.Ordinal).ShouldBe(rules.Order(StringComparer.Ordinal));
+    }
+
+    private static HashSet<string> GetUsedCommands(params string[] folders)
+    {
+        var commands = folders.SelectMany(folder => RepositoryFiles.Find(folder, "*.lua"))
             .SelectMany(path => Called().Matches(RepositoryFiles.Read(path)))
-            .Select(call => call.Groups["name"].Value.ToLowerInvariant()).Concat(folders.Intersect(Scanning).Select(_ => "scan")).Distinct();
+            .Select(call => call.Groups["name"].Value.ToLowerInvariant())
+            .ToHashSet();
+        if (folders.Intersect(Scanning).Any())
+            commands.Add("scan");
 
-    private static IEnumerable<string> Granted(IEnumerable<string> rules) =>
-        rules.Where(rule => rule.StartsWith('+') && rule[1] != '@').Select(rule => rule[1..]);
+        return commands;
+    }
+
+    // An ACL rule such as "+get" allows a command. A rule such as "+@connection" allows a category, and is skipped.
+    private static IEnumerable<string> GetDocumentedCommands(string feature) =>
+        DocumentedPermissions.Row(feature)
+            .Where(rule => rule.StartsWith('+') && rule[1] != '@')
+            .Select(rule => rule[1..]);
 
     [GeneratedRegex(@"\bp?call\('(?<name>[A-Za-z]+)'", RegexOptions.ExplicitCapture)]
     private static partial Regex Called();

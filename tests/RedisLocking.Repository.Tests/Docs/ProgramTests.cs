@@ -14,7 +14,7 @@ public sealed class ProgramTests
     }
 
     [Fact]
-    public void Compile_MissingUsing_ReportsTheError() =>
+    public void Program_with_a_missing_using_directive_fails_to_compile() =>
         ProgramText.Compile("using System.Text;\n\nILockProvider? locks = null;\nConsole.WriteLine(locks);")
             .ShouldContain(error => error.Contains("CS0246", StringComparison.Ordinal));
 

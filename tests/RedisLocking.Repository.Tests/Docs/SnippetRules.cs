@@ -6,22 +6,22 @@ internal static class SnippetRules
     public static IReadOnlyList<string> FindViolations(IReadOnlyList<DocumentCode> documents, IReadOnlyList<SourceRegion> regions)
     {
         var byName = regions.ToLookup(region => region.Name);
-        return
-        [
-            .. documents.Select(code => Check(code, byName)).OfType<string>(),
-            .. regions.ExceptBy(documents.Select(code => code.Region), region => region.Name)
-                .Select(region => $"{region.Location}: no document shows the region {region.Name}"),
-            .. byName.Where(same => same.Count() > 1)
-                .Select(same => $"{string.Join(" and ", same.Select(region => region.Location))} are both named {same.Key}"),
-        ];
+        var invalidBlocks = documents.Select(code => FindViolation(code, byName)).OfType<string>();
+        var unusedRegions = regions
+            .ExceptBy(documents.Select(code => code.Region), region => region.Name)
+            .Select(region => $"{region.Location}: no document shows the region {region.Name}");
+        var duplicateNames = byName
+            .Where(group => group.Count() > 1)
+            .Select(group => $"{string.Join(" and ", group.Select(region => region.Location))} are both named {group.Key}");
+        return [.. invalidBlocks, .. unusedRegions, .. duplicateNames];
     }
 
-    private static string? Check(DocumentCode code, ILookup<string, SourceRegion> regions)
+    private static string? FindViolation(DocumentCode code, ILookup<string, SourceRegion> regions)
     {
         if (code.Region is null && ProgramText.IsProgram(code.Text))
             return null;
         if (code.Region is null)
-            return $"{code.Location}: C# that is not built; name its region above it: <!-- snippet: name -->";
+            return $"{code.Location}: this C# block isn't compiled. Specify its region on the line above it: <!-- snippet: name -->";
         if (!regions.Contains(code.Region))
             return $"{code.Location}: there is no region {code.Region}";
         var region = regions[code.Region].First();

@@ -53,7 +53,7 @@ public sealed class SnippetTests
     [InlineData("```cs")]
     [InlineData("   ```C#")]
     public void Code_block_without_a_snippet_name_is_reported(string fence) =>
-        Violations($"{fence}\nvar a = 1;\n```\n", "").ShouldHaveSingleItem().ShouldStartWith("README.md:1: C# that is not built");
+        Violations($"{fence}\nvar a = 1;\n```\n", "").ShouldHaveSingleItem().ShouldStartWith("README.md:1: this C# block isn't compiled");
 
     [Fact]
     public void Complete_program_needs_no_snippet_name() =>

@@ -28,6 +28,8 @@ public sealed partial class ExampleTests : IDisposable
     public async Task Example_output_matches_the_page(string page)
     {
         await using var redis = await RedisServer.StartAsync();
+
+        // Replace the page's fixed ports for Redis and the two application instances, so that pages can run in parallel.
         var ports = new Dictionary<string, int> { ["6379"] = redis.Port, ["5001"] = LoopbackPort.Pick(), ["5002"] = LoopbackPort.Pick() };
         var walkthrough = Walkthrough.Parse(Port().Replace(RepositoryFiles.Read(page), port => $"{ports[port.Value]}"));
         walkthrough.Output.ShouldNotBeEmpty();
@@ -51,7 +53,10 @@ public sealed partial class ExampleTests : IDisposable
             ["no_proxy"] = "localhost",
             ["RedisLocking__OperationDeadline"] = $"{LongDeadline}",
         };
-        return (await CommandLine.TryRunAsync(_folder.FullName, "env -u ConnectionStrings__Redis -u A -u B bash page.sh", environment)).Output;
+
+        // The exit code is ignored, because the caller compares the output, which includes any errors.
+        var (_, output) = await CommandLine.TryRunAsync(_folder.FullName, "env -u ConnectionStrings__Redis -u A -u B bash page.sh", environment);
+        return output;
     }
 
     private static string WithLongDeadline(string program) =>

@@ -69,8 +69,9 @@ public sealed partial class FinishedShopTests(PackedClone clone)
 
     private static async Task MapSourcesAsync(string path)
     {
-        var ours = GettingStarted.Split("```xml\n")[1].Split("```")[0];
-        var mapping = $"""<packageSourceMapping><packageSource key="nuget"><package pattern="*" /></packageSource>{ours}</packageSourceMapping>""";
+        // The page's first XML block maps the RedisLocking packages to their source.
+        var documented = GettingStarted.Split("```xml\n")[1].Split("```")[0];
+        var mapping = $"""<packageSourceMapping><packageSource key="nuget"><package pattern="*" /></packageSource>{documented}</packageSourceMapping>""";
         var config = await File.ReadAllTextAsync(path);
         await File.WriteAllTextAsync(path, config.Replace("</configuration>", $"{mapping}</configuration>", StringComparison.Ordinal));
     }
@@ -87,8 +88,8 @@ public sealed partial class FinishedShopTests(PackedClone clone)
     // The shop project now has a floating version. The RedisLocking packages must still install afterward.
     private async Task CreateTestsAsync(string folder)
     {
-        var usings = Namespace().Matches(Testing.Split("The file needs `using` directives for ")[1].Split('\n')[0])
-            .Select(name => $"using {name.Groups["name"].Value};\n");
+        var namespaceList = Testing.Split("The file needs `using` directives for ")[1].Split('\n')[0];
+        var usings = Namespace().Matches(namespaceList).Select(name => $"using {name.Groups["name"].Value};\n");
         var tests = DocumentCode.Find("testing.md", Testing).Single(code => code.Region == "testing-host").Text;
         await File.WriteAllTextAsync(Path.Combine(folder, "RegistrationTests.cs"), string.Concat(usings) + tests);
         await File.WriteAllTextAsync(Path.Combine(folder, "Shop.Tests.csproj"),
@@ -111,8 +112,12 @@ public sealed partial class FinishedShopTests(PackedClone clone)
         await clone.RunAsync(folder, "dotnet add package RedisLocking.Testing");
     }
 
-    private static string GetVersion(string package) => XDocument.Parse(RepositoryFiles.Read("Directory.Packages.props")).Descendants("PackageVersion")
-        .Single(element => element.Attribute("Include")?.Value == package).Attribute("Version")!.Value;
+    private static string GetVersion(string package)
+    {
+        var pins = XDocument.Parse(RepositoryFiles.Read("Directory.Packages.props")).Descendants("PackageVersion");
+        var pin = pins.Single(element => element.Attribute("Include")?.Value == package);
+        return pin.Attribute("Version")!.Value;
+    }
 
     [GeneratedRegex("`(?<name>[A-Za-z.]+)`", RegexOptions.ExplicitCapture)]
     private static partial Regex Namespace();

@@ -18,8 +18,9 @@ public sealed class GuideTests
     public void Troubleshooting_page_quotes_existing_messages()
     {
         var sources = string.Concat(RepositoryFiles.Find("src", "*.cs").Select(RepositoryFiles.Read));
+        var table = MarkdownTable.Find("docs/operations/troubleshooting.md", "The message contains");
+        var quotedMessages = table.Rows.Select(row => row[0].Trim('"'));
 
-        MarkdownTable.Find("docs/operations/troubleshooting.md", "The message contains").Rows
-            .Select(row => row[0].Trim('"')).Where(message => !sources.Contains(message, StringComparison.Ordinal)).ShouldBeEmpty();
+        quotedMessages.Where(message => !sources.Contains(message, StringComparison.Ordinal)).ShouldBeEmpty();
     }
 }

@@ -26,15 +26,21 @@ internal sealed partial record Walkthrough(IReadOnlyList<string> Programs, strin
                     Save(text);
                     break;
                 case "diff":
-                    Save(text.Split("\n\n").Aggregate(programs[^1], Insert));
+                    var hunks = text.Split("\n\n");
+                    Save(hunks.Aggregate(programs[^1], ApplyHunk));
                     break;
                 case "sh":
                     script.Append($"{text}\n");
                     break;
                 case "console":
-                    var isCommand = text.Split('\n').ToLookup(line => line.StartsWith(Prompt, StringComparison.Ordinal), line => $"{line}\n");
-                    script.AppendJoin("", isCommand[true].Select(line => line[Prompt.Length..]));
-                    output.AppendJoin("", isCommand[false]);
+                    foreach (var line in text.Split('\n'))
+                    {
+                        if (line.StartsWith(Prompt, StringComparison.Ordinal))
+                            script.Append(line.AsSpan(Prompt.Length)).Append('\n');
+                        else
+                            output.Append(line).Append('\n');
+                    }
+
                     break;
             }
         }
@@ -48,13 +54,15 @@ internal sealed partial record Walkthrough(IReadOnlyList<string> Programs, strin
         }
     }
 
-    // Applies one part of a diff, which consists of an existing line followed by the lines to insert after it.
-    private static string Insert(string program, string part)
+    // A hunk consists of an existing line, which starts with a space, followed by the lines to insert after it, which start with "+".
+    private static string ApplyHunk(string program, string hunk)
     {
-        var lines = part.Split('\n').Select(line => line[1..]).ToList();
-        return program.Split(lines[0]) is [var before, var after]
-            ? before + string.Join('\n', lines) + after
-            : throw new FormatException($"The program must have this line exactly once: {lines[0]}");
+        var lines = hunk.Split('\n').Select(line => line[1..]).ToList();
+        var existingLine = lines[0];
+        if (program.Split(existingLine) is not [var before, var after])
+            throw new FormatException($"The program must have this line exactly once: {existingLine}");
+
+        return before + string.Join('\n', lines) + after;
     }
 
     [GeneratedRegex(@"^```(?<language>\w+)\n(?<text>.*?)\n```$", RegexOptions.Singleline | RegexOptions.Multiline | RegexOptions.ExplicitCapture)]

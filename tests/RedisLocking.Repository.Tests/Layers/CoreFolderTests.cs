@@ -11,8 +11,7 @@ public sealed partial class CoreFolderTests
     /// <summary>The next test relies on this: a project can't use a type without importing the namespace of its folder.</summary>
     [Fact]
     public void Core_namespaces_match_their_folders() => RepositoryFiles.Find(Folder, "*.cs")
-        .Where(file => !RepositoryFiles.Read(file).Contains(
-            $"namespace {file["src/".Length..file.LastIndexOf('/')].Replace('/', '.')};", StringComparison.Ordinal))
+        .Where(file => !RepositoryFiles.Read(file).Contains($"namespace {GetExpectedNamespace(file)};", StringComparison.Ordinal))
         .ShouldBeEmpty();
 
     [Fact]
@@ -22,12 +21,16 @@ public sealed partial class CoreFolderTests
                    where !file.StartsWith(Folder, StringComparison.Ordinal)
                    from use in FolderUsed().Matches(RepositoryFiles.Read(file))
                    select $"{use.Groups["folder"].Value} by {file.Split('/')[1]}";
-        var named = from row in Docs.MarkdownTable.Find("docs/contributing/architecture.md", "Core folder").Rows
-                    from project in row[2].Split(", ")
-                    select $"{row[0].Trim('`')} by {(project == "the engine" ? "RedisLocking" : $"RedisLocking.{project}")}";
+        var documented = from row in Docs.MarkdownTable.Find("docs/contributing/architecture.md", "Core folder").Rows
+                         let folder = row[0].Trim('`')
+                         from shortName in row[2].Split(", ")
+                         let project = shortName == "the engine" ? "RedisLocking" : $"RedisLocking.{shortName}"
+                         select $"{folder} by {project}";
 
-        used.Distinct().Order().ShouldBe(named.Order());
+        used.Distinct().Order().ShouldBe(documented.Order());
     }
+
+    private static string GetExpectedNamespace(string file) => file["src/".Length..file.LastIndexOf('/')].Replace('/', '.');
 
     [GeneratedRegex(
         @"^using (static )?RedisLocking\.Core\.(?<folder>\w+)", RegexOptions.Multiline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]

@@ -12,6 +12,8 @@ public sealed class FlowStateTests
     [Fact]
     public void Only_three_types_use_AsyncLocal_state() => Projects
         .SelectMany(project => RepositoryFiles.Find($"src/RedisLocking.{project}/", "*.cs"))
-        .SelectMany(file => RepositoryFiles.Read(file).Split("AsyncLocal<").Skip(1).Select(_ => Path.GetFileName(file)))
+        .SelectMany(file => Enumerable.Repeat(Path.GetFileName(file), CountAsyncLocals(file)))
         .ShouldBe(["LockLeaseAccessor.cs", "FlowEntry.cs", "RunningRequest.Flow.cs"], ignoreOrder: true);
+
+    private static int CountAsyncLocals(string file) => RepositoryFiles.Read(file).Split("AsyncLocal<").Length - 1;
 }

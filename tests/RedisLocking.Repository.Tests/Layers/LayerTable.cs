@@ -17,14 +17,23 @@ internal sealed class LayerTable(params string[][] ranks)
             return [.. unknown.Select(folder => $"{folder} has no rank: add it to a layer in {PartTable.Path}")];
 
         var uses = source.FindUses();
-        var level = uses.Where(use => _ranks[use.From] == _ranks[use.To]).ToList();
+        var upwardUses = uses.Where(use => _ranks[use.From] < _ranks[use.To]);
+        var sameLayerUses = uses.Where(use => _ranks[use.From] == _ranks[use.To]).ToList();
+        var cyclicUses = sameLayerUses.Where(use => HasPath(use.To, use.From, sameLayerUses, visited: []));
         return
         [
-            .. uses.Where(use => _ranks[use.From] < _ranks[use.To]).Select(use => $"{use}, which is above it"),
-            .. level.Where(use => Reaches(use.To, use.From, level, [])).Select(use => $"{use}, which uses {use.From} as well"),
+            .. upwardUses.Select(use => $"{use}, which is above it"),
+            .. cyclicUses.Select(use => $"{use}, which uses {use.From} as well"),
         ];
     }
 
-    private static bool Reaches(string from, string to, List<FolderUse> uses, HashSet<string> seen) =>
-        from == to || (seen.Add(from) && uses.Any(use => use.From == from && Reaches(use.To, to, uses, seen)));
+    private static bool HasPath(string from, string to, List<FolderUse> uses, HashSet<string> visited)
+    {
+        if (from == to)
+            return true;
+        if (!visited.Add(from))
+            return false;
+
+        return uses.Any(use => use.From == from && HasPath(use.To, to, uses, visited));
+    }
 }

@@ -94,5 +94,9 @@ internal sealed class SourceFolders
         _ => [],
     };
 
-    private static string GetFolder(string path) => path.IndexOf('/') is > 0 and var end ? path[..end] : Root;
+    private static string GetFolder(string path)
+    {
+        var separator = path.IndexOf('/');
+        return separator > 0 ? path[..separator] : Root;
+    }
 }

@@ -63,6 +63,15 @@ public sealed class AnalyzerPackageTests(PackedClone clone)
     private static IEnumerable<string> Reported(string output) =>
         output.Split('\n')
             .Where(line => line.Contains(" RL0", StringComparison.Ordinal))
-            .Select(line => string.Concat(line[line.IndexOf("Program.cs(", StringComparison.Ordinal)..].Split(',')[0], ",", line.Split(": ")[1]))
+            .Select(ShortenDiagnostic)
             .Distinct();
+
+    // Converts "/app/Program.cs(7,40): error RL0001: The message" to "Program.cs(7,error RL0001".
+    private static string ShortenDiagnostic(string line)
+    {
+        var locationStart = line.IndexOf("Program.cs(", StringComparison.Ordinal);
+        var fileAndLine = line[locationStart..].Split(',')[0];
+        var severityAndId = line.Split(": ")[1];
+        return $"{fileAndLine},{severityAndId}";
+    }
 }

@@ -17,6 +17,8 @@ internal static class CommandLine
         return exitCode == 0 ? output : throw new InvalidOperationException($"'{command}' exited with code {exitCode}:\n{output}");
     }
 
+    /// <summary>Runs a command that is allowed to fail.</summary>
+    /// <returns>The exit code, and the standard output followed by the standard error.</returns>
     public static async Task<(int ExitCode, string Output)> TryRunAsync(string folder, string command, IReadOnlyDictionary<string, string> environment)
     {
         var start = new ProcessStartInfo("/bin/sh", ["-c", command])

@@ -111,12 +111,15 @@ public sealed class PackageTests(PackedClone clone)
     public async Task Fencing_package_contains_the_script_that_EnsureTableAsync_runs()
     {
         await using var archive = clone.Open("RedisLocking.Fencing");
-
-        foreach (var (folder, dialect) in new[]
+        var dialectsByFolder = new[]
         {
-            ("postgresql", SqlFenceDialect.PostgreSql), ("mysql", SqlFenceDialect.MySql), ("sqlite", SqlFenceDialect.Sqlite),
+            ("postgresql", SqlFenceDialect.PostgreSql),
+            ("mysql", SqlFenceDialect.MySql),
+            ("sqlite", SqlFenceDialect.Sqlite),
             ("sqlserver", SqlFenceDialect.SqlServer),
-        })
+        };
+
+        foreach (var (folder, dialect) in dialectsByFolder)
         {
             (await ReadAsync(archive, $"sql/{folder}/lock_fence.sql")).ShouldBe(new SqlFence(dialect: dialect).CreateTableScript);
             Files(archive).ShouldContain($"sql/{folder}/idempotent_answers.sql");

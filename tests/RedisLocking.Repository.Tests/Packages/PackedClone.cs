@@ -53,7 +53,10 @@ public sealed class PackedClone : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         var application = _folder.CreateSubdirectory("First").FullName;
-        PackOutput = Environment.GetEnvironmentVariable("PACK_FRESH_CLONE") == "1" ? await PackFreshCloneAsync(application) : await PackBuildAsync(application);
+        if (Environment.GetEnvironmentVariable("PACK_FRESH_CLONE") == "1")
+            PackOutput = await PackFreshCloneAsync(application);
+        else
+            PackOutput = await PackBuildAsync(application);
     }
 
     /// <summary>Opens a package for reading.</summary>
@@ -77,7 +80,7 @@ public sealed class PackedClone : IAsyncLifetime
     public Task<string> RunAsync(string folder, string command) => RunAsync(folder, command, new());
 
     /// <summary>Builds a project outside the repository that installs one package.</summary>
-    /// <returns>The build output.</returns>
+    /// <returns>The build output, even if the build fails.</returns>
     internal async Task<string> BuildAsync(string package, string sdk, string source)
     {
         var folder = CreateApplicationFolder($"With.{package}");

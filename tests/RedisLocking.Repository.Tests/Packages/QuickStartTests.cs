@@ -15,18 +15,22 @@ public sealed class QuickStartTests(PackedClone clone)
     private static readonly string LatestClientVersion = Versions.Property("StackExchangeRedisVersion")!;
 
     [Fact]
-    public Task Quick_start_accepts_one_of_ten_concurrent_requests_in_a_new_application() => PayTenTimesAsync("Shop", ownClient: null, expectedClient: MinClientVersion);
+    public Task Quick_start_accepts_one_of_ten_concurrent_requests_in_a_new_application() =>
+        AssertQuickStartWorksAsync("Shop", pinnedClientVersion: null, expectedClientVersion: MinClientVersion);
 
     [Fact]
-    public Task Quick_start_works_with_the_latest_Redis_client() => PayTenTimesAsync("ShopOnNewest", ownClient: LatestClientVersion, expectedClient: LatestClientVersion);
+    public Task Quick_start_works_with_the_latest_Redis_client() =>
+        AssertQuickStartWorksAsync("ShopOnNewest", pinnedClientVersion: LatestClientVersion, expectedClientVersion: LatestClientVersion);
 
     [Fact]
-    public Task Quick_start_works_with_the_minimum_supported_Redis_client() => PayTenTimesAsync("ShopOnOldest", ownClient: MinClientVersion, expectedClient: MinClientVersion);
+    public Task Quick_start_works_with_the_minimum_supported_Redis_client() =>
+        AssertQuickStartWorksAsync("ShopOnOldest", pinnedClientVersion: MinClientVersion, expectedClientVersion: MinClientVersion);
 
-    private async Task PayTenTimesAsync(string name, string? ownClient, string expectedClient)
+    private async Task AssertQuickStartWorksAsync(string name, string? pinnedClientVersion, string expectedClientVersion)
     {
-        var assembly = await InstallAsync(name, ownClient);
-        (await File.ReadAllTextAsync(Path.ChangeExtension(assembly, "deps.json"))).ShouldContain($"\"StackExchange.Redis/{expectedClient}\"");
+        var assembly = await InstallAsync(name, pinnedClientVersion);
+        var dependencies = await File.ReadAllTextAsync(Path.ChangeExtension(assembly, "deps.json"));
+        dependencies.ShouldContain($"\"StackExchange.Redis/{expectedClientVersion}\"");
 
         await using var redis = await RedisServer.StartAsync();
         await using var first = await ShopProcess.StartAsync(assembly, redis.ConnectionString);
@@ -38,23 +42,23 @@ public sealed class QuickStartTests(PackedClone clone)
 
         statusCodes.ShouldBe([HttpStatusCode.OK, .. Enumerable.Repeat(HttpStatusCode.Conflict, 9)], ignoreOrder: true);
 
+        // Without Redis, the endpoint must reject the request instead of running it without the lock.
         await redis.KillAsync();
         (await first.PayAsync(42)).ShouldBe(HttpStatusCode.ServiceUnavailable);
     }
 
     /// <summary>Creates and builds the application.</summary>
     /// <returns>The path of the application's assembly.</returns>
-    private async Task<string> InstallAsync(string name, string? client)
+    private async Task<string> InstallAsync(string name, string? pinnedClientVersion)
     {
         var folder = clone.CreateApplicationFolder(name);
         await clone.RunAsync(folder, "dotnet new web --no-restore");
-        if (client is not null)
+        if (pinnedClientVersion is not null)
         {
             var project = Path.Combine(folder, $"{name}.csproj");
-            var reference = $"""  <ItemGroup><PackageReference Include="StackExchange.Redis" Version="{client}" /></ItemGroup>""";
-            await File.WriteAllTextAsync(
-                project,
-                (await File.ReadAllTextAsync(project)).Replace("</Project>", $"{reference}\n</Project>", StringComparison.Ordinal));
+            var reference = $"""  <ItemGroup><PackageReference Include="StackExchange.Redis" Version="{pinnedClientVersion}" /></ItemGroup>""";
+            var projectXml = await File.ReadAllTextAsync(project);
+            await File.WriteAllTextAsync(project, projectXml.Replace("</Project>", $"{reference}\n</Project>", StringComparison.Ordinal));
         }
 
         await clone.AddSourceAsync(folder);

@@ -4,6 +4,7 @@ namespace RedisLocking.Repository.Tests.Parts;
 [Tier.System]
 public sealed class ChangedCommandTests : IAsyncLifetime
 {
+    private const int UsageExitCode = 64;
     private const string PageTests = "Repository.Tests:Docs,GuideTests,CoreFolderTests,PackageReadmeTests";
     private const string StoreFile = "src/RedisLocking.Optimistic/Example.cs";
     private const string FencingFile = "src/RedisLocking.Fencing/Example.cs";
@@ -81,6 +82,7 @@ public sealed class ChangedCommandTests : IAsyncLifetime
     [Fact]
     public async Task Default_comparison_includes_local_commits_but_not_newer_upstream_commits()
     {
+        // The store file is committed to the upstream branch, and the fencing file to the local branch.
         await _repository.RunAsync("git branch --quiet --track feature main");
         _repository.Change(StoreFile);
         await _repository.CommitAsync();
@@ -151,7 +153,7 @@ public sealed class ChangedCommandTests : IAsyncLifetime
     {
         var (exitCode, output) = await _repository.TryRunAsync($"tests/run.sh {arguments}");
 
-        exitCode.ShouldBe(64);
+        exitCode.ShouldBe(UsageExitCode);
         output.ShouldContain(message);
     }
 

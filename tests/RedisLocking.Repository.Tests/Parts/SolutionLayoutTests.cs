@@ -23,6 +23,7 @@ public sealed partial class SolutionLayoutTests
         Projects.ShouldNotBeEmpty();
         foreach (var project in Projects)
         {
+            // The solution's NestedProjects section has a line "{project ID} = {folder ID}" for each project.
             var folder = Array.Find(Entries, entry => Solution.Contains($"{project.Id} = {entry.Id}", StringComparison.Ordinal));
             var folderName = folder?.Path;
 

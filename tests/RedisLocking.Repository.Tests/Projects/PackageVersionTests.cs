@@ -20,7 +20,7 @@ public sealed partial class PackageVersionTests
         var project = ProjectFile.Read(path);
 
         project.Items("PackageReference")
-            .SelectMany(reference => reference.Attributes().Select(a => a.Name).Concat(reference.Elements().Select(e => e.Name)))
+            .SelectMany(reference => reference.Attributes().Select(attribute => attribute.Name).Concat(reference.Elements().Select(child => child.Name)))
             .ShouldNotContain(name => name.LocalName.StartsWith("Version", StringComparison.Ordinal));
         project.ReferencedPackages().Except(Pins.Keys).ShouldBeEmpty();
     }

@@ -42,14 +42,16 @@ public sealed class ProjectReferenceTests
     {
         var project = ProjectFile.Read(path);
 
-        Allowed.ShouldContainKey(project.Name, $"give {project.Name} a row in {nameof(ProjectReferenceTests)}");
+        Allowed.ShouldContainKey(project.Name, $"Add a row for {project.Name} to {nameof(ProjectReferenceTests)}.");
         project.ReferencedProjects().Except(Allowed[project.Name]).ShouldBeEmpty();
     }
 
     // A linked file has separate static state, and its types differ from the original types.
     [Fact]
     public void Only_projects_that_cannot_reference_the_core_link_files() =>
-        ProjectFile.ReadAll("src").Where(project => project.Items("Compile").Any(file => file.Attribute("Include") is not null)).Select(project => project.Name)
+        ProjectFile.ReadAll("src")
+            .Where(project => project.Items("Compile").Any(file => file.Attribute("Include") is not null))
+            .Select(project => project.Name)
             .ShouldBe(["RedisLocking.Abstractions", "RedisLocking.Analyzers"]);
 
     // Any additional dependency would also be added to every adapter.

@@ -13,12 +13,14 @@ public sealed partial class TierTests
     public void CI_runs_every_tier()
     {
         var tiers = ReadScript("tiers");
-        var higher = Enum.GetValues<TestTier>().Where(tier => tier > TestTier.Redis).ToArray();
+        var higherTiers = Enum.GetValues<TestTier>().Where(tier => tier > TestTier.Redis).ToArray();
+        var excludingFilter = string.Join("&amp;", higherTiers.Select(tier => $"Tier!={tier}"));
+        var includingArguments = string.Join(' ', higherTiers.Select(tier => $"-trait Tier={tier}"));
 
         // 'dotnet test' runs every tier that its filter doesn't exclude.
-        RepositoryFiles.Read("Directory.Build.props").ShouldContain($">{string.Join("&amp;", higher.Select(tier => $"Tier!={tier}"))}<");
+        RepositoryFiles.Read("Directory.Build.props").ShouldContain($">{excludingFilter}<");
         tiers.ShouldContain("long_targets=(dotnet-test ");
-        tiers.ShouldContain($"ci/*) printf '%s\\n' {string.Join(' ', higher.Select(tier => $"-trait Tier={tier}"))} ;;");
+        tiers.ShouldContain($"ci/*) printf '%s\\n' {includingArguments} ;;");
         ReadScript("ci").ShouldContain("\nrun_command suite ci\n");
         RepositoryFiles.Read(".ci/run").ShouldContain("exec tests/run.sh ci");
     }
@@ -44,7 +46,7 @@ public sealed partial class TierTests
             from wait in RealWait().Matches(member)
             select $"{source.Path}: {wait.Value}";
 
-        waits.ShouldBeEmpty("Move an injected clock, wait for a condition, or give the test the tier System.");
+        waits.ShouldBeEmpty("Advance an injected clock, wait for a condition, or move the test to the System tier.");
     }
 
     private static string ReadScript(string name) => RepositoryFiles.Read($"tests/Support/parts/{name}.sh").ReplaceLineEndings("\n");
@@ -61,7 +63,7 @@ public sealed partial class TierTests
     [GeneratedRegex(@"\n\n(?=    \S)")]
     private static partial Regex BetweenMembers();
 
-    // An infinite delay, or a delay on an injected clock, doesn't depend on real time.
+    // An infinite delay, or a delay on an injected clock, doesn't depend on real time. The brackets in "[w]" keep the pattern from matching itself.
     [GeneratedRegex(@"Task\.Delay\((?!Timeout\.Infinite|-1|.*, _?time\)).*|Thread\.Sleep\(.*|Stop[w]atch.*")]
     private static partial Regex RealWait();
 }

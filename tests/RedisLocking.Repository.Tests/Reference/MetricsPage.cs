@@ -23,7 +23,7 @@ internal static partial class MetricsPage
     };
 
     public static IReadOnlyList<Instrument> Instruments { get; } =
-        [.. RepositoryFiles.Find("src", "*.cs").GroupBy(path => path.Split('/')[1], RepositoryFiles.Read).SelectMany(FindInstruments)];
+        [.. RepositoryFiles.Find("src", "*.cs").GroupBy(GetProjectName, RepositoryFiles.Read).SelectMany(FindInstruments)];
 
     public static IReadOnlyDictionary<string, string> Tags { get; } =
         Entry().Matches(RepositoryRoot.Read(DataFile)).ToDictionary(entry => entry.Groups["instrument"].Value, entry => entry.Groups["tags"].Value.Trim());
@@ -33,6 +33,8 @@ internal static partial class MetricsPage
         .ThenBy(instrument => instrument.Name, StringComparer.Ordinal)
         .GroupBy(instrument => instrument.Meter, CreateRow)
         .SelectMany(meter => (string[])[$"## {meter.Key}", GeneratedPage.Table(["Instrument", "Type", "Unit", "Description", "Tags"], meter)]);
+
+    private static string GetProjectName(string path) => path.Split('/')[1];
 
     private static string[] CreateRow(Instrument instrument) =>
         [$"`{instrument.Name}`", instrument.Type, instrument.Unit, instrument.Description, Tags.GetValueOrDefault(instrument.Name, "")];
@@ -45,7 +47,8 @@ internal static partial class MetricsPage
         where TypesByMethod.ContainsKey(method)
         let strings = GetStringArguments(call) // The name, the optional unit, and the description.
         where strings[0].StartsWith("redislocking.", StringComparison.Ordinal)
-        select new Instrument(FindMeter(projectSources), strings[0], TypesByMethod[method], strings.Length == 3 ? $"`{strings[1]}`" : "", strings[^1]);
+        let unit = strings.Length == 3 ? $"`{strings[1]}`" : ""
+        select new Instrument(FindMeter(projectSources), Name: strings[0], TypesByMethod[method], unit, Description: strings[^1]);
 
     private static string[] GetStringArguments(InvocationExpressionSyntax call) =>
         [.. call.ArgumentList.Arguments.Select(argument => argument.Expression).OfType<LiteralExpressionSyntax>().Select(literal => literal.Token.ValueText)];

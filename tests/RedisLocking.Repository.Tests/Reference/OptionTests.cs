@@ -32,16 +32,7 @@ public sealed partial class OptionTests
     [Fact]
     public void Documented_option_ranges_match_the_validation()
     {
-        var ranges = (
-            from type in Validators.Keys
-            from option in OptionCatalog.GetOptions(type)
-            let valueType = Nullable.GetUnderlyingType(option.PropertyType) ?? option.PropertyType
-            where valueType == typeof(int) || valueType == typeof(TimeSpan)
-            let range = Range().Match(XmlComments.Read(option, "value"))
-            where range.Success
-            let maxUnit = range.Groups["maxUnit"].Value
-            let minUnit = range.Groups["minUnit"].Success ? range.Groups["minUnit"].Value : maxUnit
-            select (Option: option, Min: Parse(range.Groups["min"].Value, minUnit), Max: Parse(range.Groups["max"].Value, maxUnit))).ToList();
+        var ranges = FindDocumentedRanges().ToList();
 
         ranges.Count.ShouldBeGreaterThanOrEqualTo(20);
         foreach (var (option, min, max) in ranges)
@@ -50,6 +41,17 @@ public sealed partial class OptionTests
             AssertLimit(option, max, outside: Step(max, 1));
         }
     }
+
+    private static IEnumerable<(PropertyInfo Option, object Min, object Max)> FindDocumentedRanges() =>
+        from type in Validators.Keys
+        from option in OptionCatalog.GetOptions(type)
+        let valueType = Nullable.GetUnderlyingType(option.PropertyType) ?? option.PropertyType
+        where valueType == typeof(int) || valueType == typeof(TimeSpan)
+        let range = Range().Match(XmlComments.Read(option, "value"))
+        where range.Success
+        let maxUnit = range.Groups["maxUnit"].Value
+        let minUnit = range.Groups["minUnit"].Success ? range.Groups["minUnit"].Value : maxUnit
+        select (Option: option, Min: Parse(range.Groups["min"].Value, minUnit), Max: Parse(range.Groups["max"].Value, maxUnit));
 
     private static void AssertLimit(PropertyInfo option, object limit, object outside)
     {
@@ -83,7 +85,11 @@ public sealed partial class OptionTests
     {
         var options = Activator.CreateInstance(type)!;
         if (options is RedisLockOptions locks)
-            (locks.ConnectionString, locks.Ttl) = ("localhost:6379", LeaseOptions.MinTtl); // Nothing connects; RestartHoldOff may not be shorter than the TTL.
+        {
+            locks.ConnectionString = "localhost:6379"; // Validation requires a value, but doesn't connect.
+            locks.Ttl = LeaseOptions.MinTtl; // RestartHoldOff can't be shorter than the TTL, so its minimum is valid only with this TTL.
+        }
+
         try
         {
             type.GetProperty(property)!.SetValue(options, value);
@@ -103,7 +109,7 @@ public sealed partial class OptionTests
             var services = new ServiceCollection();
             add(services, options);
             using var provider = services.BuildServiceProvider();
-            _ = provider.GetRequiredService<IOptions<TOptions>>().Value;
+            _ = provider.GetRequiredService<IOptions<TOptions>>().Value; // Throws if the options are invalid.
         };
 
     private static void Copy(object from, object to)

@@ -27,8 +27,11 @@ internal static partial class XmlComments
     private static XElement? Find(string id, string element)
     {
         var member = Members[id];
+        if (member.Element(element) is { } declared)
+            return declared;
+
         var inheritedId = member.Element("inheritdoc")?.Attribute("cref")?.Value;
-        return member.Element(element) ?? (inheritedId is null ? null : Find(inheritedId, element));
+        return inheritedId is null ? null : Find(inheritedId, element);
     }
 
     private static string ToMarkdown(XNode node, Type type) => node switch
@@ -46,8 +49,10 @@ internal static partial class XmlComments
         var name = path[^1];
         if (id.StartsWith("T:", StringComparison.Ordinal))
             return $"`{name}`";
-        if (path[^2] != type.Name)
-            return $"`{path[^2]}.{name}`";
+
+        var declaringTypeName = path[^2];
+        if (declaringTypeName != type.Name)
+            return $"`{declaringTypeName}.{name}`";
 
         // The constants of an options type are its limits, so show their values.
         return type.GetField(name) is { } limit ? OptionValues.Format(limit.GetValue(null)) : $"`{name}`";

@@ -54,7 +54,9 @@ public sealed class JoinedScriptTests
         await using var redis = await server.ConnectAsync();
         static string Locals(int count) => string.Concat(Enumerable.Repeat("local spare ", count));
 
-        (await Should.ThrowAsync<RedisErrorException>(() => redis.SendAsync("SCRIPT", "LOAD", Locals(201)))).Message.ShouldContain("200 local variables");
+        // Confirm that the server enforces the limit, and then that each script has room for one more local.
+        var error = await Should.ThrowAsync<RedisErrorException>(() => redis.SendAsync("SCRIPT", "LOAD", Locals(201)));
+        error.Message.ShouldContain("200 local variables");
         foreach (var (name, text) in JoinedScripts.All)
             await Should.NotThrowAsync(() => redis.SendAsync("SCRIPT", "LOAD", Locals(1) + text), name);
     }

@@ -16,34 +16,45 @@ internal static class JoinedScripts
 
     private static List<(string, string)> Load()
     {
-        var files = RepositoryFiles.Find("src", "*.lua").Select(path => path.Split('/', 3)).ToLookup(path => Assembly.Load(path[1]), path => path[2]);
-        foreach (var type in files.SelectMany(project => project.Key.GetTypes()))
-        {
-            if (type.GetFields(Statics).Any(field => HasScript(field.FieldType)))
-                RuntimeHelpers.RunClassConstructor(type.TypeHandle);
-            foreach (var method in type.GetMethods(Statics).Where(TakesHoldOff))
-            {
-                method.Invoke(null, [null]);
-                method.Invoke(null, [TimeSpan.FromSeconds(30)]);
-            }
-        }
+        // A path has the form "src/{assembly}/{file}", where the file can be in a folder.
+        var filesByAssembly = RepositoryFiles.Find("src", "*.lua")
+            .Select(path => path.Split('/', 3))
+            .ToLookup(segments => Assembly.Load(segments[1]), segments => segments[2]);
+        foreach (var type in filesByAssembly.SelectMany(files => files.Key.GetTypes()))
+            LoadDeclaredScripts(type);
 
         var loaded = (IDictionary)Script.GetField("ByHash", Statics)!.GetValue(null)!;
         List<(string, string)> scripts = [.. loaded.Values.Cast<object>().Select(script => (Get(script, "Name"), Get(script, "Text")))];
-        foreach (var project in files)
+        foreach (var files in filesByAssembly)
         {
-            foreach (var file in project)
-                scripts.Add((file, Get(Script.GetMethod("LoadFrom")!.Invoke(null, [project.Key, file])!, "Text")));
+            foreach (var file in files)
+            {
+                var script = Script.GetMethod("LoadFrom")!.Invoke(obj: null, [files.Key, file])!;
+                scripts.Add((file, Get(script, "Text")));
+            }
         }
 
-        // Only LoadGranting defines the constant that these files read.
         return [.. scripts.Select(DefineHoldOff).Distinct()];
-
-        static (string, string) DefineHoldOff((string Name, string Text) script) =>
-            script.Name is "Scripting/heldoff.lua" or "HoldOffs/firstuse.lua" or "HoldOffs/begin.lua"
-                ? (script.Name, "local HOLD_OFF = 0 " + script.Text)
-                : script;
     }
+
+    // Makes the type create its scripts, which adds them to RedisScript.ByHash. Methods are called with and without a hold-off.
+    private static void LoadDeclaredScripts(Type type)
+    {
+        if (type.GetFields(Statics).Any(field => HasScript(field.FieldType)))
+            RuntimeHelpers.RunClassConstructor(type.TypeHandle);
+
+        foreach (var method in type.GetMethods(Statics).Where(TakesHoldOff))
+        {
+            method.Invoke(obj: null, [null]);
+            method.Invoke(obj: null, [TimeSpan.FromSeconds(30)]);
+        }
+    }
+
+    // These files read HOLD_OFF, which only LoadGranting defines. Define it here, so that luacheck doesn't report it as undefined.
+    private static (string, string) DefineHoldOff((string Name, string Text) script) =>
+        script.Name is "Scripting/heldoff.lua" or "HoldOffs/firstuse.lua" or "HoldOffs/begin.lua"
+            ? (script.Name, "local HOLD_OFF = 0 " + script.Text)
+            : script;
 
     private static bool TakesHoldOff(MethodInfo method) => HasScript(method.ReturnType) && method.GetParameters() is [{ Name: "holdOff" }];
 

@@ -27,8 +27,9 @@ public sealed class ScriptHeaderTests
             .TakeWhile(line => line.StartsWith("--", StringComparison.Ordinal))
             .Select(line => line[2..].Trim())
             .ToList();
-        var hasPurpose = header is [{ Length: > 0 } purpose, ..] && !Parts.Any(part => purpose.StartsWith(part, StringComparison.Ordinal));
-        return Parts.Where(part => !header.Any(line => line.StartsWith(part, StringComparison.Ordinal)))
-            .Prepend("its purpose").Skip(hasPurpose ? 1 : 0);
+        var firstLine = header.FirstOrDefault("");
+        var hasPurpose = firstLine.Length > 0 && !Parts.Any(section => firstLine.StartsWith(section, StringComparison.Ordinal));
+        var missingSections = Parts.Where(section => !header.Any(line => line.StartsWith(section, StringComparison.Ordinal)));
+        return hasPurpose ? missingSections : missingSections.Prepend("its purpose");
     }
 }

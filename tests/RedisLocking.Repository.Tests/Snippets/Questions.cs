@@ -3,7 +3,7 @@ using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
 
 namespace RedisLocking.Repository.Tests.Snippets;
 
-/// <summary>How docs/web/idempotency.md covers all controllers, and how docs/jobs/cron-jobs.md operates a job.</summary>
+/// <summary>Contains the snippets for idempotent controllers in docs/web/idempotency.md, and for operating a job in docs/jobs/cron-jobs.md.</summary>
 internal static class Questions
 {
     public static void RequireKeys(WebApplication app)

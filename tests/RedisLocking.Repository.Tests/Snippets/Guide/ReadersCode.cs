@@ -5,7 +5,7 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Repository.Tests.Snippets.Guide;
 
-/// <summary>Stands for the reader's own code, so that the short pieces of the guide compile. They are never run.</summary>
+/// <summary>Contains placeholders for the application code that the guide's snippets call. The snippets are compiled but never run.</summary>
 internal static class ReadersCode
 {
     public static Task<IResult> RegisterAsync(object user) => Task.FromResult(Results.Ok(user));
