@@ -16,7 +16,7 @@ internal sealed partial record DocumentCode(string Location, string? Region, str
             var close = Array.FindIndex(lines, open + 1, line => line.Trim() == "```");
             if (close < 0)
                 throw new FormatException($"{path}:{open + 1}: the code block is not closed.");
-            if (CSharp().IsMatch(lines[open]))
+            if (CSharpFence().IsMatch(lines[open]))
                 found.Add(new($"{path}:{open + 1}", GetSnippetName(lines, open), CodeText.Outdent(lines[(open + 1)..close])));
             open = close;
         }
@@ -29,7 +29,7 @@ internal sealed partial record DocumentCode(string Location, string? Region, str
         if (open == 0)
             return null;
 
-        var match = Comment().Match(lines[open - 1]);
+        var match = SnippetComment().Match(lines[open - 1]);
         return match.Success ? match.Groups["name"].Value : null;
     }
 
@@ -37,8 +37,8 @@ internal sealed partial record DocumentCode(string Location, string? Region, str
     private static partial Regex Fence();
 
     [GeneratedRegex("^ *``` *(csharp|cs|c#)", RegexOptions.IgnoreCase)]
-    private static partial Regex CSharp();
+    private static partial Regex CSharpFence();
 
     [GeneratedRegex("^ *<!-- snippet: (?<name>[a-z0-9-]+) -->$", RegexOptions.ExplicitCapture)]
-    private static partial Regex Comment();
+    private static partial Regex SnippetComment();
 }

@@ -23,7 +23,7 @@ public sealed partial class LinkTests
 
     [Fact]
     public void Documents_link_to_pages_instead_of_only_mentioning_their_file_names() =>
-        Documents.SelectMany(path => NamedPage().Matches(RepositoryFiles.Read(path)).Select(match => $"{path}: {match.Value}")).ShouldBeEmpty();
+        Documents.SelectMany(path => PageNameInCodeSpan().Matches(RepositoryFiles.Read(path)).Select(match => $"{path}: {match.Value}")).ShouldBeEmpty();
 
     [Fact]
     public void Readme_links_to_every_user_page()
@@ -75,5 +75,5 @@ public sealed partial class LinkTests
     }
 
     [GeneratedRegex(@"`(docs/)?[a-z-]+\.md`", RegexOptions.ExplicitCapture)]
-    private static partial Regex NamedPage();
+    private static partial Regex PageNameInCodeSpan();
 }

@@ -59,7 +59,7 @@ public sealed partial class PermissionTableTests
     private static HashSet<string> GetUsedCommands(params string[] folders)
     {
         var commands = folders.SelectMany(folder => RepositoryFiles.Find(folder, "*.lua"))
-            .SelectMany(path => Called().Matches(RepositoryFiles.Read(path)))
+            .SelectMany(path => RedisCall().Matches(RepositoryFiles.Read(path)))
             .Select(call => call.Groups["name"].Value.ToLowerInvariant())
             .ToHashSet();
         if (folders.Intersect(Scanning).Any())
@@ -75,5 +75,5 @@ public sealed partial class PermissionTableTests
             .Select(rule => rule[1..]);
 
     [GeneratedRegex(@"\bp?call\('(?<name>[A-Za-z]+)'", RegexOptions.ExplicitCapture)]
-    private static partial Regex Called();
+    private static partial Regex RedisCall();
 }

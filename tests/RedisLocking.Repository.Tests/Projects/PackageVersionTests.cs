@@ -28,14 +28,14 @@ public sealed partial class PackageVersionTests
     [Fact]
     public void Every_package_is_pinned_to_an_exact_version() =>
         Pins.Where(pin => pin.Value is not ("$(ClientOfThisProject)" or "$(MicrosoftVersion)" or "$(MongoDriverVersion)"))
-            .ShouldAllBe(pin => Exact().IsMatch(pin.Value));
+            .ShouldAllBe(pin => ExactVersion().IsMatch(pin.Value));
 
     [Theory]
     [InlineData("LeastStackExchangeRedisVersion")]
     [InlineData("StackExchangeRedisVersion")]
     public void Redis_client_has_exact_versions_for_libraries_and_for_applications(string property) =>
-        Exact().IsMatch(ProjectFile.Read("Directory.Packages.props").Property(property)!).ShouldBeTrue();
+        ExactVersion().IsMatch(ProjectFile.Read("Directory.Packages.props").Property(property)!).ShouldBeTrue();
 
     [GeneratedRegex(@"^\d+(\.\d+){1,3}$", RegexOptions.NonBacktracking)]
-    private static partial Regex Exact();
+    private static partial Regex ExactVersion();
 }
