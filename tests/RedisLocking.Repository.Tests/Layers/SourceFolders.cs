@@ -57,11 +57,11 @@ internal sealed class SourceFolders
     {
         var uses =
             from use in TypeUses
-            let user = GetFolder(use.File)
-            let declared = use.Type.DeclaringSyntaxReferences.Select(part => GetFolder(part.SyntaxTree.FilePath)).ToHashSet()
-            where !declared.Contains(user)
-            from used in declared
-            select new FolderUse(user, used, $"{use.File}:{use.Line}");
+            let usingFolder = GetFolder(use.File)
+            let declaringFolders = use.Type.DeclaringSyntaxReferences.Select(part => GetFolder(part.SyntaxTree.FilePath)).ToHashSet()
+            where !declaringFolders.Contains(usingFolder)
+            from usedFolder in declaringFolders
+            select new FolderUse(usingFolder, usedFolder, $"{use.File}:{use.Line}");
         return [.. uses.Distinct()];
     }
 

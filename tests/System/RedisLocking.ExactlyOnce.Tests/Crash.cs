@@ -30,9 +30,13 @@ internal sealed record Crash(StopPoint Point, Fault Fault, Follower Follower)
     {
         var outcome = await RunAsync(site, route);
 
-        var user = outcome.Users.ShouldHaveSingleItem("There is exactly one user.");
+        var user = outcome.Users.ShouldHaveSingleItem("Exactly one user must be stored.");
         var isStoredByVictim = user.StoredByProcess != site.Survivor.Process.Id;
-        if (Fault == Fault.Killed || !site.IsBlockedByStop(Point))
+
+        // The victim's user survives only if it was already committed. The exception is a paused transaction that blocks the other instance,
+        // because it can still commit after the victim resumes.
+        var canCommitAfterResuming = Fault == Fault.Stopped && site.IsBlockedByStop(Point);
+        if (!canCommitAfterResuming)
             isStoredByVictim.ShouldBe(Point == StopPoint.AfterCommit);
 
         var created = RegistrationResponse.Created(user);
@@ -40,6 +44,8 @@ internal sealed record Crash(StopPoint Point, Fault Fault, Follower Follower)
         outcome.Retry.ShouldBe(hasFirstClientWon ? created : RegistrationResponse.Taken);
         outcome.Competitor.ShouldBe(hasFirstClientWon ? RegistrationResponse.Taken : created);
         outcome.Next.ShouldBe(Follower == Follower.Retry ? outcome.Retry : outcome.Competitor);
+
+        // If the resumed instance sends a final response, it must be the same as the response to the retry.
         if (outcome.Late is { IsRetryable: false } late)
             late.ShouldBe(outcome.Retry);
     }
@@ -48,18 +54,19 @@ internal sealed record Crash(StopPoint Point, Fault Fault, Follower Follower)
     {
         var victim = await site.GetVictimAsync();
         var survivor = site.Survivor;
-        var (first, late) = await victim.StopAtAsync(route, Point);
+        var (first, victimResponse) = await victim.StopAtAsync(route, Point);
         var competitor = first.CreateCompetitor();
         if (Fault == Fault.Killed)
         {
             await victim.Process.KillAsync();
-            await late.ShouldThrowAsync<HttpRequestException>();
+            await victimResponse.ShouldThrowAsync<HttpRequestException>();
         }
 
         await site.WaitUntilLocksAreFreeAsync();
         var next = survivor.RegisterAsync(Follower == Follower.Retry ? first : competitor);
         if (Fault == Fault.Stopped)
         {
+            // If the paused transaction blocks the next request, that request can't complete until the victim resumes.
             if (site.IsBlockedByStop(Point))
                 await Eventually.BecomesTrueAsync(site.HasLocksAsync, "the next request has a lock");
             else
@@ -68,7 +75,9 @@ internal sealed record Crash(StopPoint Point, Fault Fault, Follower Follower)
         }
 
         var nextResponse = await next;
-        var lateResponse = Fault == Fault.Stopped ? await late : null;
+        RegistrationResponse? lateResponse = null;
+        if (Fault == Fault.Stopped)
+            lateResponse = await victimResponse;
 
         // An instance that has resumed must work again, and must return the stored response.
         var retryTarget = Fault == Fault.Stopped ? victim : survivor;

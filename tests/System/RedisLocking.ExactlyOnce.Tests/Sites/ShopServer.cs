@@ -59,7 +59,7 @@ internal sealed class ShopServer : IAsyncDisposable
         {
             if (result.IsCompleted)
             {
-                (await result).Status.ShouldBe(HttpStatusCode.ServiceUnavailable, $"The request has passed {point} without a stop.");
+                (await result).Status.ShouldBe(HttpStatusCode.ServiceUnavailable, $"The request completed without stopping at {point}.");
                 registration = Registration.New(route);
                 result = SendAsync(registration, point);
             }
@@ -77,8 +77,12 @@ internal sealed class ShopServer : IAsyncDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    private string GetEndOfLog() =>
-        string.Join('\n', Process.Log.Split('\n').Where(line => !line.TrimStart().StartsWith("at ", StringComparison.Ordinal)).TakeLast(40));
+    private string GetEndOfLog()
+    {
+        const int MaxLines = 40;
+        var withoutStackFrames = Process.Log.Split('\n').Where(line => !line.TrimStart().StartsWith("at ", StringComparison.Ordinal));
+        return string.Join('\n', withoutStackFrames.TakeLast(MaxLines));
+    }
 
     private async Task<RegistrationResponse> SendAsync(Registration registration, StopPoint? point = null)
     {

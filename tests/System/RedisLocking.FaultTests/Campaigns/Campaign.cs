@@ -17,6 +17,8 @@ internal sealed class Campaign
     // The handoff window. A new holder can rely on the lock for this long even if its TTL is shorter.
     private static readonly TimeSpan HandoffWindow = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan CleanupPollInterval = TimeSpan.FromMilliseconds(100);
+
     private const int MaxAttempts = 20;
     private const int MaxCloseDelayMilliseconds = 600;
 
@@ -68,8 +70,10 @@ internal sealed class Campaign
 
         while (faults.Length > 0 && !IsOver(end))
         {
-            await Task.Delay(_plan.Pause * (1 + (2 * random.NextDouble())));
-            await InjectAndRecordAsync(deck.Next(), new Random(random.Next()));
+            var pauseFactor = 1 + (2 * random.NextDouble());
+            await Task.Delay(_plan.Pause * pauseFactor);
+            var fault = deck.Next();
+            await InjectAndRecordAsync(fault, new Random(random.Next()));
             await _environment.ReplaceCrashedAsync();
             await _statistics.SampleAsync();
         }
@@ -81,6 +85,7 @@ internal sealed class Campaign
         }
     }
 
+    // A campaign that hasn't reached MinGrants continues past its planned end, but only for a limited time.
     private bool IsOver(TimeSpan end) =>
         Clock.Now >= end && (_environment.CountGrants() >= _plan.MinGrants || Clock.Now >= end + TestTimeouts.LongOperation);
 
@@ -122,25 +127,34 @@ internal sealed class Campaign
         }
     }
 
+    // Waits for the remaining keys to expire, and returns those that still exist after the timeout.
     private async Task<IReadOnlyList<string>> GetLeftoverKeysAsync()
     {
         var started = Clock.Now;
         while (true)
         {
-            var left = new List<string>();
-            var keys = await _environment.Servers.GetKeysAsync();
-            foreach (var key in keys.Where(IsLeftover))
-            {
-                // The lease of a closed or expired session remains until the next caller acquires the lock. A live session is detected by its own key.
-                var primary = await _environment.Servers.GetPrimaryAsync(key);
-                if (!await SessionLeases.IsHeldBySessionAsync(primary, key))
-                    left.Add(key);
-            }
-
-            if (left.Count == 0 || Clock.Now - started > CleanupTimeout)
-                return left;
-            await Task.Delay(100);
+            var leftovers = await FindLeftoverKeysAsync();
+            if (leftovers.Count == 0 || Clock.Now - started > CleanupTimeout)
+                return leftovers;
+            await Task.Delay(CleanupPollInterval);
         }
+    }
+
+    private async Task<List<string>> FindLeftoverKeysAsync()
+    {
+        var leftovers = new List<string>();
+        var keys = await _environment.Servers.GetKeysAsync();
+        foreach (var key in keys.Where(IsLeftover))
+        {
+            // The lease of a closed or expired session remains until the next caller acquires the lock, so it isn't a leftover.
+            // A session that is still live is reported through the session's key.
+            var primary = await _environment.Servers.GetPrimaryAsync(key);
+            var isSessionLease = await SessionLeases.IsHeldBySessionAsync(primary, key);
+            if (!isSessionLease)
+                leftovers.Add(key);
+        }
+
+        return leftovers;
     }
 
     private static bool IsLeftover(string key) =>

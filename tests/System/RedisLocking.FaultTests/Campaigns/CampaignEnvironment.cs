@@ -12,6 +12,8 @@ internal sealed class CampaignEnvironment : IAsyncDisposable
     public static readonly string[] LockNames = ["m0", "m1", "m2", "catalog", "slots"];
 
     private readonly CampaignPlan _plan;
+
+    // The separate server that receives the workers' fenced writes. No faults are injected into it.
     private readonly RedisServer _register;
     private readonly List<CampaignWorker> _exited = [];
     private readonly CampaignWorker[] _workers;
@@ -51,7 +53,7 @@ internal sealed class CampaignEnvironment : IAsyncDisposable
         }
     }
 
-    /// <summary>Kills a worker and starts a replacement.</summary>
+    /// <summary>Kills a worker and starts a replacement. Returns the name of the killed worker.</summary>
     public async Task<string> ReplaceAsync(int index)
     {
         var killed = _workers[index];
@@ -84,6 +86,7 @@ internal sealed class CampaignEnvironment : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        // An element of _workers is null if startup failed before that worker was started.
         foreach (var worker in _exited.Concat(_workers).OfType<CampaignWorker>().Distinct())
             await worker.DisposeAsync();
         await Servers.DisposeAsync();
@@ -93,7 +96,8 @@ internal sealed class CampaignEnvironment : IAsyncDisposable
     private Task<CampaignWorker> StartWorkerAsync()
     {
         var number = ++_startedCount;
+        var workerSeed = _plan.Seed + (1000 * number);
         return CampaignWorker.StartAsync(
-            $"w{number}", _plan.Seed + (1000 * number), _plan, Servers.Connect(), _register, releasesInBackground: number % 2 == 0);
+            $"w{number}", workerSeed, _plan, Servers.Connect(), _register, releasesInBackground: number % 2 == 0);
     }
 }

@@ -18,7 +18,7 @@ internal sealed record CampaignReport(
     /// <summary>Gets a value indicating whether there were no violations and no leftover subscriptions.</summary>
     public bool IsClean => Verdict.IsClean && ChannelsAtEnd.Count == 0;
 
-    /// <summary>Returns the summary counts, the first violations of each check, and the paths of their timeline images.</summary>
+    /// <summary>Returns the summary counts and the shortest violations of each check. Also writes their timeline images, and includes the paths.</summary>
     public override string ToString()
     {
         List<string> lines = [$"{Plan}: {Verdict.Violations.Count} violations; {Verdict.Counts}", $"  {Servers}; {SummarizeProcesses()}"];
@@ -27,11 +27,16 @@ internal sealed record CampaignReport(
         var byCheck = Verdict.Violations.OrderBy(item => item.Excerpt.Count).ToLookup(item => item.Check);
         lines.AddRange(byCheck.Select(check => $"  {check.Count()} violations of \"{check.Key}\""));
         foreach (var (number, violation) in byCheck.SelectMany(check => check.Take(MaxViolationsShown)).Index())
-            lines.Add($"{violation}{Environment.NewLine}  the picture: {Draw(violation, number)}");
+        {
+            var imagePath = WriteTimelineFiles(violation, number);
+            lines.Add($"{violation}{Environment.NewLine}  the picture: {imagePath}");
+        }
+
         return string.Join(Environment.NewLine, lines);
     }
 
-    private string Draw(Violation violation, int number)
+    // Writes an image of the violation and a text file with the whole history. Returns the path of the image.
+    private string WriteTimelineFiles(Violation violation, int number)
     {
         var folder = Directory.CreateDirectory(Path.Combine(AppContext.BaseDirectory, "campaigns")).FullName;
         var file = Path.Combine(folder, FormattableString.Invariant($"{Plan.Topology}-{Plan.Seed}-{number}.svg").Replace(' ', '-'));
@@ -52,15 +57,17 @@ internal sealed record CampaignReport(
 
         var maxThreads = settled.Max(item => item.Threads);
         var maxTimers = settled.Max(item => item.Timers);
-        var earlyHeap = GetMedianHeapMegabytes(settled, late: false);
-        var lateHeap = GetMedianHeapMegabytes(settled, late: true);
+
+        // Heap growth between the two halves indicates a leak. If the count is odd, both halves include the middle sample.
+        var ordered = settled.OrderBy(item => item.At).ToList();
+        var earlyHeap = GetMedianHeapMegabytes(ordered[..((ordered.Count + 1) / 2)]);
+        var lateHeap = GetMedianHeapMegabytes(ordered[(ordered.Count / 2)..]);
         return FormattableString.Invariant($"threads up to {maxThreads}, timers up to {maxTimers}, median heap {earlyHeap:0.0} MB, then {lateHeap:0.0} MB");
     }
 
-    private static double GetMedianHeapMegabytes(List<ResourceUsage> samples, bool late)
+    private static double GetMedianHeapMegabytes(List<ResourceUsage> samples)
     {
-        var ordered = samples.OrderBy(item => item.At).ToList();
-        var half = late ? ordered[(ordered.Count / 2)..] : ordered[..((ordered.Count + 1) / 2)];
-        return half.Select(item => item.Heap).Order().ElementAt(half.Count / 2) / 1024.0 / 1024.0;
+        var medianBytes = samples.Select(item => item.Heap).Order().ElementAt(samples.Count / 2);
+        return medianBytes / 1024.0 / 1024.0;
     }
 }

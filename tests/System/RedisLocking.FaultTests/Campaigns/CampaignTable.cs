@@ -22,10 +22,12 @@ internal static class CampaignTable
     public static string Format(IReadOnlyList<CampaignReport> reports)
     {
         IEnumerable<string> rows = reports.Select(report => FormatRow([report.Plan.Topology, .. Columns.Select(column => FormatCount(column.Count(report)))]));
-        var kinds = reports
+        var faultTotals = reports
             .SelectMany(report => report.Verdict.Counts.Faults)
             .GroupBy(fault => fault.Key)
-            .Select(kind => (Name: kind.Key, Count: kind.Sum(pair => pair.Value)));
+            .Select(kind => (Name: kind.Key, Count: kind.Sum(pair => pair.Value)))
+            .OrderByDescending(kind => kind.Count)
+            .Select(kind => $"{FormatCount(kind.Count)} {kind.Name}");
         return string.Join(
             Environment.NewLine,
             [
@@ -35,7 +37,7 @@ internal static class CampaignTable
                 .. rows,
                 FormatRow(["all", .. Columns.Select(column => FormatCount(reports.Sum(column.Count)))]),
                 "",
-                $"faults: {string.Join(", ", kinds.OrderByDescending(kind => kind.Count).Select(kind => $"{FormatCount(kind.Count)} {kind.Name}"))}",
+                $"faults: {string.Join(", ", faultTotals)}",
             ]);
     }
 

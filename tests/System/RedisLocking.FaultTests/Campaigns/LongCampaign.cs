@@ -10,10 +10,11 @@ internal static class LongCampaign
     /// <summary>Runs the campaigns that the command line specifies. Returns the exit code, which is 0 if there were no violations.</summary>
     public static async Task<int> RunAsync(string[] options)
     {
-        if (Parse(options) is not var (minutes, seed, selectedTopology, words))
+        var settings = Parse(options);
+        if (settings is null)
             return await PrintUsageAsync();
 
-        var topologies = CampaignTopologies.All.Keys.Where(name => selectedTopology is null || name == selectedTopology).ToList();
+        var topologies = CampaignTopologies.All.Keys.Where(settings.IncludesTopology).ToList();
         if (topologies.Count == 0)
             return await PrintUsageAsync();
 
@@ -24,9 +25,9 @@ internal static class LongCampaign
             {
                 Topology = topology,
                 Servers = CampaignTopologies.All[topology],
-                Seed = seed,
-                Length = TimeSpan.FromMinutes(minutes) / topologies.Count,
-                FaultFilter = fault => words is null || words.Any(word => fault.Name.Contains(word, StringComparison.OrdinalIgnoreCase)),
+                Seed = settings.Seed,
+                Length = TimeSpan.FromMinutes(settings.Minutes) / topologies.Count,
+                FaultFilter = fault => settings.IncludesFault(fault.Name),
             });
             Console.WriteLine(report);
             reports.Add(report);
@@ -50,7 +51,8 @@ internal static class LongCampaign
         return UsageExitCode;
     }
 
-    private static (double Minutes, int Seed, string? Topology, string[]? Faults)? Parse(string[] options)
+    // Parses pairs of a name and a value, such as "--minutes 5 --faults late,silent". Returns null if they're invalid.
+    private static Settings? Parse(string[] options)
     {
         var values = options.Chunk(2).ToDictionary(pair => pair[0], pair => pair.ElementAtOrDefault(1));
         var minutes = values.GetValueOrDefault("--minutes", "60");
@@ -64,6 +66,13 @@ internal static class LongCampaign
             return null;
 
         var faults = values.GetValueOrDefault("--faults")?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return (length, number, values.GetValueOrDefault("--topology"), faults);
+        return new Settings(Minutes: length, Seed: number, values.GetValueOrDefault("--topology"), faults);
+    }
+
+    private sealed record Settings(double Minutes, int Seed, string? Topology, string[]? FaultWords)
+    {
+        public bool IncludesTopology(string name) => Topology is null || name == Topology;
+
+        public bool IncludesFault(string name) => FaultWords is null || FaultWords.Any(word => name.Contains(word, StringComparison.OrdinalIgnoreCase));
     }
 }

@@ -44,6 +44,8 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
             var candidate = candidates[int.Parse(leader.Value, CultureInfo.InvariantCulture)];
             var started = TimeProvider.System.GetUtcNow();
             await InjectFaultAsync(candidate, leader, fault);
+
+            // Disconnect one of the observers periodically. It must still receive the changes in order.
             if (round % 5 == 0)
                 flaky.DropConnections();
 
@@ -55,7 +57,9 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
             }
             catch (TimeoutException)
             {
-                await Task.WhenAll(candidates.Where(other => fault != "killed" || other != candidate).Select(other => other.KillAsync()));
+                // A candidate's failures are available only after its process has exited.
+                var running = candidates.Where(other => fault != "killed" || other != candidate);
+                await Task.WhenAll(running.Select(other => other.KillAsync()));
                 var failures = string.Join(' ', candidates.SelectMany(other => other.Failures));
                 Assert.Fail($"Round {round}: no leader was elected after leader {leader} was {fault}. {await DescribeStateAsync(server)} {failures}");
             }
@@ -64,12 +68,7 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
         }
 
         foreach (var (fault, times) in succession)
-        {
-            var median = times.Count == 0 ? 0 : times.Order().ElementAt(times.Count / 2);
-            var max = times.DefaultIfEmpty().Max();
-            output.WriteLine(string.Create(
-                CultureInfo.InvariantCulture, $"{fault,-9} {times.Count,4} times; new leader after {median:0} ms (median), {max:0} ms (max)"));
-        }
+            output.WriteLine(FormatSuccessionTimes(fault, times));
 
         await Eventually.BecomesTrueAsync(
             async () => await locks.Election("billing").GetLeaderAsync() is { } last && observer.LastLeader == last && flakyObserver.LastLeader == last,
@@ -95,6 +94,14 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
             observed.ShouldBe(observed.Distinct().Order());
             observed.Except(leaderTokens).Count().ShouldBeLessThanOrEqualTo(maxUnreported);
         }
+    }
+
+    private static string FormatSuccessionTimes(string fault, List<double> milliseconds)
+    {
+        var count = milliseconds.Count;
+        var median = count == 0 ? 0 : milliseconds.Order().ElementAt(count / 2);
+        var max = milliseconds.DefaultIfEmpty().Max();
+        return string.Create(CultureInfo.InvariantCulture, $"{fault,-9} {count,4} times; new leader after {median:0} ms (median), {max:0} ms (max)");
     }
 
     private static async Task<string> DescribeStateAsync(RedisServer server)

@@ -41,28 +41,27 @@ internal sealed class History
 
     private void AddToAttempt(AttemptEvent historyEvent)
     {
+        var key = (historyEvent.Process, historyEvent.AttemptId);
         if (historyEvent is Requested)
         {
-            if (!_byAttempt.TryAdd((historyEvent.Process, historyEvent.AttemptId), [historyEvent]))
+            if (!_byAttempt.TryAdd(key, [historyEvent]))
                 throw new InvalidDataException($"Duplicate attempt ID: {historyEvent}");
+            return;
         }
-        else if (!_byAttempt.TryGetValue((historyEvent.Process, historyEvent.AttemptId), out var attempt))
-        {
+
+        if (!_byAttempt.TryGetValue(key, out var attempt))
             throw new InvalidDataException($"The event has no preceding request: {historyEvent}");
-        }
-        else if (historyEvent is Granted or Rejected or Unavailable && attempt.Exists(previous => previous is Granted or Rejected or Unavailable))
-        {
+        if (CompletesAttempt(historyEvent) && attempt.Exists(CompletesAttempt))
             throw new InvalidDataException($"The attempt has already completed: {historyEvent}");
-        }
-        else if (historyEvent is StillHeld or Lost or Releasing or Released && !attempt.Exists(previous => previous is Granted))
-        {
+
+        var requiresLease = historyEvent is StillHeld or Lost or Releasing or Released;
+        if (requiresLease && !attempt.Exists(previous => previous is Granted))
             throw new InvalidDataException($"The event has no preceding acquisition: {historyEvent}");
-        }
-        else
-        {
-            attempt.Add(historyEvent);
-        }
+
+        attempt.Add(historyEvent);
     }
+
+    private static bool CompletesAttempt(HistoryEvent historyEvent) => historyEvent is Granted or Rejected or Unavailable;
 
     private Lease? ToLease(List<HistoryEvent> attempt)
     {

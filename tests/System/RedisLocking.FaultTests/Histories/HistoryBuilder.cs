@@ -17,7 +17,10 @@ internal sealed class HistoryBuilder
     {
         var attemptId = AddRequest(process, requestedAt ?? (from - 1), lockName, @as, minHold);
         var granted = new Granted(Ms(from), process, attemptId, id ?? $"{process}/{attemptId}", token);
-        return Then(notBefore is { } earliest ? granted with { NotBefore = Ms(earliest) } : granted)
+        if (notBefore is { } earliest)
+            granted = granted with { NotBefore = Ms(earliest) };
+
+        return Then(granted)
             .Then(new Releasing(Ms(until), process, attemptId))
             .Then(new Released(Ms(until + 1), process, attemptId, outcome));
     }

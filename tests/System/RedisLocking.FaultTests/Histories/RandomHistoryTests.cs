@@ -32,10 +32,11 @@ public sealed class RandomHistoryTests
     [Theory]
     [MemberData(nameof(Seeds))]
     public void Checker_detects_a_decreasing_token(int seed) => CheckCorrupted(seed, (events, random) =>
-        Replace(
-            events,
-            events.OfType<Granted>().ElementAt(random.Next(1, Leases)),
-            granted => granted with { Token = 0 })).ShouldContain("tokens increase in acquisition order");
+    {
+        // Skip the first acquisition, because it has no previous token to be compared with.
+        var target = events.OfType<Granted>().ElementAt(random.Next(1, Leases));
+        return Replace(events, target, granted => granted with { Token = 0 });
+    }).ShouldContain("tokens increase in acquisition order");
 
     [Theory]
     [MemberData(nameof(Seeds))]

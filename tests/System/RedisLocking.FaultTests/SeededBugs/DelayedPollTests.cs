@@ -7,7 +7,7 @@ public sealed class DelayedPollTests
 {
     private const string Queue = $"{SeededRun.Key}:queue";
 
-    // ARGV[4] and ARGV[5] of ask.lua.
+    // Identifies a poll by ARGV[4] and ARGV[5] of ask.lua, which are "0" and "1000" in RESP encoding.
     private const string PollArguments = "$1\r\n0\r\n$4\r\n1000\r\n";
 
     [Fact]

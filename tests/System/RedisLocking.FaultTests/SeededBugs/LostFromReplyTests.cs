@@ -10,13 +10,13 @@ public sealed class LostFromReplyTests
 
     [Fact]
     public async Task Checker_detects_a_lease_deadline_that_is_measured_from_the_reply() =>
-        (await RunAsync(granted => _ => Clock.Now < granted + Ttl)).ShouldBe(["one holder at a time"]);
+        (await RunAsync(measuresFromReply: true)).ShouldBe(["one holder at a time"]);
 
     [Fact]
-    public async Task Delayed_reply_causes_no_violation_with_the_real_lease_deadline() => (await RunAsync(_ => null)).ShouldBeEmpty();
+    public async Task Delayed_reply_causes_no_violation_with_the_real_lease_deadline() => (await RunAsync(measuresFromReply: false)).ShouldBeEmpty();
 
     // The reply is delayed by one second and later requests are held, so the lease expires in Redis one TTL after it was granted.
-    private static async Task<IEnumerable<string>> RunAsync(Func<TimeSpan, Func<ILockLease, bool>?> createIsHeld)
+    private static async Task<IEnumerable<string>> RunAsync(bool measuresFromReply)
     {
         await using var run = await SeededRun.StartAsync(Ttl);
         await using var a = run.OpenBehindNetwork();
@@ -30,7 +30,7 @@ public sealed class LostFromReplyTests
         run.Network.PassReplies();
 
         var lease = (await acquiring)!;
-        var granted = Clock.Now;
+        var repliedAt = Clock.Now;
         var other = run.TryAcquireAsync("b", b, SeededRun.LongWait);
 
         // Keep checking the first lease until the other caller has held the lock for 300 ms.
@@ -40,7 +40,11 @@ public sealed class LostFromReplyTests
             await Task.Delay(10);
             if (other.IsCompleted)
                 otherAcquiredAt ??= Clock.Now;
-            run.CheckLease(lease, createIsHeld(granted));
+
+            if (measuresFromReply)
+                run.CheckLease(lease, isHeld: _ => Clock.Now < repliedAt + Ttl);
+            else
+                run.CheckLease(lease);
         }
 
         run.CheckLease((await other)!);

@@ -32,8 +32,9 @@ public sealed class ReleaseWithoutCompareTests
         run.Network.PassRequests();
         await releasing;
 
+        // If the late release deleted the second holder's lock, a third caller now acquires it while the second still holds its lease.
         var third = await run.TryAcquireAsync("c", c, TimeSpan.Zero);
-        await Task.Delay(5);
+        await Task.Delay(5); // The checker only detects an overlap of nonzero length.
         if (third is not null)
             run.CheckLease(third);
         run.CheckLease(second);

@@ -102,7 +102,7 @@ internal sealed class SeededRun : IAsyncDisposable
         foreach (var lease in _attempts.Keys)
             await lease.DisposeAsync();
         if (_bug is not null)
-            _bug.HasRewritten.ShouldBeTrue();
+            _bug.HasRewritten.ShouldBeTrue("The bug was not injected, because no request contained the text to replace.");
 
         IReadOnlyList<string> keys = [];
         if (expectNoKeys)

@@ -16,8 +16,10 @@ internal sealed class Picture
     private const double LaneHeight = 26;
     private const double BarHeight = 14;
     private const double MinWidth = 1.5;
+    private const double BottomMargin = 50;
+    private const double LegendEntryWidth = 200;
 
-    private const int MaxTextLength = 40;
+    private const int MaxNameLength = 20;
     private const int MaxTitleLength = 120;
     private const int AxisIntervals = 5;
 
@@ -47,10 +49,10 @@ internal sealed class Picture
         new(
             Svg + "svg",
             new XAttribute("width", FormatNumber(Width)),
-            new XAttribute("height", FormatNumber(Bottom + 50)),
+            new XAttribute("height", FormatNumber(Bottom + BottomMargin)),
             new XAttribute("font-family", "sans-serif"),
             new XAttribute("font-size", "11"),
-            CreateRect("background", "#ffffff", 0, 0, Width, Bottom + 50),
+            CreateRect("background", "#ffffff", 0, 0, Width, Bottom + BottomMargin),
             CreateText(10, 20, Truncate(title, MaxTitleLength)),
             MarkStyle.All.Select(CreateLegendEntry),
             _history.Events.OfType<Fault>().Take(Timeline.MaxMarks).Select(CreateFaultBand),
@@ -63,8 +65,8 @@ internal sealed class Picture
     private static XElement CreateLegendEntry(MarkStyle style, int index) =>
         new(
             Svg + "g",
-            CreateRect("legend", style.Color, 10 + (index * 200), 40, BarHeight, BarHeight),
-            CreateText(30 + (index * 200), 51, style.Legend));
+            CreateRect("legend", style.Color, 10 + (index * LegendEntryWidth), 40, BarHeight, BarHeight),
+            CreateText(30 + (index * LegendEntryWidth), 51, style.Legend));
 
     private static XElement CreateRect(string kind, string color, double x, double y, double width, double height, string? tooltip = null) =>
         new(
@@ -84,7 +86,7 @@ internal sealed class Picture
 
     private static string FormatNumber(double number) => number.ToString("0.##", CultureInfo.InvariantCulture);
 
-    private static string Truncate(string text, int length = MaxTextLength / 2) => text.Length <= length ? text : text[..(length - 1)] + "…";
+    private static string Truncate(string text, int length = MaxNameLength) => text.Length <= length ? text : text[..(length - 1)] + "…";
 
     // Replaces characters that XML can't represent even when escaped, such as a surrogate whose pair was truncated.
     private static string SanitizeXml(string text) =>
@@ -109,10 +111,14 @@ internal sealed class Picture
         return band;
     }
 
-    private XElement? CreateLossMark(Lost lost) =>
-        _lanes.TryGetValue(_lanesOfLeases[(lost.Process, lost.AttemptId)], out var index)
-            ? CreateRect(MarkStyle.Lost.Class, MarkStyle.Lost.Color, GetX(lost.At), GetY(index) - 2, 3, BarHeight + 4, lost.ToString())
-            : null;
+    private XElement? CreateLossMark(Lost lost)
+    {
+        var lane = _lanesOfLeases[(lost.Process, lost.AttemptId)];
+        if (!_lanes.TryGetValue(lane, out var index))
+            return null; // The lane was omitted.
+
+        return CreateRect(MarkStyle.Lost.Class, MarkStyle.Lost.Color, GetX(lost.At), GetY(index) - 2, width: 3, height: BarHeight + 4, lost.ToString());
+    }
 
     private XElement CreateAxisLabel(int index)
     {
@@ -120,7 +126,12 @@ internal sealed class Picture
         return CreateText(GetX(_start + at), Bottom + 20, FormattableString.Invariant($"{at.TotalMilliseconds:0.###} ms"));
     }
 
-    private double GetX(TimeSpan at) => LeftMargin + (Math.Clamp((at - _start).TotalMilliseconds, 0, (_history.End - _start).TotalMilliseconds) * _scale);
+    private double GetX(TimeSpan at)
+    {
+        var length = (_history.End - _start).TotalMilliseconds;
+        var offset = Math.Clamp((at - _start).TotalMilliseconds, 0, length);
+        return LeftMargin + (offset * _scale);
+    }
 
     private double GetWidth(TimeSpan from, TimeSpan until) => Math.Max(MinWidth, GetX(until) - GetX(from));
 }

@@ -61,7 +61,7 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         var from = await Cluster.GetPrimaryAsync(slot);
         var lease = await locks.Mutex(name, ShortTtl).AcquireAsync(LongWait);
 
-        await Cluster.MigrateSlotAsync(slot, (await GetPrimariesAsync()).First(node => node != from));
+        await Cluster.MigrateSlotAsync(slot, await FindOtherPrimaryAsync(from));
 
         (await Cluster.GetPrimaryAsync(slot)).ShouldNotBe(from);
         await Task.Delay(ShortTtl.Ttl!.Value * 1.5);
@@ -84,7 +84,7 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         var waiting = SeparateAsyncFlow.RunAsync(() => other.Mutex(name).AcquireAsync(LongWait).AsTask());
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the other caller is waiting");
 
-        await Cluster.MigrateSlotAsync(slot, (await GetPrimariesAsync()).First(node => node != from));
+        await Cluster.MigrateSlotAsync(slot, await FindOtherPrimaryAsync(from));
 
         (await locks.Attach(handle).RenewAsync()).ShouldBeTrue();
         (await locks.Attach(handle).ReleaseAsync()).ShouldBeTrue();
@@ -105,7 +105,7 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         var tryAgainCount = await Cluster.CountTryAgainAsync();
 
         // The token counter has moved and the lock key doesn't exist, so both nodes return TRYAGAIN for a script that needs both keys.
-        var migration = await Cluster.BeginMigrationAsync(slot, (await GetPrimariesAsync()).First(node => node != from));
+        var migration = await Cluster.BeginMigrationAsync(slot, await FindOtherPrimaryAsync(from));
         await migration.MoveKeysAsync();
         var acquiring = SeparateAsyncFlow.RunAsync(() => locks.Mutex(name).AcquireAsync(LongWait).AsTask());
         await Eventually.BecomesTrueAsync(async () => await Cluster.CountTryAgainAsync() > tryAgainCount, "a node returned TRYAGAIN");
@@ -130,7 +130,7 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the other caller is waiting");
 
         // The lock key has moved but its queue hasn't, and a release needs both.
-        var migration = await Cluster.BeginMigrationAsync(slot, (await GetPrimariesAsync()).First(node => node != from));
+        var migration = await Cluster.BeginMigrationAsync(slot, await FindOtherPrimaryAsync(from));
         await migration.MoveAsync($"locks:{{{name}}}");
         var releasing = lease.ReleaseAsync().AsTask();
         await Eventually.BecomesTrueAsync(async () => await Cluster.CountTryAgainAsync() > before, "a node returned TRYAGAIN");
@@ -162,7 +162,7 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
 
         // All keys are still on the source node. A handoff would delete the queue, after which the node rejects every command for it.
         var before = await Cluster.CountTryAgainAsync();
-        var migration = await Cluster.BeginMigrationAsync(slot, (await GetPrimariesAsync()).First(node => node != from));
+        var migration = await Cluster.BeginMigrationAsync(slot, await FindOtherPrimaryAsync(from));
         var releasing = lease.ReleaseAsync().AsTask();
         await Eventually.BecomesTrueAsync(async () => releasing.IsCompleted || await Cluster.CountTryAgainAsync() > before, "the release received a reply");
         await migration.MoveKeysAsync();
@@ -185,6 +185,12 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
 
     private static Task<ILockLease?> TryAcquireAsync(RedisLockProvider locks, string name) =>
         SeparateAsyncFlow.RunAsync(() => locks.Mutex(name).TryAcquireAsync(TimeSpan.Zero).AsTask());
+
+    private async Task<RedisServer> FindOtherPrimaryAsync(RedisServer primary)
+    {
+        var primaries = await GetPrimariesAsync();
+        return primaries.First(node => node != primary);
+    }
 
     private async Task<HashSet<RedisServer>> GetPrimariesAsync()
     {

@@ -92,7 +92,9 @@ public sealed class FailoverTests
         var waiting = SeparateAsyncFlow.RunAsync(() => AcquireAsync(other, "awaited"));
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("awaited"))?.Waiters == 1, "the other caller is waiting");
 
-        var promoted = await cluster.SwitchOverAsync(await cluster.GetPrimaryAsync(await cluster.GetSlotAsync("awaited")));
+        var slot = await cluster.GetSlotAsync("awaited");
+        var primary = await cluster.GetPrimaryAsync(slot);
+        var promoted = await cluster.SwitchOverAsync(primary);
 
         await WaitForReconnectAsync(locks, await FindNameOnNodeAsync(cluster, promoted));
         (await lease.ReleaseAsync()).ShouldBeTrue();
@@ -157,7 +159,8 @@ public sealed class FailoverTests
             {
                 try
                 {
-                    wasGranted = await SeparateAsyncFlow.RunAsync(() => locks.Mutex(name).TryAcquireAsync(TimeSpan.Zero).AsTask()) is not null;
+                    var lease = await SeparateAsyncFlow.RunAsync(() => locks.Mutex(name).TryAcquireAsync(TimeSpan.Zero).AsTask());
+                    wasGranted = lease is not null;
                     return true;
                 }
                 catch (LockUnavailableException)

@@ -42,7 +42,7 @@ public sealed class QuorumTests(ITestOutputHelper output)
                     await using var lease = await locks.Mutex(name).AcquireAsync(LongWait);
 
                     // The lease is exclusive, so the stored token belongs to the previous holder.
-                    last.TryGetValue(name, out var before);
+                    var before = last.GetValueOrDefault(name);
                     if (lease.Lost.IsCancellationRequested)
                         continue;
                     lease.FencingToken.ShouldBeGreaterThan(before);

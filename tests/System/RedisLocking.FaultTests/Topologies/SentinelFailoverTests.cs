@@ -48,7 +48,10 @@ public sealed class SentinelFailoverTests
         await using var redis = await RedisWithSentinels.StartAsync();
         await using var locks = Topology.Open(redis.SentinelConnectionString);
         await using var other = Topology.Open(redis.SentinelConnectionString);
-        await (await locks.Mutex("connects").AcquireAsync(LongWait)).ReleaseAsync();
+
+        // Connect the provider before the failover starts.
+        var warmUp = await locks.Mutex("connects").AcquireAsync(LongWait);
+        await warmUp.ReleaseAsync();
         ILockLease lease = null!;
 
         await redis.FailoverAsync(

@@ -44,8 +44,14 @@ public sealed class SetUpTests(MongoFixture mongo)
         (await StartAsync(database: null).ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain("found no IMongoDatabase");
 
     [Fact]
-    public async Task Startup_fails_on_a_server_without_transactions() =>
-        (await StartAsync(mongo.NewDatabase(mongo.ConnectToStandalone())).ShouldThrowAsync<InvalidOperationException>()).Message.ShouldContain("--replSet");
+    public async Task Startup_fails_on_a_server_without_transactions()
+    {
+        var database = mongo.NewDatabase(mongo.ConnectToStandalone());
+
+        var error = await StartAsync(database).ShouldThrowAsync<InvalidOperationException>();
+
+        error.Message.ShouldContain("--replSet");
+    }
 
     // The driver allows a transaction to start until it has discovered that the server is standalone.
     [Fact]
@@ -53,7 +59,8 @@ public sealed class SetUpTests(MongoFixture mongo)
     {
         await using var network = TcpProxy.Start(mongo.StandalonePort);
         network.HoldReplies();
-        var shop = new Shop(mongo.NewDatabase(mongo.ConnectToStandalone(settings => settings.Server = new MongoServerAddress("127.0.0.1", network.Port))));
+        var client = mongo.ConnectToStandalone(settings => settings.Server = new MongoServerAddress("127.0.0.1", network.Port));
+        var shop = new Shop(mongo.NewDatabase(client));
         using var session = await shop.BeginAsync();
         network.PassReplies();
 

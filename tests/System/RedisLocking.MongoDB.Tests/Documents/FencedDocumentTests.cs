@@ -64,9 +64,10 @@ public sealed class FencedDocumentTests(MongoFixture mongo)
     [Fact]
     public async Task Concurrent_upserts_create_one_document_with_the_write_of_the_newest_holder()
     {
-        var failures = await Task.WhenAll(Enumerable.Range(1, 8).Select(token => Record.ExceptionAsync(() =>
-            _products.UpdateFencedAsync(
-                new TestLease(Lock, token), product => product.Id == 1, Builders<Product>.Update.Set(product => product.Stock, token), Upsert)).AsTask()));
+        Task SetStockToTokenAsync(int token) => _products.UpdateFencedAsync(
+            new TestLease(Lock, token), product => product.Id == 1, Builders<Product>.Update.Set(product => product.Stock, token), Upsert);
+
+        var failures = await Task.WhenAll(Enumerable.Range(1, 8).Select(token => Record.ExceptionAsync(() => SetStockToTokenAsync(token)).AsTask()));
 
         failures.ShouldAllBe(failure => failure == null || failure is LockLostException);
         (await ReadAllAsync()).ShouldBe([new Product(1, 8)]);

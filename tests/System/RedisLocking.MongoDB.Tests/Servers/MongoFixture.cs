@@ -29,9 +29,11 @@ public sealed class MongoFixture : IAsyncLifetime
         _servers.Add(_replicaSet);
         _standalone = await MongoServer.StartStandaloneAsync();
         _servers.Add(_standalone);
-        await CreateUserAsync(Connect(user: null), "root", "root");
-        await CreateUserAsync(Connect("root"), "shop", "readWriteAnyDatabase");
-        await CreateUserAsync(Connect("root"), "other", "readWriteAnyDatabase");
+
+        // MongoDB allows the first user to be created from localhost without authentication.
+        await CreateUserAsync(Connect(user: null), name: "root", role: "root");
+        await CreateUserAsync(Connect("root"), name: "shop", role: "readWriteAnyDatabase");
+        await CreateUserAsync(Connect("root"), name: "other", role: "readWriteAnyDatabase");
         Client = Connect("shop");
     }
 
@@ -59,6 +61,7 @@ public sealed class MongoFixture : IAsyncLifetime
 
     private MongoClient Connect(MongoServer server, Action<MongoClientSettings>? configure)
     {
+        // The driver shares connections between clients with equal settings, so each client gets a unique application name.
         var settings = MongoClientSettings.FromConnectionString($"{server.ConnectionString}&appName={Guid.NewGuid():N}");
         configure?.Invoke(settings);
         var client = new MongoClient(settings);

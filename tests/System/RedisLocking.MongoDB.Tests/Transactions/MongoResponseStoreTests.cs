@@ -114,7 +114,9 @@ public sealed class MongoResponseStoreTests(MongoFixture mongo)
 
     private static void AssertRecord(AnswerRecord? record, long token, byte[] request, byte[]? response)
     {
-        (record.ShouldNotBeNull().Token.Value, record.IsOf(request)).ShouldBe((token, true));
+        record.ShouldNotBeNull();
+        record.Token.Value.ShouldBe(token);
+        record.IsOf(request).ShouldBeTrue();
         (record.Answer?.ToArray()).ShouldBe(response);
     }
 }

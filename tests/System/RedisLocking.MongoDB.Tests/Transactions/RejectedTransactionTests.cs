@@ -76,6 +76,7 @@ public sealed class RejectedTransactionTests(MongoFixture mongo)
         (await direct.ReadTokensAsync()).ShouldBe([6]);
     }
 
+    // Creates a shop whose fence and response store have already recorded token 6, so token 5 is rejected.
     private async Task<Shop> CreateAsync()
     {
         var shop = await Shop.CreateAsync(mongo);

@@ -53,6 +53,7 @@ public sealed partial class IdentitySampleTests(IdentitySampleTests.Site site) :
         (await site.Servers[0].Http.GetAsync("Identity/Account/Login")).EnsureSuccessStatusCode();
         (await PostAsync(1, "login", "eve@example.com", Password)).EnsureSuccessStatusCode();
 
+        // By default, Identity locks an account after five failed attempts.
         for (var attempt = 0; attempt < 5; attempt++)
             await PostAsync(0, "login", "eve@example.com", "wrong");
 
@@ -66,6 +67,7 @@ public sealed partial class IdentitySampleTests(IdentitySampleTests.Site site) :
     private Task<HttpResponseMessage> PostAsync(int server, string path, string email, string password) =>
         site.Servers[server].Http.PostAsJsonAsync(path, new { email, password });
 
+    // Loads the registration form, and returns a function that submits it to the instance with the specified index, for an email address.
     private async Task<Func<int, string, Task<HttpResponseMessage>>> OpenFormAsync(HttpClient browser)
     {
         using var page = await browser.GetAsync(new Uri(site.Servers[0].Http.BaseAddress!, Form));

@@ -77,8 +77,12 @@ internal sealed class EditorPage : IAsyncDisposable
     }
 
     /// <summary>Routes the page's further requests to another instance, as a load balancer might.</summary>
-    public Task RouteToAsync(ApiProcess server) => _page.RouteAsync(
-        "**/api/**", route => route.ContinueAsync(new() { Url = new Uri(server.Http.BaseAddress!, new Uri(route.Request.Url).PathAndQuery).ToString() }));
+    public Task RouteToAsync(ApiProcess server) => _page.RouteAsync("**/api/**", route =>
+    {
+        var pathAndQuery = new Uri(route.Request.Url).PathAndQuery;
+        var target = new Uri(server.Http.BaseAddress!, pathAndQuery);
+        return route.ContinueAsync(new() { Url = target.ToString() });
+    });
 
     /// <summary>Blocks all further heartbeats, which simulates a computer that sleeps.</summary>
     public Task StopHeartbeatsAsync() => _page.RouteAsync(Heartbeats, route => route.AbortAsync());

@@ -85,12 +85,12 @@ public sealed class MainJobTests(RedisServerFixture redis)
     public async Task Killing_the_sample_stops_all_its_servers()
     {
         using var job = MainJob.Start(["--users", "10000", "--redis", redis.Server.Endpoint]);
-        await Eventually.BecomesTrueAsync(() => Descendants.Find(job.Id).Count(IsServer) == 3, "three servers ran", TimeSpan.FromMinutes(2));
+        await Eventually.BecomesTrueAsync(() => Descendants.Find(job.Id).Count(IsServer) == 3, "three servers are running", TimeSpan.FromMinutes(2));
         var started = Descendants.Find(job.Id);
 
         job.Kill();
 
-        await Eventually.BecomesTrueAsync(() => !started.Any(Descendants.IsRunning), "all that the job had started was stopped", TimeSpan.FromMinutes(1));
+        await Eventually.BecomesTrueAsync(() => !started.Any(Descendants.IsRunning), "all child processes have exited", TimeSpan.FromMinutes(1));
 
         static bool IsServer(RunningProcess process) => !process.CommandLine.Contains("/bin/sh", StringComparison.Ordinal);
     }

@@ -28,6 +28,7 @@ public sealed class NightlyReportTests
         await Task.WhenAll(instances.Select(instance => instance.StartAsync()));
         await time.UntilArmedAsync(Instances);
 
+        // The clock starts at midnight, so this passes the occurrence at 02:00.
         time.Advance(TimeSpan.FromHours(3));
 
         await Eventually.BecomesTrueAsync(() => log.Count("next due at 2030-01-02 02:00:00Z") == Instances, "all instances wait for the next night");

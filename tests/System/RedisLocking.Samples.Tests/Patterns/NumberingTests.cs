@@ -34,7 +34,10 @@ public sealed class NumberingTests(RedisServerFixture redis) : PatternTest(redis
         {
             var number = await tx.NextAsync("order");
             var key = $"order:{number.First}";
-            tx.Put(key, customer.Length > 0 ? customer : throw new InvalidDataException("An order needs a customer."));
+            if (customer.Length == 0)
+                throw new InvalidDataException("An order needs a customer.");
+
+            tx.Put(key, customer);
             return key;
         });
 

@@ -22,12 +22,14 @@ public sealed class OfflineConcurrencyTests(RedisServerFixture redis) : PatternT
         var foo = await HoldingFlow.StartAsync(() => LocksA.Mutex("Foo").AcquireAsync(TimeSpan.Zero));
         var bar = await HoldingFlow.StartAsync(() => LocksB.Mutex("Bar").AcquireAsync(TimeSpan.Zero));
 
-        (await Task.WhenAll(EditAsync(foo, LocksA.Mutex("Bar")), EditAsync(bar, LocksB.Mutex("Foo"))).WithTestTimeout())
-            .ShouldBe([true, false], ignoreOrder: true);
+        var acquired = await Task.WhenAll(EditAsync(foo, LocksA.Mutex("Bar")), EditAsync(bar, LocksB.Mutex("Foo"))).WithTestTimeout();
+
+        acquired.ShouldBe([true, false], ignoreOrder: true);
 
         static async Task<bool> EditAsync(HoldingFlow<ILockLease> flow, IDistributedLock other)
         {
-            await using ILockLease? first = flow.Lease, second = await flow.Start(() => other.TryAcquireAsync(Timeout.InfiniteTimeSpan));
+            await using var first = flow.Lease;
+            await using var second = await flow.Start(() => other.TryAcquireAsync(Timeout.InfiniteTimeSpan));
             return second is not null;
         }
     }

@@ -103,8 +103,11 @@ public abstract class RegistrationContract : IAsyncDisposable
     [Fact]
     public async Task Names_that_look_alike_when_escaped_are_different_users()
     {
-        foreach (var name in new[] { "a:b", "a%3Ab", "a%3ab" })
-            (await Api.RegisterAsync(name)).StatusCode.ShouldBe(name == "a%3ab" ? HttpStatusCode.Conflict : HttpStatusCode.Created);
+        (await Api.RegisterAsync("a:b")).StatusCode.ShouldBe(HttpStatusCode.Created);
+        (await Api.RegisterAsync("a%3Ab")).StatusCode.ShouldBe(HttpStatusCode.Created);
+
+        // This name differs from the previous one only in case, so it's the same user.
+        (await Api.RegisterAsync("a%3ab")).StatusCode.ShouldBe(HttpStatusCode.Conflict);
     }
 
     [Theory]

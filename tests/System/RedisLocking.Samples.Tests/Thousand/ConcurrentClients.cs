@@ -42,6 +42,7 @@ internal sealed class ConcurrentClients(IReadOnlyList<ApiProcess> servers, int r
         throw new TimeoutException($"It was still not known after {MaxDuration.TotalMinutes} minutes whether '{name}' is registered.");
     }
 
+    // Sends one request. Returns null if the client must retry, after waiting as long as the response specifies.
     private async Task<FinalResponse?> TryRegisterAsync(ApiProcess server, string name)
     {
         try

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Samples.Tests;
 
-/// <summary>Reads the keys of held locks from Redis, excluding the fencing token counter.</summary>
+/// <summary>Reads the keys of held locks from Redis, and asserts that none of them expires later than the TTL allows.</summary>
 internal sealed class HeldLocks(RedisServer redis, string keySpace, TimeSpan ttl)
 {
     private const int MissingKeyTtl = -2;

@@ -75,6 +75,8 @@ public sealed class ThousandRegistrationsTests(PostgresServerFixture postgres) :
         }
 
         FinalResponse[] responses = [.. firstHalf, .. await secondHalf];
+
+        // Wait for any lock that wasn't released to expire.
         await Task.Delay(Ttl + TimeSpan.FromSeconds(1));
         (await locks.FindAllAsync()).ShouldBeEmpty();
         await ShouldBeRegisteredOnceAsync(names, responses, points);

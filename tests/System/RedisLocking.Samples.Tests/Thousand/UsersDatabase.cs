@@ -44,7 +44,8 @@ internal sealed class UsersDatabase : IAsyncDisposable
             },
             $"{count} registrations are about to store",
             TimeSpan.FromMinutes(2));
-        return waiting.MaxBy(server => server.Writes).Server[$"{_schema}-".Length..];
+        var applicationName = waiting.MaxBy(server => server.Writes).Server;
+        return applicationName[$"{_schema}-".Length..];
     }
 
     public Task<IReadOnlyList<(Guid Id, string UserName)>> ReadUsersAsync() =>

@@ -13,6 +13,7 @@ public sealed class BankTests
     [Fact]
     public async Task Transfer_interrupted_at_any_step_is_completed_exactly_once()
     {
+        // Kill the transfer after zero calls, then after one, and so on, until it has enough calls to complete.
         var killedAfter = 0;
         for (var completed = false; !completed; killedAfter++)
         {
@@ -99,6 +100,7 @@ public sealed class BankTests
         }
     }
 
+    // Simulates a process that is killed after the specified number of calls.
     private sealed class CrashingStore(IVersionedStore store, int calls) : IVersionedStore
     {
         private int _remainingCalls = calls;

@@ -29,8 +29,12 @@ internal sealed class BacklogAndFlush : CampaignFault
         await worker.SendAsync($"backlog {prefix}");
         var backlog = ProbeLocks.FindStuckAsync(environment, worker, prefix);
         var readings = new List<CounterRead>();
-        while (await Task.WhenAny(backlog, Task.Delay(PollInterval)) != backlog)
+        while (true)
         {
+            var completed = await Task.WhenAny(backlog, Task.Delay(PollInterval));
+            if (completed == backlog)
+                break;
+
             foreach (var primary in await environment.Servers.GetPrimariesAsync())
                 readings.AddRange(await ReadCountersAsync(primary));
         }
@@ -46,6 +50,8 @@ internal sealed class BacklogAndFlush : CampaignFault
         await using var connection = await server.ConnectAsync();
         var readings = new List<CounterRead>();
         var keys = await connection.SendAsync("KEYS", "locks:token*");
+
+        // A counter is "locks:token" or, in a cluster, "locks:token:{tag}". Other keys with this prefix aren't counters.
         foreach (var key in keys.Texts.Where(key => key is "locks:token" or [.., '}']))
         {
             var counter = await connection.SendAsync("GET", key!);

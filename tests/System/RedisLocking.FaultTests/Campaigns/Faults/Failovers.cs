@@ -69,6 +69,8 @@ internal sealed class ClusterTakeover(RedisCluster cluster) : CampaignFault
     {
         var primary = await environment.Servers.GetPrimaryAsync(CampaignEnvironment.LockNames[random.Next(CampaignEnvironment.LockNames.Length)]);
         var replica = await cluster.GetReplicaAsync(primary);
+
+        // The wrong password prevents the replica from reconnecting after its replication link is closed.
         await replica.CliAsync("CONFIG", "SET", "masterauth", "cut off");
         await replica.CliAsync("CLIENT", "KILL", "TYPE", "master");
         await Task.Delay(RandomDuration(random, 200, 1500));

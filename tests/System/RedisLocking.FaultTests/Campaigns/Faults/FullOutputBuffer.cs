@@ -45,6 +45,7 @@ internal sealed class FullOutputBuffer : CampaignFault
             }
         }
 
+        // Restore the default limit.
         await connection.SendAsync("CONFIG", "SET", "client-output-buffer-limit", "pubsub 32mb 8mb 60");
     }
 }

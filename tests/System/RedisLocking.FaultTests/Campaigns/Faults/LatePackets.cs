@@ -39,16 +39,18 @@ internal sealed class LatePacketsOnOneConnection : ProbedFault
     protected override async Task InjectIntoAsync(CampaignWorker worker, Random random)
     {
         var networks = worker.Access.Networks.ToList();
-        var first = random.Next(100);
+
+        // Successive rounds delay successive connections, starting at a random one.
+        var firstIndex = random.Next(100);
         if (random.Next(2) == 0)
             await KeepLeasesAsync(worker);
         worker.Access.DelayReplies(Delay);
-        foreach (var round in Enumerable.Range(first, Rounds))
+        foreach (var index in Enumerable.Range(firstIndex, Rounds))
         {
             var delayedConnections = networks
                 .Select(network => network.GetOpenConnections())
                 .Where(open => open.Count > 0)
-                .Select(open => open[round % open.Count])
+                .Select(open => open[index % open.Count])
                 .ToList();
             foreach (var connection in delayedConnections)
                 connection.HoldRequests();

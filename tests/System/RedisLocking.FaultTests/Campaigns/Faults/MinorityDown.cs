@@ -18,7 +18,8 @@ internal sealed class MinorityDown : CampaignFault
         var length = RandomDuration(random, 100, 3000);
         var servers = environment.Servers.All.ToArray();
         random.Shuffle(servers);
-        servers = servers[..((servers.Length - 1) / 2)];
+        var minoritySize = (servers.Length - 1) / 2;
+        servers = servers[..minoritySize];
         foreach (var server in servers)
         {
             if (_killed)

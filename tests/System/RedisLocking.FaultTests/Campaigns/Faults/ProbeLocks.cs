@@ -6,7 +6,7 @@ namespace RedisLocking.FaultTests.Campaigns.Faults;
 /// <summary>Tracks the locks that one worker acquires during one fault. Their names share a prefix.</summary>
 internal static class ProbeLocks
 {
-    // This allows for multiple sweeps, which run every 5 seconds.
+    // A provider releases its orphaned locks in a background sweep every 5 seconds. This timeout allows for multiple sweeps.
     private static readonly TimeSpan SweepTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 

@@ -46,6 +46,7 @@ internal abstract class CampaignServers : IAsyncDisposable
     /// <summary>Returns the names of the locks that are currently held in Redis.</summary>
     public async Task<IEnumerable<string>> GetLockNamesAsync()
     {
+        // A lock's key is "locks:{name}". Keys with a suffix, such as "locks:{name}:queue", are skipped.
         var keys = await GetKeysAsync();
         return keys
             .Distinct()

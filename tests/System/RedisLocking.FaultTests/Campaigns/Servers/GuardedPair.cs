@@ -34,6 +34,8 @@ internal sealed class GuardedPair : CampaignServers
     public static async Task<CampaignServers> StartAsync()
     {
         var servers = new GuardedPair(await SingleEndpointRedis.StartAsync());
+
+        // Initialize the empty server, so that the workers don't treat it as a server that has lost its data.
         await using var first = new RedisLockProvider(new RedisLockOptions
         {
             ConnectionString = servers._primary.ConnectionString,

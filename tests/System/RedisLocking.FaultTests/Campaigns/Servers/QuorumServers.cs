@@ -22,7 +22,10 @@ internal sealed class QuorumServers : CampaignServers
 
     public static async Task<CampaignServers> StartAsync()
     {
-        var servers = new QuorumServers(await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => RedisServer.StartAsync())));
+        var started = await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => RedisServer.StartAsync()));
+        var servers = new QuorumServers(started);
+
+        // Initialize the empty servers, so that the workers don't treat them as servers that have lost their data.
         await using var first = new RedisQuorumLockProvider(new RedisLockOptions
         {
             Quorum = [.. servers._servers.Select(server => server.ConnectionString)],

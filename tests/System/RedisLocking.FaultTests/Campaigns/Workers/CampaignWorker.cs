@@ -14,8 +14,11 @@ internal sealed class CampaignWorker : IAsyncDisposable
     private readonly WorkerProcess _process;
     private readonly Task _reading;
     private readonly List<HistoryEvent> _events = [];
+
+    // The lock names of the pending attempts and of the held leases, keyed by attempt ID. Probe locks aren't included.
     private readonly Dictionary<int, string> _waiting = [];
     private readonly Dictionary<int, string> _holding = [];
+
     private readonly Lock _gate = new();
     private TimeSpan? _exitedAt;
     private volatile bool _isStopping;
@@ -58,11 +61,11 @@ internal sealed class CampaignWorker : IAsyncDisposable
     public static async Task<CampaignWorker> StartAsync(
         string name, int seed, CampaignPlan plan, WorkerAccess access, RedisServer register, bool releasesInBackground)
     {
-        const string Flows = "3";
+        const string ConcurrentCallers = "3";
         string[] trusted = access.TrustedCertificateHash is { } hash ? [hash] : [];
         string[] arguments =
         [
-            "campaign", Format(seed), Flows, FormatMilliseconds(plan.Ttl), FormatMilliseconds(plan.MaxHoldTime), register.Endpoint,
+            "campaign", Format(seed), ConcurrentCallers, FormatMilliseconds(plan.Ttl), FormatMilliseconds(plan.MaxHoldTime), register.Endpoint,
             $"{access.IsHeldOff}", Format(access.ReplicaAcks), $"{releasesInBackground}", .. trusted,
         ];
         var process = await WorkerProcess.StartAsync(access.ConnectionString, arguments);

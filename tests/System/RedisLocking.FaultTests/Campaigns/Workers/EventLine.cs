@@ -13,6 +13,7 @@ internal static class EventLine
     /// <exception cref="InvalidDataException">The line isn't a valid event.</exception>
     public static HistoryEvent Parse(string process, string line)
     {
+        // A line consists of the event type, a timestamp, the event's fields, and a final period, as in "lost 81234567 3 .".
         var words = line.Split(' ')[..^1];
         var at = Clock.FromTimestamp(long.Parse(words[1], CultureInfo.InvariantCulture));
         return words switch

@@ -19,7 +19,8 @@ internal sealed record WorkerAccess(string ConnectionString, string? TrustedCert
     {
         var networks = Networks.ToArray();
         random.Shuffle(networks);
-        return networks[..Math.Max(1, (networks.Length - 1) / 2)];
+        var minoritySize = (networks.Length - 1) / 2;
+        return networks[..Math.Max(1, minoritySize)];
     }
 
     /// <summary>Delays the replies of all servers by the specified time.</summary>

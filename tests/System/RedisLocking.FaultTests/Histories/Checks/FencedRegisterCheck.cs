@@ -12,6 +12,7 @@ internal sealed class FencedRegisterCheck : IHistoryCheck
     {
         foreach (var writes in history.Events.OfType<Wrote>().Where(write => write.Outcome is WriteOutcome.Accepted).GroupBy(write => write.Lock))
         {
+            // Visit the writes in the order they were sent, and track the greatest token among the writes that had completed by then.
             var completed = new Queue<Wrote>(writes);
             Wrote? greatest = null;
             foreach (var write in writes.OrderBy(write => write.Sent))

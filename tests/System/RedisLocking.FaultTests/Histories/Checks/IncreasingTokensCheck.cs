@@ -44,6 +44,7 @@ internal sealed class IncreasingTokensCheck(IReadOnlyList<FaultWindow> windows) 
         Lease? greatestExclusive = null;
         foreach (var later in leases.Where(lease => lease.WasHeld))
         {
+            // An exclusive lease conflicts with every previous lease, and a shared lease only with the exclusive ones.
             var earlier = later.As.IsExclusive ? greatest : greatestExclusive;
             if (earlier?.Token > later.Token && earlier.Until <= later.From && !windows.Overlap(earlier.From, later.From))
                 yield return (earlier, later);

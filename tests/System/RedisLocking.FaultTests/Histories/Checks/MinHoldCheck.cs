@@ -15,8 +15,11 @@ internal sealed class MinHoldCheck(IReadOnlyList<FaultWindow> windows) : IHistor
     {
         foreach (var leases in history.ByLock.Select(leases => leases.ToList()))
         {
-            foreach (var (index, released) in leases.Index().Where(pair => pair.Item.Request.MinHold > TimeSpan.Zero && WasReleased(pair.Item)))
+            foreach (var (index, released) in leases.Index())
             {
+                if (released.Request.MinHold <= TimeSpan.Zero || !WasReleased(released))
+                    continue;
+
                 var end = released.Earliest + released.Request.MinHold - Rounding;
                 var meanwhile = leases.Skip(index + 1).TakeWhile(later => later.From < end);
                 var early = meanwhile.FirstOrDefault(later => later.Excludes(released) && later.Token > released.Token);

@@ -19,12 +19,16 @@ internal sealed class NoStuckLockCheck(TimeSpan tolerance) : IHistoryCheck
                 .OfType<Closed>()
                 .Where(closed => closed.Process == stuck.Process && closed.At > first && closed.StartedAt < stuck.At)
                 .ToArray();
-            if (closings.All(closed => closed.At - closed.StartedAt < DisposeTimeout))
+
+            // A provider whose DisposeAsync timed out is allowed to leave a lock behind.
+            var mayHaveTimedOut = closings.Any(closed => closed.At - closed.StartedAt >= DisposeTimeout);
+            if (!mayHaveTimedOut)
                 yield return Violation.Create(this, history, $"{stuck.Lock} stayed in Redis without a holder", [.. excerpt, .. closings]);
         }
 
         foreach (var attempts in attemptsByLock)
         {
+            // No other process uses a probe lock, so its only attempt must not find it held.
             if (attempts.ToList() is [[Requested { IsProbe: true }, Rejected] only])
                 yield return Violation.Create(this, history, $"the only caller that ever requested {attempts.Key} was rejected", only);
             else if (FindProlongedRejection(attempts) is { } excerpt)

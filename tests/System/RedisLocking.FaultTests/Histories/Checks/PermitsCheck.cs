@@ -23,6 +23,7 @@ internal sealed class PermitsCheck(IReadOnlyList<FaultWindow> windows) : IHistor
                 if (tooMany <= 0)
                     continue;
 
+                // The permit count is exceeded until that many leases are no longer held.
                 var end = held.Select(lease => lease.Until).Order().ElementAt(tooMany - 1);
                 if (windows.Cover(newest.From, end))
                 {

@@ -8,7 +8,7 @@ internal sealed class TokensFollowClockCheck(TimeSpan maxLead) : IHistoryCheck
     public string Name => "tokens follow the clock";
 
     public IEnumerable<Violation> Find(History history) =>
-        from read in history.Events.OfType<CounterRead>()
-        where read.Lead > maxLead
-        select Violation.Create(this, history, $"{read.Key} was {read.Lead.TotalMilliseconds:0} ms ahead of the clock of {read.Process}", read);
+        from reading in history.Events.OfType<CounterRead>()
+        where reading.Lead > maxLead
+        select Violation.Create(this, history, $"{reading.Key} was {reading.Lead.TotalMilliseconds:0} ms ahead of the clock of {reading.Process}", reading);
 }
