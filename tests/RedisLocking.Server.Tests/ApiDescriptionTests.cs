@@ -103,20 +103,14 @@ public sealed class ApiDescriptionTests
 
         var schemas = (await service.Http.GetAsync("/openapi/v1.json")).Json.GetProperty("components").GetProperty("schemas");
 
-        var fields = schemas.EnumerateObject()
-            .SelectMany(
-                schema => schema.Value.TryGetProperty("properties", out var properties)
-                    ? properties.EnumerateObject().Select(field => (Name: $"{schema.Name}.{field.Name}", field.Value))
-                    : [])
-            .ToList();
+        var fields = (
+            from schema in schemas.EnumerateObject()
+            where schema.Value.TryGetProperty("properties", out _)
+            from property in schema.Value.GetProperty("properties").EnumerateObject()
+            select (Name: $"{schema.Name}.{property.Name}", Schema: property.Value)).ToList();
         fields.Count.ShouldBeGreaterThan(60);
-        fields.Where(field => !field.Value.ToString().Contains("\"description\"", StringComparison.Ordinal)).Select(field => field.Name).ShouldBeEmpty();
-        fields.Where(
-            field => field.Value.TryGetProperty("type", out var type)
-                && type.ToString().Contains("string", StringComparison.Ordinal)
-                && type.ToString().Contains("integer", StringComparison.Ordinal))
-            .Select(field => field.Name)
-            .ShouldBeEmpty();
+        fields.Where(field => !HasDescription(field.Schema)).Select(field => field.Name).ShouldBeEmpty();
+        fields.Where(field => AllowsStringAndInteger(field.Schema)).Select(field => field.Name).ShouldBeEmpty();
         string GetFieldSchema(string schema, string name) => schemas.GetProperty(schema).GetProperty("properties").GetProperty(name).ToString();
         GetFieldSchema("LeaseAnswer", "lease").ShouldContain("\"type\": \"string\"");
         GetFieldSchema("LeaseAnswer", "token").ShouldContain("\"type\": \"integer\"");
@@ -124,6 +118,17 @@ public sealed class ApiDescriptionTests
         GetFieldSchema("AcquireRequest", "permits").ShouldContain("\"maximum\": 1000000");
         GetFieldSchema("ProblemDetails", "type").ShouldContain("urn:redislocking:problem:conflict");
         GetFieldSchema("ProblemDetails", "maxWait").ShouldContain("\"type\": \"number\"");
+    }
+
+    private static bool HasDescription(JsonElement schema) => schema.ToString().Contains("\"description\"", StringComparison.Ordinal);
+
+    private static bool AllowsStringAndInteger(JsonElement schema)
+    {
+        if (!schema.TryGetProperty("type", out var type))
+            return false;
+
+        var typeNames = type.ToString();
+        return typeNames.Contains("string", StringComparison.Ordinal) && typeNames.Contains("integer", StringComparison.Ordinal);
     }
 
     private static IEnumerable<string?> GetParameters(JsonElement document, string path, string method) =>

@@ -19,9 +19,9 @@ public sealed class ApiKeyTests
     public async Task Requests_without_a_valid_key_get_401_except_for_health_probes()
     {
         await using var service = await StartAsync();
-        using var wrong = service.Http.WithApiKey(NewApiKey.Create().Key);
+        using var unknownKeyClient = service.Http.WithApiKey(NewApiKey.Create().Key);
 
-        foreach (var client in new[] { service.Http, wrong })
+        foreach (var client in new[] { service.Http, unknownKeyClient })
         {
             foreach (var response in new[]
             {
@@ -40,7 +40,7 @@ public sealed class ApiKeyTests
         }
 
         (await service.Http.GetAsync("/v1/locks"))["detail"].ShouldBe("Send an API key: Authorization: Bearer KEY.");
-        (await wrong.GetAsync("/v1/locks"))["detail"].ShouldContain("The API key is unknown");
+        (await unknownKeyClient.GetAsync("/v1/locks"))["detail"].ShouldContain("The API key is unknown");
         (await service.Http.GetAsync("/healthz")).Status.ShouldBe(HttpStatusCode.OK);
         (await service.Http.GetAsync("/readyz")).Status.ShouldBe(HttpStatusCode.OK);
     }
@@ -136,18 +136,19 @@ public sealed class ApiKeyTests
             var file = Path.Combine(directory.FullName, "api-keys.json");
             await File.WriteAllTextAsync(file, CreateKeysJson("one", LockKey));
             await using var service = await TestService.StartAsync("Production", [$"Service:ApiKeysFile={file}"]);
-            using var before = service.Http.WithApiKey(LockKey.Key);
-            using var after = service.Http.WithApiKey(AdminKey.Key);
-            (await before.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.Created);
-            (await after.PostAsync("/v1/locks/b")).Status.ShouldBe(HttpStatusCode.Unauthorized);
+            using var oldKeyClient = service.Http.WithApiKey(LockKey.Key);
+            using var newKeyClient = service.Http.WithApiKey(AdminKey.Key);
+            (await oldKeyClient.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.Created);
+            (await newKeyClient.PostAsync("/v1/locks/b")).Status.ShouldBe(HttpStatusCode.Unauthorized);
 
             await File.WriteAllTextAsync(file, CreateKeysJson("two", AdminKey));
-            await Eventually.BecomesTrueAsync(async () => (await after.PostAsync("/v1/locks/b")).Status == HttpStatusCode.Created, "the new key is accepted");
-            (await before.PostAsync("/v1/locks/c")).Status.ShouldBe(HttpStatusCode.Unauthorized);
+            await Eventually.BecomesTrueAsync(
+                async () => (await newKeyClient.PostAsync("/v1/locks/b")).Status == HttpStatusCode.Created, "the new key is accepted");
+            (await oldKeyClient.PostAsync("/v1/locks/c")).Status.ShouldBe(HttpStatusCode.Unauthorized);
 
             await File.WriteAllTextAsync(file, """{"ApiKeys":[{"Name":"two","Hash":"none","Scopes":["lock"]}]}""");
             await Task.Delay(TimeSpan.FromSeconds(6)); // The service polls the file every 5 seconds.
-            (await after.PostAsync("/v1/locks/d")).Status.ShouldBe(HttpStatusCode.Created);
+            (await newKeyClient.PostAsync("/v1/locks/d")).Status.ShouldBe(HttpStatusCode.Created);
         }
         finally
         {
@@ -160,9 +161,9 @@ public sealed class ApiKeyTests
     private static Task<TestService> StartAsync() => TestService.StartAsync("Production",
     [
         .. CreateKeySettings("locker", LockKey, "lock"),
-        .. CreateKeySettings("reader", ReadKey, "read", 1),
-        .. CreateKeySettings("admin", AdminKey, "admin", 2),
-        .. CreateKeySettings("orders", OrdersKey, "admin", 3),
+        .. CreateKeySettings("reader", ReadKey, "read", index: 1),
+        .. CreateKeySettings("admin", AdminKey, "admin", index: 2),
+        .. CreateKeySettings("orders", OrdersKey, "admin", index: 3),
         "Service:ApiKeys:3:Prefixes:0=order:",
     ]);
 

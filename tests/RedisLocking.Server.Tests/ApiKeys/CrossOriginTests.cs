@@ -27,13 +27,13 @@ public sealed class CrossOriginTests
     public async Task Same_origin_request_or_request_with_a_key_is_allowed()
     {
         var key = NewApiKey.Create();
-        await using var open = await TestService.StartAsync();
-        await using var closed = await TestService.StartAsync(
+        await using var anonymousService = await TestService.StartAsync();
+        await using var serviceWithKeys = await TestService.StartAsync(
             "Service:ApiKeys:0:Name=page", $"Service:ApiKeys:0:Hash={key.Hash}", "Service:ApiKeys:0:Scopes:0=lock");
-        using var page = closed.Http.WithApiKey(key.Key);
+        using var page = serviceWithKeys.Http.WithApiKey(key.Key);
 
-        (await open.Http.PostAsync("/v1/locks/a", body: null, ("Origin", open.Address.GetLeftPart(UriPartial.Authority)))).Status
-            .ShouldBe(HttpStatusCode.Created);
+        var ownOrigin = anonymousService.Address.GetLeftPart(UriPartial.Authority);
+        (await anonymousService.Http.PostAsync("/v1/locks/a", body: null, ("Origin", ownOrigin))).Status.ShouldBe(HttpStatusCode.Created);
         (await page.PostAsync("/v1/locks/a", body: null, ("Origin", "https://elsewhere.example"))).Status.ShouldBe(HttpStatusCode.Created);
     }
 }

@@ -17,7 +17,7 @@ internal sealed record GeneratedRequest(string? Operation, HttpMethod Method, st
     private const string Name = OtherTeamData.Name;
     private const string Occurrence = "2020-01-31T03:00:00Z";
 
-    private static readonly string[] Selectors = [$"prefix={Name}", $"group={Name}", $"key={Name}", $"search={Name}"];
+    private static readonly string[] Filters = [$"prefix={Name}", $"group={Name}", $"key={Name}", $"search={Name}"];
 
     public static IEnumerable<GeneratedRequest> CreateAll(RouteEndpoint endpoint, OtherTeamData data)
     {
@@ -50,7 +50,8 @@ internal sealed record GeneratedRequest(string? Operation, HttpMethod Method, st
 
     public override string ToString() => $"{Method} {Path}";
 
-    // This response never completes. Events are delivered in order, so the second event proves that the first one was filtered out.
+    // An event stream never completes. Cause an event of the other team and then one inside the prefix, and return the first that arrives.
+    // Events are delivered in order, so receiving the second one proves that the first one was filtered out.
     private static async Task<string> ReadEventsAsync(ServiceClient client, OtherTeamData data)
     {
         await using var events = await client.ListenAsync();
@@ -59,6 +60,7 @@ internal sealed record GeneratedRequest(string? Operation, HttpMethod Method, st
         return (await events.NextAsync()).ShouldNotBeNull().Data.ToString();
     }
 
+    /// <summary>Returns the query that the operation requires, and one variation for each filter that the endpoint accepts.</summary>
     private static IEnumerable<string> GetQueries(RouteEndpoint endpoint, string? operation, OtherTeamData data)
     {
         var required = operation switch
@@ -67,9 +69,9 @@ internal sealed record GeneratedRequest(string? Operation, HttpMethod Method, st
             "removeHistory" => "before=end",
             _ => "",
         };
-        var known = endpoint.Metadata.GetMetadata<QueryNames>();
-        var selectors = Selectors.Where(selector => known?.Contains(selector.Split('=')[0]) == true);
-        return [required, .. selectors.Select(selector => $"{required}&{selector}")];
+        var knownParameters = endpoint.Metadata.GetMetadata<QueryNames>();
+        var filters = Filters.Where(filter => knownParameters?.Contains(filter.Split('=')[0]) == true);
+        return [required, .. filters.Select(filter => $"{required}&{filter}")];
     }
 
     private static string GetRouteValue(string parameter, string? operation, OtherTeamData data) => (parameter, operation) switch

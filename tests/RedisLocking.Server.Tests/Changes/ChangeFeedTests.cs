@@ -25,13 +25,13 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
         await using (var before = await service.Http.FollowAsync("?prefix=order:"))
         {
             await service.Http.PutAsync("/v1/kv/other", 0, IfNoneMatchAny);
-            await WriteAsync(service, 1, 3);
+            await WriteNumbersAsync(service, 1, 3);
             for (var count = 0; count < 2; count++)
                 received.Add(await ReadChangeAsync(before));
             lastId = before.LastId;
         }
 
-        await WriteAsync(service, 4, 5);
+        await WriteNumbersAsync(service, 4, 5);
         await service.Http.DeleteAsync("/v1/kv/order:1", IfMatchAny);
         await using var after = await service.Http.FollowAsync("?prefix=order:", lastId);
         for (var count = 0; count < 4; count++)
@@ -49,13 +49,16 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
         string lastId;
         await using (var before = await service.Http.FollowAsync())
         {
+            // The parser receives the start position only while a read is pending.
             var reading = before.NextAsync();
             await Eventually.BecomesTrueAsync(() => before.LastId.Length > 0, "the stream has sent its start position");
             lastId = before.LastId;
+
+            // Disposing the stream can fail the pending read, so observe its exception.
             _ = reading.ContinueWith(result => result.Exception, TaskScheduler.Default);
         }
 
-        await WriteAsync(service, 1, 1);
+        await WriteNumbersAsync(service, 1, 1);
         await using var after = await service.Http.FollowAsync(lastId: lastId);
 
         (await ReadChangeAsync(after)).ShouldBe("put 1");
@@ -67,7 +70,7 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
     {
         await using var service = await StartAsync(store);
         var startRevision = GetRevision(await service.Http.PutAsync("/v1/kv/order:1", 0, IfNoneMatchAny));
-        await WriteAsync(service, 1, 2);
+        await WriteNumbersAsync(service, 1, 2);
         await using var running = await service.Http.FollowAsync($"?after={startRevision}");
         (await ReadChangeAsync(running)).ShouldBe("put 1");
         var last = long.Parse((await service.Http.GetAsync("/v1/kv"))["revision"], CultureInfo.InvariantCulture);
@@ -115,9 +118,12 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
 
         var emptyPage = await service.Http.GetAsync($"/v1/changes?prefix=order:&after={startRevision}");
         (emptyPage["changes"], emptyPage["next"]).ShouldBe(("[]", ""));
-        await service.Http.DeleteAsync($"/v1/changes?before={GetRevision(await service.Http.GetAsync("/v1/kv/other"))}");
+
+        // After compaction, the start revision is too old, but the position of the empty page is still valid.
+        var filteredRevision = GetRevision(await service.Http.GetAsync("/v1/kv/other"));
+        await service.Http.DeleteAsync($"/v1/changes?before={filteredRevision}");
         (await service.Http.GetAsync($"/v1/changes?prefix=order:&after={startRevision}")).Problem.ShouldBe("compacted");
-        await WriteAsync(service, 1, 1);
+        await WriteNumbersAsync(service, 1, 1);
 
         var page = await service.Http.GetAsync($"/v1/changes?prefix=order:&after={emptyPage["position"]}");
         page.Json.GetProperty("changes").EnumerateArray().Single().GetProperty("id").GetString().ShouldBe(page["position"]);
@@ -131,7 +137,8 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
     {
         await using var cluster = await RedisServer.StartAsync(
             new RedisServerOptions { ExtraArguments = ["--cluster-enabled", "yes", "--cluster-config-file", "nodes.conf"] });
-        await cluster.CliAsync(["CLUSTER", "ADDSLOTS", .. Enumerable.Range(0, RedisCluster.Slots).Select(slot => slot.ToString(CultureInfo.InvariantCulture))]);
+        var allSlots = Enumerable.Range(0, RedisCluster.Slots).Select(slot => slot.ToString(CultureInfo.InvariantCulture));
+        await cluster.CliAsync(["CLUSTER", "ADDSLOTS", .. allSlots]);
         await Eventually.BecomesTrueAsync(
             async () => (await cluster.CliAsync("CLUSTER", "INFO")).Text!.Contains("cluster_state:ok", StringComparison.Ordinal),
             "the Cluster is ready");
@@ -174,8 +181,8 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
     public async Task Disabled_history_and_invalid_queries_return_specific_errors()
     {
         await using var service = await TestService.StartAsync();
-        var none = await service.Http.GetAsync("/v1/changes", ("Accept", "text/event-stream"));
-        (none.Status, none.Problem).ShouldBe((HttpStatusCode.Conflict, "no-history"));
+        var withoutHistory = await service.Http.GetAsync("/v1/changes", ("Accept", "text/event-stream"));
+        (withoutHistory.Status, withoutHistory.Problem).ShouldBe((HttpStatusCode.Conflict, "no-history"));
 
         foreach (var (query, expectedDetail) in new[]
                  {
@@ -231,7 +238,7 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
         return service;
     }
 
-    private static async Task WriteAsync(TestService service, int first, int last)
+    private static async Task WriteNumbersAsync(TestService service, int first, int last)
     {
         for (var number = first; number <= last; number++)
             (await service.Http.PutAsync("/v1/kv/order:1", number, IfMatchAny)).Status.ShouldBe(HttpStatusCode.NoContent);

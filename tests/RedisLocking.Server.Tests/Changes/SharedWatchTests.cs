@@ -77,7 +77,7 @@ public sealed class SharedWatchTests
         await WriteAsync(service, 1);
         (await ReadValueAsync(events)).ShouldBe("1");
         await redis.CliAsync("EVAL", forEachKey + "redis.call('SET', 'backup:' .. key, redis.call('DUMP', key)) end", "0");
-        await redis.CliAsync("SET", "store:revision", "h9000000000000000");
+        await AdvanceRevisionAsync(redis);
         await WriteAsync(service, 2);
         (await ReadValueAsync(events)).ShouldBe("2");
 
@@ -97,20 +97,20 @@ public sealed class SharedWatchTests
             await TestService.StartAsync(
                 "Development", [$"Redis:ConnectionString={network.Endpoint}", "Store:KeyPrefix=store", "Store:OperationDeadline=00:00:30"]));
         await service.Http.PutAsync("/v1/changes", new { maxVersions = 1 });
-        var id = (await service.Http.GetAsync("/v1/kv"))["revision"];
+        var startRevision = (await service.Http.GetAsync("/v1/kv"))["revision"];
         var value = new string('a', 100_000);
         for (var change = 0; change < 5; change++)
             await WriteAsync(service, value);
-        await redis.CliAsync("SET", "store:revision", "h9000000000000000");
+        await AdvanceRevisionAsync(redis);
         await WriteAsync(service, value);
         await service.Http.PutAsync("/v1/kv/quiet", "changed", ("If-None-Match", "*"));
-        var before = network.BytesToClient;
+        var bytesBefore = network.BytesToClient;
 
-        await using var events = await service.Http.FollowAsync("?key=quiet", id);
+        await using var events = await service.Http.FollowAsync("?key=quiet", startRevision);
 
         (await ReadValueAsync(events)).ShouldBe("changed");
-        (network.BytesToClient - before).ShouldBeLessThan(value.Length);
-        (await service.Http.GetAsync($"/v1/changes?key=a&after={id}")).Problem.ShouldBe("compacted");
+        (network.BytesToClient - bytesBefore).ShouldBeLessThan(value.Length);
+        (await service.Http.GetAsync($"/v1/changes?key=a&after={startRevision}")).Problem.ShouldBe("compacted");
     }
 
     private static async Task<TestService> StartAsync(RedisServer redis) =>
@@ -122,6 +122,9 @@ public sealed class SharedWatchTests
         await service.Http.PutAsync("/v1/kv/a", "first", ("If-None-Match", "*"));
         return service;
     }
+
+    /// <summary>Moves the store's revision far ahead, as if its clock had jumped forward.</summary>
+    private static async Task AdvanceRevisionAsync(RedisServer redis) => await redis.CliAsync("SET", "store:revision", "h9000000000000000");
 
     private static async Task WriteAsync(TestService service, object value) =>
         (await service.Http.PutAsync("/v1/kv/a", value, IfMatchAny)).Status.ShouldBe(HttpStatusCode.NoContent);

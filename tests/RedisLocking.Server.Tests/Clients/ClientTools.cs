@@ -25,7 +25,9 @@ public sealed class ClientTools
         var modules = Path.Combine(folder.Path, "node_modules");
         if (!Directory.Exists(modules))
             Directory.CreateSymbolicLink(modules, await GetModulesPathAsync());
-        (await folder.RunAsync("node", [Path.Combine(modules, "typescript", "bin", "tsc"), "--project", ".", "--skipDefaultLibCheck"])).ShouldSucceed();
+
+        var compiler = Path.Combine(modules, "typescript", "bin", "tsc");
+        (await folder.RunAsync("node", [compiler, "--project", ".", "--skipDefaultLibCheck"])).ShouldSucceed();
         return "main.js";
     }
 
@@ -34,6 +36,8 @@ public sealed class ClientTools
         using var folder = new WorkFolder();
         var installation = await folder.RunAsync("bash", [Path.Combine(RepositoryRoot.Path, "tests/RedisLocking.Server.Tests/Clients/Tools/install.sh")]);
         installation.ShouldSucceed("The client generators could not be installed.");
+
+        // The last line of the script's output is the directory that contains the tools.
         return installation.Output.TrimEnd().Split('\n')[^1];
     }
 }

@@ -7,7 +7,7 @@ namespace RedisLocking.Server.Tests.Dashboard;
 /// <summary>Creates realistic locks for the screenshots.</summary>
 internal sealed class DashboardScene : IAsyncDisposable
 {
-    private static readonly double[] Ages = [0.4, 4.2, 61, 4210, 7, 13, 340, 2.5];
+    private static readonly double[] AgesInSeconds = [0.4, 4.2, 61, 4210, 7, 13, 340, 2.5];
     private static readonly double[] RemainingFractions = [0.92, 0.7, 0.35, 0.83, 0.18, 0.96];
 
     /// <summary>The factor by which TTLs exceed the displayed times, so that no lease expires before a slow machine takes the screenshots.</summary>
@@ -25,27 +25,10 @@ internal sealed class DashboardScene : IAsyncDisposable
     public static async Task<DashboardScene> CreateAsync(DashboardService service, ILockProvider application)
     {
         var scene = new DashboardScene();
-        await service.ReleaseAsync(await service.AcquireAsync("nightly-report", owner: "reports-0"));
-        await service.AcquireAsync("nightly-report", owner: "reports-2");
-        (await service.Http.DeleteAsync("/v1/locks/nightly-report")).Status.ShouldBe(HttpStatusCode.OK);
-        await service.AcquireAsync("document:18", owner: "ann", ttl: "40m");
-        await service.AcquireAsync("document:31", owner: "bob", ttl: "30m");
-        await service.AcquireAsync("tenant/éclair/import", owner: "import-3", ttl: "15m");
-        for (var i = 1; i <= 5; i++)
-            await service.AcquireAsync("smtp", owner: $"mailer-{i}", ttl: "20m", permits: 5);
-        await service.AcquireAsync("catalog", owner: "search-1", ttl: "10m", mode: "read");
-        await service.AcquireAsync("catalog", owner: "search-2", ttl: "10m", mode: "read");
-        await service.AcquireAsync("deploy:production", owner: "ci-4711", ttl: "5h");
-        foreach (var (name, owner) in new[]
-        {
-            ("nightly-report", "reports-1"),
-            ("order:42", "checkout"),
-            ("order:1007", "checkout"),
-            ("register:ann@example.org", "web"),
-        })
-            scene._leases.Add(await application.Mutex(name, new LeaseOptions { Owner = owner }).AcquireAsync(TimeSpan.Zero));
-        foreach (var busyLock in Enumerable.Repeat(service.Locks.Semaphore("smtp", 5), 3).Append(service.Locks.Mutex("order:42")))
-            scene._waiting.Add(WaitAsync(busyLock, scene._stop.Token));
+        await CreateHistoryAsync(service);
+        await AcquireThroughServiceAsync(service);
+        await scene.AcquireThroughLibraryAsync(application);
+        scene.StartWaiters(service.Locks);
         return scene;
     }
 
@@ -67,6 +50,49 @@ internal sealed class DashboardScene : IAsyncDisposable
             await lease.DisposeAsync();
     }
 
+    private static async Task CreateHistoryAsync(DashboardService service)
+    {
+        await service.ReleaseAsync(await service.AcquireAsync("nightly-report", owner: "reports-0"));
+        await service.AcquireAsync("nightly-report", owner: "reports-2");
+        (await service.Http.DeleteAsync("/v1/locks/nightly-report")).Status.ShouldBe(HttpStatusCode.OK);
+    }
+
+    private static async Task AcquireThroughServiceAsync(DashboardService service)
+    {
+        await service.AcquireAsync("document:18", owner: "ann", ttl: "40m");
+        await service.AcquireAsync("document:31", owner: "bob", ttl: "30m");
+        await service.AcquireAsync("tenant/éclair/import", owner: "import-3", ttl: "15m");
+        for (var i = 1; i <= 5; i++)
+            await service.AcquireAsync("smtp", owner: $"mailer-{i}", ttl: "20m", permits: 5);
+        await service.AcquireAsync("catalog", owner: "search-1", ttl: "10m", mode: "read");
+        await service.AcquireAsync("catalog", owner: "search-2", ttl: "10m", mode: "read");
+        await service.AcquireAsync("deploy:production", owner: "ci-4711", ttl: "5h");
+    }
+
+    private async Task AcquireThroughLibraryAsync(ILockProvider application)
+    {
+        (string Name, string Owner)[] mutexes =
+        [
+            ("nightly-report", "reports-1"),
+            ("order:42", "checkout"),
+            ("order:1007", "checkout"),
+            ("register:ann@example.org", "web"),
+        ];
+        foreach (var (name, owner) in mutexes)
+        {
+            var lease = await application.Mutex(name, new LeaseOptions { Owner = owner }).AcquireAsync(TimeSpan.Zero);
+            _leases.Add(lease);
+        }
+    }
+
+    private void StartWaiters(ILockProvider locks)
+    {
+        var semaphore = locks.Semaphore("smtp", 5);
+        for (var waiter = 0; waiter < 3; waiter++)
+            _waiting.Add(WaitAsync(semaphore, _stop.Token));
+        _waiting.Add(WaitAsync(locks.Mutex("order:42"), _stop.Token));
+    }
+
     private static async Task RewriteResponseAsync(IRoute route, Func<string, string> change)
     {
         var response = await route.FetchAsync();
@@ -77,22 +103,35 @@ internal sealed class DashboardScene : IAsyncDisposable
         .Replace($"\"{Environment.MachineName}\"", $"\"{machine}\"", StringComparison.Ordinal)
         .Replace($"/{Environment.MachineName}/", $"/{machine}/", StringComparison.Ordinal);
 
+    /// <summary>Ages the leases in a response, which is either one lock or an overview with a <c>locks</c> array.</summary>
     private static string AgeLeases(string text)
     {
-        var result = JsonNode.Parse(text)!.AsObject();
-        var locks = result.TryGetPropertyValue("locks", out var list) ? list!.AsArray() : [result.DeepClone()];
-        foreach (var lockNode in locks)
+        var response = JsonNode.Parse(text)!;
+        if (response["locks"] is JsonArray locks)
         {
-            var nameHash = lockNode!["name"]!.GetValue<string>().Sum(character => character);
-            foreach (var holder in lockNode["holders"]!.AsArray())
-            {
-                holder!["since"] = holder["since"]!.GetValue<DateTimeOffset>().AddSeconds(-Ages[nameHash % Ages.Length]);
-                var remaining = holder["expiresIn"]!.GetValue<double>() * RemainingFractions[nameHash % RemainingFractions.Length];
-                holder["expiresIn"] = holder["detached"]!.GetValue<bool>() ? remaining / TtlFactor : remaining;
-            }
+            foreach (var lockNode in locks)
+                AgeHolders(lockNode!);
+        }
+        else
+        {
+            AgeHolders(response);
         }
 
-        return list is null ? locks[0]!.ToJsonString() : result.ToJsonString();
+        return response.ToJsonString();
+    }
+
+    private static void AgeHolders(JsonNode lockNode)
+    {
+        // The name determines the times, so that a lock looks the same in every response.
+        var nameHash = lockNode["name"]!.GetValue<string>().Sum(character => character);
+        var ageInSeconds = AgesInSeconds[nameHash % AgesInSeconds.Length];
+        var remainingFraction = RemainingFractions[nameHash % RemainingFractions.Length];
+        foreach (var holder in lockNode["holders"]!.AsArray())
+        {
+            holder!["since"] = holder["since"]!.GetValue<DateTimeOffset>().AddSeconds(-ageInSeconds);
+            var remaining = holder["expiresIn"]!.GetValue<double>() * remainingFraction;
+            holder["expiresIn"] = holder["detached"]!.GetValue<bool>() ? remaining / TtlFactor : remaining;
+        }
     }
 
     private static async Task WaitAsync(IDistributedLock busyLock, CancellationToken cancellationToken)

@@ -51,9 +51,9 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
         {
             await page.WaitUntilLiveAsync();
             await service.AcquireAsync("long");
-            var left = page.Row("long").Locator(".lifetime > span").First;
-            var first = await left.TextContentAsync();
-            await Expect(left).Not.ToHaveTextAsync(first!);
+            var remainingTime = page.Row("long").Locator(".lifetime > span").First;
+            var first = await remainingTime.TextContentAsync();
+            await Expect(remainingTime).Not.ToHaveTextAsync(first!);
 
             // A short lease can expire before a busy browser shows it, so reacquire the lock until it's visible.
             await Eventually.BecomesTrueAsync(AcquireAndCheckAsync, "the short lease is shown", TestTimeouts.LongOperation);
@@ -160,6 +160,8 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
         {
             await page.Page.GetByLabel("Group by prefix").CheckAsync();
             var groups = page.Page.GetByRole(AriaRole.Table, new() { Name = "Groups of held locks" }).Locator("tbody tr");
+
+            // The text of a row joins its cells: the prefix, the number of locks and the number of waiters.
             await Expect(groups).ToHaveTextAsync(["tenant/30", "order:20", "nightly-report10"]);
 
             await page.Link("tenant/").ClickAsync();

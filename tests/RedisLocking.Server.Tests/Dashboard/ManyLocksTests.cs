@@ -53,12 +53,15 @@ public sealed class ManyLocksTests(DashboardBrowser browser) : DedicatedRedisTes
         await page.Search.FillAsync("worker-7");
         await Expect(page.Page.Locator(".summary")).ToContainTextAsync("10,000 locks", new() { Timeout = ScanTimeoutMilliseconds });
         await page.Column("Lock").ClickAsync();
-        await page.Column("Lock").ClickAsync();
+        await page.Column("Lock").ClickAsync(); // The second click reverses the order.
         await Expect(rows.First).ToContainTextAsync("order:99997");
 
         await page.Search.FillAsync("");
         await page.Page.GetByLabel("Group by prefix").CheckAsync();
-        await Expect(page.Page.GetByRole(AriaRole.Table, new() { Name = "Groups of held locks" }).Locator("tbody tr")).ToHaveTextAsync(["order:100,0000"]);
+        var groups = page.Page.GetByRole(AriaRole.Table, new() { Name = "Groups of held locks" }).Locator("tbody tr");
+
+        // The text of a row joins its cells: the prefix, 100,000 locks and 0 waiters.
+        await Expect(groups).ToHaveTextAsync(["order:100,0000"]);
     });
 
     // Reading the locks can take longer than one wait, so repeat the request. Each wait is shorter than the test client's timeout.

@@ -23,7 +23,10 @@ public sealed class WaitsPageTests(DashboardBrowser browser)
                 await Expect(cells).ToContainTextAsync(["checkout", "customer:7", "order:42", "job-7"]);
                 await Expect(page.Link("order:42")).ToHaveAttributeAsync("href", DashboardPage.GetLockAddress("order:42"));
                 await page.Link("order:42").FocusAsync();
-                await Expect(cells.Last).Not.ToHaveTextAsync(await cells.Last.InnerTextAsync());
+
+                // The last cell shows the elapsed time, so a change of its text shows that the table was updated.
+                var elapsedTime = await cells.Last.InnerTextAsync();
+                await Expect(cells.Last).Not.ToHaveTextAsync(elapsedTime);
                 await Expect(page.Link("order:42")).ToBeFocusedAsync();
             }
 

@@ -108,6 +108,8 @@ public sealed class ObservingTests(RedisServerFixture redis)
     public async Task Election_endpoint_streams_events_only_when_the_Accept_header_requests_them(string accept, bool isStream)
     {
         await using var service = await TestService.StartAsync("Service:MaxWaiting=1");
+
+        // This observer reaches the limit, so a request for a stream can be recognized by its 429 response.
         await using var otherObserver = await service.Http.ObserveAsync("other");
 
         (await service.Http.GetAsync("/v1/elections/billing", ("Accept", accept))).Status

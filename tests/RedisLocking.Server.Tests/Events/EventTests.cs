@@ -84,8 +84,7 @@ public sealed class EventTests(RedisServerFixture redis)
         await using var firstInstance = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
         await using var secondInstance = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
         await using var events = await secondInstance.Http.ListenAsync();
-        await Eventually.BecomesTrueAsync(
-            async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{prefix}:service:events")).Items[1].Number == 2, "both are subscribed");
+        await WaitForSubscribersAsync(redis.Server, $"{prefix}:service:events", count: 2);
 
         var acquired = await firstInstance.Http.PostAsync("/v1/locks/order:1");
         await firstInstance.Http.DeleteAsync(acquired.Lease);
@@ -98,12 +97,11 @@ public sealed class EventTests(RedisServerFixture redis)
     public async Task Events_from_another_logical_database_are_ignored()
     {
         var prefix = $"{Guid.NewGuid():N}";
-        await using var staging = await StartAsync(1);
-        await using var production = await StartAsync(2);
-        await using var replica = await StartAsync(2);
-        await using var events = await replica.Http.ListenAsync();
-        await Eventually.BecomesTrueAsync(
-            async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", $"{prefix}:service:events")).Items[1].Number == 3, "all are subscribed");
+        await using var staging = await StartAsync(database: 1);
+        await using var production = await StartAsync(database: 2);
+        await using var productionListener = await StartAsync(database: 2);
+        await using var events = await productionListener.Http.ListenAsync();
+        await WaitForSubscribersAsync(redis.Server, $"{prefix}:service:events", count: 3);
 
         await staging.Http.DeleteAsync((await staging.Http.PostAsync("/v1/locks/order:1")).Lease);
         await Task.Delay(TimeSpan.FromMilliseconds(500)); // Exceeds the time for which events are batched into one message.
@@ -124,15 +122,10 @@ public sealed class EventTests(RedisServerFixture redis)
         await using var service = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
         await using var events = await service.Http.ListenAsync();
         var channel = $"{prefix}:service:events";
-        await Eventually.BecomesTrueAsync(
-            async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", channel)).Items[1].Number == 1, "the service is subscribed");
+        await WaitForSubscribersAsync(redis.Server, channel, count: 1);
 
         await using var client = await ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString);
-        byte[] message =
-        [
-            .. Guid.NewGuid().ToByteArray(),
-            .. Encoding.UTF8.GetBytes($$"""[{"type":"refused","name":"order:1","at":"{{TimeProvider.System.GetUtcNow():O}}"}]"""),
-        ];
+        var message = CreateConflictMessage(senderId: Guid.NewGuid().ToByteArray(), "order:1");
         await client.GetSubscriber().PublishAsync(RedisChannel.Literal(channel), message);
 
         (await events.NextAsync(1)).ShouldBe(["refused order:1"]);
@@ -149,26 +142,24 @@ public sealed class EventTests(RedisServerFixture redis)
 
         await server.RestartAsync();
 
-        await Eventually.BecomesTrueAsync(
-            async () => (await server.CliAsync("PUBSUB", "NUMSUB", "locks:service:events")).Items[1].Number == 1, "the service is subscribed");
+        await WaitForSubscribersAsync(server, "locks:service:events", count: 1);
     }
 
     // The order matters because an acquisition that is applied after its release is dropped.
     [Fact]
     public async Task Messages_from_one_instance_are_applied_in_order()
     {
-        var channel = $"{Guid.NewGuid():N}:service:events";
-        await using var service = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={channel.Split(':')[0]}");
+        var prefix = $"{Guid.NewGuid():N}";
+        var channel = $"{prefix}:service:events";
+        await using var service = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
         await using var events = await service.Http.ListenAsync();
-        await Eventually.BecomesTrueAsync(
-            async () => (await redis.Server.CliAsync("PUBSUB", "NUMSUB", channel)).Items[1].Number == 1, "the service is subscribed");
+        await WaitForSubscribersAsync(redis.Server, channel, count: 1);
         await using var client = await ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString);
         var names = Enumerable.Range(0, 400).Select(number => $"order:{number}").ToArray();
-        var replica = Guid.NewGuid().ToByteArray();
+        var senderId = Guid.NewGuid().ToByteArray();
+        var subscriber = client.GetSubscriber();
 
-        await Task.WhenAll(names.Select(name => client.GetSubscriber().PublishAsync(
-            RedisChannel.Literal(channel),
-            (byte[])[.. replica, .. Encoding.UTF8.GetBytes($$"""[{"type":"refused","name":"{{name}}","at":"{{TimeProvider.System.GetUtcNow():O}}"}]""")])));
+        await Task.WhenAll(names.Select(name => subscriber.PublishAsync(RedisChannel.Literal(channel), CreateConflictMessage(senderId, name))));
 
         (await events.NextAsync(names.Length)).ShouldBe(names.Select(name => $"refused {name}"));
     }
@@ -203,5 +194,15 @@ public sealed class EventTests(RedisServerFixture redis)
         await service.StopAsync().WithTestTimeout();
 
         (await events.NextAsync()).ShouldBeNull();
+    }
+
+    // PUBSUB NUMSUB replies with the channel and its number of subscribers.
+    private static Task WaitForSubscribersAsync(RedisServer server, string channel, int count) => Eventually.BecomesTrueAsync(
+        async () => (await server.CliAsync("PUBSUB", "NUMSUB", channel)).Items[1].Number == count, $"{count} service instances are subscribed");
+
+    private static byte[] CreateConflictMessage(byte[] senderId, string lockName)
+    {
+        var json = $$"""[{"type":"refused","name":"{{lockName}}","at":"{{TimeProvider.System.GetUtcNow():O}}"}]""";
+        return [.. senderId, .. Encoding.UTF8.GetBytes(json)];
     }
 }

@@ -166,6 +166,8 @@ public sealed class LostLeaseTests : IAsyncLifetime
     public async Task Lease_acquired_before_a_restart_is_reported_as_lost_on_expiry()
     {
         await AcquireAsync(Locks.Mutex("a"));
+
+        // A new LockEvents object simulates the restart.
         _events = ActivatorUtilities.CreateInstance<LockEvents>(_service.Services, _replicas, _lossDetector);
         await PollAsync();
 

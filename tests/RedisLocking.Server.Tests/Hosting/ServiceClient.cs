@@ -52,12 +52,11 @@ internal sealed class ServiceClient(Uri address, string? key = null) : IDisposab
             request.Headers.TryAddWithoutValidation(name, value);
         using var response = await _http.SendAsync(request, cancellationToken).WithTestTimeout();
         var text = await response.Content.ReadAsStringAsync(cancellationToken).WithTestTimeout();
-        return new ServiceResponse(
-            response.StatusCode,
-            text.StartsWith('{') ? JsonSerializer.Deserialize<JsonElement>(text) : default,
-            text,
-            response.Headers.Concat(response.Content.Headers)
-                .ToDictionary(header => header.Key, header => string.Join(",", header.Value), StringComparer.OrdinalIgnoreCase));
+        var json = text.StartsWith('{') ? JsonSerializer.Deserialize<JsonElement>(text) : default;
+        var responseHeaders = response.Headers
+            .Concat(response.Content.Headers)
+            .ToDictionary(header => header.Key, header => string.Join(",", header.Value), StringComparer.OrdinalIgnoreCase);
+        return new ServiceResponse(response.StatusCode, json, text, responseHeaders);
     }
 
     /// <summary>Opens the stream of lock events.</summary>

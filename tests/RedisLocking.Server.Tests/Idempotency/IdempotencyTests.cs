@@ -83,12 +83,17 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
 
         retry["lease"].ShouldBe(first["lease"]);
         using var client = await StackExchange.Redis.ConnectionMultiplexer.ConnectAsync(redis.Server.ConnectionString);
-        await Task.Yield();
-        foreach (var stored in client.GetServer(client.GetEndPoints()[0]).Keys(pattern: $"{prefix}*").ToList())
+        await Task.Yield(); // Don't run the blocking key scan on the thread that completed the connection.
+        var storedKeys = client.GetServer(client.GetEndPoints()[0]).Keys(pattern: $"{prefix}*").ToList();
+        foreach (var storedKey in storedKeys)
         {
-            ((string)stored!).ShouldNotContain("6f1b-secret");
-            if (((string)stored!).Contains("idempotency", StringComparison.Ordinal))
-                ((string)(await client.GetDatabase().StringGetAsync(stored))!).ShouldNotContain(first["lease"]);
+            var keyName = (string)storedKey!;
+            keyName.ShouldNotContain("6f1b-secret");
+            if (keyName.Contains("idempotency", StringComparison.Ordinal))
+            {
+                var storedValue = await client.GetDatabase().StringGetAsync(storedKey);
+                ((string)storedValue!).ShouldNotContain(first["lease"]);
+            }
         }
     }
 

@@ -12,47 +12,47 @@ internal sealed class InterruptedRecords(IIdempotencyRecords inner) : IIdempoten
     /// <summary>Gets or sets a callback that runs instead of recording an outcome. Its argument performs the write.</summary>
     public Func<Func<Task>, Task>? OnFinish { get; set; }
 
-    /// <summary>Gets or sets a callback that runs before a mark is written.</summary>
+    /// <summary>Gets or sets a callback that runs at the start of <see cref="MarkAsync"/>.</summary>
     public Func<Task>? BeforeMark { get; set; }
 
     public bool IsUnavailable { get; set; }
 
-    private IIdempotencyRecords Store => IsUnavailable ? throw new TimeoutException() : inner;
+    private IIdempotencyRecords InnerOrThrow => IsUnavailable ? throw new TimeoutException() : inner;
 
     public async Task<byte[]?> BeginAsync(RecordEntry entry, TimeSpan ttl, CancellationToken cancellationToken)
     {
         Interlocked.Increment(ref _beginCount);
-        return await Store.BeginAsync(entry, ttl, cancellationToken);
+        return await InnerOrThrow.BeginAsync(entry, ttl, cancellationToken);
     }
 
-    public async Task<byte[]?> FindAsync(string key, CancellationToken cancellationToken) => await Store.FindAsync(key, cancellationToken);
+    public async Task<byte[]?> FindAsync(string key, CancellationToken cancellationToken) => await InnerOrThrow.FindAsync(key, cancellationToken);
 
     public async Task FinishAsync(RecordEntry entry, byte[] outcome, TimeSpan ttl)
     {
         entry.Outcome = outcome;
         if (OnFinish is { } onFinish)
-            await onFinish(() => Store.FinishAsync(entry, outcome, ttl));
+            await onFinish(() => InnerOrThrow.FinishAsync(entry, outcome, ttl));
         else
-            await Store.FinishAsync(entry, outcome, ttl);
+            await InnerOrThrow.FinishAsync(entry, outcome, ttl);
 
         // The callback might have started an outage, which must fail this call.
         if (IsUnavailable)
             throw new TimeoutException();
     }
 
-    public async Task RemoveAsync(RecordEntry entry) => await Store.RemoveAsync(entry);
+    public async Task RemoveAsync(RecordEntry entry) => await InnerOrThrow.RemoveAsync(entry);
 
-    public async Task CloseAsync(RecordEntry entry) => await Store.CloseAsync(entry);
+    public async Task CloseAsync(RecordEntry entry) => await InnerOrThrow.CloseAsync(entry);
 
     public async Task ShortenAsync(StoredOutcome outcome, TimeSpan ttl, CancellationToken cancellationToken) =>
-        await Store.ShortenAsync(outcome, ttl, cancellationToken);
+        await InnerOrThrow.ShortenAsync(outcome, ttl, cancellationToken);
 
     public async Task MarkAsync(string key, TimeSpan ttl, CancellationToken cancellationToken)
     {
         if (BeforeMark is not null)
             await BeforeMark();
-        await Store.MarkAsync(key, ttl, cancellationToken);
+        await InnerOrThrow.MarkAsync(key, ttl, cancellationToken);
     }
 
-    public async Task<bool> IsMarkedAsync(string key, CancellationToken cancellationToken) => await Store.IsMarkedAsync(key, cancellationToken);
+    public async Task<bool> IsMarkedAsync(string key, CancellationToken cancellationToken) => await InnerOrThrow.IsMarkedAsync(key, cancellationToken);
 }

@@ -7,7 +7,10 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Server.Tests.Idempotency;
 
-/// <summary>Tests that small marks replace the idempotency records of a lease that is no longer held, and that retries get the same result.</summary>
+/// <summary>
+/// Tests that the idempotency records of a lease that is no longer held expire early, and that retries still get the same result. Each record
+/// is replaced by a mark, which is a small entry that stores only that the key was used.
+/// </summary>
 [Tier.Redis]
 public sealed class RecordMemoryTests : DedicatedRedisTestBase
 {
@@ -36,16 +39,21 @@ public sealed class RecordMemoryTests : DedicatedRedisTestBase
     public async Task Records_expire_after_their_lease_and_a_late_retry_acquires_nothing(string route, string scenario)
     {
         await using var other = scenario == "release on another instance" ? await TestService.StartAsync(Server, Settings) : null;
-        object body = route == "elections" ? new { value = "me" } : new { ttl = scenario == "expiry" ? "100ms" : "24h" };
+        var ttl = scenario == "expiry" ? "100ms" : "24h";
+        object body = route == "elections" ? new { value = "me" } : new { ttl };
         var acquired = await _service.Http.PostAsync($"/v1/{route}/a", body, Key);
         var isReleased = scenario.StartsWith("release", StringComparison.Ordinal);
         if (scenario != "expiry")
         {
-            var result = await (other ?? _service).Http.DeleteAsync(isReleased ? acquired.Lease : "/v1/locks/a", Key);
+            var releasingInstance = other ?? _service;
+            var releasePath = isReleased ? acquired.Lease : "/v1/locks/a";
+            var result = await releasingInstance.Http.DeleteAsync(releasePath, Key);
             result.Status.ShouldBe(isReleased ? HttpStatusCode.NoContent : HttpStatusCode.OK);
         }
 
         await Eventually.BecomesTrueAsync(async () => await GetMaxRecordTtlAsync() <= RecordTimes.Overlap, "the records were shortened");
+
+        // Delete the records instead of waiting for them to expire.
         await _redis.GetDatabase().KeyDeleteAsync(await GetKeysAsync("idempotency"));
 
         (await _service.Http.PostAsync($"/v1/{route}/a", body, Key)).Problem.ShouldBe("lease-gone");
@@ -89,8 +97,10 @@ public sealed class RecordMemoryTests : DedicatedRedisTestBase
             await Task.WhenAll(chunk.Select(key => Records.MarkAsync(key, RecordTimes.Retention, CancellationToken.None))).WithTestTimeout();
 
         var sets = await GetKeysAsync("marks1");
-        (await Task.WhenAll(sets.Select(set => _redis.GetDatabase().SortedSetLengthAsync(set)))).Max().ShouldBe(128);
-        (await Task.WhenAll(sets.Select(set => _redis.GetDatabase().KeyTimeToLiveAsync(set)))).ShouldAllBe(remaining => remaining <= RecordTimes.Retention);
+        var setSizes = await Task.WhenAll(sets.Select(set => _redis.GetDatabase().SortedSetLengthAsync(set)));
+        setSizes.Max().ShouldBe(128); // By default, Redis uses its compact encoding for sorted sets up to this size.
+        var setTtls = await Task.WhenAll(sets.Select(set => _redis.GetDatabase().KeyTimeToLiveAsync(set)));
+        setTtls.ShouldAllBe(remaining => remaining <= RecordTimes.Retention);
         sets.Length.ShouldBeLessThanOrEqualTo(16 + 512);
         foreach (var key in keys.Where((_, index) => index % 25 == 0))
         {
@@ -115,8 +125,8 @@ public sealed class RecordMemoryTests : DedicatedRedisTestBase
 
     private async Task<TimeSpan> GetMaxRecordTtlAsync(RedisKey except = default)
     {
-        var remaining = await Task.WhenAll(
-            (await GetKeysAsync("idempotency")).Where(key => key != except).Select(key => _redis.GetDatabase().KeyTimeToLiveAsync(key)));
+        var keys = (await GetKeysAsync("idempotency")).Where(key => key != except);
+        var remaining = await Task.WhenAll(keys.Select(key => _redis.GetDatabase().KeyTimeToLiveAsync(key)));
         return remaining.Max() ?? TimeSpan.Zero;
     }
 }

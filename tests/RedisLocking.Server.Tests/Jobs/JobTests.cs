@@ -24,6 +24,7 @@ public sealed class JobTests(RedisServerFixture redis)
         (await service.Http.GetAsync("/v1/jobs/night/report"))["lastStarted"].ShouldBeEmpty();
         var first = await service.Http.PostAsync("/v1/locks/night/report");
 
+        // Send each step twice, as a client does after a lost response.
         for (var copy = 0; copy < 2; copy++)
             (await SendAsync(service, first, "begin", new { occurrence = Tuesday })).Text.ShouldBe("""{"attempt":1}""");
         for (var copy = 0; copy < 2; copy++)
@@ -65,7 +66,8 @@ public sealed class JobTests(RedisServerFixture redis)
         var failed = await service.Http.PostAsync("/v1/locks/report");
         (await SendAsync(service, failed, "begin", twoAttempts))["attempt"].ShouldBe("2");
         await service.Http.DeleteAsync(failed.Lease);
-        (await SendAsync(service, await service.Http.PostAsync("/v1/locks/report"), "begin", twoAttempts))["outcome"].ShouldBe("given-up");
+        var exhausted = await service.Http.PostAsync("/v1/locks/report");
+        (await SendAsync(service, exhausted, "begin", twoAttempts))["outcome"].ShouldBe("given-up");
     }
 
     [Theory]

@@ -51,7 +51,7 @@ public sealed class MemoryTests
 
         var rejected = await service.Http.GetAsync("/v1/events");
         listeners[0].Dispose();
-        listeners[0].Dispose();
+        listeners[0].Dispose(); // Disposing twice must not make room for a second listener.
         await using var events = await service.Http.ListenAsync();
 
         rejected.Status.ShouldBe(HttpStatusCode.TooManyRequests);

@@ -31,6 +31,8 @@ public sealed class StalledRedisTests
         redis.Resume();
         await Eventually.BecomesTrueAsync(
             async () => (await service.Http.PostAsync("/v1/sequences/last")).Status == HttpStatusCode.OK, "Redis has replied to all previous calls");
+
+        // The field has the form "calls=8,usec=...". Each read reserves about a megabyte, so the budget limits how many were sent.
         var reads = RedisInfo.ParseFields(await redis.CliAsync("INFO", "commandstats"))["cmdstat_hmget"].Split(',')[0];
         reads.ShouldBeOneOf([.. Enumerable.Range(1, BudgetMegabytes).Select(count => $"calls={count}")]);
         await WaitUntilBudgetIsFreeAsync(service);
@@ -55,7 +57,8 @@ public sealed class StalledRedisTests
             "Development",
             [$"Redis:ConnectionString={redis.ConnectionString}", "Store:OperationDeadline=1s"],
             services => services.AddSingleton(_ => TestMemory.Create(BudgetMegabytes * RedisMemoryHelpers.Megabyte, TimeProvider.System)));
-        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/kv/a")).Status == HttpStatusCode.NotFound, "it is connected");
+        await Eventually.BecomesTrueAsync(
+            async () => (await service.Http.GetAsync("/v1/kv/a")).Status == HttpStatusCode.NotFound, "the store is connected");
         return service;
     }
 

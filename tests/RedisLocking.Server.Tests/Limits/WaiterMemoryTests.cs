@@ -130,6 +130,7 @@ public sealed class WaiterMemoryTests : IAsyncLifetime
             (await stream.NextAsync()).ShouldBeNull();
         }
 
+        // This fails if the closed stream still holds memory.
         using var wholeBudget = ReserveAllExcept(0);
     }
 

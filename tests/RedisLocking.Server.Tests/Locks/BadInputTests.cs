@@ -113,7 +113,8 @@ public sealed class BadInputTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync();
 
-        (await service.Http.PostAsync($"/v1/locks/{Uri.EscapeDataString(string.Concat(Enumerable.Repeat("🔒", 256)))}")).Status.ShouldBe(HttpStatusCode.Created);
+        var maxLengthName = string.Concat(Enumerable.Repeat("🔒", 256)); // Each character is 4 bytes in UTF-8.
+        (await service.Http.PostAsync($"/v1/locks/{Uri.EscapeDataString(maxLengthName)}")).Status.ShouldBe(HttpStatusCode.Created);
         var tooLong = await service.Http.PostAsync($"/v1/locks/{new string('a', 1025)}");
 
         tooLong.Status.ShouldBe(HttpStatusCode.BadRequest);
@@ -193,8 +194,16 @@ public sealed class BadInputTests(RedisServerFixture redis)
 
         var response = await service.Http.PostAsync("/v1/locks/a", body);
 
-        response.Status.ShouldBe(expected is null ? HttpStatusCode.Created : HttpStatusCode.BadRequest);
-        response[expected is null ? "owner" : "detail"].ShouldBe(expected ?? "Müller");
+        if (expected is null)
+        {
+            response.Status.ShouldBe(HttpStatusCode.Created);
+            response["owner"].ShouldBe("Müller");
+        }
+        else
+        {
+            response.Status.ShouldBe(HttpStatusCode.BadRequest);
+            response["detail"].ShouldBe(expected);
+        }
     }
 
     [Theory]

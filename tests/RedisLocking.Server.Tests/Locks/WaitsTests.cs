@@ -46,15 +46,15 @@ public sealed class WaitsTests(RedisServerFixture redis)
     public async Task Wait_list_hides_names_outside_the_prefix_of_the_key()
     {
         await using var service = await TestService.StartAsync("Production", Keys);
-        using var all = service.Http.WithApiKey("all");
+        using var admin = service.Http.WithApiKey("all");
         using var orders = service.Http.WithApiKey("orders");
-        await all.PostAsync("/v1/locks/order:1", new { ttl = "5m" });
-        await all.PostAsync("/v1/locks/user:1", new { ttl = "5m" });
+        await admin.PostAsync("/v1/locks/order:1", new { ttl = "5m" });
+        await admin.PostAsync("/v1/locks/user:1", new { ttl = "5m" });
         var locks = service.Services.GetRequiredService<ILockProvider>();
         await using var visible = new WaitingCaller(locks, "order:2", "order:1");
         await using var partlyVisible = new WaitingCaller(locks, "user:2", "order:1");
         await using var hidden = new WaitingCaller(locks, "order:3", "user:1");
-        await WaitUntilListedAsync(all, 3);
+        await WaitUntilListedAsync(admin, 3);
 
         var listing = await orders.GetAsync("/v1/waits");
 

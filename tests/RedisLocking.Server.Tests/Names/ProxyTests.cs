@@ -54,13 +54,14 @@ public sealed class ProxyTests
     public async Task Name_header_restores_slashes_and_dots_that_a_proxy_normalized(string path, string name)
     {
         await using var service = await TestService.StartAsync();
-        var header = ("RedisLocking-Name", Uri.EscapeDataString(name));
+        var escapedName = Uri.EscapeDataString(name);
+        var header = ("RedisLocking-Name", escapedName);
 
         (await service.Http.PostAsync($"/v1/locks/{path}", body: null, header))["name"].ShouldBe(name);
         (await service.Http.PutAsync($"/v1/kv/{path}", 1, header, ("If-None-Match", "*"))).Status.ShouldBe(HttpStatusCode.Created);
 
-        (await service.Http.PostAsync($"/v1/locks/{header.Item2}")).Status.ShouldBe(HttpStatusCode.Conflict);
-        (await service.Http.GetAsync($"/v1/kv/{header.Item2}")).Text.ShouldBe("1");
+        (await service.Http.PostAsync($"/v1/locks/{escapedName}")).Status.ShouldBe(HttpStatusCode.Conflict);
+        (await service.Http.GetAsync($"/v1/kv/{escapedName}")).Text.ShouldBe("1");
     }
 
     [Theory]

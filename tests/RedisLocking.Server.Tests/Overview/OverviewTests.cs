@@ -81,13 +81,13 @@ public sealed class OverviewTests(RedisServerFixture redis)
             $"Service:ApiKeys:1:Hash=sha256:{Convert.ToHexStringLower(SHA256.HashData("all"u8))}",
             "Service:ApiKeys:1:Scopes:0=admin",
         ]);
-        using var all = service.Http.WithApiKey("all");
+        using var unrestricted = service.Http.WithApiKey("all");
         using var orders = service.Http.WithApiKey(key);
         foreach (var name in new[] { "order:1", "user:1" })
-            (await all.PostAsync($"/v1/locks/{name}")).Status.ShouldBe(HttpStatusCode.Created);
-        await WaitUntilScannedAsync(all);
+            (await unrestricted.PostAsync($"/v1/locks/{name}")).Status.ShouldBe(HttpStatusCode.Created);
+        await WaitUntilScannedAsync(unrestricted);
 
-        (await all.GetAsync("/v1/overview"))["count"].ShouldBe("2");
+        (await unrestricted.GetAsync("/v1/overview"))["count"].ShouldBe("2");
         var overview = await orders.GetAsync("/v1/overview?search=1");
         (overview["count"], overview.Json.GetProperty("groups")[0].GetProperty("prefix").GetString()).ShouldBe(("1", "order:"));
         overview.Text.ShouldNotContain("user:");

@@ -46,10 +46,12 @@ public sealed class FullRedisTests
         var job = await service.Http.PostAsync("/v1/locks/job", new { ttl = "10m" });
         await service.Http.PostAsync($"{job.Lease}/job/begin", Occurrence);
         await service.CreateValueAsync("old");
-        await service.Http.GetAsync("/v1/kv");
+        await service.Http.GetAsync("/v1/kv"); // The first listing builds the index, which would be rejected later.
         await redis.CliAsync("SETRANGE", "unrelated-key", "20000000", "x");
 
-        await redis.SetMaxMemoryAsync(await redis.GetUsedMemoryAsync() * 3 / 2);
+        // Two thirds of maxmemory are now in use, which exceeds the limit but leaves room for locks.
+        var usedMemory = await redis.GetUsedMemoryAsync();
+        await redis.SetMaxMemoryAsync(usedMemory * 3 / 2);
 
         await WaitUntilRejectedAsync(service);
         await ShouldRejectWritesAsync(service, "Store:MemoryLimit");

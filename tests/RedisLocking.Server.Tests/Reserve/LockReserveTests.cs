@@ -18,7 +18,7 @@ public sealed class LockReserveTests : IDisposable
 
     private readonly FakeTimeProvider _time = new();
     private readonly LockReserve _reserve;
-    private long? _used = 0;
+    private long? _usedBytes = 0; // Null simulates a failed measurement.
     private int _measurementCount;
     private Task _reply = Task.CompletedTask;
     private TimeSpan _readDuration;
@@ -31,7 +31,7 @@ public sealed class LockReserveTests : IDisposable
     public async Task One_measurement_admits_a_sixteenth_of_the_free_memory()
     {
         await WriteAsync(Limit / 32);
-        _used = Limit;
+        _usedBytes = Limit;
 
         await WriteAsync(Limit / 32);
 
@@ -44,7 +44,7 @@ public sealed class LockReserveTests : IDisposable
     public async Task Memory_measurement_expires_after_one_second()
     {
         await WriteAsync(1);
-        _used = Limit;
+        _usedBytes = Limit;
 
         _time.Advance(TimeSpan.FromSeconds(1));
 
@@ -75,7 +75,7 @@ public sealed class LockReserveTests : IDisposable
         await ShouldBeRejectedAsync(next, StatusCodes.Status503ServiceUnavailable);
 
         next = WriteAsync(1);
-        _used = Limit;
+        _usedBytes = Limit;
         pending!.Dispose();
         _time.Advance(TimeSpan.FromSeconds(1));
         await ShouldBeRejectedAsync(next, StatusCodes.Status507InsufficientStorage);
@@ -84,10 +84,10 @@ public sealed class LockReserveTests : IDisposable
     [Fact]
     public async Task Next_write_detects_freed_memory()
     {
-        _used = Limit;
+        _usedBytes = Limit;
         await ShouldBeRejectedAsync(WriteAsync(1), StatusCodes.Status507InsufficientStorage);
 
-        _used = Limit - 1;
+        _usedBytes = Limit - 1;
 
         await WriteAsync(1);
     }
@@ -95,7 +95,7 @@ public sealed class LockReserveTests : IDisposable
     [Fact]
     public async Task Index_can_exceed_the_memory_limit_by_an_eighth()
     {
-        _used = Limit;
+        _usedBytes = Limit;
 
         await WriteAsync(Limit / 8, isIndex: true);
 
@@ -105,10 +105,10 @@ public sealed class LockReserveTests : IDisposable
     [Fact]
     public async Task Writes_get_503_when_memory_cannot_be_measured()
     {
-        _used = null;
+        _usedBytes = null;
         await ShouldBeRejectedAsync(WriteAsync(1), StatusCodes.Status503ServiceUnavailable);
 
-        _used = 0;
+        _usedBytes = 0;
 
         await WriteAsync(1);
     }
@@ -124,6 +124,6 @@ public sealed class LockReserveTests : IDisposable
         await _reply.WaitAsync(cancellationToken);
         if (_readDuration > TimeSpan.Zero)
             _time.Advance(_readDuration);
-        return _used is null ? [] : [new("empty", Used: 0, Max: null), new("fullest", _used, Max: null)];
+        return _usedBytes is null ? [] : [new("empty", Used: 0, Max: null), new("fullest", _usedBytes, Max: null)];
     }
 }

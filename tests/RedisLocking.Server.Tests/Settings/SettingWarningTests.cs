@@ -138,6 +138,7 @@ public sealed class SettingWarningTests(SpellingServerFixture redis) : IClassFix
         }
     }
 
+    // Some warnings are logged only when the lock provider or the store is created.
     private static void ResolveStores(WebApplication app)
     {
         app.Services.GetRequiredService<ILockProvider>();

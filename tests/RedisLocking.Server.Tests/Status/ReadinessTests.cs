@@ -18,7 +18,7 @@ public sealed class ReadinessTests
 
         (await service.Http.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
 
-        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/readyz")).Status == HttpStatusCode.OK, "it is ready");
+        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/readyz")).Status == HttpStatusCode.OK, "the service is ready");
     }
 
     [Fact]

@@ -39,7 +39,7 @@ public sealed class OutageTests
         (await service.Http.GetAsync("/healthz")).Status.ShouldBe(HttpStatusCode.OK);
 
         redis.Resume();
-        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/readyz")).Status == HttpStatusCode.OK, "it is ready again");
+        await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/readyz")).Status == HttpStatusCode.OK, "the service is ready again");
     }
 
     [Fact]

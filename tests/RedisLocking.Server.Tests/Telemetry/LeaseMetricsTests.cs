@@ -98,7 +98,8 @@ public sealed class LeaseMetricsTests(RedisServerFixture redis) : IAsyncLifetime
         (await _first.ReadAsync("redislocking_hold_duration_seconds_sum"))["read"].ShouldBeGreaterThan(0.19);
     }
 
-    private Task<MeteredService> StartInstanceAsync() => StartAsync(port => TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={_prefix}", port));
+    private Task<MeteredService> StartInstanceAsync() =>
+        StartAsync(portSetting => TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={_prefix}", portSetting));
 
     private async Task ShouldBeGoneEverywhereAsync(ServiceResponse acquired)
     {

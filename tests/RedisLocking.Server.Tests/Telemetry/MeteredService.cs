@@ -13,6 +13,7 @@ internal sealed class MeteredService(TestService service, int port) : IAsyncDisp
 
     public ServiceClient Http => service.Http;
 
+    /// <summary>Starts an instance with a free metrics port. The callback receives the <c>Metrics:Port</c> setting and starts the service.</summary>
     public static async Task<MeteredService> StartAsync(Func<string, Task<TestService>> startWithSetting)
     {
         var port = LoopbackPort.Pick();
@@ -23,10 +24,13 @@ internal sealed class MeteredService(TestService service, int port) : IAsyncDisp
     public async Task<Dictionary<string, double>> ReadAsync(string metric)
     {
         var response = await _metrics.GetAsync("/metrics");
+
+        // A line has the form: some_total{kind="mutex",reason="expired"} 2
         return response.Text.Split('\n')
             .Where(line => line.Split('{', ' ')[0] == metric)
             .ToDictionary(GetLabelValues, line => double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
 
+        // After a split at the quotation marks, the values have the odd indexes.
         static string GetLabelValues(string line) => string.Join(' ', line.Split('"').Where((_, index) => index % 2 == 1));
     }
 

@@ -152,46 +152,56 @@ public sealed partial class MetricsTests(RedisServerFixture redis)
         var errors = new List<string>();
         if (!text.EndsWith('\n'))
             errors.Add("The last line has no line break.");
-        var types = new Dictionary<string, string>(StringComparer.Ordinal);
-        var seen = new HashSet<string>(StringComparer.Ordinal);
-        var buckets = new Dictionary<string, double>(StringComparer.Ordinal);
+        var typesByMetric = new Dictionary<string, string>(StringComparer.Ordinal);
+        var seenSeries = new HashSet<string>(StringComparer.Ordinal);
+        var lastBucketCounts = new Dictionary<string, double>(StringComparer.Ordinal);
         foreach (var line in text.Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
             if (line.StartsWith("# HELP ", StringComparison.Ordinal))
                 continue;
             if (line.StartsWith("# TYPE ", StringComparison.Ordinal))
             {
-                if (!types.TryAdd(line.Split(' ')[2], line.Split(' ')[3]))
+                var words = line.Split(' '); // For example: # TYPE some_total counter
+                if (!typesByMetric.TryAdd(words[2], words[3]))
                     errors.Add($"{line}: two TYPEs of one name.");
                 continue;
             }
 
-            if (SampleRegex().Match(line) is not { Success: true } sample)
+            var sample = SampleRegex().Match(line);
+            if (!sample.Success)
             {
                 errors.Add($"'{line}' is not a sample.");
                 continue;
             }
 
             var name = sample.Groups["name"].Value;
-            var isHistogramSeries = types.Any(
-                type => type.Value == "histogram"
-                    && name.StartsWith(type.Key, StringComparison.Ordinal)
-                    && name[type.Key.Length..] is "_bucket" or "_sum" or "_count");
-            if (!types.ContainsKey(name) && !isHistogramSeries)
+            var labels = sample.Groups["labels"].Value;
+            if (!HasType(name, typesByMetric))
                 errors.Add($"{name} has no TYPE.");
-            if (!seen.Add(name + sample.Groups["labels"].Value))
+            if (!seenSeries.Add(name + labels))
                 errors.Add($"'{line}' is a duplicate.");
             if (name.EndsWith("_bucket", StringComparison.Ordinal))
             {
-                var series = name + BucketBoundRegex().Replace(sample.Groups["labels"].Value, "");
-                var value = double.Parse(sample.Groups["value"].Value, CultureInfo.InvariantCulture);
-                if (buckets.TryGetValue(series, out var before) && value < before)
+                // Buckets are cumulative, so each count must be at least the previous count of the same histogram.
+                var histogram = name + BucketBoundRegex().Replace(labels, "");
+                var count = double.Parse(sample.Groups["value"].Value, CultureInfo.InvariantCulture);
+                if (lastBucketCounts.TryGetValue(histogram, out var previousCount) && count < previousCount)
                     errors.Add($"'{line}' decreases.");
-                buckets[series] = value;
+                lastBucketCounts[histogram] = count;
             }
         }
 
         return errors;
+    }
+
+    // The TYPE line of a histogram also covers the names with its three suffixes.
+    private static bool HasType(string name, Dictionary<string, string> typesByMetric)
+    {
+        if (typesByMetric.ContainsKey(name))
+            return true;
+
+        var histograms = typesByMetric.Where(entry => entry.Value == "histogram").Select(entry => entry.Key);
+        return histograms.Any(histogram => name == $"{histogram}_bucket" || name == $"{histogram}_sum" || name == $"{histogram}_count");
     }
 
     [GeneratedRegex(

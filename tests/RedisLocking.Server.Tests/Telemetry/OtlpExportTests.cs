@@ -30,7 +30,8 @@ public sealed class OtlpExportTests
         spans.ShouldAllBe(
             span => span.Name == $"POST {span["http.route"]}" && span["http.route"].StartsWith("/v1/locks/{") && span["http.request.method"] == "POST");
         receiver.Spans.ShouldNotContain(span => span["url.path"] == "/readyz");
-        receiver.GetBodies("/v1/metrics").ShouldContain(body => Encoding.UTF8.GetString(body).Contains("redislocking.leases.lost"), "its series start at 0");
+        receiver.GetBodies("/v1/metrics").ShouldContain(
+            body => Encoding.UTF8.GetString(body).Contains("redislocking.leases.lost"), "The counter must be exported even if no lease was lost.");
     }
 
     [Fact]
@@ -59,9 +60,12 @@ public sealed class OtlpExportTests
         var paths = receiver.Spans.Where(span => span["http.route"].Contains("{lease}")).Select(span => span["url.path"]).ToList();
         paths.ShouldContain("/V1/LEASES/*");
         paths.Count.ShouldBeGreaterThanOrEqualTo(4);
+        var bodies = receiver.GetBodies("/v1/traces").Concat(receiver.GetBodies("/v1/metrics")).ToList();
         foreach (var secret in new[] { handle, key.Key, key.Hash, "secret-key" })
-            receiver.GetBodies("/v1/traces").Concat(receiver.GetBodies("/v1/metrics")).Count(body => body.AsSpan().IndexOf(Encoding.UTF8.GetBytes(secret)) >= 0)
-                .ShouldBe(0);
+        {
+            var secretBytes = Encoding.UTF8.GetBytes(secret);
+            bodies.Count(body => body.AsSpan().IndexOf(secretBytes) >= 0).ShouldBe(0);
+        }
     }
 
     [Theory]

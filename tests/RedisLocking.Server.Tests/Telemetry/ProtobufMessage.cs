@@ -54,6 +54,7 @@ internal sealed class ProtobufMessage
         }
     }
 
+    // Each byte has seven bits of the number, least significant first. Its highest bit is set if another byte follows.
     private static ulong ReadVarint(ref ReadOnlySpan<byte> bytes)
     {
         ulong number = 0;

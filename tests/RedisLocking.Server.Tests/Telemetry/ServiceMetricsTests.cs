@@ -16,9 +16,9 @@ public sealed class ServiceMetricsTests(RedisServerFixture redis)
     [Fact]
     public async Task Idle_instance_exports_its_counters_as_0()
     {
-        await using var instance = await StartAsync(port => TestService.StartAsync(redis.Server, port));
+        await using var instance = await StartAsync(portSetting => TestService.StartAsync(redis.Server, portSetting));
 
-        await Eventually.BecomesTrueAsync(async () => (await instance.Http.GetAsync("/readyz")).Status == HttpStatusCode.OK, "it is ready");
+        await Eventually.BecomesTrueAsync(async () => (await instance.Http.GetAsync("/readyz")).Status == HttpStatusCode.OK, "the service is ready");
         await instance.Http.GetAsync("/healthz");
 
         foreach (var counter in new[] { "acquisitions", "releases", "renewals", "leases_lost", "service_unavailable", "service_waiting_refused" })
@@ -37,7 +37,7 @@ public sealed class ServiceMetricsTests(RedisServerFixture redis)
     [Fact]
     public async Task Store_counters_start_at_0_when_the_store_is_first_used()
     {
-        await using var instance = await StartAsync(port => TestService.StartAsync(redis.Server, port));
+        await using var instance = await StartAsync(portSetting => TestService.StartAsync(redis.Server, portSetting));
 
         await instance.Http.GetAsync("/v1/kv/a");
 
@@ -50,7 +50,7 @@ public sealed class ServiceMetricsTests(RedisServerFixture redis)
     public async Task Every_request_that_fails_because_of_Redis_is_counted_as_unavailable()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var instance = await StartAsync(port => TestService.StartAsync(server, port, TestService.ShortDeadline));
+        await using var instance = await StartAsync(portSetting => TestService.StartAsync(server, portSetting, TestService.ShortDeadline));
         var held = await instance.Http.PostAsync("/v1/locks/a");
         (await instance.Http.PostAsync("/v1/locks/a", new { mode = "read" })).Status.ShouldBe(HttpStatusCode.UnprocessableEntity);
         await server.KillAsync();
@@ -70,7 +70,7 @@ public sealed class ServiceMetricsTests(RedisServerFixture redis)
     public async Task Keys_file_gauge_is_1_while_the_file_is_invalid()
     {
         const string KeysFileGauge = "redislocking_service_keys_file_wrong";
-        await using var instance = await StartAsync(port => TestService.StartAsync(port));
+        await using var instance = await StartAsync(portSetting => TestService.StartAsync(portSetting));
         var ring = instance.Service.Services.GetRequiredService<ApiKeyRing>();
         (await instance.ReadAsync(KeysFileGauge))[""].ShouldBe(0);
 

@@ -103,7 +103,7 @@ public sealed class TransactionBadInputTests
     public async Task Value_is_limited_to_1_MB_and_a_transaction_to_4_MB(int bytes, int values, HttpStatusCode expected)
     {
         await using var service = await TestService.StartAsync();
-        var text = new string('a', bytes - 2);
+        var text = new string('a', bytes - 2); // The quotation marks count toward the size.
 
         var puts = Enumerable.Range(0, values).Select(key => $$"""{"op":"put","key":"{{key}}","value":"{{text}}"}""");
         (await PostAsync(service, CreateTransactionJson(puts))).Status

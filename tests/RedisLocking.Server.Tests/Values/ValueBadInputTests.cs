@@ -102,9 +102,9 @@ public sealed class ValueBadInputTests
 
         (await service.Http.PutAsync("/v1/kv/a", new StringContent("1", Encoding.UTF8, "text/plain"), ("If-None-Match", "*"))).Status
             .ShouldBe(HttpStatusCode.UnsupportedMediaType);
-        var none = await service.Http.PutAsync("/v1/kv/", 1, ("If-None-Match", "*"));
-        none.Status.ShouldBe(HttpStatusCode.BadRequest);
-        none["detail"].ShouldContain("The path does not end with a valid key");
+        var withoutKey = await service.Http.PutAsync("/v1/kv/", 1, ("If-None-Match", "*"));
+        withoutKey.Status.ShouldBe(HttpStatusCode.BadRequest);
+        withoutKey["detail"].ShouldContain("The path does not end with a valid key");
         (await service.Http.GetAsync($"/v1/kv/{new string('a', 1025)}"))["detail"].ShouldContain("1,024");
         (await service.Http.DeleteAsync("/v1/kv", ("If-Match", "*"))).Status.ShouldBeOneOf(HttpStatusCode.BadRequest, HttpStatusCode.MethodNotAllowed);
     }
