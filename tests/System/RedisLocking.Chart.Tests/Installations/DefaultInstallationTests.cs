@@ -11,7 +11,7 @@ public sealed class DefaultInstallationTests(ChartTools tools)
     {
         var chart = await tools.RenderAsync();
 
-        chart.Objects.Select(o => o.ToString()).ShouldBe(
+        chart.Objects.Select(item => item.ToString()).ShouldBe(
             [
                 "Deployment locks-redis-locking", "Service locks-redis-locking", "ServiceAccount locks-redis-locking", "Service locks-redis-locking-metrics",
                 "NetworkPolicy locks-redis-locking", "PodDisruptionBudget locks-redis-locking", "Secret locks-redis-locking-api-keys",
@@ -20,9 +20,10 @@ public sealed class DefaultInstallationTests(ChartTools tools)
             ],
             ignoreOrder: true);
         chart.Get("Deployment", "locks-redis-locking").Spec!["replicas"]!.GetValue<int>().ShouldBe(2);
-        chart.Get("StatefulSet", "locks-redis-locking-redis").Spec!["volumeClaimTemplates"].Items().Single()["spec"]!["resources"]!["requests"].Text("storage")
-            .ShouldBe("1Gi");
-        chart.Get("ConfigMap", "locks-redis-locking-redis").Data["redis.conf"].Split('\n').Where(line => !line.StartsWith('#')).ShouldBe(
+        var volumeClaim = chart.Get("StatefulSet", "locks-redis-locking-redis").Spec!["volumeClaimTemplates"].Items().Single();
+        volumeClaim["spec"]!["resources"]!["requests"].Text("storage").ShouldBe("1Gi");
+        var redisConfiguration = chart.Get("ConfigMap", "locks-redis-locking-redis").Data["redis.conf"];
+        redisConfiguration.Split('\n').Where(line => !line.StartsWith('#')).ShouldBe(
             [
                 "port 6379", "dir /data", "save \"\"", "appendonly yes", "appendfsync everysec", "maxmemory 192mb", "maxmemory-policy noeviction",
                 "client-output-buffer-limit normal 64mb 0 0", "",
@@ -47,8 +48,11 @@ public sealed class DefaultInstallationTests(ChartTools tools)
     {
         var chart = await tools.RenderAsync($"{{ redis: {{ replication: {{ enabled: true }} }}, networkPolicy: {{ egress: {egress} }} }}");
 
-        chart.OfKind("NetworkPolicy").Select(policy => policy.Spec!["egress"]![0]!["ports"].Items())
-            .Select(all => string.Join(' ', all.Select(port => $"{port.Text("port")}/{port.Text("protocol")}"))).ShouldBe([ports, ports]);
+        var portsOfEachPolicy =
+            from policy in chart.OfKind("NetworkPolicy")
+            let dnsPorts = policy.Spec!["egress"]![0]!["ports"].Items()
+            select string.Join(' ', dnsPorts.Select(port => $"{port.Text("port")}/{port.Text("protocol")}"));
+        portsOfEachPolicy.ShouldBe([ports, ports]);
     }
 
     [Theory]
@@ -71,14 +75,21 @@ public sealed class DefaultInstallationTests(ChartTools tools)
         (await tools.RenderAsync(values)).OfKind("PodDisruptionBudget").Any().ShouldBe(hasBudget);
 
     [Fact]
-    public async Task In_memory_store_uses_the_Recreate_strategy() =>
-        (await tools.RenderAsync(Installation.All["memory"].Values)).Get("Deployment", "locks-redis-locking").Spec!["strategy"].Text("type")
-            .ShouldBe("Recreate");
+    public async Task In_memory_store_uses_the_Recreate_strategy()
+    {
+        var chart = await tools.RenderAsync(Installation.All["memory"].Values);
+
+        chart.Get("Deployment", "locks-redis-locking").Spec!["strategy"].Text("type").ShouldBe("Recreate");
+    }
 
     [Fact]
-    public async Task Service_pods_mount_only_the_key_hashes() =>
-        (await tools.RenderAsync()).GetPod("Deployment", "locks-redis-locking").Volumes.Single(volume => volume["secret"] is not null)["secret"]!.ToJsonString()
-            .ShouldBe("""{"secretName":"locks-redis-locking-api-keys","items":[{"key":"keys.json","path":"keys.json"}]}""");
+    public async Task Service_pods_mount_only_the_key_hashes()
+    {
+        var pod = (await tools.RenderAsync()).GetPod("Deployment", "locks-redis-locking");
+
+        var secret = pod.Volumes.Single(volume => volume["secret"] is not null)["secret"]!;
+        secret.ToJsonString().ShouldBe("""{"secretName":"locks-redis-locking-api-keys","items":[{"key":"keys.json","path":"keys.json"}]}""");
+    }
 
     [Fact]
     public async Task Release_name_that_looks_like_a_YAML_boolean_stays_a_string() =>

@@ -103,7 +103,10 @@ public sealed class InvalidValuesTests(ChartTools tools)
     public async Task Redis_maxMemory_within_the_container_limit_is_accepted(string values) => (await tools.RenderAsync(values)).SchemaErrors.ShouldBeEmpty();
 
     [Fact]
-    public async Task All_incompatible_values_are_reported_together() =>
-        (await tools.TryRenderAsync("{ store: memory, apiKeys: { generateAdmin: false }, metrics: { port: 8080 } }"))
-            .Errors.Split('\n').Count(line => line.StartsWith("  - ", StringComparison.Ordinal)).ShouldBe(3);
+    public async Task All_incompatible_values_are_reported_together()
+    {
+        var rejected = await tools.TryRenderAsync("{ store: memory, apiKeys: { generateAdmin: false }, metrics: { port: 8080 } }");
+
+        rejected.Errors.Split('\n').Count(line => line.StartsWith("  - ", StringComparison.Ordinal)).ShouldBe(3);
+    }
 }

@@ -24,9 +24,9 @@ public sealed partial class AlertRuleTests(ChartTools tools)
         rules.ShouldNotBeEmpty();
         foreach (var (name, rule) in rules)
         {
-            var afterMetrics = MetricNameRegex().Split(rule.Text("expr")!)[1..];
-            afterMetrics.ShouldNotBeEmpty(name);
-            afterMetrics.ShouldAllBe(text => text.StartsWith("{" + expected.TrimEnd(), StringComparison.Ordinal), name);
+            var textAfterEachMetric = MetricNameRegex().Split(rule.Text("expr")!)[1..];
+            textAfterEachMetric.ShouldNotBeEmpty(name);
+            textAfterEachMetric.ShouldAllBe(text => text.StartsWith("{" + expected.TrimEnd(), StringComparison.Ordinal), name);
         }
     }
 
@@ -56,13 +56,13 @@ public sealed partial class AlertRuleTests(ChartTools tools)
     [Fact]
     public async Task ConfigMap_rules_match_the_PrometheusRule_even_without_default_values()
     {
-        var forOperator = AlertRules.GetRuleFile(await tools.RenderAsync(CreateValues("")));
+        var prometheusRuleJson = AlertRules.GetRuleFile(await tools.RenderAsync(CreateValues("")));
 
-        var file = AlertRules.GetRuleFile(
+        var configMapYaml = AlertRules.GetRuleFile(
             await tools.RenderAsync(CreateValues("kind: ConfigMap, thresholds: null, selector: null, disabled: null, labels: null, ruleLabels: null")));
 
-        var json = new SerializerBuilder().JsonCompatible().Build().Serialize(new Deserializer().Deserialize<object>(file));
-        JsonNode.DeepEquals(JsonNode.Parse(json), JsonNode.Parse(forOperator)).ShouldBeTrue(file);
+        var configMapJson = new SerializerBuilder().JsonCompatible().Build().Serialize(new Deserializer().Deserialize<object>(configMapYaml));
+        JsonNode.DeepEquals(JsonNode.Parse(configMapJson), JsonNode.Parse(prometheusRuleJson)).ShouldBeTrue(configMapYaml);
     }
 
     [Theory]

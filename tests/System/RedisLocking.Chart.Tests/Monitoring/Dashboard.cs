@@ -7,6 +7,8 @@ namespace RedisLocking.Chart.Tests.Monitoring;
 /// <summary>Parses the Grafana dashboard and its queries.</summary>
 internal static partial class Dashboard
 {
+    private const string BucketBoundLabel = "le";
+
     public static string Text { get; } = File.ReadAllText(RepositoryFolder.InChart("dashboards", "redis-locking.json"));
 
     public static JsonObject Json { get; } = JsonNode.Parse(Text)!.AsObject();
@@ -21,25 +23,32 @@ internal static partial class Dashboard
     {
         var groupingLabels = GroupingRegex().Matches(expression)
             .SelectMany(match => match.Groups[1].Value.Split(", "))
-            .Where(label => label != "le")
+            .Where(label => label != BucketBoundLabel)
             .ToList();
-        return SelectorRegex().Matches(expression).Select(selector => new MetricReference(
-            selector.Groups["metric"].Value,
-            ConditionRegex().Matches(selector.Groups["conditions"].Value).Select(condition => (condition.Groups[1].Value, condition.Groups[2].Value)).ToList(),
-            groupingLabels));
+        return
+            from selector in SelectorRegex().Matches(expression)
+            let conditions = ParseConditions(selector.Groups["conditions"].Value)
+            select new MetricReference(selector.Groups["metric"].Value, conditions, groupingLabels);
     }
 
     public static IEnumerable<string> GetLabels(string legend) => LabelRegex().Matches(legend).Select(match => match.Groups[1].Value);
 
+    private static List<(string Label, string Value)> ParseConditions(string conditions) =>
+        [.. ConditionRegex().Matches(conditions).Select(condition => (condition.Groups[1].Value, condition.Groups[2].Value))];
+
+    // Matches a metric with its label matchers: some_total{job=~"$job", kind="mutex"}
     [GeneratedRegex("""(?<metric>[a-z_]+)\{(?<conditions>(?:[^}"]|"[^"]*")*)\}""")]
     private static partial Regex SelectorRegex();
 
+    // Matches only an equality, such as kind="mutex".
     [GeneratedRegex("""([a-z_]+)="([^"]*)"(?:,|$)""")]
     private static partial Regex ConditionRegex();
 
+    // Matches the grouping of an aggregation: by (job, instance)
     [GeneratedRegex(@"by \(([^)]+)\)")]
     private static partial Regex GroupingRegex();
 
+    // Matches a label in a legend: {{instance}}
     [GeneratedRegex(@"\{\{([a-z_]+)\}\}")]
     private static partial Regex LabelRegex();
 }

@@ -19,13 +19,19 @@ public sealed class DashboardTests(ChartTools tools)
     {
         var exported = new ExportedMetrics(await CollectMetricsAsync());
 
-        Dashboard.Queries.SelectMany(query => FindMissing(query.Expression).Select(missing => $"{query.Panel}: {missing}")).Distinct().ShouldBeEmpty();
+        var errors =
+            from query in Dashboard.Queries
+            from missing in FindMissing(query.Expression)
+            select $"{query.Panel}: {missing}";
+        errors.Distinct().ShouldBeEmpty();
 
         // An "or" expression lists the names that one metric has in different .NET patch versions.
         IEnumerable<string> FindMissing(string expression)
         {
-            var alternatives = expression.Split(" or ").Select(item => Dashboard.GetMetricReferences(item).SelectMany(exported.FindMissing).ToList()).ToList();
-            return alternatives.Any(missing => missing.Count == 0) ? [] : alternatives[0];
+            var missingByAlternative = expression.Split(" or ")
+                .Select(alternative => Dashboard.GetMetricReferences(alternative).SelectMany(exported.FindMissing).ToList())
+                .ToList();
+            return missingByAlternative.Any(missing => missing.Count == 0) ? [] : missingByAlternative[0];
         }
     }
 
@@ -37,7 +43,8 @@ public sealed class DashboardTests(ChartTools tools)
         {
             var references = Dashboard.GetMetricReferences(expression).ToList();
             references.ShouldNotBeEmpty(panel);
-            expression.Split("job=~\"$job\", instance=~\"$instance\"").Length.ShouldBe(references.Count + 1, panel);
+            var instanceFilterCount = expression.Split("job=~\"$job\", instance=~\"$instance\"").Length - 1;
+            instanceFilterCount.ShouldBe(references.Count, panel);
             if (references.Any(item => item.GroupingLabels.Count > 0))
                 Dashboard.GetLabels(legend).ShouldBeSubsetOf(references.SelectMany(item => item.GroupingLabels), panel);
         }
@@ -52,8 +59,11 @@ public sealed class DashboardTests(ChartTools tools)
     {
         var metrics = Dashboard.Queries.SelectMany(query => Dashboard.GetMetricReferences(query.Expression)).Select(reference => reference.Metric).ToHashSet();
 
-        Dashboard.Json["templating"]!["list"].Items().Where(variable => variable.Text("type") == "query")
-            .Select(variable => variable.Text("definition")!.Split('(', '{', ',')[1]).ShouldBeSubsetOf(metrics);
+        // A definition has the form label_values(metric, label), where the metric can have label matchers.
+        Dashboard.Json["templating"]!["list"].Items()
+            .Where(variable => variable.Text("type") == "query")
+            .Select(variable => variable.Text("definition")!.Split('(', '{', ',')[1])
+            .ShouldBeSubsetOf(metrics);
     }
 
     [Fact]
@@ -67,10 +77,10 @@ public sealed class DashboardTests(ChartTools tools)
     [Fact]
     public async Task ConfigMap_contains_the_unchanged_Grafana_dashboard()
     {
-        var data = (await tools.RenderAsync("metrics: { dashboard: { enabled: true } }")).Get("ConfigMap", "locks-redis-locking-dashboard");
+        var configMap = (await tools.RenderAsync("metrics: { dashboard: { enabled: true } }")).Get("ConfigMap", "locks-redis-locking-dashboard");
 
-        JsonNode.DeepEquals(JsonNode.Parse(data.Data["redis-locking.json"]), Dashboard.Json).ShouldBeTrue();
-        data.MetadataLabels["grafana_dashboard"].ShouldBe("1");
+        JsonNode.DeepEquals(JsonNode.Parse(configMap.Data["redis-locking.json"]), Dashboard.Json).ShouldBeTrue();
+        configMap.MetadataLabels["grafana_dashboard"].ShouldBe("1");
     }
 
     private static IEnumerable<(int X, int Y)> GetCells(JsonNode position)
@@ -84,14 +94,14 @@ public sealed class DashboardTests(ChartTools tools)
     /// <summary>Makes a service acquire, reject, hand off, renew, release and throttle, and then returns its metrics.</summary>
     private static async Task<string> CollectMetricsAsync()
     {
-        var metrics = LoopbackPort.Pick().ToString(CultureInfo.InvariantCulture);
+        var metricsPort = LoopbackPort.Pick().ToString(CultureInfo.InvariantCulture);
         await using var redis = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--maxmemory", "100mb"] });
         await using var service = await ServiceProcess.StartAsync(new Dictionary<string, string>
         {
             ["Redis__ConnectionString"] = redis.ConnectionString,
             ["Service__AllowAnonymous"] = "true",
             ["Service__MaxWaiting"] = "1",
-            ["Metrics__Port"] = metrics,
+            ["Metrics__Port"] = metricsPort,
         });
         using var http = new HttpClient { BaseAddress = service.Address };
         Task<HttpResponseMessage> AcquireAsync(string name, string wait) => http.PostAsJsonAsync($"v1/locks/{name}", new { wait });
@@ -109,7 +119,7 @@ public sealed class DashboardTests(ChartTools tools)
         await Eventually.BecomesTrueAsync(
             async () =>
             {
-                page = await http.GetStringAsync(new Uri($"http://127.0.0.1:{metrics}/metrics"));
+                page = await http.GetStringAsync(new Uri($"http://127.0.0.1:{metricsPort}/metrics"));
                 return page.Contains("redis_memory_used", StringComparison.Ordinal);
             },
             "the service has measured the memory of Redis");

@@ -23,6 +23,8 @@ public sealed class FiringTests(WatchedCluster cluster) : IClassFixture<WatchedC
         var idle = await cluster.Idle;
 
         (await idle.GetFiredAlertsAsync()).ShouldBeEmpty();
+
+        // Confirm that Prometheus scraped replacement instances too, and that the probes incremented no counter.
         (await cluster.Prometheus.QueryAsync($"count(count_over_time(redislocking_service_waiting{{job='{idle.Job}'}}[1h])) >= 3")).ShouldNotBeEmpty();
         (await cluster.Prometheus.QueryAsync($"{{job='{idle.Job}', __name__=~'(redislocking|http_server)_.*_(total|count)'}} > 0")).ShouldBeEmpty();
     }
@@ -34,6 +36,8 @@ public sealed class FiringTests(WatchedCluster cluster) : IClassFixture<WatchedC
 
         var rules = (await cluster.Prometheus.GetAsync("rules"))["groups"].Items().SelectMany(group => group["rules"].Items());
         rules.Select(rule => rule.Text("lastError") ?? rule.Text("health")).Distinct().ShouldBe(["ok"]);
+
+        // QueryAsync fails the test if Prometheus rejects the expression.
         foreach (var (_, expression, _) in Dashboard.Queries)
             await cluster.Prometheus.QueryAsync(expression.Replace("$job", ".*").Replace("$instance", ".*").Replace("$__rate_interval", "5m"));
     }

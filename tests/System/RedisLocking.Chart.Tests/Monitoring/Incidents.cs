@@ -29,112 +29,116 @@ internal static class Incidents
         ["keys"] = new(CorruptKeysFileAsync, "KeysFileWrong", "ServiceDown", "NotScraped") { Values = "kind: ConfigMap" },
     };
 
-    private static async Task LoseLeasesAsync(WatchedInstallation locks)
+    private static async Task LoseLeasesAsync(WatchedInstallation installation)
     {
-        await locks.StartServerAsync();
-        await locks.WaitUntilScrapedAsync();
-        var forced = await AcquireAsync(locks, "forced", "10m");
-        var deleted = await AcquireAsync(locks, "deleted", "10m");
+        await installation.StartServerAsync();
+        await installation.WaitUntilScrapedAsync();
+        var forced = await AcquireAsync(installation, "forced", "10m");
+        var deleted = await AcquireAsync(installation, "deleted", "10m");
         for (var number = 0; number < 20; number++)
-            await AcquireAsync(locks, $"held-{number}", "10m");
+            await AcquireAsync(installation, $"held-{number}", "10m");
 
         // Wait until the instances are old enough that the rule must detect an increase instead of using the counter's total.
-        await locks.Prometheus.WaitForSeriesAsync($"min(redislocking_service_uptime_seconds{{job='{locks.Job}'}}) > 10 * {Prometheus.SecondsPerMinute}");
-        await AcquireAsync(locks, "abandoned", "100ms");
-        await locks.SendAsync(HttpMethod.Delete, "/v1/locks/forced");
-        await locks.Redis.CliAsync("DEL", "locks:{deleted}");
+        await installation.Prometheus.WaitForSeriesAsync(
+            $"min(redislocking_service_uptime_seconds{{job='{installation.Job}'}}) > 10 * {Prometheus.SecondsPerMinute}");
+
+        // Lose one lease for each reason: it expires, it is force-released, or its key disappears before the renewal.
+        await AcquireAsync(installation, "abandoned", "100ms");
+        await installation.SendAsync(HttpMethod.Delete, "/v1/locks/forced");
+        await installation.Redis.CliAsync("DEL", "locks:{deleted}");
         foreach (var (lease, server) in new[] { (forced, 0), (forced, 1), (deleted, 0), (deleted, 1) })
-            (await locks.SendAsync(HttpMethod.Put, lease, server: server)).Status.ShouldBe(HttpStatusCode.Gone);
+            (await installation.SendAsync(HttpMethod.Put, lease, server: server)).Status.ShouldBe(HttpStatusCode.Gone);
 
         foreach (var reason in new[] { "forced", "refused", "expired" })
-            (await locks.WaitUntilFiringAsync("LeasesLost", reason)).ShouldStartWith($"Leases were lost ({reason}).");
-        await locks.WaitUntilLoggedAsync("of lock 'abandoned' was lost without being released");
-        await locks.Prometheus.WaitForSeriesAsync($"sum(redislocking_leases_lost_total{{job='{locks.Job}'}}) == 3");
-        await locks.Prometheus.WaitForSeriesAsync($"max(sum by (instance) (redislocking_leases_held{{job='{locks.Job}'}})) == 20");
+            (await installation.WaitUntilFiringAsync("LeasesLost", reason)).ShouldStartWith($"Leases were lost ({reason}).");
+        await installation.WaitUntilLoggedAsync("of lock 'abandoned' was lost without being released");
+        await installation.Prometheus.WaitForSeriesAsync($"sum(redislocking_leases_lost_total{{job='{installation.Job}'}}) == 3");
+        await installation.Prometheus.WaitForSeriesAsync($"max(sum by (instance) (redislocking_leases_held{{job='{installation.Job}'}})) == 20");
     }
 
-    private static async Task LoseBeforeTheFirstScrapeAsync(WatchedInstallation locks)
+    private static async Task LoseBeforeTheFirstScrapeAsync(WatchedInstallation installation)
     {
-        await AcquireAsync(locks, "a", "10m");
-        await locks.SendAsync(HttpMethod.Delete, "/v1/locks/a");
-        await locks.WaitUntilLoggedAsync("was lost without being released");
+        await AcquireAsync(installation, "a", "10m");
+        await installation.SendAsync(HttpMethod.Delete, "/v1/locks/a");
+        await installation.WaitUntilLoggedAsync("was lost without being released");
 
-        locks.UpdateScrapeTargets();
+        installation.UpdateScrapeTargets();
 
-        await locks.WaitUntilFiringAsync("LeasesLost", "forced");
-        await locks.WaitUntilResolvedAsync("LeasesLost");
+        await installation.WaitUntilFiringAsync("LeasesLost", "forced");
+        await installation.WaitUntilResolvedAsync("LeasesLost");
     }
 
-    private static async Task StopRedisAsync(WatchedInstallation locks)
+    private static async Task StopRedisAsync(WatchedInstallation installation)
     {
-        await locks.Redis.KillAsync();
-        (await locks.SendAsync(HttpMethod.Post, "/v1/locks/a")).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
-        await locks.WaitUntilFiringAsync("RequestsFail");
-        await locks.WaitUntilFiringAsync("RedisAway");
+        await installation.Redis.KillAsync();
+        (await installation.SendAsync(HttpMethod.Post, "/v1/locks/a")).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
+        await installation.WaitUntilFiringAsync("RequestsFail");
+        await installation.WaitUntilFiringAsync("RedisAway");
 
-        await locks.Redis.RestartAsync();
+        await installation.Redis.RestartAsync();
 
-        await locks.WaitUntilResolvedAsync("RedisAway");
+        await installation.WaitUntilResolvedAsync("RedisAway");
     }
 
-    private static async Task FillRedisAsync(WatchedInstallation locks)
+    private static async Task FillRedisAsync(WatchedInstallation installation)
     {
         const int Megabyte = 1_000_000;
-        await locks.Redis.CliAsync("CONFIG", "SET", "maxmemory", FormatBytes(40 * Megabyte));
+        await installation.Redis.CliAsync("CONFIG", "SET", "maxmemory", FormatBytes(40 * Megabyte));
         for (var number = 0; number < 8; number++)
             await FillAsync($"first-{number}");
-        (await locks.WaitUntilFiringAsync("RedisNearlyFull")).ShouldMatch(@"^Redis uses [78]\d% of its maxmemory\.");
-        (await locks.GetFiredAlertsAsync()).ShouldNotContain("RedisFull");
+        (await installation.WaitUntilFiringAsync("RedisNearlyFull")).ShouldMatch(@"^Redis uses [78]\d% of its maxmemory\.");
+        (await installation.GetFiredAlertsAsync()).ShouldNotContain("RedisFull");
 
         await FillAsync("last-0");
         await FillAsync("last-1");
 
-        await locks.WaitUntilFiringAsync("RedisFull");
+        await installation.WaitUntilFiringAsync("RedisFull");
 
         // The allocator rounds this up to 3.5 MiB.
-        Task FillAsync(string key) => locks.Redis.CliAsync("SETRANGE", key, FormatBytes(3_600_000), "x");
+        Task FillAsync(string key) => installation.Redis.CliAsync("SETRANGE", key, FormatBytes(3_600_000), "x");
 
         static string FormatBytes(int bytes) => bytes.ToString(CultureInfo.InvariantCulture);
     }
 
-    private static async Task FillQueueAsync(WatchedInstallation locks)
+    private static async Task FillQueueAsync(WatchedInstallation installation)
     {
-        await AcquireAsync(locks, "a", "10m");
+        await AcquireAsync(installation, "a", "10m");
         using var cancellation = new CancellationTokenSource();
         var waiters = Task.WhenAll(Enumerable.Range(0, 20).Select(WaitAsync));
 
-        await locks.WaitUntilFiringAsync("LongQueues");
+        await installation.WaitUntilFiringAsync("LongQueues");
 
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => waiters.WithTestTimeout());
-        await locks.WaitUntilResolvedAsync("LongQueues");
+        await installation.WaitUntilResolvedAsync("LongQueues");
 
         // The waits time out at different times, so that the queue is never empty.
         async Task WaitAsync(int number)
         {
             while (true)
             {
-                var response = await locks.SendAsync(HttpMethod.Post, "/v1/locks/a", new { wait = $"{40 + number}s" }, cancellationToken: cancellation.Token);
+                var body = new { wait = $"{40 + number}s" };
+                var response = await installation.SendAsync(HttpMethod.Post, "/v1/locks/a", body, cancellationToken: cancellation.Token);
                 response.Status.ShouldBe(HttpStatusCode.Conflict);
             }
         }
     }
 
-    private static async Task CorruptKeysFileAsync(WatchedInstallation locks)
+    private static async Task CorruptKeysFileAsync(WatchedInstallation installation)
     {
-        await File.WriteAllTextAsync(locks.KeysFile, """{ "ApiKeys": [ }""");
-        await locks.WaitUntilFiringAsync("KeysFileWrong");
+        await File.WriteAllTextAsync(installation.KeysFile, """{ "ApiKeys": [ }""");
+        await installation.WaitUntilFiringAsync("KeysFileWrong");
 
-        await locks.StopServerAsync();
+        await installation.StopServerAsync();
 
-        await locks.WaitUntilFiringAsync("ServiceDown");
-        await locks.WaitUntilFiringAsync("NotScraped");
+        await installation.WaitUntilFiringAsync("ServiceDown");
+        await installation.WaitUntilFiringAsync("NotScraped");
     }
 
-    private static async Task<string> AcquireAsync(WatchedInstallation locks, string name, string ttl)
+    private static async Task<string> AcquireAsync(WatchedInstallation installation, string name, string ttl)
     {
-        var (status, lease) = await locks.SendAsync(HttpMethod.Post, $"/v1/locks/{name}", new { ttl });
+        var (status, leasePath) = await installation.SendAsync(HttpMethod.Post, $"/v1/locks/{name}", new { ttl });
         status.ShouldBe(HttpStatusCode.Created);
-        return lease!;
+        return leasePath!;
     }
 }

@@ -39,9 +39,7 @@ internal sealed partial class Prometheus : IAsyncDisposable
 
     public async Task AddRulesAsync(string name, string rules)
     {
-        var shortenedRules = MinutesRegex().Replace(
-            rules,
-            minutes => $"{int.Parse(minutes.Groups["count"].Value, provider: null) * SecondsPerMinute}{(minutes.Value.EndsWith('m') ? "s" : "")}");
+        var shortenedRules = MinutesRegex().Replace(rules, ShortenDuration);
         await _reloading.WaitAsync();
         try
         {
@@ -60,6 +58,8 @@ internal sealed partial class Prometheus : IAsyncDisposable
     {
         var file = Path.Combine(_folder, $"{service}.json");
         var group = new { targets = ports.Select(port => $"127.0.0.1:{port}"), labels = new { job = service, @namespace = "shop" } };
+
+        // Replace the file atomically, so that Prometheus never reads a partial list.
         File.WriteAllText($"{file}.new", JsonSerializer.Serialize(new[] { group }));
         File.Move($"{file}.new", file, overwrite: true);
     }
@@ -93,6 +93,13 @@ internal sealed partial class Prometheus : IAsyncDisposable
         _http.Dispose();
         _reloading.Dispose();
         Directory.Delete(_folder, recursive: true);
+    }
+
+    /// <summary>Replaces a duration such as <c>5m</c> with <c>30s</c>, and a number of seconds such as <c>5 * 60</c> with <c>30</c>.</summary>
+    private static string ShortenDuration(Match minutes)
+    {
+        var seconds = int.Parse(minutes.Groups["count"].Value, provider: null) * SecondsPerMinute;
+        return minutes.Value.EndsWith('m') ? $"{seconds}s" : $"{seconds}";
     }
 
     [GeneratedRegex(@"\b(?<count>\d+)(m| \* 60)\b")]

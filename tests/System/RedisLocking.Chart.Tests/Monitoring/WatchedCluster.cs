@@ -33,7 +33,9 @@ public sealed class WatchedCluster(ChartTools tools) : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(IncidentRuns.Values.Append<Task>(Idle ?? Task.CompletedTask)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // Idle is null if initialization failed. Exceptions are suppressed because the tests that await the runs report them.
+        var runs = IncidentRuns.Values.Append<Task>(Idle ?? Task.CompletedTask);
+        await Task.WhenAll(runs).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach (var installation in _installations)
             await installation.DisposeAsync();
         await Prometheus.DisposeAsync();
@@ -55,6 +57,8 @@ public sealed class WatchedCluster(ChartTools tools) : IAsyncLifetime
         await idle.StartServerAsync();
         await idle.StartServerAsync();
         await idle.WaitUntilScrapedAsync();
+
+        // A rolling restart starts each replacement before it stops the oldest instance.
         for (var replaced = 0; replaced < 2; replaced++)
         {
             await idle.StartServerAsync();
@@ -62,18 +66,22 @@ public sealed class WatchedCluster(ChartTools tools) : IAsyncLifetime
         }
 
         // Simulate the kubelet's probes for as long as the slowest rule needs to fire.
-        var watched = Task.WhenAll([.. IncidentRuns.Values, Task.Delay(TimeSpan.FromSeconds(11 * Prometheus.SecondsPerMinute))]);
+        var slowestRuleDelay = Task.Delay(TimeSpan.FromSeconds(11 * Prometheus.SecondsPerMinute));
+        await SendProbesUntilAsync(idle, Task.WhenAll([.. IncidentRuns.Values, slowestRuleDelay]));
+        return idle;
+    }
+
+    private static async Task SendProbesUntilAsync(WatchedInstallation installation, Task stopSignal)
+    {
         while (true)
         {
-            var completed = await Task.WhenAny(watched, Task.Delay(TimeSpan.FromSeconds(1)));
-            if (completed == watched)
-                break;
+            var completed = await Task.WhenAny(stopSignal, Task.Delay(TimeSpan.FromSeconds(1)));
+            if (completed == stopSignal)
+                return;
 
-            await idle.SendAsync(HttpMethod.Get, "/readyz");
-            (await idle.SendAsync(HttpMethod.Get, "/healthz", server: 1)).Status.ShouldBe(HttpStatusCode.OK);
+            await installation.SendAsync(HttpMethod.Get, "/readyz");
+            (await installation.SendAsync(HttpMethod.Get, "/healthz", server: 1)).Status.ShouldBe(HttpStatusCode.OK);
         }
-
-        return idle;
     }
 
     private async Task<WatchedInstallation> CreateAsync(string release, string values)

@@ -26,17 +26,18 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
 
     private string FiringSelector => $"alertstate='firing', installation='{release}-redis-locking'";
 
-    private IReadOnlyDictionary<string, string> Keys => chart.OfKind("Secret").Single(secret => secret.Data.ContainsKey("keys.json")).Data;
+    private IReadOnlyDictionary<string, string> ApiKeySecretData =>
+        chart.OfKind("Secret").Single(secret => secret.Data.ContainsKey("keys.json")).Data;
 
-    public static async Task<WatchedInstallation> CreateAsync(ChartTools tools, Prometheus prometheus, string release, string alerts)
+    public static async Task<WatchedInstallation> CreateAsync(ChartTools tools, Prometheus prometheus, string release, string alertValues)
     {
         var redis = await RedisServer.StartAsync();
         var values = $$"""
-            { store: external, externalRedis: { hosts: ["{{redis.Endpoint}}"] }, drainDelaySeconds: 1, metrics: { alerts: { enabled: true, {{alerts}} } } }
+            { store: external, externalRedis: { hosts: ["{{redis.Endpoint}}"] }, drainDelaySeconds: 1, metrics: { alerts: { enabled: true, {{alertValues}} } } }
             """;
         var installation = new WatchedInstallation(release, await tools.RenderAsync(values, release: release), redis, prometheus);
         Directory.CreateDirectory(Path.GetDirectoryName(installation.KeysFile)!);
-        await File.WriteAllTextAsync(installation.KeysFile, installation.Keys["keys.json"]);
+        await File.WriteAllTextAsync(installation.KeysFile, installation.ApiKeySecretData["keys.json"]);
         return installation;
     }
 
@@ -49,18 +50,7 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
     {
         var port = LoopbackPort.Pick();
         var metricsPort = LoopbackPort.Pick();
-        var environment = ContainerEnvironment.Read(
-            chart, PodTemplate.From(chart.OfKind("Deployment").Single())!.Containers.Single(), new Dictionary<string, string>());
-        environment["ASPNETCORE_HTTP_PORTS"] = $"{port}";
-        environment["Metrics__Port"] = $"{metricsPort}";
-        var process = ServerProcess.Start(
-            Directory.CreateDirectory(Path.Combine(_folder, $"{port}")).FullName,
-            [
-                "env",
-                .. environment.Select(variable => $"{variable.Key}={variable.Value.Replace("/etc/redis-locking", _folder)}"),
-                "dotnet",
-                Path.Combine(AppContext.BaseDirectory, "RedisLocking.Server.dll"),
-            ]);
+        var process = StartProcess(port, metricsPort);
         _pods.Add(new Pod(process, port, metricsPort));
         if (isScraped)
             UpdateScrapeTargets();
@@ -84,6 +74,7 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
         UpdateScrapeTargets();
     }
 
+    /// <summary>Sends a request to the service instance at the index <paramref name="server"/>. The default is the oldest instance.</summary>
     public async Task<(HttpStatusCode Status, string? Location)> SendAsync(
         HttpMethod method, string path, object? body = null, Index server = default, CancellationToken cancellationToken = default)
     {
@@ -91,7 +82,7 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
         {
             Content = body is null ? null : JsonContent.Create(body),
         };
-        request.Headers.Authorization = new("Bearer", Keys["admin-key"]);
+        request.Headers.Authorization = new("Bearer", ApiKeySecretData["admin-key"]);
         using var response = await _http.SendAsync(request, cancellationToken);
         return (response.StatusCode, response.Headers.Location?.OriginalString);
     }
@@ -107,7 +98,9 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
     public async Task<string> WaitUntilFiringAsync(string alert, string reason = "")
     {
         await prometheus.WaitForSeriesAsync($"ALERTS{{{FiringSelector}, alertname='RedisLocking{alert}', redislocking_reason='{reason}'}}");
-        return (await prometheus.GetAsync("alerts"))["alerts"].Items().Single(IsMatch)["annotations"].Text("summary")!;
+        var response = await prometheus.GetAsync("alerts");
+        var firingAlert = response["alerts"].Items().Single(IsMatch);
+        return firingAlert["annotations"].Text("summary")!;
 
         bool IsMatch(JsonNode candidate)
         {
@@ -121,9 +114,11 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
     public Task WaitUntilResolvedAsync(string alert) => prometheus.WaitForSeriesAsync($"absent(ALERTS{{{FiringSelector}, alertname='RedisLocking{alert}'}})");
 
     /// <summary>Returns the names of all alerts that have fired, without the <c>RedisLocking</c> prefix.</summary>
-    public async Task<IEnumerable<string>> GetFiredAlertsAsync() =>
-        (await prometheus.QueryAsync($"count by (alertname) (count_over_time(ALERTS{{{FiringSelector}}}[1h]))"))
-            .Select(series => series["metric"].Text("alertname")!["RedisLocking".Length..]);
+    public async Task<IEnumerable<string>> GetFiredAlertsAsync()
+    {
+        var firedSeries = await prometheus.QueryAsync($"count by (alertname) (count_over_time(ALERTS{{{FiringSelector}}}[1h]))");
+        return firedSeries.Select(series => series["metric"].Text("alertname")!["RedisLocking".Length..]);
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -132,6 +127,18 @@ internal sealed class WatchedInstallation(string release, RenderedChart chart, R
             await pod.Process.DisposeAsync();
         await redis.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
+    }
+
+    /// <summary>Starts the service with the environment of its container, but with local ports and paths.</summary>
+    private ServerProcess StartProcess(int port, int metricsPort)
+    {
+        var container = PodTemplate.From(chart.OfKind("Deployment").Single())!.Containers.Single();
+        var environment = ContainerEnvironment.Read(chart, container, existingSecrets: new Dictionary<string, string>());
+        environment["ASPNETCORE_HTTP_PORTS"] = $"{port}";
+        environment["Metrics__Port"] = $"{metricsPort}";
+        var assignments = environment.Select(variable => $"{variable.Key}={variable.Value.Replace("/etc/redis-locking", _folder)}");
+        var workingDirectory = Directory.CreateDirectory(Path.Combine(_folder, $"{port}")).FullName;
+        return ServerProcess.Start(workingDirectory, ["env", .. assignments, "dotnet", Path.Combine(AppContext.BaseDirectory, "RedisLocking.Server.dll")]);
     }
 
     private sealed record Pod(ServerProcess Process, int Port, int MetricsPort);

@@ -15,8 +15,9 @@ internal sealed record KubeObject(JsonObject Json)
     public IReadOnlyDictionary<string, string> MetadataLabels => Labels.Read(Json["metadata"]!["labels"]);
 
     /// <summary>Gets the decoded data of a Secret or ConfigMap.</summary>
-    public IReadOnlyDictionary<string, string> Data => Labels.Read(Json["data"])
-        .ToDictionary(entry => entry.Key, entry => Kind == "Secret" ? Encoding.UTF8.GetString(Convert.FromBase64String(entry.Value)) : entry.Value);
+    public IReadOnlyDictionary<string, string> Data => Labels.Read(Json["data"]).ToDictionary(entry => entry.Key, entry => Decode(entry.Value));
 
     public override string ToString() => $"{Kind} {Name}";
+
+    private string Decode(string value) => Kind == "Secret" ? Encoding.UTF8.GetString(Convert.FromBase64String(value)) : value;
 }

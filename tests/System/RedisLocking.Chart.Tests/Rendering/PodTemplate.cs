@@ -15,11 +15,20 @@ internal sealed record PodTemplate(KubeObject Owner, IReadOnlyDictionary<string,
             .Concat(Owner.Spec!["volumeClaimTemplates"].Items().Select(claim => claim["metadata"].Text("name")!));
 
     /// <summary>Gets the labels of each pod. A StatefulSet adds the pod's name as a label.</summary>
-    public IEnumerable<IReadOnlyDictionary<string, string>> LabelsOfEachPod => Owner.Kind != "StatefulSet"
-        ? [Labels]
-        : Enumerable.Range(0, Owner.Spec!["replicas"]!.GetValue<int>())
-            .Select(index => new Dictionary<string, string>(Labels) { ["statefulset.kubernetes.io/pod-name"] = $"{Owner.Name}-{index}" });
+    public IEnumerable<IReadOnlyDictionary<string, string>> LabelsOfEachPod
+    {
+        get
+        {
+            if (Owner.Kind != "StatefulSet")
+                return [Labels];
 
+            var replicas = Owner.Spec!["replicas"]!.GetValue<int>();
+            return Enumerable.Range(0, replicas)
+                .Select(index => new Dictionary<string, string>(Labels) { ["statefulset.kubernetes.io/pod-name"] = $"{Owner.Name}-{index}" });
+        }
+    }
+
+    /// <summary>Returns the pod template of an object, or null if the object is neither a workload nor a pod.</summary>
     public static PodTemplate? From(KubeObject owner)
     {
         var pod = owner.Kind switch
@@ -31,6 +40,7 @@ internal sealed record PodTemplate(KubeObject Owner, IReadOnlyDictionary<string,
         return pod is null ? null : new PodTemplate(owner, Rendering.Labels.Read(pod["metadata"]!["labels"]), pod["spec"]!);
     }
 
+    /// <summary>Determines whether a container opens a port, which is specified by its name or number.</summary>
     public bool HasPort(JsonNode port) => Containers.SelectMany(container => container.Ports)
         .Any(candidate => candidate.Text("name") == port.ToString() || candidate["containerPort"]!.ToString() == port.ToString());
 

@@ -6,6 +6,9 @@ internal sealed record RenderedChart(IReadOnlyList<KubeObject> Objects, IReadOnl
     /// <summary>Gets the pods of all workloads, and the standalone pod for <c>helm test</c>.</summary>
     public IEnumerable<PodTemplate> Pods => Objects.Select(PodTemplate.From).OfType<PodTemplate>();
 
+    /// <summary>Gets the pods of the Deployments and StatefulSets.</summary>
+    public IEnumerable<PodTemplate> WorkloadPods => Pods.Where(pod => pod.Owner.Kind != "Pod");
+
     public IEnumerable<KubeObject> OfKind(string kind) => Objects.Where(item => item.Kind == kind);
 
     public KubeObject? Find(string kind, string? name) => OfKind(kind).SingleOrDefault(item => item.Name == name);

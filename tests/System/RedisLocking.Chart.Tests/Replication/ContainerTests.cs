@@ -8,6 +8,7 @@ namespace RedisLocking.Chart.Tests.Replication;
 public sealed class ContainerTests(ChartTools tools) : RunningChart(tools)
 {
     private const string HairpinWarning = "does not reach its own Service";
+    private const string ZombieState = "Z";
 
     [Fact]
     public async Task Replica_that_waits_for_its_primary_leaves_no_zombies_or_false_warning()
@@ -20,8 +21,8 @@ public sealed class ContainerTests(ChartTools tools) : RunningChart(tools)
         await WaitUntilReadyAsync(Pods);
 
         // The only child is the script's background process. Redis briefly forks another child when it rewrites its append-only file.
-        var redis = (await GetChildrenAsync($"{Pods[1].Redis.Id}", "pid")).Single();
-        await WaitUntilAsync(async () => await GetChildrenAsync(redis, "state") is [not "Z"], "Redis has one child, which isn't a zombie");
+        var redisPid = (await GetChildrenAsync($"{Pods[1].Redis.Id}", "pid")).Single();
+        await WaitUntilAsync(async () => await GetChildrenAsync(redisPid, "state") is [not ZombieState], "Redis has one child, which isn't a zombie");
         Pods[1].Redis.Log.ShouldNotContain("unmatched pid");
         Pods[1].Redis.Log.ShouldNotContain(HairpinWarning);
     }
@@ -47,6 +48,10 @@ public sealed class ContainerTests(ChartTools tools) : RunningChart(tools)
     // The Sentinels must not fail over while pod 0 hasn't started.
     private static string DisableFailover(string text) => text.Replace("down-after-milliseconds locks 5000", "down-after-milliseconds locks 600000");
 
-    private static async Task<string[]> GetChildrenAsync(string parent, string field) =>
-        (await Command.RunAsync("ps", ["--ppid", parent, "-o", $"{field}="])).Output.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
+    /// <summary>Returns one column of <c>ps</c> for each child of a process.</summary>
+    private static async Task<string[]> GetChildrenAsync(string parentPid, string column)
+    {
+        var result = await Command.RunAsync("ps", ["--ppid", parentPid, "-o", $"{column}="]);
+        return result.Output.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
+    }
 }

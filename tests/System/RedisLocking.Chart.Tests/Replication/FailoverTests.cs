@@ -28,18 +28,20 @@ public sealed class FailoverTests(ChartTools tools) : RunningChart(tools)
     [Theory]
     [InlineData(1, 2)]
     [InlineData(2, 1)]
-    public async Task Failover_promotes_the_replica_that_acknowledged_the_last_write(int current, int behind)
+    public async Task Failover_promotes_the_replica_that_acknowledged_the_last_write(int upToDatePod, int laggingPod)
     {
         await InstallAsync();
-        await Pods[behind].RunCliAsync("config", "set", "masterauth", "wrong");
-        await Pods[behind].RunCliAsync("client", "kill", "type", "master");
+
+        // A wrong password keeps this replica from reconnecting, so it misses the next writes.
+        await Pods[laggingPod].RunCliAsync("config", "set", "masterauth", "wrong");
+        await Pods[laggingPod].RunCliAsync("client", "kill", "type", "master");
         await Client.StoreAndAcquireAsync();
-        (await Pods[behind].IsReadyAsync()).ShouldBeFalse();
+        (await Pods[laggingPod].IsReadyAsync()).ShouldBeFalse();
 
         await Pods[0].KillAsync();
-        await Pods[behind].RunCliAsync("config", "set", "masterauth", RedisPod.Password);
+        await Pods[laggingPod].RunCliAsync("config", "set", "masterauth", RedisPod.Password);
 
         await Client.ShouldHaveLostNothingAsync();
-        (await Pods[current].HasReplicationInfoAsync("role:master")).ShouldBeTrue();
+        (await Pods[upToDatePod].HasReplicationInfoAsync("role:master")).ShouldBeTrue();
     }
 }

@@ -6,6 +6,7 @@ namespace RedisLocking.Chart.Tests.Replication;
 /// <summary>Simulates a cluster network. Each pod has a loopback address, and Redis and Sentinel use free ports.</summary>
 internal sealed partial class LoopbackNetwork
 {
+    /// <summary>The name of the Redis StatefulSet, and of its Service and ConfigMap.</summary>
     public const string Name = "locks-redis-locking-redis";
 
     public int RedisPort { get; } = LoopbackPort.Pick();
@@ -24,7 +25,8 @@ internal sealed partial class LoopbackNetwork
         esac
         """;
 
-    public string ReplacePorts(string text) => PortRegex().Replace(text, port => $"{(port.Value == "6379" ? RedisPort : SentinelPort)}");
+    /// <summary>Replaces the default ports of Redis (6379) and Sentinel (26379) with the ports of this network.</summary>
+    public string ReplacePorts(string text) => PortRegex().Replace(text, port => port.Value == "6379" ? $"{RedisPort}" : $"{SentinelPort}");
 
     /// <summary>Replaces the names and ports in a connection string.</summary>
     public string Resolve(string text)

@@ -9,12 +9,12 @@ public sealed class PrimaryRestartTests(ChartTools tools) : RunningChart(tools)
     public async Task Restarted_primary_with_stale_data_becomes_a_replica()
     {
         await InstallAsync();
-        var log = Directory.GetFiles(Pods[0].Volume, "*.incr.aof", SearchOption.AllDirectories).Single();
-        var onDisk = await File.ReadAllBytesAsync(log);
+        var appendOnlyFile = Directory.GetFiles(Pods[0].Volume, "*.incr.aof", SearchOption.AllDirectories).Single();
+        var staleContents = await File.ReadAllBytesAsync(appendOnlyFile);
         await Client.StoreAndAcquireAsync();
 
         await Pods[0].Redis.KillAsync();
-        await File.WriteAllBytesAsync(log, onDisk);
+        await File.WriteAllBytesAsync(appendOnlyFile, staleContents);
         await Pods[0].StartAsync(Replicated);
 
         await ShouldStartAsReplicaAsync(Pods[0]);
@@ -38,6 +38,8 @@ public sealed class PrimaryRestartTests(ChartTools tools) : RunningChart(tools)
     public async Task Restarted_primary_resumes_if_the_Sentinels_promote_no_replica()
     {
         await InstallAsync();
+
+        // Three Sentinels can never reach a quorum of four.
         foreach (var pod in Pods)
             await pod.RunSentinelCliAsync("set", "locks", "quorum", "4");
 

@@ -28,36 +28,23 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
 
     public string Log => string.Concat(_running.Select(entry => $"\n== {entry.Key} of pod {ordinal}\n{entry.Value.Process.Log}"));
 
-    private string Files => Path.Combine(folder, "files");
+    private string FilesFolder => Path.Combine(folder, "files");
 
     /// <summary>Starts the containers that aren't running.</summary>
     /// <param name="chart">The rendered chart.</param>
     /// <param name="edit">An optional function that changes the contents of each file.</param>
     public async Task StartAsync(RenderedChart chart, Func<string, string>? edit = null)
     {
-        foreach (var directory in new[] { Volume, Files, Path.Combine(folder, "memory") })
+        foreach (var directory in new[] { Volume, FilesFolder, Path.Combine(folder, "memory") })
             Directory.CreateDirectory(directory);
-        foreach (var (name, text) in chart.Get("ConfigMap", LoopbackNetwork.Name).Data)
-        {
-            var edited = edit?.Invoke(text) ?? text;
-            var bindDirective = name.EndsWith(".conf", StringComparison.Ordinal) ? $"\nbind {Address}\n" : "";
-            await File.WriteAllTextAsync(Path.Combine(Files, name), ReplacePathsAndAddresses(edited) + bindDirective);
-        }
-        await File.WriteAllTextAsync(Path.Combine(Files, "getent.sh"), edit?.Invoke(network.GetentScript) ?? network.GetentScript);
-        (await Command.RunAsync("install", [Path.Combine(Files, "getent.sh"), Path.Combine(Files, "getent")])).ExitCode.ShouldBe(0);
+        await WriteConfigMapAsync(chart, edit);
+        await InstallGetentAsync(edit);
 
         foreach (var container in chart.GetPod("StatefulSet", LoopbackNetwork.Name).Containers)
         {
-            if (_running.TryGetValue(container.Name, out var previous) && !previous.Process.HasExited)
-                continue;
-            _running[container.Name] = (container, ServerProcess.Start(
-                Directory.CreateDirectory(Path.Combine(folder, container.Name)).FullName,
-                [
-                    .. HasNamespaces ? PidNamespaceCommand : [],
-                    "env", $"HOSTNAME={LoopbackNetwork.Name}-{ordinal}", $"PATH={Files}:{image.Folder}",
-                    $"{container.Environment.Single().Text("name")}={Password}",
-                    .. container.Json["command"].Items().Select(part => ReplacePathsAndAddresses(part.ToString())),
-                ]));
+            var isRunning = _running.TryGetValue(container.Name, out var previous) && !previous.Process.HasExited;
+            if (!isRunning)
+                _running[container.Name] = (container, StartContainer(container));
         }
     }
 
@@ -89,7 +76,9 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
         foreach (var (container, _) in _running.Values)
         {
             var probe = container.Json["readinessProbe"]!["exec"]!["command"].Items()
-                .Select(part => network.ReplacePorts(part.ToString().Replace("redis-cli", $"redis-cli -h {Address} -p 6379"))).ToList();
+                .Select(argument => argument.ToString().Replace("redis-cli", $"redis-cli -h {Address} -p 6379"))
+                .Select(network.ReplacePorts)
+                .ToList();
             var result = await RunAsync(probe[0], probe[1..]);
             if (result.ExitCode != 0)
                 return false;
@@ -112,9 +101,44 @@ internal sealed class RedisPod(int ordinal, string folder, LoopbackNetwork netwo
             await process.DisposeAsync();
     }
 
+    private async Task WriteConfigMapAsync(RenderedChart chart, Func<string, string>? edit)
+    {
+        foreach (var (name, text) in chart.Get("ConfigMap", LoopbackNetwork.Name).Data)
+        {
+            var edited = edit?.Invoke(text) ?? text;
+            var bindDirective = name.EndsWith(".conf", StringComparison.Ordinal) ? $"\nbind {Address}\n" : "";
+            await File.WriteAllTextAsync(Path.Combine(FilesFolder, name), ReplacePathsAndAddresses(edited) + bindDirective);
+        }
+    }
+
+    /// <summary>Puts the simulated <c>getent</c> on the containers' PATH. The <c>install</c> command makes it executable.</summary>
+    private async Task InstallGetentAsync(Func<string, string>? edit)
+    {
+        var scriptPath = Path.Combine(FilesFolder, "getent.sh");
+        await File.WriteAllTextAsync(scriptPath, edit?.Invoke(network.GetentScript) ?? network.GetentScript);
+        (await Command.RunAsync("install", [scriptPath, Path.Combine(FilesFolder, "getent")])).ExitCode.ShouldBe(0);
+    }
+
+    private ServerProcess StartContainer(Container container)
+    {
+        var workingDirectory = Directory.CreateDirectory(Path.Combine(folder, container.Name)).FullName;
+        var passwordVariable = container.Environment.Single().Text("name");
+        var command = container.Json["command"].Items().Select(argument => ReplacePathsAndAddresses(argument.ToString()));
+        return ServerProcess.Start(
+            workingDirectory,
+            [
+                .. HasNamespaces ? PidNamespaceCommand : [],
+                "env", $"HOSTNAME={LoopbackNetwork.Name}-{ordinal}", $"PATH={FilesFolder}:{image.Folder}", $"{passwordVariable}={Password}",
+                .. command,
+            ]);
+    }
+
     private Task<CommandResult> RunAsync(string program, IEnumerable<string> arguments) =>
         image.RunAsync([program, .. arguments], new Dictionary<string, string> { ["REDISCLI_AUTH"] = Password });
 
     private string ReplacePathsAndAddresses(string text) => network.ReplacePorts(text)
-        .Replace("127.0.0.1", Address).Replace("/data", Volume).Replace("/etc/redis", Files).Replace("/run/redis", Path.Combine(folder, "memory"));
+        .Replace("127.0.0.1", Address)
+        .Replace("/data", Volume)
+        .Replace("/etc/redis", FilesFolder)
+        .Replace("/run/redis", Path.Combine(folder, "memory"));
 }

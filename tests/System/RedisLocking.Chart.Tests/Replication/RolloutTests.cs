@@ -8,11 +8,12 @@ public sealed class RolloutTests(ChartTools tools) : RunningChart(tools)
     [Fact]
     public async Task Standalone_Redis_can_migrate_to_replication_and_blocks_an_accidental_rollback()
     {
-        var single = await RenderAsync(isReplicated: false);
-        await Pods[0].StartAsync(single);
-        await StartServiceAsync(single);
+        var standalone = await RenderAsync(isReplicated: false);
+        await Pods[0].StartAsync(standalone);
+        await StartServiceAsync(standalone);
         await Client.StoreAndAcquireAsync();
 
+        // Migrate in the order of a rollout: the new pods, the service, and then the original pod.
         await Pods[1].StartAsync(Replicated);
         await Pods[2].StartAsync(Replicated);
         await WaitUntilReadyAsync(Pods);
@@ -25,8 +26,9 @@ public sealed class RolloutTests(ChartTools tools) : RunningChart(tools)
         await ShouldStartAsReplicaAsync(Pods[0]);
         await Client.ShouldHaveLostNothingAsync();
 
+        // After a rollback, Redis doesn't start until an operator deletes the Sentinel's state.
         await Pods[0].StopAsync();
-        await Pods[0].StartAsync(single);
+        await Pods[0].StartAsync(standalone);
         await WaitUntilLoggedAsync(Pods[0].Redis, "This volume belongs to a replicated Redis");
         (await Pods[0].RunCliAsync("ping")).ShouldBeEmpty();
         File.Delete(Path.Combine(Pods[0].Volume, "sentinel.conf"));

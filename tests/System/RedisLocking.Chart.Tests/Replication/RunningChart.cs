@@ -57,9 +57,19 @@ public abstract class RunningChart : IAsyncLifetime
     private protected static Task WaitUntilLoggedAsync(ServerProcess process, string text) =>
         WaitUntilAsync(() => Task.FromResult(process.Log.Contains(text, StringComparison.Ordinal)), $"the log contains '{text}'");
 
-    private protected static Task WaitUntilReadyAsync(params IEnumerable<RedisPod> pods) => Task.WhenAll(pods.Select(pod => WaitUntilAsync(
-        async () => await pod.IsReadyAsync() && !await pod.HasReplicationInfoAsync("slave_priority:0"),
-        $"the pod at {pod.Address} is ready and can be promoted")));
+    private protected static Task WaitUntilReadyAsync(params IEnumerable<RedisPod> pods)
+    {
+        return Task.WhenAll(pods.Select(pod => WaitUntilAsync(() => IsPromotableAsync(pod), $"the pod at {pod.Address} is ready and can be promoted")));
+
+        // The Sentinels never promote a replica with the priority 0.
+        static async Task<bool> IsPromotableAsync(RedisPod pod)
+        {
+            if (!await pod.IsReadyAsync())
+                return false;
+
+            return !await pod.HasReplicationInfoAsync("slave_priority:0");
+        }
+    }
 
     private protected static Task WaitUntilReplicaAsync(RedisPod pod) =>
         WaitUntilAsync(() => pod.HasReplicationInfoAsync("master_link_status:up"), $"the pod at {pod.Address} is a replica");
@@ -93,8 +103,10 @@ public abstract class RunningChart : IAsyncLifetime
         await StartServiceAsync(Replicated);
         await WaitUntilReadyAsync(Pods);
         await Client.StoreAndAcquireAsync();
+
+        var configuredTimeout = setting.Split(' ')[^1];
         foreach (var pod in Pods)
-            (await pod.RunSentinelCliAsync("set", "locks", DownAfter, setting.Split(' ')[^1])).Trim().ShouldBe("OK");
+            (await pod.RunSentinelCliAsync("set", "locks", DownAfter, configuredTimeout)).Trim().ShouldBe("OK");
         (await Pods[0].HasReplicationInfoAsync("role:master")).ShouldBeTrue();
     }
 

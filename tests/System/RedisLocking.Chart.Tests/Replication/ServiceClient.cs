@@ -13,7 +13,7 @@ internal sealed class ServiceClient : IDisposable
 
     private readonly HttpClient _http = new();
     private readonly List<Acquisition> _acquisitions = [];
-    private readonly List<string> _values = [];
+    private readonly List<string> _valueKeys = [];
     private int _nameCount;
 
     public Uri Service { get; set; } = null!;
@@ -37,6 +37,7 @@ internal sealed class ServiceClient : IDisposable
         return response.StatusCode;
     }
 
+    /// <summary>Sends one request to renew the first lease, without a retry.</summary>
     public Task<HttpStatusCode> TryRenewAsync() => SendAsync(HttpMethod.Put, $"v1/leases/{_acquisitions[0].Lease}");
 
     /// <summary>Stores another value and then acquires a lock. The replica acknowledgment of the lock also covers the value.</summary>
@@ -56,7 +57,7 @@ internal sealed class ServiceClient : IDisposable
             return response.StatusCode;
         });
         status.ShouldBe(HttpStatusCode.Created);
-        _values.Add(key);
+        _valueKeys.Add(key);
         await AcquireAsync();
     }
 
@@ -69,7 +70,7 @@ internal sealed class ServiceClient : IDisposable
             (await RetryAsync(() => SendAsync(HttpMethod.Put, $"v1/leases/{acquisition.Lease}"))).ShouldBe(HttpStatusCode.OK, acquisition.Name);
             (await RetryAsync(() => SendAsync(HttpMethod.Post, $"v1/locks/{acquisition.Name}"))).ShouldBe(HttpStatusCode.Conflict, acquisition.Name);
         }
-        foreach (var key in _values)
+        foreach (var key in _valueKeys)
             (await RetryAsync(() => SendAsync(HttpMethod.Get, $"v1/kv/{key}"))).ShouldBe(HttpStatusCode.OK, key);
         await AcquireAsync();
         _acquisitions.Select(acquisition => acquisition.Token).ShouldBeInOrder();

@@ -15,8 +15,9 @@ internal static partial class EnvironmentRules
         {
             var name = variable.Text("name")!;
             var value = variable.Text("value") ?? "";
-            foreach (var expanded in ExpansionRegex().Matches(value).Select(match => match.Groups[1].Value).Where(expanded => !defined.Contains(expanded)))
-                yield return $"{name} of {container} expands {expanded}, which is not set above it";
+            var referencedNames = ExpansionRegex().Matches(value).Select(match => match.Groups[1].Value);
+            foreach (var undefinedName in referencedNames.Where(referencedName => !defined.Contains(referencedName)))
+                yield return $"{name} of {container} expands {undefinedName}, which is not set above it";
             if (PlainPasswordRegex().IsMatch(value))
                 yield return $"{name} of {container} holds a password";
             if (!defined.Add(name))
@@ -24,9 +25,11 @@ internal static partial class EnvironmentRules
         }
     }
 
+    // Matches a reference to another variable: $(REDIS_PASSWORD)
     [GeneratedRegex(@"\$\(([A-Za-z0-9_]+)\)")]
     private static partial Regex ExpansionRegex();
 
+    // Matches password=secret, but not password=$(REDIS_PASSWORD).
     [GeneratedRegex(@"password=(?!\$\()", RegexOptions.IgnoreCase)]
     private static partial Regex PlainPasswordRegex();
 }

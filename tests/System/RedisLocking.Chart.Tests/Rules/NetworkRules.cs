@@ -15,9 +15,14 @@ internal static class NetworkRules
     {
         var policies = chart.OfKind("NetworkPolicy").ToList();
         if (policies.Count == 0)
-            yield break;
+            return [];
 
-        foreach (var pod in chart.Pods.Where(pod => pod.Owner.Kind != "Pod"))
+        return [.. CheckDirections(chart, policies), .. CheckRedisAccess(chart, policies)];
+    }
+
+    private static IEnumerable<string> CheckDirections(RenderedChart chart, List<KubeObject> policies)
+    {
+        foreach (var pod in chart.WorkloadPods)
         {
             var directions = policies
                 .Where(policy => AppliesTo(policy, pod))
@@ -27,29 +32,39 @@ internal static class NetworkRules
             if (!directions.Order().SequenceEqual(["Egress", "Ingress"]))
                 yield return $"no NetworkPolicy restricts both ingress and egress for {pod}";
         }
+    }
 
+    private static IEnumerable<string> CheckRedisAccess(RenderedChart chart, List<KubeObject> policies)
+    {
         foreach (var redis in chart.OfKind("StatefulSet").Select(set => PodTemplate.From(set)!))
         {
-            var servers = chart.OfKind("Deployment")
-                .Select(set => PodTemplate.From(set)!)
-                .Where(server => server.Labels[InstallationLabel] == redis.Labels[InstallationLabel]);
-            foreach (var server in redis.LabelsOfEachPod.Count() > 1 ? servers.Append(redis) : servers)
+            var servicePods = chart.OfKind("Deployment")
+                .Select(deployment => PodTemplate.From(deployment)!)
+                .Where(pod => pod.Labels[InstallationLabel] == redis.Labels[InstallationLabel]);
+
+            // Replicated Redis pods also connect to each other.
+            var isReplicated = redis.LabelsOfEachPod.Count() > 1;
+            var clients = isReplicated ? servicePods.Append(redis) : servicePods;
+            foreach (var client in clients)
             {
-                if (!Allows(policies, server, "egress", "to", redis, redis))
-                    yield return $"{server} may not reach {redis}";
-                if (!Allows(policies, redis, "ingress", "from", server, redis))
-                    yield return $"{redis} may not be reached by {server}";
+                if (!AllowsEgress(policies, client, redis))
+                    yield return $"{client} may not reach {redis}";
+                if (!AllowsIngress(policies, client, redis))
+                    yield return $"{redis} may not be reached by {client}";
             }
         }
     }
 
     private static bool AppliesTo(KubeObject policy, PodTemplate pod) => Labels.Match(Labels.Read(policy.Spec!["podSelector"]!["matchLabels"]), pod.Labels);
 
-    private static bool Allows(
-        IEnumerable<KubeObject> policies, PodTemplate subject, string direction, string peersKey, PodTemplate peer, PodTemplate listener) =>
-        policies.Where(policy => AppliesTo(policy, subject))
-            .SelectMany(policy => policy.Spec![direction].Items())
-            .Any(rule => OpensAllPorts(rule, listener) && rule[peersKey].Items().Any(candidate => Selects(candidate, peer)));
+    private static bool AllowsEgress(List<KubeObject> policies, PodTemplate client, PodTemplate listener) =>
+        GetRules(policies, client, "egress").Any(rule => OpensAllPorts(rule, listener) && rule["to"].Items().Any(peer => Selects(peer, listener)));
+
+    private static bool AllowsIngress(List<KubeObject> policies, PodTemplate client, PodTemplate listener) =>
+        GetRules(policies, listener, "ingress").Any(rule => OpensAllPorts(rule, listener) && rule["from"].Items().Any(peer => Selects(peer, client)));
+
+    private static IEnumerable<JsonNode> GetRules(List<KubeObject> policies, PodTemplate pod, string direction) =>
+        policies.Where(policy => AppliesTo(policy, pod)).SelectMany(policy => policy.Spec![direction].Items());
 
     private static bool OpensAllPorts(JsonNode rule, PodTemplate listener) =>
         listener.Containers.SelectMany(container => container.Ports)
@@ -58,6 +73,9 @@ internal static class NetworkRules
     private static bool IsSamePort(JsonNode rulePort, JsonNode containerPort) =>
         rulePort.Text("port") == containerPort.Text("name") || rulePort.Text("port") == containerPort.Text("containerPort");
 
-    private static bool Selects(JsonNode candidate, PodTemplate peer) =>
-        Labels.Read(candidate["podSelector"]?["matchLabels"]) is { Count: > 0 } selector && Labels.Match(selector, peer.Labels);
+    private static bool Selects(JsonNode peer, PodTemplate pod)
+    {
+        var selector = Labels.Read(peer["podSelector"]?["matchLabels"]);
+        return selector.Count > 0 && Labels.Match(selector, pod.Labels);
+    }
 }

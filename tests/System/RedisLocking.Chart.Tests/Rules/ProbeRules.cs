@@ -5,7 +5,7 @@ namespace RedisLocking.Chart.Tests.Rules;
 /// <summary>Checks that each long-running container has probes that use an open port and a path that the service handles.</summary>
 internal static class ProbeRules
 {
-    private static readonly Dictionary<string, string[]> Paths = new()
+    private static readonly Dictionary<string, string[]> PathsByProbe = new()
     {
         ["startupProbe"] = ["/healthz"],
         ["livenessProbe"] = ["/healthz"],
@@ -14,17 +14,22 @@ internal static class ProbeRules
 
     public static IEnumerable<string> Find(RenderedChart chart)
     {
-        foreach (var container in chart.Pods.Where(pod => pod.Owner.Kind != "Pod").SelectMany(pod => pod.Containers))
+        foreach (var container in chart.WorkloadPods.SelectMany(pod => pod.Containers))
         {
-            foreach (var (name, paths) in Paths)
+            foreach (var (name, paths) in PathsByProbe)
             {
                 var probe = container.Json[name];
                 var request = probe?["httpGet"];
-                if (probe is null || (request is null && probe["exec"] is null))
-                    yield return $"{container} has no {name}";
-                if (request is not null && !paths.Contains(request.Text("path")))
+                if (request is null)
+                {
+                    if (probe?["exec"] is null)
+                        yield return $"{container} has no {name}";
+                    continue;
+                }
+
+                if (!paths.Contains(request.Text("path")))
                     yield return $"the {name} of {container} requests {request.Text("path")}, which the service does not serve; use {string.Join(", ", paths)}";
-                if (request is not null && !container.Pod.HasPort(request["port"]!))
+                if (!container.Pod.HasPort(request["port"]!))
                     yield return $"the {name} of {container} uses port {request["port"]}, which is not open";
             }
         }

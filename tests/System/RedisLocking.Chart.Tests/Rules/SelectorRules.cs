@@ -18,25 +18,32 @@ internal static class SelectorRules
 
     private static IEnumerable<string> CheckWorkloads(RenderedChart chart)
     {
-        foreach (var pod in chart.Pods.Where(pod => pod.Owner.Kind != "Pod"))
+        foreach (var pod in chart.WorkloadPods)
         {
             var selector = Labels.Read(pod.Owner.Spec!["selector"]!["matchLabels"]);
             if (!Labels.Match(selector, pod.Labels))
                 yield return $"{pod.Owner} does not select its own pods";
             foreach (var other in chart.SelectPods(selector).Where(other => other.Owner != pod.Owner))
                 yield return $"{pod.Owner} selects {other}";
-            foreach (var constraint in pod.Spec["topologySpreadConstraints"].Items().Where(c => !Labels.Match(GetMatchLabels(c["labelSelector"]), pod.Labels)))
-                yield return $"{pod} is spread over {constraint.Text("topologyKey")} by labels that it does not have";
+            foreach (var constraint in pod.Spec["topologySpreadConstraints"].Items())
+            {
+                if (!Labels.Match(GetMatchLabels(constraint["labelSelector"]), pod.Labels))
+                    yield return $"{pod} is spread over {constraint.Text("topologyKey")} by labels that it does not have";
+            }
         }
     }
 
     private static IEnumerable<string> CheckPodSelectors(RenderedChart chart)
     {
-        var selecting = chart.OfKind("Service").Select(o => (Owner: o, Selector: Labels.Read(o.Spec!["selector"])))
-            .Concat(chart.OfKind("PodDisruptionBudget").Select(o => (Owner: o, Selector: GetMatchLabels(o.Spec!["selector"]))))
-            .Concat(chart.OfKind("NetworkPolicy").Select(o => (Owner: o, Selector: GetMatchLabels(o.Spec!["podSelector"]))));
-        return selecting.Where(s => s.Selector.Count == 0 || chart.SelectPods(s.Selector).Count() != 1)
-            .Select(s => $"{s.Owner} selects {chart.SelectPods(s.Selector).Count()} kinds of pods instead of one");
+        var services = chart.OfKind("Service").Select(service => (service, Labels.Read(service.Spec!["selector"])));
+        var budgets = chart.OfKind("PodDisruptionBudget").Select(budget => (budget, GetMatchLabels(budget.Spec!["selector"])));
+        var policies = chart.OfKind("NetworkPolicy").Select(policy => (policy, GetMatchLabels(policy.Spec!["podSelector"])));
+        foreach (var (owner, selector) in services.Concat(budgets).Concat(policies))
+        {
+            var templateCount = chart.SelectPods(selector).Count();
+            if (selector.Count == 0 || templateCount != 1)
+                yield return $"{owner} selects {templateCount} kinds of pods instead of one";
+        }
     }
 
     /// <summary>Checks that each network peer that the chart generates matches one of its pods.</summary>
@@ -56,12 +63,16 @@ internal static class SelectorRules
         select workload is null ? $"{autoscaler} has no target" : $"{workload} sets replicas, although {autoscaler} manages them";
 
     private static IEnumerable<string> CheckStatefulSets(RenderedChart chart) =>
-        chart.OfKind("StatefulSet").Where(set => chart.Find("Service", set.Spec.Text("serviceName")) is null)
-            .Select(set => $"{set} has no Service {set.Spec.Text("serviceName")}");
+        from statefulSet in chart.OfKind("StatefulSet")
+        let serviceName = statefulSet.Spec.Text("serviceName")
+        where chart.Find("Service", serviceName) is null
+        select $"{statefulSet} has no Service {serviceName}";
 
     private static IEnumerable<string> CheckMonitors(RenderedChart chart) =>
-        chart.OfKind("ServiceMonitor").Where(monitor => GetMonitoredServices(chart, monitor).Count() != 1)
-            .Select(monitor => $"{monitor} selects {GetMonitoredServices(chart, monitor).Count()} Services instead of one");
+        from monitor in chart.OfKind("ServiceMonitor")
+        let serviceCount = GetMonitoredServices(chart, monitor).Count()
+        where serviceCount != 1
+        select $"{monitor} selects {serviceCount} Services instead of one";
 
     public static IEnumerable<KubeObject> GetMonitoredServices(RenderedChart chart, KubeObject monitor) =>
         chart.OfKind("Service").Where(service => Labels.Match(GetMatchLabels(monitor.Spec!["selector"]), service.MetadataLabels));

@@ -9,10 +9,10 @@ internal static class VolumeRules
     {
         foreach (var pod in chart.Pods)
         {
-            var mounts = pod.Containers.SelectMany(container => container.Mounts).ToList();
-            foreach (var missing in mounts.Select(mount => mount.Text("name")!).Except(pod.VolumeNames))
+            var mountNames = pod.Containers.SelectMany(container => container.Mounts).Select(mount => mount.Text("name")!).ToList();
+            foreach (var missing in mountNames.Except(pod.VolumeNames))
                 yield return $"{pod} mounts the volume {missing}, which does not exist";
-            foreach (var unused in pod.VolumeNames.Except(mounts.Select(mount => mount.Text("name")!)))
+            foreach (var unused in pod.VolumeNames.Except(mountNames))
                 yield return $"{pod} has the volume {unused}, which no container mounts";
             foreach (var duplicate in pod.VolumeNames.GroupBy(name => name).Where(group => group.Count() > 1))
                 yield return $"{pod} has two volumes {duplicate.Key}";

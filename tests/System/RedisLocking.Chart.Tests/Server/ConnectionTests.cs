@@ -30,8 +30,12 @@ public sealed class ConnectionTests(ChartTools tools)
         var chart = await tools.RenderAsync(Installation.All[name].Values);
 
         chart.GetPod("Deployment", "locks-redis-locking").Containers.Single().GetVariable("Redis__ConnectionString").ShouldBe(connectionString);
-        chart.Get("NetworkPolicy", "locks-redis-locking").Spec!["egress"].Items().SelectMany(rule => rule["ports"].Items())
-            .Select(port => int.Parse(port.Text("port")!, CultureInfo.InvariantCulture)).Where(port => port is not (53 or 5353)).ShouldBe(ports);
+        var egressPorts = chart.Get("NetworkPolicy", "locks-redis-locking").Spec!["egress"].Items()
+            .SelectMany(rule => rule["ports"].Items())
+            .Select(port => int.Parse(port.Text("port")!, CultureInfo.InvariantCulture));
+        egressPorts.Where(port => !IsDnsPort(port)).ShouldBe(ports);
+
+        static bool IsDnsPort(int port) => port is 53 or 5353;
     }
 
     [Theory]
@@ -47,10 +51,14 @@ public sealed class ConnectionTests(ChartTools tools)
     }
 
     [Fact]
-    public async Task Connection_string_can_come_from_a_Secret() =>
-        (await tools.RenderAsync(Installation.All["a connection string"].Values)).GetPod("Deployment", "locks-redis-locking").Containers.Single().Environment
-            .Single(variable => variable.Text("name") == "Redis__ConnectionString")["valueFrom"]!["secretKeyRef"]!.ToJsonString()
-            .ShouldBe("""{"name":"credentials","key":"connection"}""");
+    public async Task Connection_string_can_come_from_a_Secret()
+    {
+        var chart = await tools.RenderAsync(Installation.All["a connection string"].Values);
+
+        var container = chart.GetPod("Deployment", "locks-redis-locking").Containers.Single();
+        var connectionString = container.Environment.Single(variable => variable.Text("name") == "Redis__ConnectionString");
+        connectionString["valueFrom"]!["secretKeyRef"]!.ToJsonString().ShouldBe("""{"name":"credentials","key":"connection"}""");
+    }
 
     [Theory]
     [InlineData("hosts: ['a:1'], auth: { existingSecret: s, passwordKey: p, passwordAsFile: true }")]
@@ -72,7 +80,11 @@ public sealed class ConnectionTests(ChartTools tools)
     [InlineData("http://collector:4318", 4318)]
     [InlineData("https://otlp.example/v1", 443)]
     [InlineData("http://otlp.example", 80)]
-    public async Task Network_policy_opens_the_port_of_the_OTLP_endpoint(string endpoint, int port) =>
-        (await tools.RenderAsync($$"""{ store: memory, replicas: 1, otlp: { endpoint: "{{endpoint}}" } }""")).Get("NetworkPolicy", "locks-redis-locking")
-            .Spec!["egress"].Items().Last()["ports"]![0]!["port"]!.GetValue<int>().ShouldBe(port);
+    public async Task Network_policy_opens_the_port_of_the_OTLP_endpoint(string endpoint, int port)
+    {
+        var chart = await tools.RenderAsync($$"""{ store: memory, replicas: 1, otlp: { endpoint: "{{endpoint}}" } }""");
+
+        var otlpRule = chart.Get("NetworkPolicy", "locks-redis-locking").Spec!["egress"].Items().Last();
+        otlpRule["ports"]![0]!["port"]!.GetValue<int>().ShouldBe(port);
+    }
 }

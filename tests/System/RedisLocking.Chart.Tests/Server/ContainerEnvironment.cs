@@ -9,8 +9,8 @@ internal static class ContainerEnvironment
     /// <summary>Returns the resolved variables.</summary>
     /// <param name="chart">The chart that contains the Secrets.</param>
     /// <param name="container">The container.</param>
-    /// <param name="existing">The values of Secrets that exist before the installation, keyed by <c>secret/key</c>.</param>
-    public static Dictionary<string, string> Read(RenderedChart chart, Container container, IReadOnlyDictionary<string, string> existing)
+    /// <param name="existingSecrets">The values of Secrets that exist before the installation, keyed by <c>secret/key</c>.</param>
+    public static Dictionary<string, string> Read(RenderedChart chart, Container container, IReadOnlyDictionary<string, string> existingSecrets)
     {
         var environment = new Dictionary<string, string>();
         foreach (var variable in container.Environment)
@@ -24,9 +24,10 @@ internal static class ContainerEnvironment
         {
             var name = reference.Text("name");
             var key = reference.Text("key")!;
-            return chart.Find("Secret", name)?.Data[key] ?? existing[$"{name}/{key}"];
+            return chart.Find("Secret", name)?.Data[key] ?? existingSecrets[$"{name}/{key}"];
         }
 
+        // Replaces each $(NAME) with the value of a variable that is defined above the current one.
         string Expand(string template) => environment.Aggregate(template, (text, previous) => text.Replace($"$({previous.Key})", previous.Value));
     }
 }

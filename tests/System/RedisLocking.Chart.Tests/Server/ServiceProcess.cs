@@ -35,13 +35,18 @@ internal sealed partial class ServiceProcess : IAsyncDisposable
         start.Environment["ASPNETCORE_HTTP_PORTS"] = "0";
         var service = new ServiceProcess(Process.Start(start)!);
         service.Address = await service.ReadAddressAsync(environment.GetValueOrDefault("Metrics__Port")).WithTestTimeout();
-        _ = service.DrainAsync();
+        _ = service.DrainAsync(); // Completes when the process exits.
         return service;
     }
 
     /// <summary>Runs the service with the <c>healthcheck</c> argument, as the image's health check does.</summary>
-    public static async Task<int> CheckHealthAsync(int port) =>
-        (await Command.RunAsync("dotnet", [ServiceAssembly, "healthcheck"], WithDeadProxy(new() { ["ASPNETCORE_HTTP_PORTS"] = $"{port}" }))).ExitCode;
+    /// <returns>The exit code.</returns>
+    public static async Task<int> CheckHealthAsync(int port)
+    {
+        var environment = WithDeadProxy(new() { ["ASPNETCORE_HTTP_PORTS"] = $"{port}" });
+        var result = await Command.RunAsync("dotnet", [ServiceAssembly, "healthcheck"], environment);
+        return result.ExitCode;
+    }
 
     /// <summary>Adds the variables that some clusters put into every pod. No proxy listens at their port, so only a direct request succeeds.</summary>
     public static Dictionary<string, string> WithDeadProxy(Dictionary<string, string> environment)
@@ -63,8 +68,13 @@ internal sealed partial class ServiceProcess : IAsyncDisposable
         while (await _process.StandardOutput.ReadLineAsync() is { } line)
         {
             _log.Add(line);
-            if (ListeningOnRegex().Match(line) is { Success: true } match && match.Groups[1].Value != metricsPort)
-                return new Uri($"http://127.0.0.1:{match.Groups[1].Value}");
+            var match = ListeningOnRegex().Match(line);
+            if (!match.Success)
+                continue;
+
+            var port = match.Groups[1].Value;
+            if (port != metricsPort)
+                return new Uri($"http://127.0.0.1:{port}");
         }
 
         var errors = await _process.StandardError.ReadToEndAsync();

@@ -22,7 +22,7 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
     {
         var installation = Installation.All[name];
         var chart = await tools.RenderAsync(installation.Values);
-        await using var service = await StartAsync(chart, installation.ExistingSecrets, text => text);
+        await using var service = await StartAsync(chart, installation.ExistingSecrets);
 
         using var http = new HttpClient();
         (await http.GetStringAsync(new Uri(service.Address, "/healthz"))).ShouldBe("Healthy");
@@ -35,7 +35,7 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
             store: external
             externalRedis: { topology: sentinel, hosts: ["127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"], sentinel: { masterName: mymaster } }
             """);
-        await using var service = await StartAsync(chart, [], text => text);
+        await using var service = await StartAsync(chart, existingSecrets: []);
 
         using var http = new HttpClient { BaseAddress = service.Address };
         (await http.GetAsync("readyz")).StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
@@ -57,7 +57,7 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
         Directory.CreateDirectory(Path.Combine(_mounts, "redis-ca", "..data"));
         await File.WriteAllTextAsync(Path.Combine(_mounts, "redis-ca", "..data", "ca.crt"), redis.Certificate.ExportCertificatePem());
         File.CreateSymbolicLink(Path.Combine(_mounts, "redis-ca", "ca.crt"), Path.Combine("..data", "ca.crt"));
-        await using var service = await StartAsync(chart, [], text => text);
+        await using var service = await StartAsync(chart, existingSecrets: []);
 
         using var http = new HttpClient();
         await Eventually.BecomesTrueAsync(
@@ -69,10 +69,11 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
     [Fact]
     public async Task Helm_test_fails_and_reports_401_with_a_wrong_key()
     {
+        // Each rendering generates its own key, so the service doesn't know the key of this chart's test pod.
         var chart = await tools.RenderAsync();
-        await using var service = await StartAsync(await tools.RenderAsync("{ store: memory, replicas: 1 }"), [], text => text);
+        await using var service = await StartAsync(await tools.RenderAsync("{ store: memory, replicas: 1 }"), existingSecrets: []);
 
-        var test = await RunTestAsync(chart, service.Address);
+        var test = await RunHelmTestAsync(chart, service.Address);
 
         test.ExitCode.ShouldBe(1);
         test.Output.ShouldContain("returned 401 instead of 201");
@@ -83,7 +84,7 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
 
     private static Container GetServiceContainer(RenderedChart chart) => PodTemplate.From(chart.OfKind("Deployment").Single())!.Containers.Single();
 
-    private async Task<CommandResult> RunTestAsync(RenderedChart chart, Uri service)
+    private async Task<CommandResult> RunHelmTestAsync(RenderedChart chart, Uri service)
     {
         var container = chart.GetPod("Pod", "locks-redis-locking-test").Containers.Single();
         var environment = ContainerEnvironment.Read(chart, container, new Dictionary<string, string>());
@@ -93,17 +94,18 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
         return await tools.Image.RunAsync(command, ServiceProcess.WithDeadProxy(environment));
     }
 
-    /// <summary>Starts the service with a temporary directory for its mounts, and applies <paramref name="transform"/> to each variable.</summary>
-    private async Task<ServiceProcess> StartAsync(RenderedChart chart, IEnumerable<string> existingSecrets, Func<string, string> transform)
+    /// <summary>Starts the service with a temporary directory for its mounts.</summary>
+    private async Task<ServiceProcess> StartAsync(RenderedChart chart, IEnumerable<string> existingSecrets)
     {
         var container = GetServiceContainer(chart);
-        if (chart.OfKind("Secret").SingleOrDefault(secret => secret.Data.ContainsKey("keys.json")) is { } keys)
+        var keys = chart.OfKind("Secret").SingleOrDefault(secret => secret.Data.ContainsKey("keys.json"));
+        if (keys is not null)
         {
             Directory.CreateDirectory(Path.Combine(_mounts, "api-keys"));
             await File.WriteAllTextAsync(Path.Combine(_mounts, "api-keys", "keys.json"), keys.Data["keys.json"]);
         }
         var environment = ContainerEnvironment.Read(chart, container, existingSecrets.ToDictionary(key => key, _ => "a-password"))
-            .ToDictionary(variable => variable.Key, variable => transform(variable.Value.Replace("/etc/redis-locking/", $"{_mounts}/")));
+            .ToDictionary(variable => variable.Key, variable => variable.Value.Replace("/etc/redis-locking/", $"{_mounts}/"));
         if (environment.ContainsKey("Metrics__Port"))
             environment["Metrics__Port"] = LoopbackPort.Pick().ToString(CultureInfo.InvariantCulture);
         return await ServiceProcess.StartAsync(environment);

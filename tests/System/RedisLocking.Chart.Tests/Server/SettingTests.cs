@@ -24,9 +24,19 @@ public sealed class SettingTests(ChartTools tools)
             .Select(Rendering.PodTemplate.From)
             .SelectMany(pod => pod!.Containers)
             .SelectMany(container => container.Environment)
-            .Select(variable => variable["name"]!.ToString().Split("__"))
-            .Where(setting => Sections.TryGetValue(setting[0], out var types) && !types.Any(type => type.GetProperty(setting[1]) is not null))
+            .Select(variable => variable["name"]!.ToString())
+            .Where(IsUnknownSetting)
             .ShouldBeEmpty();
+    }
+
+    /// <summary>Determines whether a variable such as <c>Redis__KeyPrefix</c> belongs to a known section but matches none of its options.</summary>
+    private static bool IsUnknownSetting(string variableName)
+    {
+        var path = variableName.Split("__");
+        if (!Sections.TryGetValue(path[0], out var optionsTypes))
+            return false;
+
+        return optionsTypes.All(type => type.GetProperty(path[1]) is null);
     }
 
     private static Type GetServiceType(string name) => Type.GetType($"RedisLocking.Server.{name}, RedisLocking.Server", throwOnError: true)!;

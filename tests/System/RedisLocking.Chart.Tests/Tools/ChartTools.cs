@@ -6,7 +6,7 @@ namespace RedisLocking.Chart.Tests.Tools;
 public sealed class ChartTools : IAsyncLifetime
 {
     private readonly string _tempFolder = Directory.CreateTempSubdirectory("redis-locking-helm-").FullName;
-    private string? _folder;
+    private string? _toolsFolder;
     private SchemaValidator? _validator;
 
     private SchemaValidator Validator => _validator ?? throw new InvalidOperationException("The fixture was not initialized.");
@@ -19,9 +19,11 @@ public sealed class ChartTools : IAsyncLifetime
             "bash", [Path.Combine(RepositoryFolder.Root, "tests", "System", "RedisLocking.Chart.Tests", "Tools", "install.sh")]);
         if (installation.ExitCode != 0)
             throw new InvalidOperationException($"The tools of the chart's tests could not be installed:\n{installation.Errors}");
-        _folder = installation.Output.TrimEnd().Split('\n')[^1];
+
+        // The last line of the script's output is the directory that contains the tools.
+        _toolsFolder = installation.Output.TrimEnd().Split('\n')[^1];
         Image = await ImagePrograms.InstallAsync(Path.Combine(_tempFolder, "image"));
-        _validator = SchemaValidator.Start(_folder);
+        _validator = SchemaValidator.Start(_toolsFolder);
     }
 
     public async ValueTask DisposeAsync()
@@ -32,14 +34,18 @@ public sealed class ChartTools : IAsyncLifetime
     }
 
     /// <summary>Runs Helm without a cluster, unless a kubeconfig is specified. <c>tests/run.sh kubernetes</c> supplies its own Helm.</summary>
-    internal Task<CommandResult> RunHelmAsync(IEnumerable<string> arguments, string? kubeconfig = null) =>
-        Command.RunAsync(Environment.GetEnvironmentVariable("CHART_TESTS_HELM") ?? Path.Combine(_folder!, "helm"), arguments, new Dictionary<string, string>
+    internal Task<CommandResult> RunHelmAsync(IEnumerable<string> arguments, string? kubeconfig = null)
+    {
+        var helmPath = Environment.GetEnvironmentVariable("CHART_TESTS_HELM") ?? Path.Combine(_toolsFolder!, "helm");
+        var environment = new Dictionary<string, string>
         {
             ["HELM_CACHE_HOME"] = Path.Combine(_tempFolder, "cache"),
             ["HELM_CONFIG_HOME"] = Path.Combine(_tempFolder, "config"),
             ["HELM_DATA_HOME"] = Path.Combine(_tempFolder, "data"),
             ["KUBECONFIG"] = kubeconfig ?? Path.Combine(_tempFolder, "no-cluster"),
-        });
+        };
+        return Command.RunAsync(helmPath, arguments, environment);
+    }
 
     /// <summary>Renders a chart in the <c>shop</c> namespace, as <c>helm install</c> would. The default is this repository's chart.</summary>
     internal async Task<CommandResult> TryRenderAsync(string values, string? chart = null, string release = "locks")

@@ -19,8 +19,12 @@ internal sealed class ImagePrograms
 
     public static async Task<ImagePrograms> InstallAsync(string folder)
     {
-        var installed = await Command.RunAsync("sh", ["-c", InstallScript, "sh", Directory.CreateDirectory(folder).FullName]);
-        return installed.ExitCode == 0 ? new(folder) : throw new InvalidOperationException($"The programs of the images are missing:\n{installed.Errors}");
+        var fullPath = Directory.CreateDirectory(folder).FullName;
+        var installation = await Command.RunAsync("sh", ["-c", InstallScript, "sh", fullPath]);
+        if (installation.ExitCode != 0)
+            throw new InvalidOperationException($"The programs of the images are missing:\n{installation.Errors}");
+
+        return new ImagePrograms(folder);
     }
 
     /// <summary>Runs the command of a container or probe to completion.</summary>

@@ -19,12 +19,12 @@ internal sealed class FakeCluster : IAsyncDisposable
     };
 
     private readonly WebApplication _application;
-    private readonly Dictionary<string, JsonObject> _objects;
+    private readonly Dictionary<string, JsonObject> _objectsByPath;
 
     private FakeCluster(WebApplication application, RenderedChart installed)
     {
         _application = application;
-        _objects = installed.OfKind("Secret")
+        _objectsByPath = installed.OfKind("Secret")
             .Concat(installed.OfKind("Service"))
             .ToDictionary(item => $"api/v1/namespaces/shop/{item.Kind.ToLowerInvariant()}s/{item.Name}", item => item.Json);
     }
@@ -60,7 +60,7 @@ internal sealed class FakeCluster : IAsyncDisposable
     private Task RespondAsync(HttpContext context)
     {
         var path = context.Request.Path.Value!.Trim('/');
-        var response = GetDiscoveryResponse(path) ?? _objects.GetValueOrDefault(path);
+        var response = GetDiscoveryResponse(path) ?? _objectsByPath.GetValueOrDefault(path);
         context.Response.StatusCode = response is null ? 404 : 200;
         return context.Response.WriteAsJsonAsync(
             response ?? new JsonObject { ["kind"] = "Status", ["apiVersion"] = "v1", ["status"] = "Failure", ["reason"] = "NotFound", ["code"] = 404 });
@@ -69,6 +69,7 @@ internal sealed class FakeCluster : IAsyncDisposable
     /// <summary>Returns the response to a version or discovery request, or null for another path.</summary>
     private static JsonObject? GetDiscoveryResponse(string path)
     {
+        // The path of a resource list is api/v1 for the core group, and otherwise has the form apis/apps/v1.
         var group = path[(path.IndexOf('/') + 1)..];
         return path switch
         {
@@ -84,10 +85,10 @@ internal sealed class FakeCluster : IAsyncDisposable
         };
     }
 
-    private static JsonObject CreateApiGroup(string version)
+    private static JsonObject CreateApiGroup(string groupVersion)
     {
-        JsonObject CreateVersion() => new() { ["groupVersion"] = version, ["version"] = version.Split('/')[1] };
-        return new JsonObject { ["name"] = version.Split('/')[0], ["versions"] = new JsonArray(CreateVersion()), ["preferredVersion"] = CreateVersion() };
+        JsonObject CreateVersion() => new() { ["groupVersion"] = groupVersion, ["version"] = groupVersion.Split('/')[1] };
+        return new JsonObject { ["name"] = groupVersion.Split('/')[0], ["versions"] = new JsonArray(CreateVersion()), ["preferredVersion"] = CreateVersion() };
     }
 
     private static JsonObject CreateResourceList(string group, string[] kinds) => new()

@@ -47,9 +47,9 @@ public sealed partial class ValueUseTests(ChartTools tools)
         return KeysFileRegex().Replace(output, file => RemoveGeneratedHash(file.Groups[1].Value)) + result.Errors;
     }
 
-    private static string RemoveGeneratedHash(string file)
+    private static string RemoveGeneratedHash(string base64KeysFile)
     {
-        var keys = JsonNode.Parse(Convert.FromBase64String(file))!;
+        var keys = JsonNode.Parse(Convert.FromBase64String(base64KeysFile))!;
         foreach (var key in keys["ApiKeys"]!.AsArray().Where(key => key!["Name"]!.ToString() == "admin"))
             key!.AsObject().Remove("Hash");
         return keys.ToJsonString();

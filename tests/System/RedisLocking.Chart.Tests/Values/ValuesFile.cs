@@ -20,18 +20,26 @@ internal static class ValuesFile
         Yaml.Deserialize<object?>(yaml) is { } values ? JsonNode.Parse(Json.Serialize(values))!.AsObject() : [];
 
     /// <summary>Determines whether the values contain a path.</summary>
-    public static bool Contains(JsonObject values, string path) => FindParent(values, path)?.ContainsKey(path[(path.LastIndexOf('.') + 1)..]) == true;
+    public static bool Contains(JsonObject values, string path) => FindParent(values, path)?.ContainsKey(GetLastSegment(path)) == true;
 
     /// <summary>Returns a copy of the values without the specified path.</summary>
     public static JsonObject Without(JsonObject values, string path)
     {
         var copy = values.DeepClone().AsObject();
-        FindParent(copy, path)!.Remove(path[(path.LastIndexOf('.') + 1)..]);
+        FindParent(copy, path)!.Remove(GetLastSegment(path));
         return copy;
     }
 
-    private static JsonObject? FindParent(JsonObject values, string path) =>
-        path.Split('.')[..^1].Aggregate((JsonNode?)values, (node, name) => (node as JsonObject)?[name]) as JsonObject;
+    private static string GetLastSegment(string path) => path[(path.LastIndexOf('.') + 1)..];
+
+    /// <summary>Returns the object that contains a path, such as <c>redis.image</c> for <c>redis.image.tag</c>, or null if there is none.</summary>
+    private static JsonObject? FindParent(JsonObject values, string path)
+    {
+        JsonObject? parent = values;
+        foreach (var segment in path.Split('.')[..^1])
+            parent = parent?[segment] as JsonObject;
+        return parent;
+    }
 
     private static IEnumerable<(string Path, string Value)> GetLeaves(JsonNode? node, string path)
     {

@@ -19,8 +19,10 @@ public sealed class ValuesSchemaTests
 
     [Fact]
     public void Schema_objects_restrict_additional_properties() =>
-        GetObjectSchemas(Schema, "$").Where(map => map.Schema["additionalProperties"] is null || map.Schema["additionalProperties"]!.ToString() == "true")
-            .Select(map => map.Path).ShouldBe(UnrestrictedPaths, ignoreOrder: true);
+        GetObjectSchemas(Schema, "$")
+            .Where(entry => AllowsAnyProperty(entry.Schema))
+            .Select(entry => entry.Path)
+            .ShouldBe(UnrestrictedPaths, ignoreOrder: true);
 
     [Fact]
     public void Every_schema_definition_is_used()
@@ -30,11 +32,18 @@ public sealed class ValuesSchemaTests
             .ShouldBeEmpty();
     }
 
-    private static IEnumerable<(string Path, JsonObject Schema)> GetObjectSchemas(JsonNode? node, string path) => node switch
+    private static bool AllowsAnyProperty(JsonObject schema) => schema["additionalProperties"]?.ToString() is null or "true";
+
+    /// <summary>Returns every schema of the type <c>object</c> at or below a node, with its JSON path.</summary>
+    private static IEnumerable<(string Path, JsonObject Schema)> GetObjectSchemas(JsonNode? node, string path)
     {
-        JsonObject schema => (schema["type"]?.ToString() == "object" ? [(path, schema)] : Enumerable.Empty<(string, JsonObject)>())
-            .Concat(schema.SelectMany(entry => GetObjectSchemas(entry.Value, $"{path}.{entry.Key}"))),
-        JsonArray list => list.SelectMany((item, index) => GetObjectSchemas(item, $"{path}[{index}]")),
-        _ => [],
-    };
+        if (node is JsonArray list)
+            return list.SelectMany((item, index) => GetObjectSchemas(item, $"{path}[{index}]"));
+        if (node is not JsonObject schema)
+            return [];
+
+        var descendants = schema.SelectMany(entry => GetObjectSchemas(entry.Value, $"{path}.{entry.Key}"));
+        var describesObject = schema["type"]?.ToString() == "object";
+        return describesObject ? descendants.Prepend((path, schema)) : descendants;
+    }
 }
