@@ -9,10 +9,10 @@ public sealed class EqualTagsTests(VendorServers servers) : FeatureChecks(server
     public async Task Per_lock_token_counter_expires()
     {
         var locks = OpenLocks(options => options.KeyPrefix = "counted");
-        IDistributedLock[] kinds = [locks.Mutex("a"), locks.Semaphore("b", 2), locks.AllOf("c", "{d}")];
+        IDistributedLock[] targets = [locks.Mutex("a"), locks.Semaphore("b", 2), locks.AllOf("c", "{d}")];
 
-        foreach (var kind in kinds)
-            await (await kind.AcquireAsync(TimeSpan.Zero)).ReleaseAsync();
+        foreach (var target in targets)
+            await (await target.AcquireAsync(TimeSpan.Zero)).ReleaseAsync();
 
         var keys = (await FirstPrimary.CliAsync("KEYS", "counted:*")).Texts;
         keys.ShouldBe(

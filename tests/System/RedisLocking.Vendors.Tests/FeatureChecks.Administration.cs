@@ -14,7 +14,8 @@ public abstract partial class FeatureChecks
 
         var listed = await OpenLocks().Administration.ListAllAsync().ToArrayAsync();
 
-        listed.Select(info => (info.Name, info.Holders[0].LeaseId)).Distinct().ShouldBe(leases.Select(lease => (lease.Name, lease.LeaseId)), ignoreOrder: true);
+        var listedLeases = listed.Select(info => (info.Name, info.Holders[0].LeaseId)).Distinct();
+        listedLeases.ShouldBe(leases.Select(lease => (lease.Name, lease.LeaseId)), ignoreOrder: true);
     }
 
     [Fact]

@@ -97,7 +97,7 @@ public abstract partial class FeatureChecks
     private static async Task<string> GetUnavailableMessageAsync(RedisLockProvider locks, LockName name) =>
         (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex(name).TryAcquireAsync().WithTestTimeout())).Message;
 
-    private static Task WaitUntilAcquiredAsync(RedisLockProvider locks, string expectedError) => Eventually.BecomesTrueAsync(
+    private static Task WaitUntilAcquiredAsync(RedisLockProvider locks, string errorToRetry) => Eventually.BecomesTrueAsync(
         async () =>
         {
             try
@@ -105,7 +105,7 @@ public abstract partial class FeatureChecks
                 var lease = await locks.Mutex("first").AcquireAsync(LongDeadline);
                 return await lease.ReleaseAsync();
             }
-            catch (LockUnavailableException exception) when (exception.Message.Contains(expectedError, StringComparison.Ordinal))
+            catch (LockUnavailableException exception) when (exception.Message.Contains(errorToRetry, StringComparison.Ordinal))
             {
                 await Task.Delay(100);
                 return false;

@@ -41,17 +41,19 @@ public abstract partial class FeatureChecks
     {
         var locks = OpenLocks(options => options.Ttl = TimeSpan.FromSeconds(6));
         var session = await locks.OpenSessionAsync();
-        IDistributedLock[] kinds = [locks.Mutex("a"), locks.Mutex("b"), locks.ReadLock("c"), locks.Semaphore("d", 2), session.Mutex("e")];
-        var leases = await Task.WhenAll(kinds.Select(kind => kind.AcquireAsync(TimeSpan.Zero).AsTask()));
+        IDistributedLock[] targets = [locks.Mutex("a"), locks.Mutex("b"), locks.ReadLock("c"), locks.Semaphore("d", 2), session.Mutex("e")];
+        var leases = await Task.WhenAll(targets.Select(target => target.AcquireAsync(TimeSpan.Zero).AsTask()));
 
         await Task.WhenAll(leases.Select(async lease =>
         {
+            // The remaining time increases only when the lease is renewed.
             var minRemaining = TimeSpan.MaxValue;
             await Eventually.BecomesTrueAsync(
                 async () =>
                 {
                     await Task.Delay(250);
-                    var remaining = (await locks.Administration.FindAsync(lease.Name)).ShouldNotBeNull().Holders[0].ExpiresIn.ShouldNotBeNull();
+                    var lockInfo = (await locks.Administration.FindAsync(lease.Name)).ShouldNotBeNull();
+                    var remaining = lockInfo.Holders[0].ExpiresIn.ShouldNotBeNull();
                     minRemaining = remaining < minRemaining ? remaining : minRemaining;
                     return remaining > minRemaining + TimeSpan.FromMilliseconds(500);
                 },
@@ -76,7 +78,8 @@ public abstract partial class FeatureChecks
         writer.FencingToken.ShouldBeGreaterThan(second.FencingToken);
         (await locks.ReadLock("catalog").TryAcquireAsync()).ShouldBeNull();
         var reader = await writer.DowngradeAsync();
-        (await (await reader.UpgradeAsync(LongDeadline)).ReleaseAsync()).ShouldBeTrue();
+        var upgraded = await reader.UpgradeAsync(LongDeadline);
+        (await upgraded.ReleaseAsync()).ShouldBeTrue();
     }
 
     [Fact]
@@ -98,10 +101,10 @@ public abstract partial class FeatureChecks
     {
         var locks = OpenLocks();
         var others = OpenLocks();
-        var all = await locks.AllOf("a", "b", "c").AcquireAsync(TimeSpan.Zero);
+        var multiLease = await locks.AllOf("a", "b", "c").AcquireAsync(TimeSpan.Zero);
 
         (await others.AllOf("0", "c").TryAcquireAsync()).ShouldBeNull();
-        (await all.ReleaseAsync()).ShouldBeTrue();
+        (await multiLease.ReleaseAsync()).ShouldBeTrue();
 
         (await locks.AllOf("0", "a", "b", "c").AcquireAsync(LongDeadline)).Parts.Count.ShouldBe(4);
     }
@@ -111,10 +114,10 @@ public abstract partial class FeatureChecks
     {
         var locks = OpenLocks();
         var others = OpenLocks();
-        var direct = await locks.Mutex("a").TryAcquireDetachedAsync(TimeSpan.Zero);
-        var later = await (await locks.WriteLock("b").AcquireAsync(TimeSpan.Zero)).DetachAsync();
+        var acquiredDetached = await locks.Mutex("a").TryAcquireDetachedAsync(TimeSpan.Zero);
+        var detachedLater = await (await locks.WriteLock("b").AcquireAsync(TimeSpan.Zero)).DetachAsync();
 
-        foreach (var lease in (IDetachedLease[])[others.Attach(direct.ShouldNotBeNull()), others.Attach(later)])
+        foreach (var lease in (IDetachedLease[])[others.Attach(acquiredDetached.ShouldNotBeNull()), others.Attach(detachedLater)])
         {
             (await lease.RenewAsync()).ShouldBeTrue();
             (await lease.CheckAsync()).ShouldNotBeNull();
@@ -146,17 +149,17 @@ public abstract partial class FeatureChecks
         var locks = OpenLocks();
         var database = (await OpenClientAsync()).GetDatabase();
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var held = database.CreateTransaction();
-        var late = database.CreateTransaction();
+        var earlyTransaction = database.CreateTransaction();
+        var lateTransaction = database.CreateTransaction();
         var key = $"{_prefix}-data:{{order:42}}";
-        _ = held.StringSetAsync(key, "held");
-        _ = late.StringSetAsync(key, "late");
+        _ = earlyTransaction.StringSetAsync(key, "held");
+        _ = lateTransaction.StringSetAsync(key, "late");
 
-        await lease.GuardAsync(held);
-        (await held.ExecuteAsync()).ShouldBeTrue();
-        await lease.GuardAsync(late);
+        await lease.GuardAsync(earlyTransaction);
+        (await earlyTransaction.ExecuteAsync()).ShouldBeTrue();
+        await lease.GuardAsync(lateTransaction);
         await locks.Administration.ForceReleaseAsync("order:42");
-        (await late.ExecuteAsync()).ShouldBeFalse();
+        (await lateTransaction.ExecuteAsync()).ShouldBeFalse();
 
         ((string?)await database.StringGetAsync(key)).ShouldBe("held");
     }

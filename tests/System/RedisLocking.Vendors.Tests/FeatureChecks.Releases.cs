@@ -10,7 +10,8 @@ public abstract partial class FeatureChecks
         const int Releases = 10;
         var locks = OpenLocks();
         var others = OpenLocks();
-        var hasCommand = (await FirstPrimary.CliAsync("COMMAND", "INFO", "DELEX", "DELIFEQ")).Items.Any(described => described.Items.Count > 0);
+        var commandInfo = await FirstPrimary.CliAsync("COMMAND", "INFO", "DELEX", "DELIFEQ");
+        var hasCommand = commandInfo.Items.Any(description => description.Items.Count > 0);
         var before = await CountNativeDeletesAsync();
         var released = 0;
 
@@ -35,10 +36,10 @@ public abstract partial class FeatureChecks
     public async Task Background_release_does_not_block_the_next_acquisition_by_the_same_provider()
     {
         var locks = OpenLocks(options => options.ReleaseInBackground = true);
-        IDistributedLock[] kinds = [locks.Mutex("a"), locks.Semaphore("a", 1), locks.ReadLock("a"), locks.WriteLock("a"), locks.AllOf("a", "b")];
+        IDistributedLock[] targets = [locks.Mutex("a"), locks.Semaphore("a", 1), locks.ReadLock("a"), locks.WriteLock("a"), locks.AllOf("a", "b")];
 
-        foreach (var kind in kinds.SelectMany(kind => Enumerable.Repeat(kind, 3)))
-            await (await kind.AcquireAsync(TimeSpan.Zero)).DisposeAsync();
+        foreach (var target in targets.SelectMany(target => Enumerable.Repeat(target, 3)))
+            await (await target.AcquireAsync(TimeSpan.Zero)).DisposeAsync();
 
         await locks.DisposeAsync();
         (await OpenLocks().AllOf("a", "b").TryAcquireAsync()).ShouldNotBeNull();
@@ -51,22 +52,26 @@ public abstract partial class FeatureChecks
         var others = OpenLocks();
         var options = new LeaseOptions { MinHold = LongDuration };
 
-        foreach (var kind in new[] { locks.Mutex("a", options), locks.Semaphore("b", 1, options) })
+        foreach (var target in new[] { locks.Mutex("a", options), locks.Semaphore("b", 1, options) })
         {
-            var detached = others.Attach((await kind.TryAcquireDetachedAsync(TimeSpan.Zero))!);
-            var waiting = await QueueAsync(locks, kind);
+            var detached = others.Attach((await target.TryAcquireDetachedAsync(TimeSpan.Zero))!);
+            var waiting = await QueueAsync(locks, target);
 
             (await detached.ReleaseAsync()).ShouldBeTrue();
 
-            (await others.Administration.FindAsync(kind.Name))
-                .ShouldNotBeNull().Holders.ShouldHaveSingleItem().ExpiresIn.ShouldNotBeNull().ShouldBeGreaterThan(LongDuration / 2);
-            await others.Administration.ForceReleaseAsync(kind.Name);
+            var lockInfo = (await others.Administration.FindAsync(target.Name)).ShouldNotBeNull();
+            lockInfo.Holders.ShouldHaveSingleItem().ExpiresIn.ShouldNotBeNull().ShouldBeGreaterThan(LongDuration / 2);
+
+            // The minimum hold also applies to a lease that was acquired after a wait.
+            await others.Administration.ForceReleaseAsync(target.Name);
             await (await waiting.WithTestTimeout()).DisposeAsync();
-            (await kind.TryAcquireAsync()).ShouldBeNull();
+            (await target.TryAcquireAsync()).ShouldBeNull();
         }
     }
 
-    private async Task<long> CountNativeDeletesAsync() =>
-        (await Task.WhenAll(_vendor.Primaries.Select(primary => primary.CliAsync("INFO", "commandstats"))))
-            .Sum(reply => CommandStatistics.CountNativeDeletes(reply.Text!));
+    private async Task<long> CountNativeDeletesAsync()
+    {
+        var replies = await Task.WhenAll(_vendor.Primaries.Select(primary => primary.CliAsync("INFO", "commandstats")));
+        return replies.Sum(reply => CommandStatistics.CountNativeDeletes(reply.Text!));
+    }
 }

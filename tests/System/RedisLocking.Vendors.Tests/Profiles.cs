@@ -45,6 +45,7 @@ public sealed class EveryProfileIsChecked
     {
         var classes = typeof(FeatureChecks).Assembly.GetTypes().Where(type => type.IsSealed && type.IsSubclassOf(typeof(FeatureChecks)));
 
-        classes.Select(type => ((FeatureChecks)Activator.CreateInstance(type, new VendorServers())!).Profile).ShouldBe(VendorProfile.All, ignoreOrder: true);
+        var instances = classes.Select(type => (FeatureChecks)Activator.CreateInstance(type, new VendorServers())!);
+        instances.Select(instance => instance.Profile).ShouldBe(VendorProfile.All, ignoreOrder: true);
     }
 }

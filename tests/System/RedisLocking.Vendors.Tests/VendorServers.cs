@@ -8,6 +8,7 @@ namespace RedisLocking.Vendors.Tests;
 /// </summary>
 public sealed class VendorServers : IAsyncDisposable
 {
+    // The key indicates whether the servers have replicas.
     private readonly Dictionary<bool, Task<VendorRedis>> _started = [];
 
     public Task<VendorRedis> GetAsync(VendorProfile profile, bool withReplicas)

@@ -152,11 +152,11 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
     [Fact]
     public async Task Conflicting_store_variables_are_rejected_unless_an_option_overrides_them()
     {
-        var both = new Dictionary<string, string?> { ["REDISLOCK_REDIS"] = "127.0.0.1:1", ["REDISLOCK_SERVER"] = "http://127.0.0.1:1" };
-        await using var neither = Redislock.StartWith(both, "list");
-        (await neither.WaitForExitAsync()).Error.ShouldContain("REDISLOCK_REDIS and REDISLOCK_SERVER are both set");
+        var bothVariables = new Dictionary<string, string?> { ["REDISLOCK_REDIS"] = "127.0.0.1:1", ["REDISLOCK_SERVER"] = "http://127.0.0.1:1" };
+        await using var conflicting = Redislock.StartWith(bothVariables, "list");
+        (await conflicting.WaitForExitAsync()).Error.ShouldContain("REDISLOCK_REDIS and REDISLOCK_SERVER are both set");
 
-        await using var overridden = Redislock.StartWith(both, "list", "--redis", redis.Server.ConnectionString);
+        await using var overridden = Redislock.StartWith(bothVariables, "list", "--redis", redis.Server.ConnectionString);
         (await overridden.WaitForExitAsync()).ExitCode.ShouldBe(0);
     }
 }

@@ -17,18 +17,13 @@ public sealed class CompletionTests(RedisServerFixture redis) : IClassFixture<Re
     [InlineData("redislock doctor --st", "--store-prefix --strict")]
     [InlineData("redislock run --password-file /etc/passw", "/etc/passwd")]
     [InlineData("redislock run --key k -- tru", "true")]
-    public async Task Bash_completes_commands_options_and_arguments(string line, string completed, string? first = null)
+    public async Task Bash_completes_commands_options_and_arguments(string line, string expectedWords, string? requiredWord = null)
     {
-        var script = (await Redislock.RunAsync(redis.Server, "completions", "bash")).Output;
-        var words = string.Join(' ', line.Split(' ').Select(word => $"'{word}'"));
-        var command = $"{script}\nCOMP_WORDS=({words}); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1)); _redislock; printf '%s\\n' \"${{COMPREPLY[@]}}\"";
-        var bash = Process.Start(new ProcessStartInfo("bash", ["--norc", "-c", command]) { RedirectStandardOutput = true })!;
-        using (bash)
-        {
-            var offered = (await bash.StandardOutput.ReadToEndAsync().WithTestTimeout()).Split('\n', StringSplitOptions.RemoveEmptyEntries);
-            completed.Split(' ').Except(offered).ShouldBeEmpty();
-            offered.ShouldContain(first ?? completed.Split(' ')[0]);
-        }
+        var offered = await CompleteInBashAsync(line);
+
+        var expected = expectedWords.Split(' ');
+        expected.Except(offered).ShouldBeEmpty();
+        offered.ShouldContain(requiredWord ?? expected[0]);
     }
 
     [Fact]
@@ -39,5 +34,16 @@ public sealed class CompletionTests(RedisServerFixture redis) : IClassFixture<Re
 
         zsh.ShouldEndWith(bash);
         zsh.ShouldContain("bashcompinit");
+    }
+
+    /// <summary>Calls the completion function as bash does when the cursor is at the end of the line, and returns the offered words.</summary>
+    private async Task<string[]> CompleteInBashAsync(string line)
+    {
+        var script = (await Redislock.RunAsync(redis.Server, "completions", "bash")).Output;
+        var words = string.Join(' ', line.Split(' ').Select(word => $"'{word}'"));
+        var command = $"{script}\nCOMP_WORDS=({words}); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1)); _redislock; printf '%s\\n' \"${{COMPREPLY[@]}}\"";
+        using var bash = Process.Start(new ProcessStartInfo("bash", ["--norc", "-c", command]) { RedirectStandardOutput = true })!;
+        var output = await bash.StandardOutput.ReadToEndAsync().WithTestTimeout();
+        return output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 }

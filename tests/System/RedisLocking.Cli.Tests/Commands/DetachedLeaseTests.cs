@@ -56,7 +56,8 @@ public sealed class DetachedLeaseTests(RedisServerFixture redis) : IClassFixture
     {
         await Redislock.RunAsync(redis.Server, "acquire", "--key", "acquire queue", "--ttl", "10m");
         await using var waiter = Redislock.Start(redis.Server, "acquire", "--key", "acquire queue", "--wait", "forever");
-        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("ZCARD", "locks:{acquire queue}:queue")).Number == 1, "it waits");
+        await Eventually.BecomesTrueAsync(
+            async () => (await redis.Server.CliAsync("ZCARD", "locks:{acquire queue}:queue")).Number == 1, "the caller is queued");
 
         waiter.Signal(Redislock.SigInt);
 

@@ -24,7 +24,8 @@ public sealed partial class AdviceTests
         await using var redis = await RedisServer.StartAsync();
         await CreateUserAsync([redis], rules);
 
-        await ApplyAdviceAsync((await DoctorRunner.RunAsync(redis.Endpoint + Login, DoctorRunner.ShortTimeout)).GetCheck("rights").Advice!, [redis]);
+        var diagnosis = await DoctorRunner.RunAsync(redis.Endpoint + Login, DoctorRunner.ShortTimeout);
+        await ApplyAdviceAsync(diagnosis.GetCheck("rights").Advice!, [redis]);
 
         (await DoctorRunner.RunAsync(redis.Endpoint + Login)).ShouldHaveOnly(("persistence", Status.Warning));
     }
@@ -39,7 +40,7 @@ public sealed partial class AdviceTests
 
         var message = await DoctorRunner.ShouldBeUnavailableAsync(redis.Endpoint + Login, DefaultTimeout);
 
-        message.ShouldNotContain("IOCP");
+        message.ShouldNotContain("IOCP"); // Part of the Redis client's generic timeout message.
         await ApplyAdviceAsync(message, [redis]);
         (await DoctorRunner.RunAsync(redis.Endpoint + Login)).GetCheck("rights").Summary.ShouldStartWith("The Redis user lacks +eval");
     }
@@ -104,13 +105,26 @@ public sealed partial class AdviceTests
         commands.Count.ShouldBePositive(advice);
         foreach (var server in servers)
         {
-            var user = (await server.CliAsync("ACL", "LIST")).Texts.Single(line => line!.StartsWith("user app ", StringComparison.Ordinal))!.Split(' ');
-            string?[] existingRules = [user.Contains("~*") ? "allkeys" : null, user.Contains("&*") ? "allchannels" : null];
+            var existingRules = await GetWildcardRulesAsync(server);
             foreach (var command in commands.Where(match => !existingRules.Contains(match.Groups["unless"].Value)))
                 (await server.CliAsync(command.Groups["words"].Value.Split(' '))).Text.ShouldBe("OK", advice);
         }
     }
 
+    /// <summary>Returns which of the rules <c>allkeys</c> and <c>allchannels</c> the user has. ACL LIST shows them as patterns.</summary>
+    private static async Task<List<string>> GetWildcardRulesAsync(RedisServer server)
+    {
+        var users = (await server.CliAsync("ACL", "LIST")).Texts;
+        var listedRules = users.Single(line => line!.StartsWith("user app ", StringComparison.Ordinal))!.Split(' ');
+        var rules = new List<string>();
+        if (listedRules.Contains("~*"))
+            rules.Add("allkeys");
+        if (listedRules.Contains("&*"))
+            rules.Add("allchannels");
+        return rules;
+    }
+
+    // Matches "ACL SETUSER app +eval", or a conditional command such as "unless the user has allkeys, also: ACL SETUSER app ~locks:*".
     [GeneratedRegex("(unless the user has (?<unless>[a-z]+), also: )?(?<words>ACL SETUSER [^;]+)", RegexOptions.ExplicitCapture)]
     private static partial Regex AclCommandRegex();
 }

@@ -34,10 +34,10 @@ internal static class DoctorRunner
 
     public static Check GetCheck(this Diagnosis diagnosis, string id) => diagnosis.Checks.Single(check => check.Id == id);
 
-    /// <summary>Asserts that all other checks passed or were skipped. Timing-dependent checks can also produce warnings.</summary>
+    /// <summary>Asserts that only the expected checks found a problem. Timing-dependent checks can also produce warnings.</summary>
     public static void ShouldHaveOnly(this Diagnosis diagnosis, params (string Id, Status Status)[] expected) =>
         diagnosis.Checks
-            .Where(check => check.Status > (TimingDependentChecks.Contains(check.Id) ? Status.Warning : Status.Ok))
+            .Where(check => check.Status > GetWorstToleratedStatus(check))
             .Select(check => (check.Id, check.Status))
             .ShouldBe(expected, DiagnosisText.FormatLines(diagnosis));
 
@@ -46,4 +46,6 @@ internal static class DoctorRunner
         foreach (var server in servers)
             (await server.CliAsync("KEYS", "*")).Texts.ShouldBeEmpty();
     }
+
+    private static Status GetWorstToleratedStatus(Check check) => TimingDependentChecks.Contains(check.Id) ? Status.Warning : Status.Ok;
 }

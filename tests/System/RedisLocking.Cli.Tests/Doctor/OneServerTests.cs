@@ -37,7 +37,8 @@ public sealed class OneServerTests
     {
         await using var redis = await RedisServer.StartAsync();
         await redis.CliAsync("SETRANGE", "filler", "50000000", "x");
-        var used = Node.ParseNumber(Node.ParsePairs((await redis.CliAsync("INFO", "memory")).Text!.Split("\r\n"), ':')["used_memory"]);
+        var memoryInfo = (await redis.CliAsync("INFO", "memory")).Text!.Split("\r\n");
+        var used = Node.ParseNumber(Node.ParsePairs(memoryInfo, ':')["used_memory"]);
 
         await redis.CliAsync("CONFIG", "SET", "maxmemory", $"{used * 100 / 92}");
         var nearlyFull = await DoctorRunner.RunAsync(redis.ConnectionString);
@@ -67,6 +68,8 @@ public sealed class OneServerTests
     {
         await using var redis = await RedisServer.StartAsync();
         await using var proxy = TcpProxy.Start(redis.Port);
+
+        // Count the calls of a complete run, so that each of the following runs can be interrupted after a random one.
         await DoctorRunner.RunAsync(proxy.Endpoint);
         var totalCalls = proxy.ScriptCalls;
 
@@ -76,8 +79,8 @@ public sealed class OneServerTests
             await using var examination = DoctorRunner.Create(ownProxy.Endpoint);
             using var interruption = new CancellationTokenSource();
             var running = examination.RunAsync(interruption.Token);
-            var calls = Random.Shared.NextInt64(1, totalCalls);
-            while (ownProxy.ScriptCalls < calls && !running.IsCompleted)
+            var callsBeforeInterruption = Random.Shared.NextInt64(1, totalCalls);
+            while (ownProxy.ScriptCalls < callsBeforeInterruption && !running.IsCompleted)
                 await Task.Delay(1);
             await interruption.CancelAsync();
             await ((Task)running).WithTestTimeout().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
@@ -113,6 +116,8 @@ public sealed class OneServerTests
     public async Task Doctor_reports_possible_leftover_keys_when_the_server_fails_during_the_run()
     {
         await using var redis = await RedisServer.StartAsync();
+
+        // Without PUBLISH, the examination waits for a handoff message, which leaves time to kill the server.
         await redis.CliAsync("ACL", "SETUSER", "default", "-publish");
         await using var examination = DoctorRunner.Create(redis.ConnectionString, DoctorRunner.ShortTimeout);
         var running = examination.RunAsync(CancellationToken.None);

@@ -67,14 +67,14 @@ public sealed class VerdictTests
     [InlineData(400, -400, 200, "All servers are within 600 ms of this machine.")]
     [InlineData(-5000, -4900, 1, "The clock of a:1 is 5 s behind this machine's.")]
     [InlineData(0, null, 1, "b:1 does not allow TIME.")]
-    public void Clock_comparison_accounts_for_measurement_error(int a, int? b, int error, string summary)
+    public void Clock_comparison_accounts_for_measurement_error(int offsetMsOfA, int? offsetMsOfB, int errorMs, string summary)
     {
-        Node CreateNodeWithClock(string host, int? ahead) => new(new DnsEndPoint(host, 1), IsPrimary: true)
+        Node CreateNodeWithClock(string host, int? offsetMs) => new(new DnsEndPoint(host, 1), IsPrimary: true)
         {
-            Clock = ahead is { } known ? new(TimeSpan.FromMilliseconds(known), TimeSpan.FromMilliseconds(error)) : null,
+            Clock = offsetMs is { } known ? new(TimeSpan.FromMilliseconds(known), TimeSpan.FromMilliseconds(errorMs)) : null,
         };
 
-        ClockCheck.Check([CreateNodeWithClock("a", a), CreateNodeWithClock("b", b)]).Summary.ShouldStartWith(summary);
+        ClockCheck.Check([CreateNodeWithClock("a", offsetMsOfA), CreateNodeWithClock("b", offsetMsOfB)]).Summary.ShouldStartWith(summary);
     }
 
     [Theory]

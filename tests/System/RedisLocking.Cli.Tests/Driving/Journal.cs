@@ -12,12 +12,15 @@ internal sealed class Journal : IDisposable
     public IReadOnlyList<string> Lines => File.ReadAllLines(_path);
 
     /// <summary>Asserts that each command completed before the next one started.</summary>
-    public void ShouldBeSequential(int commands)
+    public void ShouldBeSequential(int commandCount)
     {
         var lines = Lines;
-        lines.Count.ShouldBe(2 * commands);
+        lines.Count.ShouldBe(2 * commandCount);
         foreach (var pair in lines.Chunk(2))
-            pair.ShouldBe([$"begin {pair[0].Split(' ')[1]}", $"end {pair[0].Split(' ')[1]}"]);
+        {
+            var name = pair[0].Split(' ')[1];
+            pair.ShouldBe([$"begin {name}", $"end {name}"]);
+        }
     }
 
     public void Dispose() => File.Delete(_path);

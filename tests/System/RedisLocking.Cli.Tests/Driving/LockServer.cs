@@ -8,6 +8,7 @@ namespace RedisLocking.Cli.Tests.Driving;
 /// <summary>Runs RedisLocking.Server as a child process that can't outlive the test process.</summary>
 internal sealed class LockServer : IAsyncDisposable
 {
+    // The service replaces the shell. A watchdog checks once per second whether the test process is still running, and otherwise kills the service.
     private const string Launcher =
         """test="$1"; shift; (trap '' HUP INT QUIT; while kill -0 $$; do kill -0 "$test" || kill -KILL $$; sleep 1; done) """
             + """</dev/null >/dev/null 2>&1 & exec dotnet "$@" """;

@@ -11,7 +11,10 @@ internal static class Pids
         try
         {
             var stat = File.ReadAllText($"/proc/{id.ToString(CultureInfo.InvariantCulture)}/stat");
-            return stat[stat.LastIndexOf(')') + 2] is not ('Z' or 'X');
+
+            // The file starts with "pid (name) state", and the name can contain parentheses. Z means zombie, and X means dead.
+            var state = stat[stat.LastIndexOf(')') + 2];
+            return state is not ('Z' or 'X');
         }
         catch (Exception exception) when (exception is FileNotFoundException or DirectoryNotFoundException or IOException)
         {
@@ -23,7 +26,8 @@ internal static class Pids
     public static int GetLastChild(int id)
     {
         var process = id.ToString(CultureInfo.InvariantCulture);
-        return Parse(File.ReadAllText($"/proc/{process}/task/{process}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries)[^1]);
+        var children = File.ReadAllText($"/proc/{process}/task/{process}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        return Parse(children[^1]);
     }
 
     public static int Parse(string line) => int.Parse(line, CultureInfo.InvariantCulture);

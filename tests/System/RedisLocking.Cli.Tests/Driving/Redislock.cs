@@ -30,19 +30,17 @@ internal sealed partial class Redislock : IAsyncDisposable
     private const string PidNamespaceCommand = "unshare --pid --fork --mount-proc --kill-child";
 
     /// <summary>The command that starts redislock: the .NET tool, or the file in <c>REDISLOCK_UNDER_TEST</c>.</summary>
-    public static readonly IReadOnlyList<string> Command = Environment.GetEnvironmentVariable("REDISLOCK_UNDER_TEST") is { Length: > 0 } file
-        ? [Path.GetFullPath(file)]
-        : ["dotnet", typeof(Redislock).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(metadata => metadata.Key == "Tool").Value!];
+    public static readonly IReadOnlyList<string> Command = GetCommand();
 
     private readonly Process _process;
-    private readonly Task<string> _error;
+    private readonly Task<string> _readingError;
     private readonly StringBuilder _consumedOutput = new();
     private readonly StringBuilder _errorText = new();
 
     private Redislock(Process process)
     {
         _process = process;
-        _error = ReadErrorAsync();
+        _readingError = ReadErrorAsync();
     }
 
     public int Id => _process.Id;
@@ -70,8 +68,9 @@ internal sealed partial class Redislock : IAsyncDisposable
     {
         string[] command = ["-c", launcher, "sh", Environment.ProcessId.ToString(CultureInfo.InvariantCulture), .. Command, .. arguments];
         var start = new ProcessStartInfo("/bin/sh", command) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
-        foreach (var inherited in start.Environment.Keys.Where(name => name.StartsWith("REDISLOCK_", StringComparison.Ordinal)).ToList())
-            start.Environment.Remove(inherited);
+        var inheritedSettings = start.Environment.Keys.Where(name => name.StartsWith("REDISLOCK_", StringComparison.Ordinal)).ToList();
+        foreach (var name in inheritedSettings)
+            start.Environment.Remove(name);
 
         // Many processes can start concurrently, so use a long timeout. Tests of the timeout override it.
         start.Environment["REDISLOCK_TIMEOUT"] = "30s";
@@ -129,7 +128,7 @@ internal sealed partial class Redislock : IAsyncDisposable
         var output = _process.StandardOutput.ReadToEndAsync();
         await _process.WaitForExitAsync().WaitAsync(timeout ?? TimeSpan.FromMinutes(1));
         var remainingOutput = await output.WithTestTimeout();
-        var error = await _error.WithTestTimeout();
+        var error = await _readingError.WithTestTimeout();
         return new Result(_process.ExitCode, _consumedOutput + remainingOutput, error);
     }
 
@@ -143,11 +142,25 @@ internal sealed partial class Redislock : IAsyncDisposable
         _process.Dispose();
     }
 
+    private static string[] GetCommand()
+    {
+        var overridePath = Environment.GetEnvironmentVariable("REDISLOCK_UNDER_TEST");
+        if (!string.IsNullOrEmpty(overridePath))
+            return [Path.GetFullPath(overridePath)];
+
+        var toolMetadata = typeof(Redislock).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(metadata => metadata.Key == "Tool");
+        return ["dotnet", toolMetadata.Value!];
+    }
+
     private async Task<string> ReadErrorAsync()
     {
         var buffer = new char[4096];
-        while (await _process.StandardError.ReadAsync(buffer) is var count and > 0)
+        while (true)
         {
+            var count = await _process.StandardError.ReadAsync(buffer);
+            if (count == 0)
+                break;
+
             lock (_errorText)
                 _errorText.Append(buffer, 0, count);
         }

@@ -65,6 +65,7 @@ internal sealed class ScriptedService : IAsyncDisposable
         }
     }
 
+    /// <summary>Represents a received request. Numbers start at 1, and the key is the <c>Idempotency-Key</c> header.</summary>
     internal sealed record Request(int Number, string Method, string Path, string? Key, string Body)
     {
         public string? Wait => (string?)JsonNode.Parse(Body)!["wait"];

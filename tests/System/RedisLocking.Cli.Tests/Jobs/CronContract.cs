@@ -7,9 +7,12 @@ namespace RedisLocking.Cli.Tests.Jobs;
 /// <summary>Tests <c>run --cron</c> on each store. Each process represents one host.</summary>
 public abstract class CronContract
 {
+    // Prints the attempt number, and then exits with the code that the test writes to its standard input.
     private const string BlockingScript = "echo $REDISLOCK_ATTEMPT; read -r code; exit $code";
 
     private readonly string _job = $"job/{Guid.NewGuid():N}";
+
+    // The start of the current minute.
     private readonly DateTimeOffset _due = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() / 60 * 60);
 
     [Fact]
@@ -96,10 +99,12 @@ public abstract class CronContract
             RunCronLineAsync(hourly, "echo", "incremental"), RunCronLineAsync(hourly, "echo", "full"),
             RunCronLineAsync(daily, "echo", "incremental"), RunCronLineAsync(daily, "echo", "full"));
 
-        others.Select(line => (line.ExitCode, line.Output, line.Error.Contains("Each job needs its own --key", StringComparison.Ordinal)))
-            .ShouldBe([(0, "", false), (0, "", true), (0, "", true), (75, "", true)]);
+        others.Select(result => (result.ExitCode, result.Output, HasWarning(result)))
+            .ShouldBe([(0, "", false), (0, "", true), (0, "", true), (ExitStatus.Conflict, "", true)]);
         others[3].Error.ShouldContain($"at {hourly} (UTC). Each job");
         others[3].Error.ShouldNotContain("incremental");
+
+        static bool HasWarning(Redislock.Result result) => result.Error.Contains("Each job needs its own --key", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -119,13 +124,14 @@ public abstract class CronContract
     private static string? GetSkipReason(Redislock.Result result)
     {
         (result.ExitCode, result.Output).ShouldBe((0, ""), result.Error);
-        return JsonDocument.Parse(result.Error.TrimEnd().Split('\n')[^1]).RootElement.GetProperty("why").GetString();
+        var lastEvent = result.Error.TrimEnd().Split('\n')[^1];
+        return JsonDocument.Parse(lastEvent).RootElement.GetProperty("why").GetString();
     }
 
     /// <summary>Starts a host with a yearly schedule, so that the default wait exceeds the maximum duration of a timer.</summary>
     private Redislock StartHost(DateTimeOffset due, string script, params string[] options)
     {
-        var local = due.ToOffset(TimeSpan.FromHours(5.5));
+        var local = due.ToOffset(TimeSpan.FromHours(5.5)); // The offset of Asia/Kolkata, which has no daylight saving time.
         string[] schedule = ["--cron", $"{local.Minute} {local.Hour} {local.Day} {local.Month} *", "--time-zone", "Asia/Kolkata"];
         return Start(["run", "--key", _job, "--application", "reports & more", .. schedule, .. options, "--", "sh", "-c", script]);
     }

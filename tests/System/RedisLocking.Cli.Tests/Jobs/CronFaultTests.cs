@@ -6,15 +6,16 @@ namespace RedisLocking.Cli.Tests.Jobs;
 /// <summary>Tests <c>run --cron</c> with a lock service that fails, is outdated, or has a different clock.</summary>
 public sealed class CronFaultTests
 {
+    // The start of the current minute.
     private readonly DateTimeOffset _due = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() / 60 * 60);
 
     [Fact]
     public async Task Every_cron_step_is_retried_after_an_outage_and_a_recorded_run_succeeds()
     {
-        var failed = new HashSet<string>();
+        var failedPaths = new HashSet<string>();
         await using var service = new ScriptedService(request =>
         {
-            var isFirstAttempt = failed.Add(request.Path);
+            var isFirstAttempt = failedPaths.Add(request.Path);
             if (isFirstAttempt)
                 return CreateOutageResponse(request.Path);
 
@@ -49,7 +50,8 @@ public sealed class CronFaultTests
         {
             { Number: 1 } => CreateStatusResponse(_due),
             { Method: "GET" } => new Response(200, $$"""{"now":"{{_due:O}}","lastStarted":"{{_due.AddDays(1):O}}","attempts":1}"""),
-            _ => request.Path.Contains("/begin?", StringComparison.Ordinal) ? new Response(200, """{"outcome":"superseded"}""") : Acquired,
+            _ when request.Path.Contains("/begin?", StringComparison.Ordinal) => new Response(200, """{"outcome":"superseded"}"""),
+            _ => Acquired,
         });
 
         var result = await RunAsync(service);
@@ -75,9 +77,9 @@ public sealed class CronFaultTests
     [Theory]
     [InlineData(false, "Check the clocks and the time zone.")]
     [InlineData(true, "--cron needs a lock service that supports jobs")]
-    public async Task Wrong_date_or_outdated_service_is_rejected_before_acquiring_the_lock(bool isOld, string expectedError)
+    public async Task Wrong_date_or_outdated_service_is_rejected_before_acquiring_the_lock(bool isServiceOutdated, string expectedError)
     {
-        await using var service = new ScriptedService(_ => isOld ? new Response(404) : CreateStatusResponse(_due.AddDays(-1)));
+        await using var service = new ScriptedService(_ => isServiceOutdated ? new Response(404) : CreateStatusResponse(_due.AddDays(-1)));
 
         var result = await RunAsync(service);
 
@@ -86,6 +88,7 @@ public sealed class CronFaultTests
         service.Requests.ShouldHaveSingleItem();
     }
 
+    /// <summary>Returns the last path segment, such as <c>begin</c> for <c>/v1/leases/A/job/begin?application=shop</c>.</summary>
     private static string GetStep(string path) => path.Split('?')[0].Split('/')[^1];
 
     private static Response CreateStatusResponse(DateTimeOffset now) => new(200, $$"""{"name":"job","now":"{{now:O}}","attempts":0}""");

@@ -21,10 +21,12 @@ public sealed class CrontabOracleTests
                 for (var index = 0; index < expected.Count - 1; index++)
                 {
                     var due = expected[index];
-                    if (index % stride != 0 && !IsNearChange(oracle, due))
+                    var isSampled = index % stride == 0 || IsNearChange(oracle, due);
+                    if (!isSampled)
                         continue;
                     var found = crontab.GetOccurrence(due.AddSeconds(1.5));
-                    if (found != new Occurrence(due, expected[index + 1] - due))
+                    var untilNext = expected[index + 1] - due;
+                    if (found != new Occurrence(due, untilNext))
                         Assert.Fail($"{schedule.Expression} in {oracle.Zone.Id} at {due:u} is {found}, with {found.UntilNext} until the next one.");
                 }
             }

@@ -40,7 +40,7 @@ public sealed class CrashTests(RedisServerFixture redis) : IClassFixture<RedisSe
         var daemon = Pids.Parse(await run.NextLineAsync());
 
         (await run.WaitForExitAsync()).ExitCode.ShouldBe(0);
-        await Task.Delay(300);
+        await Task.Delay(300); // If redislock had killed the process, it would exit during this time.
 
         Pids.IsAlive(daemon).ShouldBeTrue();
         Redislock.Signal(daemon, Redislock.SigTerm);

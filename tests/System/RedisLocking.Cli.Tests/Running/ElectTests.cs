@@ -6,6 +6,7 @@ namespace RedisLocking.Cli.Tests.Running;
 /// <summary>Tests the <c>elect</c> command, which runs a command only on the leader.</summary>
 public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisServerFixture>
 {
+    // Prints the election and the fencing token, and exits with 4 after the test writes a line.
     private static readonly string[] BlockingCommand = ["--", "sh", "-c", "echo leads $REDISLOCK_KEY $REDISLOCK_TOKEN; read -r line; exit 4"];
 
     [Fact]
@@ -103,6 +104,7 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
             "--", "sh", "-c", "trap '' TERM; trap 'echo received' USR1; echo leads; while :; do sleep 0.1; done");
         await leader.NextLineAsync();
 
+        // The command ignores SIGTERM, so its reaction to a second signal shows when redislock has forwarded the signals.
         leader.Signal(Redislock.SigTerm);
         leader.Signal(Redislock.SigUsr1);
         (await leader.NextLineAsync()).ShouldBe("received");

@@ -15,25 +15,26 @@ public sealed class FirstProcessTests(RedisServerFixture redis) : IClassFixture<
     [Theory]
     [InlineData("run", "--key")]
     [InlineData("elect", "--name")]
-    public async Task Redislock_as_PID_1_reaps_orphans(string command, string name)
+    public async Task Redislock_as_PID_1_reaps_orphans(string command, string nameOption)
     {
         await using var run = StartAsPid1(
-            command, name, $"orphans of {command}", "--", "sh", "-c", $"echo $PPID; {LeavesOrphans} read -r line; {CountsZombies} exit 3");
+            command, nameOption, $"orphans of {command}", "--", "sh", "-c", $"echo $PPID; {LeavesOrphans} read -r line; {CountsZombies} exit 3");
         (await run.NextLineAsync()).ShouldBe("1");
         await run.WriteAsync("count\n");
 
         var result = await run.WaitForExitAsync();
 
-        (result.ExitCode, result.Output.Trim()[^1..]).ShouldBe((3, "0"));
+        var lastDigitOfZombieCount = result.Output.Trim()[^1..];
+        (result.ExitCode, lastDigitOfZombieCount).ShouldBe((3, "0"));
     }
 
     [Theory]
     [InlineData("run", "--key")]
     [InlineData("elect", "--name")]
-    public async Task Redislock_as_PID_1_forwards_signals(string command, string name)
+    public async Task Redislock_as_PID_1_forwards_signals(string command, string nameOption)
     {
         await using var run = StartAsPid1(
-            command, name, $"signal to {command}", "--", "sh", "-c", "trap 'echo got TERM; exit 9' TERM; echo $PPID; while :; do sleep 0.05; done");
+            command, nameOption, $"signal to {command}", "--", "sh", "-c", "trap 'echo got TERM; exit 9' TERM; echo $PPID; while :; do sleep 0.05; done");
         (await run.NextLineAsync()).ShouldBe("1");
 
         Redislock.Signal(Pids.GetLastChild(run.Id), Redislock.SigTerm);

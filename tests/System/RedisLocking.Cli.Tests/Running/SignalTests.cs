@@ -73,7 +73,7 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
         await using var holder = Redislock.Start(redis.Server, "run", "--key", "queue", "--", "sh", "-c", "echo held; read -r line");
         await holder.NextLineAsync();
         await using var waiter = Redislock.Start(redis.Server, "run", "--key", "queue", "--wait", "forever", "--", "true");
-        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("ZCARD", "locks:{queue}:queue")).Number == 1, "it waits");
+        await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("ZCARD", "locks:{queue}:queue")).Number == 1, "the run is queued");
 
         waiter.Signal(Redislock.SigTerm);
 
@@ -84,16 +84,16 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
     [Fact]
     public async Task Signal_that_was_ignored_at_startup_stays_ignored()
     {
-        // Ignore SIGHUP, as nohup does.
+        // The outer run only starts a shell, which ignores SIGHUP as nohup does, and then becomes the redislock process under test.
         await using var run = Redislock.StartWith(
             new() { ["REDISLOCK_REDIS"] = redis.Server.ConnectionString },
             [
                 "run", "--key", "nohup", "--", "sh", "-c", "trap '' HUP; exec \"$0\" \"$@\"",
                 .. Redislock.Command, "run", "--key", "inside", "--", "sh", "-c", "echo $PPID; read -r line; exit 5",
             ]);
-        var inside = Pids.Parse(await run.NextLineAsync());
+        var innerRedislock = Pids.Parse(await run.NextLineAsync());
 
-        Redislock.Signal(inside, Redislock.SigHup);
+        Redislock.Signal(innerRedislock, Redislock.SigHup);
         await run.WriteAsync("continue\n");
 
         (await run.WaitForExitAsync()).ExitCode.ShouldBe(5);

@@ -13,10 +13,10 @@ public sealed class WaitTests
         using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.ConnectionString });
         await using var held = await locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await using var run = Redislock.Start(redis, "run", "--key", "job", "--wait", "forever", "--timeout", "3s", "--", "echo", "ran");
-        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("job"))?.Queue.Count > 0, "it waits");
+        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("job"))?.Queue.Count > 0, "the run is queued");
 
         await redis.KillAsync();
-        await Task.Delay(TimeSpan.FromSeconds(5));
+        await Task.Delay(TimeSpan.FromSeconds(5)); // Exceeds --timeout.
         run.HasExited.ShouldBeFalse();
         await redis.RestartAsync();
 
@@ -31,7 +31,7 @@ public sealed class WaitTests
         using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.ConnectionString });
         await locks.Mutex("job").TryAcquireDetachedAsync(TimeSpan.Zero).WithTestTimeout();
         await using var run = Redislock.Start(redis, "run", "--key", "job", "--wait", "6s", "--timeout", "3s", "--", "true");
-        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("job"))?.Queue.Count > 0, "it waits");
+        await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("job"))?.Queue.Count > 0, "the run is queued");
 
         await redis.KillAsync();
 

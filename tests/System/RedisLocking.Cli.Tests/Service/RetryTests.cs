@@ -43,7 +43,7 @@ public sealed class RetryTests
         await using var service = new ScriptedService(_ => Problem(status, code));
 
         var failure = await Should.ThrowAsync<LockUnavailableException>(
-            () => AcquireAsync(service, InfiniteWaitRequest with { Wait = TimeSpan.Zero }, timeout: 3));
+            () => AcquireAsync(service, InfiniteWaitRequest with { Wait = TimeSpan.Zero }, timeoutSeconds: 3));
 
         failure.Message.ShouldEndWith(expectedMessage);
     }
@@ -53,7 +53,7 @@ public sealed class RetryTests
     {
         await using var service = new ScriptedService(request => request.Number > 6 ? Acquired : Unavailable);
 
-        (await AcquireAsync(service, InfiniteWaitRequest, timeout: 2)).ShouldNotBeNull();
+        (await AcquireAsync(service, InfiniteWaitRequest, timeoutSeconds: 2)).ShouldNotBeNull();
 
         _messages.ShouldHaveSingleItem().ShouldEndWith("returned 503: Try again. Retrying.");
     }
@@ -68,7 +68,7 @@ public sealed class RetryTests
             _ => null,
         });
 
-        (await AcquireAsync(service, InfiniteWaitRequest with { Wait = TimeSpan.FromSeconds(2) }, timeout: 2)).ShouldBeNull();
+        (await AcquireAsync(service, InfiniteWaitRequest with { Wait = TimeSpan.FromSeconds(2) }, timeoutSeconds: 2)).ShouldBeNull();
 
         service.Requests[^1].Key.ShouldNotBe(service.Requests[0].Key);
     }
@@ -96,14 +96,14 @@ public sealed class RetryTests
     [InlineData(",\"maxWait\":0", "0ms", 2)]
     [InlineData("", "7s", 4)]
     [InlineData("", "0ms", 7)]
-    public async Task Client_adapts_to_the_maximum_wait_of_the_service(string member, string allowed, int requests)
+    public async Task Client_adapts_to_the_maximum_wait_of_the_service(string extraProperties, string acceptedWait, int requestCount)
     {
-        await using var service = new ScriptedService(
-            request => request.Wait == allowed ? Acquired : Problem(400, "bad-request", "wait must be from 0s to 12.5s.", member));
+        var rejection = Problem(400, "bad-request", "wait must be from 0s to 12.5s.", extraProperties);
+        await using var service = new ScriptedService(request => request.Wait == acceptedWait ? Acquired : rejection);
 
         (await AcquireAsync(service, InfiniteWaitRequest)).ShouldNotBeNull();
 
-        service.Requests.Count.ShouldBe(requests);
+        service.Requests.Count.ShouldBe(requestCount);
     }
 
     [Fact]
@@ -138,7 +138,7 @@ public sealed class RetryTests
             { Number: 4 } => Problem(409, "request-in-progress"),
             _ => Acquired,
         });
-        await using var backend = CreateBackend(service, timeout: 30);
+        await using var backend = CreateBackend(service, timeoutSeconds: 30);
         var acquiring = backend.AcquireAsync(InfiniteWaitRequest, cancellation.Token);
         await Eventually.BecomesTrueAsync(() => service.Requests.Count == 1, "the request arrived");
 
@@ -178,7 +178,7 @@ public sealed class RetryTests
     public async Task Release_is_retried_with_the_same_key(int status, bool wasHeld)
     {
         await using var service = new ScriptedService(request => request.Number == 1 ? Unavailable : new Response(status));
-        await using var backend = CreateBackend(service, timeout: 30);
+        await using var backend = CreateBackend(service, timeoutSeconds: 30);
 
         (await backend.ReleaseAsync(Handle, CancellationToken.None).WithTestTimeout()).ShouldBe(wasHeld);
 
@@ -194,11 +194,14 @@ public sealed class RetryTests
         await using var lease = await locks.Mutex("job", new LeaseOptions { MinHold = TimeSpan.FromMinutes(1) }).AcquireAsync(TimeSpan.Zero);
         var handle = await lease.DetachAsync();
         await using var service = new ScriptedService(request => request.Number == 3 ? new Response(204) : Problem(400, "bad-request"));
-        await using var backend = CreateBackend(service, timeout: 30);
+        await using var backend = CreateBackend(service, timeoutSeconds: 30);
 
         (await backend.ReleaseAsync(handle.Value, CancellationToken.None).WithTestTimeout()).ShouldBeTrue();
 
-        (await Should.ThrowAsync<CommandException>(() => backend.ReleaseAsync(handle.Value[..^4], CancellationToken.None))).ExitCode.ShouldBe(ExitStatus.Usage);
+        // The release of a handle that is really invalid isn't retried.
+        var truncatedHandle = handle.Value[..^4];
+        var failure = await Should.ThrowAsync<CommandException>(() => backend.ReleaseAsync(truncatedHandle, CancellationToken.None));
+        failure.ExitCode.ShouldBe(ExitStatus.Usage);
         service.Requests.Count.ShouldBe(4);
     }
 
@@ -216,12 +219,12 @@ public sealed class RetryTests
         (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Lost);
     }
 
-    private async Task<AcquiredLease?> AcquireAsync(ScriptedService service, LockRequest request, int timeout = 30)
+    private async Task<AcquiredLease?> AcquireAsync(ScriptedService service, LockRequest request, int timeoutSeconds = 30)
     {
-        await using var backend = CreateBackend(service, timeout);
+        await using var backend = CreateBackend(service, timeoutSeconds);
         return await backend.AcquireAsync(request, CancellationToken.None).WithTestTimeout();
     }
 
-    private ServiceBackend CreateBackend(ScriptedService service, int timeout) =>
-        new(new Uri(service.Address), apiKey: null, _messages.Add, TimeSpan.FromSeconds(timeout), TimeProvider.System);
+    private ServiceBackend CreateBackend(ScriptedService service, int timeoutSeconds) =>
+        new(new Uri(service.Address), apiKey: null, _messages.Add, TimeSpan.FromSeconds(timeoutSeconds), TimeProvider.System);
 }

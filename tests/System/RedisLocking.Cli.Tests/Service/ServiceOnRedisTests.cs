@@ -36,16 +36,16 @@ public sealed class ServiceOnRedisTests
         await using var redis = await RedisServer.StartAsync();
         var address = $"http://127.0.0.1:{LoopbackPort.Pick()}";
         string[] settings = [$"Redis:ConnectionString={redis.ConnectionString}", "Service:MaxWait=00:00:20", "Service:DrainDelay=00:00:00"];
-        await using var old = await LockServer.StartAtAsync(address, settings);
+        await using var oldService = await LockServer.StartAtAsync(address, settings);
         using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.ConnectionString });
         await using var held = await locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await using var leadership = await locks.Election("lead").TryCampaignAsync("test", TimeSpan.Zero).WithTestTimeout();
-        await using var waiter = old.Start("run", "--key", "job", "--wait", "forever", "--", "echo", "ran");
-        await using var candidate = old.Start("elect", "--name", "lead", "--once", "--", "echo", "led");
+        await using var waiter = oldService.Start("run", "--key", "job", "--wait", "forever", "--", "echo", "ran");
+        await using var candidate = oldService.Start("elect", "--name", "lead", "--once", "--", "echo", "led");
         await WaitUntilBothAreQueuedAsync();
 
-        await old.StopAsync();
-        await using var next = await LockServer.StartAtAsync(address, settings);
+        await oldService.StopAsync();
+        await using var newService = await LockServer.StartAtAsync(address, settings);
         await WaitUntilBothAreQueuedAsync();
         await redis.KillAsync();
         await redis.RestartAsync();
@@ -55,7 +55,7 @@ public sealed class ServiceOnRedisTests
 
         Task WaitUntilBothAreQueuedAsync() => Eventually.BecomesTrueAsync(
             async () => (await locks.Administration.FindAsync("job"))?.Waiters > 0 && (await locks.Administration.FindAsync("lead"))?.Waiters > 0,
-            "both wait",
+            "the waiter and the candidate are queued",
             TimeSpan.FromMinutes(1));
     }
 }

@@ -29,7 +29,7 @@ public sealed class ServiceTests : IAsyncLifetime
         await using var waiter = _service.Start(["run", "--key", "a/b ü?", "--wait", "50s", "--", .. journal.CreateCommand("waiter", "0")]);
         await Eventually.BecomesTrueAsync(
             async () => (await _service.RunAsync("list", "a/b", "--json")).Output.Contains("\"waiters\":1", StringComparison.Ordinal),
-            "it waits",
+            "the second process is queued",
             TimeSpan.FromMinutes(1));
         journal.Lines.ShouldBeEmpty();
         await holder.WriteAsync("end\n");
@@ -124,7 +124,7 @@ public sealed class ServiceTests : IAsyncLifetime
         var secondLeads = second.NextLineAsync();
         await Eventually.BecomesTrueAsync(
             async () => (await _service.RunAsync("list", "a/b", "--json")).Output.Contains("\"waiters\":1", StringComparison.Ordinal),
-            "it waits",
+            "the second process is queued",
             TimeSpan.FromMinutes(1));
         secondLeads.IsCompleted.ShouldBeFalse();
         first.Signal(Redislock.SigTerm);
