@@ -24,8 +24,8 @@ public sealed class FirstProcessTests(RedisServerFixture redis) : IClassFixture<
 
         var result = await run.WaitForExitAsync();
 
-        var lastDigitOfZombieCount = result.Output.Trim()[^1..];
-        (result.ExitCode, lastDigitOfZombieCount).ShouldBe((3, "0"));
+        var zombieCount = result.Output.Trim().Split('\n')[^1];
+        (result.ExitCode, zombieCount).ShouldBe((3, "0"));
     }
 
     [Theory]
