@@ -34,6 +34,8 @@ internal sealed class WatchedCounter : IAsyncDisposable
     {
         await SendAsync(["WATCH", _key], ["GET", _key]);
         await ExpectReplyAsync("+OK");
+
+        // GET replies with a length line and a value line, such as "$2" and "42", or only with "$-1" if the key doesn't exist.
         var lengthLine = await _reader.ReadLineAsync();
         var keyExists = lengthLine != "$-1";
         var valueLine = keyExists ? await _reader.ReadLineAsync() : "0";
@@ -42,6 +44,8 @@ internal sealed class WatchedCounter : IAsyncDisposable
         await SendAsync(["MULTI"], ["SET", _key, (value + 1).ToString(CultureInfo.InvariantCulture)], ["EXEC"]);
         await ExpectReplyAsync("+OK");
         await ExpectReplyAsync("+QUEUED");
+
+        // EXEC replies with an array of one result ("*1"), or with a null array if the watched key has changed.
         var execReply = await _reader.ReadLineAsync();
         if (execReply != "*1")
             return false;

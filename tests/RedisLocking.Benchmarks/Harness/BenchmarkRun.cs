@@ -45,7 +45,7 @@ internal sealed class BenchmarkRun : IAsyncDisposable
         return new BenchmarkRun(options, privateServer, stop);
     }
 
-    /// <summary>Returns the duration of a turn, which is shorter with <c>--quick</c>.</summary>
+    /// <summary>Returns the duration of a turn, which is one uninterrupted measurement of one participant. It's shorter with <c>--quick</c>.</summary>
     public TimeSpan GetTurnDuration(double seconds, double quickSeconds) => TimeSpan.FromSeconds(Options.Quick ? quickSeconds : seconds);
 
     public Task<RedisClient> ConnectAsync() => RedisClient.OpenAsync(Endpoint);
@@ -75,9 +75,10 @@ internal sealed class BenchmarkRun : IAsyncDisposable
     /// <summary>Returns the total JIT compilation time of this process and its running workers.</summary>
     public async Task<TimeSpan> ReadCompilationTimeAsync()
     {
-        var replies = await Task.WhenAll(
-            _pools.Where(pool => !pool.IsDisposed).Select(pool => pool.SendToAllAsync<NumberReply>(_ => new CompilationTimeRequest())));
-        return JitInfo.GetCompilationTime() + TimeSpan.FromSeconds(replies.SelectMany(pool => pool).Sum(reply => reply.Value));
+        var runningPools = _pools.Where(pool => !pool.IsDisposed);
+        var repliesByPool = await Task.WhenAll(runningPools.Select(pool => pool.SendToAllAsync<NumberReply>(_ => new CompilationTimeRequest())));
+        var workerSeconds = repliesByPool.SelectMany(replies => replies).Sum(reply => reply.Value);
+        return JitInfo.GetCompilationTime() + TimeSpan.FromSeconds(workerSeconds);
     }
 
     public async ValueTask DisposeAsync()

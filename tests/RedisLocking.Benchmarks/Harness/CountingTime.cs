@@ -17,9 +17,15 @@ internal sealed class CountingTime : TimeProvider
     {
         Interlocked.Increment(ref _created);
         var active = Interlocked.Increment(ref _active);
+        RaisePeakTo(active);
+        return new CountedTimer(this, base.CreateTimer(callback, state, dueTime, period));
+    }
+
+    // Retries until the peak is at least the specified count, because other threads can change the peak concurrently.
+    private void RaisePeakTo(long active)
+    {
         for (var peak = PeakActive; active > peak; peak = PeakActive)
             Interlocked.CompareExchange(ref _peakActive, active, peak);
-        return new CountedTimer(this, base.CreateTimer(callback, state, dueTime, period));
     }
 
     private sealed class CountedTimer(CountingTime time, ITimer timer) : ITimer

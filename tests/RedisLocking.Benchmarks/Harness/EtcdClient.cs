@@ -34,8 +34,11 @@ internal sealed class EtcdClient(Uri address) : IDisposable
     /// <summary>Returns a timestamp when the watch starts, and then one for each change.</summary>
     public async IAsyncEnumerable<long> WatchAsync(string key, [EnumeratorCancellation] CancellationToken stop)
     {
-        using var open = new OpenEndedContent(EncodeFrame(EncodeField(FirstField, EncodeField(FirstField, Encoding.UTF8.GetBytes(key)))), stop);
-        using var request = CreateRequest("/etcdserverpb.Watch/Watch", open);
+        // The message is WatchRequest { create_request: WatchCreateRequest { key } }.
+        var keyField = EncodeField(FirstField, Encoding.UTF8.GetBytes(key));
+        var createRequestField = EncodeField(FirstField, keyField);
+        using var content = new OpenEndedContent(EncodeFrame(createRequestField), stop);
+        using var request = CreateRequest("/etcdserverpb.Watch/Watch", content);
         using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, stop);
         await using var body = await response.Content.ReadAsStreamAsync(stop);
         var header = new byte[FrameHeaderLength];
@@ -65,6 +68,7 @@ internal sealed class EtcdClient(Uri address) : IDisposable
     // All contents are shorter than 128 bytes, so the length fits in one byte.
     private static byte[] EncodeField(byte field, byte[] content) => [field, (byte)content.Length, .. content];
 
+    // A gRPC frame consists of a compression flag, the length as four big-endian bytes, and the message.
     private static byte[] EncodeFrame(byte[] message) => [0, 0, 0, 0, (byte)message.Length, .. message];
 
     /// <summary>Represents a request body that stays open after its first message.</summary>

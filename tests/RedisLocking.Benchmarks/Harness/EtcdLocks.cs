@@ -40,6 +40,7 @@ internal sealed class EtcdLocks(Uri address) : IDisposable
             throw new InvalidOperationException($"etcd returned {response.Status} for {path}.");
     }
 
+    // The response to a lock request contains the Base64 key that unlocks it, as in {"header":{…},"key":"YS8x"}.
     private static string ReadKey(ReadOnlySpan<byte> response)
     {
         var field = "\"key\":\""u8;

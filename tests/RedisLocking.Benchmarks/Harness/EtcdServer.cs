@@ -44,6 +44,7 @@ internal sealed class EtcdServer : IAsyncDisposable
             return null;
         }
 
+        // Drain the output, so that etcd never blocks on a full pipe.
         _ = process.StandardError.ReadToEndAsync(stop);
         _ = process.StandardOutput.ReadToEndAsync(stop);
         var server = new EtcdServer(process, directory, new Uri(client));

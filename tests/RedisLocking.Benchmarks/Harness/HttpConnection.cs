@@ -39,10 +39,10 @@ internal sealed class HttpConnection : IDisposable
         _length = 0;
         while (true)
         {
-            var read = await _socket.ReceiveAsync(_buffer.AsMemory(_length));
-            if (read == 0)
+            var bytesReceived = await _socket.ReceiveAsync(_buffer.AsMemory(_length));
+            if (bytesReceived == 0)
                 throw new IOException("The server closed the connection.");
-            _length += read;
+            _length += bytesReceived;
             if (ParsedResponse.TryRead(LastResponse, out var response))
                 return response;
         }

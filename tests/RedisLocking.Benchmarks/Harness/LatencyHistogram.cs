@@ -18,9 +18,10 @@ internal sealed class LatencyHistogram
     {
     }
 
-    public LatencyHistogram(IEnumerable<IReadOnlyDictionary<int, long>> parts)
+    /// <summary>Initializes a histogram that merges results of <see cref="ToSparse"/>.</summary>
+    public LatencyHistogram(IEnumerable<IReadOnlyDictionary<int, long>> sparseHistograms)
     {
-        foreach (var (bucket, count) in parts.SelectMany(part => part))
+        foreach (var (bucket, count) in sparseHistograms.SelectMany(histogram => histogram))
             _counts[bucket] += count;
     }
 
@@ -42,17 +43,18 @@ internal sealed class LatencyHistogram
     /// <summary>Returns a percentile in microseconds. The fraction is from 0 to 1.</summary>
     public double GetPercentileMicroseconds(double fraction)
     {
-        var left = Math.Max(1, (long)Math.Ceiling(fraction * Count));
+        var remainingSamples = Math.Max(1, (long)Math.Ceiling(fraction * Count));
         for (var bucket = 0; bucket < _counts.Length; bucket++)
         {
-            left -= _counts[bucket];
-            if (left <= 0)
+            remainingSamples -= _counts[bucket];
+            if (remainingSamples <= 0)
                 return GetMidpoint(bucket) * 1e6 / Stopwatch.Frequency;
         }
 
         throw new InvalidOperationException("Cannot compute a percentile without samples.");
     }
 
+    // Each value below 256 has its own bucket. Above that, each power of two is divided into 128 buckets, so 256 and 257 share one.
     private static int GetBucket(long ticks)
     {
         if (ticks < LinearBucketCount)

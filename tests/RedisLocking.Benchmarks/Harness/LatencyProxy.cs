@@ -34,7 +34,12 @@ internal sealed class LatencyProxy : IDisposable
     public static LatencyProxy? TryStart(string endpoint)
     {
         var colon = endpoint.LastIndexOf(':');
-        return endpoint[..colon] is "localhost" or "127.0.0.1" ? new LatencyProxy(int.Parse(endpoint[(colon + 1)..])) : null;
+        var isLocal = endpoint[..colon] is "localhost" or "127.0.0.1";
+        if (!isLocal)
+            return null;
+
+        var port = int.Parse(endpoint[(colon + 1)..]);
+        return new LatencyProxy(port);
     }
 
     public void Dispose()
@@ -58,10 +63,14 @@ internal sealed class LatencyProxy : IDisposable
             _sockets.Add(server);
             client.NoDelay = true;
             server.Connect(IPAddress.Loopback, serverPort);
-            _readers.Add(StartThread(() => Read(client, (buffer, length) => _toServer.Add((server, buffer, length)))));
-            _readers.Add(StartThread(() => Read(server, (buffer, length) => Deliver((client, buffer, length)))));
+            _readers.Add(StartThread(() => ForwardWithDelay(client, server)));
+            _readers.Add(StartThread(() => ForwardImmediately(server, client)));
         }
     }
+
+    private void ForwardWithDelay(Socket source, Socket destination) => Read(source, (buffer, length) => _toServer.Add((destination, buffer, length)));
+
+    private static void ForwardImmediately(Socket source, Socket destination) => Read(source, (buffer, length) => Deliver((destination, buffer, length)));
 
     // The last chunk is empty, which forwards the end of the stream.
     private static void Read(Socket from, Action<byte[], int> forward)

@@ -35,11 +35,11 @@ internal static class Load
         var bytesBefore = GC.GetTotalAllocatedBytes(precise: true);
         var startedAt = Stopwatch.GetTimestamp();
         var clock = new TurnClock(length);
-        var done = await Task.WhenAll(Enumerable.Range(0, workers).Select(worker => Task.Run(() => work(worker, clock), stop)))
-            .WaitAsync(length + CompletionTimeout, stop);
+        var workerTasks = Enumerable.Range(0, workers).Select(worker => Task.Run(() => work(worker, clock), stop));
+        var operationsByWorker = await Task.WhenAll(workerTasks).WaitAsync(length + CompletionTimeout, stop);
         var elapsed = Stopwatch.GetElapsedTime(startedAt);
         var bytes = GC.GetTotalAllocatedBytes(precise: true) - bytesBefore;
-        var operations = done.Sum();
+        var operations = operationsByWorker.Sum();
         return new LoadResult(operations, operations / elapsed.TotalSeconds, (double)bytes / operations);
     }
 }

@@ -15,9 +15,14 @@ internal readonly record struct ParsedResponse(int Status, string? Location)
         var headersEnd = bytes.IndexOf("\r\n\r\n"u8);
         if (headersEnd < 0)
             return false;
-        var headers = bytes[..(headersEnd + 2)];
-        if (!IsComplete(headers, bytes[(headersEnd + 4)..]))
+
+        // Keep the line break of the last header, because FindHeader reads a value up to it.
+        var headers = bytes[..(headersEnd + "\r\n".Length)];
+        var body = bytes[(headersEnd + "\r\n\r\n".Length)..];
+        if (!IsComplete(headers, body))
             return false;
+
+        // The first line has the form "HTTP/1.1 200 OK". If it's malformed, the status is 0.
         _ = Utf8Parser.TryParse(headers["HTTP/1.1 ".Length..], out int status, out _);
         var location = FindHeader(headers, "Location: "u8);
         response = new ParsedResponse(status, location.IsEmpty ? null : Encoding.ASCII.GetString(location));
@@ -28,7 +33,10 @@ internal readonly record struct ParsedResponse(int Status, string? Location)
     {
         if (FindHeader(headers, "Content-Length: "u8) is { IsEmpty: false } length)
             return Utf8Parser.TryParse(length, out int bytes, out _) && body.Length >= bytes;
-        return FindHeader(headers, "Transfer-Encoding: "u8).IsEmpty || body.EndsWith("0\r\n\r\n"u8);
+
+        // A chunked body ends with an empty chunk. A response with neither header has no body.
+        var isChunked = !FindHeader(headers, "Transfer-Encoding: "u8).IsEmpty;
+        return !isChunked || body.EndsWith("0\r\n\r\n"u8);
     }
 
     private static ReadOnlySpan<byte> FindHeader(ReadOnlySpan<byte> headers, ReadOnlySpan<byte> name)

@@ -63,7 +63,11 @@ internal static class RunDescription
     {
         const string cpuInfo = "/proc/cpuinfo";
         var model = File.Exists(cpuInfo) ? File.ReadLines(cpuInfo).FirstOrDefault(line => line.StartsWith("model name", StringComparison.Ordinal)) : null;
-        return model?[(model.IndexOf(':') + 1)..].Trim() ?? RuntimeInformation.ProcessArchitecture.ToString();
+        if (model is null)
+            return RuntimeInformation.ProcessArchitecture.ToString();
+
+        // The line has the form "model name : AMD EPYC 7763".
+        return model[(model.IndexOf(':') + 1)..].Trim();
     }
 
     // The informational version is the package version followed by "+" and the commit.

@@ -16,21 +16,27 @@ internal sealed record ServerCommands(long All, long Scripts, long ScriptMicrose
     public static async Task<ServerCommands> ReadAsync(RedisClient redis)
     {
         var info = (string?)await redis.Database.ExecuteAsync("INFO", "commandstats") ?? "";
-        var calls = info.Split("\r\n").Where(line => line.StartsWith(RowStart, StringComparison.Ordinal)).Select(ReadRow).ToArray();
-        return new ServerCommands(
-            calls.Where(row => !NotCounted.Contains(row.Command)).Sum(row => row.Calls),
-            calls.Where(row => ScriptCalls.Contains(row.Command)).Sum(row => row.Calls),
-            calls.Where(row => ScriptCalls.Contains(row.Command)).Sum(row => row.Microseconds));
+        var rows = info.Split("\r\n")
+            .Where(line => line.StartsWith(RowStart, StringComparison.Ordinal))
+            .Select(ParseRow)
+            .ToArray();
+        var countedRows = rows.Where(row => !NotCounted.Contains(row.Command));
+        var scriptRows = rows.Where(row => ScriptCalls.Contains(row.Command)).ToArray();
+        return new ServerCommands(countedRows.Sum(row => row.Calls), scriptRows.Sum(row => row.Calls), scriptRows.Sum(row => row.Microseconds));
     }
 
     public ServerCommands Since(ServerCommands earlier) => new(All - earlier.All, Scripts - earlier.Scripts, ScriptMicroseconds - earlier.ScriptMicroseconds);
 
-    // cmdstat_get:calls=12,usec=345,…
-    private static (string Command, long Calls, long Microseconds) ReadRow(string row)
+    // A row has the form "cmdstat_get:calls=12,usec=345,…".
+    private static (string Command, long Calls, long Microseconds) ParseRow(string row)
     {
-        var numbers = row[(row.IndexOf(':') + 1)..].Split(',').Select(field => field.Split('=')).ToDictionary(field => field[0], field => field[1]);
-        return (row[RowStart.Length..row.IndexOf(':')], Number("calls"), Number("usec"));
+        var colon = row.IndexOf(':');
+        var command = row[RowStart.Length..colon];
+        var fields = row[(colon + 1)..].Split(',')
+            .Select(field => field.Split('='))
+            .ToDictionary(nameAndValue => nameAndValue[0], nameAndValue => nameAndValue[1]);
+        return (command, ParseField("calls"), ParseField("usec"));
 
-        long Number(string field) => long.Parse(numbers[field], CultureInfo.InvariantCulture);
+        long ParseField(string name) => long.Parse(fields[name], CultureInfo.InvariantCulture);
     }
 }

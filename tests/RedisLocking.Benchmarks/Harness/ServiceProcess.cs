@@ -38,6 +38,7 @@ internal sealed class ServiceProcess : IAsyncDisposable
             var index = line.IndexOf(marker, StringComparison.Ordinal);
             if (index >= 0)
             {
+                // Drain the remaining output, so that the service never blocks on a full pipe.
                 _ = process.StandardOutput.ReadToEndAsync();
                 return new ServiceProcess(process, line[(index + marker.Length)..]);
             }

@@ -26,20 +26,20 @@ internal sealed class DistributedLockParticipant(IDatabase database, string keyP
 
     public async ValueTask<IAsyncDisposable> AcquireAsync(string name, CancellationToken cancellationToken) => kind switch
     {
-        LockKind.Mutex => await Mutex(GetKey(name)).AcquireAsync(Worker.MaxWait, cancellationToken),
-        LockKind.Permit => await Semaphore(GetKey(name)).AcquireAsync(Worker.MaxWait, cancellationToken),
-        LockKind.Read => await ReaderWriter(GetKey(name)).AcquireReadLockAsync(Worker.MaxWait, cancellationToken),
-        LockKind.Write => await ReaderWriter(GetKey(name)).AcquireWriteLockAsync(Worker.MaxWait, cancellationToken),
+        LockKind.Mutex => await CreateMutex(GetKey(name)).AcquireAsync(Worker.MaxWait, cancellationToken),
+        LockKind.Permit => await CreateSemaphore(GetKey(name)).AcquireAsync(Worker.MaxWait, cancellationToken),
+        LockKind.Read => await CreateReaderWriter(GetKey(name)).AcquireReadLockAsync(Worker.MaxWait, cancellationToken),
+        LockKind.Write => await CreateReaderWriter(GetKey(name)).AcquireWriteLockAsync(Worker.MaxWait, cancellationToken),
         _ => throw new NotSupportedException($"{Name} has no {kind}."),
     };
 
     private string GetKey(string name) => $"{keyPrefix}:distributedlock:{{{name}}}";
 
-    private RedisDistributedLock Mutex(string key) => new(key, database, _options);
+    private RedisDistributedLock CreateMutex(string key) => new(key, database, _options);
 
-    private RedisDistributedSemaphore Semaphore(string key) => new(key, ParticipantSet.Permits, database, _options);
+    private RedisDistributedSemaphore CreateSemaphore(string key) => new(key, ParticipantSet.Permits, database, _options);
 
-    private RedisDistributedReaderWriterLock ReaderWriter(string key) => new(key, database, _options);
+    private RedisDistributedReaderWriterLock CreateReaderWriter(string key) => new(key, database, _options);
 
     private async Task<long> RunTurnAsync(string[] keys, bool areFree, TurnClock clock)
     {
@@ -49,9 +49,9 @@ internal sealed class DistributedLockParticipant(IDatabase database, string keyP
             var key = keys[tries % keys.Length];
             await using IAsyncDisposable? handle = kind switch
             {
-                LockKind.Mutex => await Mutex(key).TryAcquireAsync(),
-                LockKind.Permit => await Semaphore(key).TryAcquireAsync(),
-                LockKind.Read => await ReaderWriter(key).TryAcquireReadLockAsync(),
+                LockKind.Mutex => await CreateMutex(key).TryAcquireAsync(),
+                LockKind.Permit => await CreateSemaphore(key).TryAcquireAsync(),
+                LockKind.Read => await CreateReaderWriter(key).TryAcquireReadLockAsync(),
                 _ => throw new NotSupportedException($"{Name} is not measured with a free {kind}."),
             };
             Expectation.Check(handle is not null, areFree, Title);

@@ -16,8 +16,8 @@ internal sealed class ParticipantSet(RedisClient redis, ILockProvider locks, Raw
     public static readonly IReadOnlyList<string> WithMutexes = [.. WithPermits, RedLockParticipant.Title, RedLockParticipant.ShortPausesTitle];
 
     private readonly RedLockParticipant _redLock = new(redis.Connection, keyPrefix, hasShortPauses: false);
-    private readonly RedLockParticipant _eagerRedLock = new(redis.Connection, keyPrefix, hasShortPauses: true);
-    private readonly RedisLockProvider _shortTurns = redis.CreateProvider(keyPrefix, configure: options => options.MaxTurn = TimeSpan.Zero);
+    private readonly RedLockParticipant _redLockWithShortPauses = new(redis.Connection, keyPrefix, hasShortPauses: true);
+    private readonly RedisLockProvider _locksWithShortTurns = redis.CreateProvider(keyPrefix, configure: options => options.MaxTurn = TimeSpan.Zero);
 
     public static async Task<ParticipantSet> OpenAsync(RedisClient redis, ILockProvider locks, string keyPrefix) =>
         new(redis, locks, await RawLock.LoadAsync(redis), keyPrefix);
@@ -25,11 +25,11 @@ internal sealed class ParticipantSet(RedisClient redis, ILockProvider locks, Raw
     public IWaitingParticipant Get(string title, LockKind kind = LockKind.Mutex) => (title, kind) switch
     {
         (RedisLockingParticipant.Title, _) => new RedisLockingParticipant(locks, kind),
-        (RedisLockingParticipant.ShortTurnsTitle, _) => new RedisLockingParticipant(_shortTurns, kind),
+        (RedisLockingParticipant.ShortTurnsTitle, _) => new RedisLockingParticipant(_locksWithShortTurns, kind),
         (DistributedLockParticipant.Title, _) => new DistributedLockParticipant(redis.Database, keyPrefix, kind, hasShortPauses: false),
         (DistributedLockParticipant.ShortPausesTitle, _) => new DistributedLockParticipant(redis.Database, keyPrefix, kind, hasShortPauses: true),
         (RedLockParticipant.Title, LockKind.Mutex) => _redLock,
-        (RedLockParticipant.ShortPausesTitle, LockKind.Mutex) => _eagerRedLock,
+        (RedLockParticipant.ShortPausesTitle, LockKind.Mutex) => _redLockWithShortPauses,
         (RawParticipant.Title, LockKind.Mutex) => new RawParticipant(raw, keyPrefix),
         _ => throw new NotSupportedException($"No participant '{title}' has the kind {kind}."),
     };
@@ -37,7 +37,7 @@ internal sealed class ParticipantSet(RedisClient redis, ILockProvider locks, Raw
     public ValueTask DisposeAsync()
     {
         _redLock.Dispose();
-        _eagerRedLock.Dispose();
-        return _shortTurns.DisposeAsync();
+        _redLockWithShortPauses.Dispose();
+        return _locksWithShortTurns.DisposeAsync();
     }
 }

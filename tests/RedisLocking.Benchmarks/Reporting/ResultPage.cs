@@ -23,31 +23,38 @@ internal sealed class ResultPage
             throw new UsageException($"There is no page {path}.");
 
         var page = new ResultPage(path);
+        var text = File.ReadAllText(path);
         foreach (var section in scenarios.Append(RunsSection))
-            page.Find(File.ReadAllText(path), section);
-        page.ReadRuns(File.ReadAllText(path));
+            _ = page.GetSectionRange(text, section); // Throws if the section is missing.
+        _ = page.ReadRuns(text); // Throws if a line is malformed.
         return page;
     }
 
     /// <summary>Replaces a scenario's tables, and lists the scenario under the run with the specified description.</summary>
     public void Save(string scenario, IEnumerable<Measurement> measurements, string description)
     {
-        var text = Replace(File.ReadAllText(_path), scenario, string.Join("\n\n", ResultTable.Build(measurements).Select(ToMarkdown)));
+        var tables = string.Join("\n\n", ResultTable.Build(measurements).Select(ToMarkdown));
+        var text = ReplaceSection(File.ReadAllText(_path), scenario, tables);
+
+        // The current run is listed first, because false sorts before true.
         var runs = ReadRuns(text)
             .Where(run => run.Scenario != scenario)
             .Append((Scenario: scenario, Description: description))
             .GroupBy(run => run.Description, run => run.Scenario)
             .OrderBy(run => run.Key != description)
             .Select(run => $"{NamesStart}{string.Join(Comma, run)}{NamesEnd}{run.Key}");
-        File.WriteAllText(_path, Replace(text, RunsSection, string.Join('\n', runs)));
+        File.WriteAllText(_path, ReplaceSection(text, RunsSection, string.Join('\n', runs)));
     }
 
+    // Each line has the form "- **pair, mutex**: DESCRIPTION", and produces one item for each of its scenarios.
     private List<(string Scenario, string Description)> ReadRuns(string text)
     {
         var runs = new List<(string, string)>();
-        foreach (var line in text[Find(text, RunsSection)].Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+        var section = text[GetSectionRange(text, RunsSection)];
+        foreach (var line in section.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
         {
-            if (!line.StartsWith(NamesStart, StringComparison.Ordinal) || line[NamesStart.Length..].Split(NamesEnd, 2) is not [var names, var description])
+            string[] fields = line.StartsWith(NamesStart, StringComparison.Ordinal) ? line[NamesStart.Length..].Split(NamesEnd, 2) : [];
+            if (fields is not [var names, var description])
                 throw new UsageException($"A run in {_path} must look like '{NamesStart}SCENARIO{Comma}…{NamesEnd}DESCRIPTION', not like '{line}'.");
             runs.AddRange(names.Split(Comma).Select(name => (name, description)));
         }
@@ -55,20 +62,23 @@ internal sealed class ResultPage
         return runs;
     }
 
-    private string Replace(string text, string section, string markdown)
+    private string ReplaceSection(string text, string section, string markdown)
     {
-        var old = Find(text, section);
+        var old = GetSectionRange(text, section);
         return $"{text[..old.Start]}\n{markdown}\n{text[old.End..]}";
     }
 
     private static string ToMarkdown(IReadOnlyList<string[]> table)
     {
-        var rule = string.Concat(table[0].Select((_, column) => column < ResultTable.TextColumns ? "|---" : "|--:")) + "|";
-        var rows = table.Select(row => string.Concat(row.Select(cell => cell == "" ? "| " : $"| {cell} ")) + "|").ToArray();
-        return string.Join('\n', [rows[0], rule, .. rows[1..]]);
+        var alignments = table[0].Select((_, column) => column < ResultTable.TextColumns ? "|---" : "|--:");
+        var delimiterRow = string.Concat(alignments) + "|";
+        var rows = table.Select(FormatRow).ToArray();
+        return string.Join('\n', [rows[0], delimiterRow, .. rows[1..]]);
     }
 
-    private Range Find(string text, string section)
+    private static string FormatRow(string[] cells) => string.Concat(cells.Select(cell => cell == "" ? "| " : $"| {cell} ")) + "|";
+
+    private Range GetSectionRange(string text, string section)
     {
         var start = $"<!-- results: {section} -->";
         var from = text.IndexOf(start, StringComparison.Ordinal);

@@ -19,11 +19,10 @@ internal static class ResultTable
         var results = measurements.SelectMany(measurement => measurement.Results).ToArray();
         string[] detailNames = [.. results.SelectMany(result => result.Details).Select(figure => figure.Name).Distinct()];
         var hasRounds = results.Any(result => result.Rounds.Count > 1);
-        return
-        [
-            ["case", "measured", unit, "ratio", .. hasRounds ? ["in rounds"] : Array.Empty<string>(), .. detailNames],
-            .. measurements.SelectMany(measurement => measurement.Results.Select(result => BuildRow(measurement, result, hasRounds, detailNames))),
-        ];
+        string[] rangeHeader = hasRounds ? ["in rounds"] : [];
+        string[] header = ["case", "measured", unit, "ratio", .. rangeHeader, .. detailNames];
+        var rows = measurements.SelectMany(measurement => measurement.Results, (measurement, result) => BuildRow(measurement, result, hasRounds, detailNames));
+        return [header, .. rows];
     }
 
     private static string[] BuildRow(Measurement measurement, Result result, bool hasRounds, string[] detailNames)
@@ -39,12 +38,14 @@ internal static class ResultTable
             FormatNumber(result.Value),
             isFirst ? Missing : FormatNumber(ratio.OfMedians),
             .. range,
-            .. detailNames.Select(name => result.Details
-                .Where(figure => figure.Name == name)
-                .Select(figure => FormatNumber(figure.Value))
-                .FirstOrDefault(Missing)),
+            .. detailNames.Select(name => FormatDetail(result, name)),
         ];
     }
+
+    private static string FormatDetail(Result result, string name) => result.Details
+        .Where(figure => figure.Name == name)
+        .Select(figure => FormatNumber(figure.Value))
+        .FirstOrDefault(Missing);
 
     private static string FormatNumber(double value) => Math.Abs(value) switch
     {

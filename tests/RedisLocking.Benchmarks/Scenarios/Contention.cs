@@ -41,13 +41,13 @@ internal sealed class Contention(WorkerPool workers, RedisClient redis, TimeSpan
 
         RecordedHold[] holds = [.. replies.SelectMany(reply => reply.Holds)];
         CheckExclusion(participant, holds);
-        var acquisitions = replies.Sum(reply => reply.Grants);
+        var acquisitions = replies.Sum(reply => reply.Acquisitions);
         return new ContentionResult(
             acquisitions / turn.TotalSeconds,
             new LatencyHistogram(replies.Select(reply => reply.Waits)),
-            Stopwatch.GetElapsedTime(0, replies.Max(reply => reply.LongestWait)),
-            Stopwatch.GetElapsedTime(0, replies.Max(reply => reply.LongestWriterWait)),
-            Stopwatch.GetElapsedTime(0, replies[^1].LongestWait),
+            Stopwatch.GetElapsedTime(0, replies.Max(reply => reply.MaxWait)),
+            Stopwatch.GetElapsedTime(0, replies.Max(reply => reply.MaxWriterWait)),
+            Stopwatch.GetElapsedTime(0, replies[^1].MaxWait),
             (double)commands.All / acquisitions,
             holds);
     }
@@ -55,14 +55,15 @@ internal sealed class Contention(WorkerPool workers, RedisClient redis, TimeSpan
     // Each recorded interval starts after the acquisition and stops before the release, so an overlap proves concurrent holders.
     private static void CheckExclusion(string participant, RecordedHold[] holds)
     {
-        var open = new List<RecordedHold>();
+        var concurrentHolds = new List<RecordedHold>();
         foreach (var hold in holds.OrderBy(hold => hold.From))
         {
-            open.RemoveAll(earlier => earlier.Until <= hold.From);
-            open.Add(hold);
+            concurrentHolds.RemoveAll(previous => previous.Until <= hold.From);
+            concurrentHolds.Add(hold);
             var maxHolders = hold.Kind == LockKind.Permit ? ParticipantSet.Permits : 1;
-            if (open.Count > maxHolders && !open.TrueForAll(other => other.Kind == LockKind.Read))
-                throw new InvalidOperationException($"{participant} allowed these concurrent holders: {string.Join(", ", open)}.");
+            var areAllReaders = concurrentHolds.TrueForAll(other => other.Kind == LockKind.Read);
+            if (concurrentHolds.Count > maxHolders && !areAllReaders)
+                throw new InvalidOperationException($"{participant} allowed these concurrent holders: {string.Join(", ", concurrentHolds)}.");
         }
     }
 }

@@ -38,10 +38,10 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
         await using var redis = await run.ConnectAsync();
         var turn = run.GetTurnDuration(seconds: 1, quickSeconds: 0.3);
         var local = new Contention(await run.ConnectSharedWorkersAsync(run.Endpoint), redis, turn);
-        string[] all = [participants[0], RedisLockingParticipant.ShortTurnsTitle, .. participants.Skip(1)];
-        int[] spread = [.. Enumerable.Repeat(Waiters / Processes, Processes)];
-        yield return await MeasureAsync(run, "1 process", all, local, [Waiters]);
-        yield return await MeasureAsync(run, $"{Processes} processes", all, local, spread);
+        string[] allParticipants = [participants[0], RedisLockingParticipant.ShortTurnsTitle, .. participants.Skip(1)];
+        int[] waitersByProcess = [.. Enumerable.Repeat(Waiters / Processes, Processes)];
+        yield return await MeasureAsync(run, "1 process", allParticipants, local, [Waiters]);
+        yield return await MeasureAsync(run, $"{Processes} processes", allParticipants, local, waitersByProcess);
 
         // This is the worst case for a queue: every handoff crosses processes, whereas in another library the holder reacquires immediately.
         if (this == Mutex)
@@ -50,22 +50,23 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
         if (run.Network is null)
             yield break;
         var remote = new Contention(await run.ConnectSharedWorkersAsync(run.Network.Endpoint), redis, turn);
-        yield return await MeasureAsync(run, $"{Processes} processes, network, work", all, remote, spread, Work);
+        yield return await MeasureAsync(run, $"{Processes} processes, network, work", allParticipants, remote, waitersByProcess, Work);
         if (this != Mutex)
             yield break;
-        yield return await MeasureAsync(run, $"{Processes} processes, network, 10 ms of work", ClosestCompetitors, remote, spread, 10 * Work);
+        yield return await MeasureAsync(run, $"{Processes} processes, network, 10 ms of work", ClosestCompetitors, remote, waitersByProcess, 10 * Work);
         yield return await MeasureAsync(run, "16 waiters against 1, network, work", ClosestCompetitors, remote, [16, 1], Work);
     }
 
     private async Task<Measurement> MeasureAsync(
         BenchmarkRun run, string title, string[] compared, Contention contention, int[] waiters, TimeSpan work = default)
     {
-        var rounds = await run.AlternateAsync(
-            [.. compared.Select(participant => (Func<Task<ContentionResult>>)(() => contention.RunAsync(participant, kinds, waiters, work)))]);
+        var rounds = await run.AlternateAsync([.. compared.Select(CreateTurn)]);
         var measurement = new Measurement(Name, title, "grants/s");
         foreach (var (participant, results) in compared.Zip(rounds))
             measurement.Add(participant, results.Select(result => result.PerSecond), [.. GetDetails(results, waiters)]);
         return measurement;
+
+        Func<Task<ContentionResult>> CreateTurn(string participant) => () => contention.RunAsync(participant, kinds, waiters, work);
     }
 
     private IEnumerable<(string Name, double Value)> GetDetails(IReadOnlyList<ContentionResult> results, int[] waiters)
@@ -74,7 +75,8 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
         yield return ("longest ms", results.Max(result => result.MaxWait).TotalMilliseconds);
         if (kinds.Contains(LockKind.Write))
             yield return ("of a writer", results.Max(result => result.MaxWriterWait).TotalMilliseconds);
-        if (waiters is [> 1, 1])
+        var hasManyWaitersAgainstOne = waiters is [> 1, 1];
+        if (hasManyWaitersAgainstOne)
             yield return ("of the one", results.Max(result => result.MaxWaitInLastProcess).TotalMilliseconds);
         yield return ("commands", results.Median(result => result.Commands));
         var holds = results.SelectMany(result => result.Holds).ToArray();

@@ -21,23 +21,23 @@ internal sealed class DeadlockScenario : IScenario
 
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
-        var early = new DeadlockOptions { SearchAfter = TimeSpan.FromMilliseconds(100) };
+        var earlySearch = new DeadlockOptions { SearchAfter = TimeSpan.FromMilliseconds(100) };
         (string, DeadlockOptions)[] compared =
-            [("QuickVictim = true", new() { QuickVictim = true }), ("SearchAfter = 100 ms", early), ("Detect = false", new() { Detect = false })];
+            [("QuickVictim = true", new() { QuickVictim = true }), ("SearchAfter = 100 ms", earlySearch), ("Detect = false", new() { Detect = false })];
         var length = run.GetTurnDuration(seconds: 60, quickSeconds: 3);
-        var limit = run.GetTurnDuration(seconds: 30, quickSeconds: 3);
+        var maxWait = run.GetTurnDuration(seconds: 30, quickSeconds: 3);
         await using var workers = await run.StartWorkersAsync(Processes);
-        await TakeTurnAsync(workers, early, WarmUp, WarmUp);
+        await TakeTurnAsync(workers, earlySearch, length: WarmUp, wait: WarmUp);
 
         var measurement = new Measurement(Name, $"{Processes * TasksEach} workers, {Processes} processes, {Locks} locks", "pairs/s");
         foreach (var (name, options) in compared)
         {
-            var replies = await TakeTurnAsync(workers, options, length, limit);
+            var replies = await TakeTurnAsync(workers, options, length, maxWait);
             RecordedWait[] waits = [.. replies.SelectMany(reply => reply.Waits)];
             var cycles = WaitCycles.Find(waits);
             measurement.Add(
                 name,
-                [replies.Sum(reply => reply.InTime) / length.TotalSeconds],
+                [replies.Sum(reply => reply.CompletedPairs) / length.TotalSeconds],
                 ("cycles", cycles.Durations.Count),
                 ("longest cycle ms", cycles.Durations.DefaultIfEmpty().Max().TotalMilliseconds),
                 ("cycles without exactly one victim", cycles.CyclesWithoutOneVictim),

@@ -47,21 +47,28 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
         await using var singleLease = await locks.Mutex("product:1").AcquireAsync(TimeSpan.Zero);
         await using var multiLease = await locks.AllOf(["a", "b", "c"]).AcquireAsync(TimeSpan.Zero);
         var fence = new SqlFence();
-        var sql = await CountAsync(() => BuyWithSqlAsync(_ => Task.CompletedTask));
-        var entities = await CountAsync(() => BuyInTransactionAsync(_plain, lease: null));
+        var plainSql = await CountRoundTripsAsync(() => BuyWithSqlAsync(_ => Task.CompletedTask));
+        var plainEfCore = await CountRoundTripsAsync(() => BuyInTransactionAsync(_plain, lease: null));
+
+        var sqlWithOneLock = await CountRoundTripsAsync(() => BuyWithSqlAsync(transaction => fence.GuardAsync(transaction, singleLease)));
+        var sqlWithThreeLocks = await CountRoundTripsAsync(
+            () => BuyWithSqlAsync(transaction => fence.GuardAsync(transaction, multiLease, TimeSpan.FromSeconds(30))));
+        var explicitGuard = await CountRoundTripsAsync(() => BuyInTransactionAsync(_fenced, singleLease));
+        var fencedHandler = await CountRoundTripsAsync(() => BuyAsHandlerAsync(singleLease));
+        var applicationTransaction = await CountRoundTripsAsync(() => SendAsync(new Buy(), _ => BuyInTransactionAsync(_guarded, lease: null)));
+        var withoutTransaction = await CompareAsync("the same, a query and a save without a transaction", new Buy(), BuyAsync);
+        var underThreeLocks = await CompareAsync("the same under three locks", new BuyThree(), BuyAsync);
+        var tenReads = await CompareAsync("the same, ten FromSql reads", new Buy(), ReadTenTimesAsync);
         return
         [
-            ("SqlFence", await CountAsync(() => BuyWithSqlAsync(transaction => fence.GuardAsync(transaction, singleLease))), sql),
-            (
-                "SqlFence, three locks, idle limit",
-                await CountAsync(() => BuyWithSqlAsync(transaction => fence.GuardAsync(transaction, multiLease, TimeSpan.FromSeconds(30)))),
-                sql),
-            ("EF Core, GuardAsync", await CountAsync(() => BuyInTransactionAsync(_fenced, singleLease)), entities),
-            ("EF Core, [Fenced]", await CountAsync(() => BuyAsHandlerAsync(singleLease)), entities),
-            ("EF Core, GuardOwnTransactions", await CountAsync(() => SendAsync(new Buy(), _ => BuyInTransactionAsync(_guarded, lease: null))), entities),
-            await CompareAsync("the same, a query and a save without a transaction", new Buy(), BuyAsync),
-            await CompareAsync("the same under three locks", new BuyThree(), BuyAsync),
-            await CompareAsync("the same, ten FromSql reads", new Buy(), ReadTenTimesAsync),
+            ("SqlFence", sqlWithOneLock, plainSql),
+            ("SqlFence, three locks, idle limit", sqlWithThreeLocks, plainSql),
+            ("EF Core, GuardAsync", explicitGuard, plainEfCore),
+            ("EF Core, [Fenced]", fencedHandler, plainEfCore),
+            ("EF Core, GuardOwnTransactions", applicationTransaction, plainEfCore),
+            withoutTransaction,
+            underThreeLocks,
+            tenReads,
         ];
     }
 
@@ -115,8 +122,12 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
     private Task SendAsync(object message, Func<ShopDb, Task> handler) =>
         InScopeAsync(_guarded, (scope, db) => scope.GetRequiredService<IMessageLocks>().RunAsync(message, scope, _ => handler(db)));
 
-    private async Task<(string Case, long Fenced, long Plain)> CompareAsync(string name, object message, Func<ShopDb, Task> handler) =>
-        (name, await CountAsync(() => SendAsync(message, handler)), await CountAsync(() => InScopeAsync(_plain, (_, db) => handler(db))));
+    private async Task<(string Case, long Fenced, long Plain)> CompareAsync(string name, object message, Func<ShopDb, Task> handler)
+    {
+        var fenced = await CountRoundTripsAsync(() => SendAsync(message, handler));
+        var plain = await CountRoundTripsAsync(() => InScopeAsync(_plain, (_, db) => handler(db)));
+        return (name, fenced, plain);
+    }
 
     private async Task BuyWithSqlAsync(Func<DbTransaction, Task> guard)
     {
@@ -125,13 +136,14 @@ internal sealed class FencedRoundTrips : IAsyncDisposable
         await guard(transaction);
         await using var read = new NpgsqlCommand("SELECT stock FROM products", connection);
         await using var write = new NpgsqlCommand("UPDATE products SET stock = @stock - 1", connection);
-        write.Parameters.AddWithValue("stock", (await read.ExecuteScalarAsync())!);
+        var stock = await read.ExecuteScalarAsync();
+        write.Parameters.AddWithValue("stock", stock!);
         await write.ExecuteNonQueryAsync();
         await transaction.CommitAsync();
     }
 
     // Only the second run is counted, because the first might open a connection.
-    private async Task<long> CountAsync(Func<Task> transaction)
+    private async Task<long> CountRoundTripsAsync(Func<Task> transaction)
     {
         await transaction();
         var before = _proxy.RoundTrips;

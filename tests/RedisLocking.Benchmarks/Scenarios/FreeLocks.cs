@@ -16,7 +16,11 @@ internal static class FreeLocks
     /// <summary>Runs the participants in alternating turns, and adds their rates to the measurement.</summary>
     public static async Task<Measurement> CompareAsync(BenchmarkRun run, Measurement measurement, int workers, IReadOnlyList<IParticipant> participants)
     {
-        var shares = Enumerable.Range(0, TotalNames).Select(i => $"order:{i}").Chunk(TotalNames / workers).Take(workers).ToArray();
+        var namesByWorker = Enumerable.Range(0, TotalNames)
+            .Select(i => $"order:{i}")
+            .Chunk(TotalNames / workers)
+            .Take(workers)
+            .ToArray();
         var turn = run.GetTurnDuration(seconds: 0.1, quickSeconds: 0.01);
         var results = await run.AlternateAsync(TurnsInRound, [.. participants.Select(CreateTurn)]);
         foreach (var (participant, turns) in participants.Zip(results))
@@ -31,7 +35,7 @@ internal static class FreeLocks
 
         Func<Task<LoadResult>> CreateTurn(IParticipant participant)
         {
-            var work = Array.ConvertAll(shares, share => participant.CreateWorker(share, areFree: true));
+            var work = Array.ConvertAll(namesByWorker, names => participant.CreateWorker(names, areFree: true));
             return () => Load.RunAsync(workers, turn, (worker, clock) => work[worker](clock), run.Stop);
         }
     }

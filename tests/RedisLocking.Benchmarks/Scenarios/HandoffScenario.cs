@@ -37,9 +37,9 @@ internal sealed class HandoffScenario : IScenario
     private async Task<Measurement> MeasureAsync(BenchmarkRun run, string title, string endpoint)
     {
         var workers = await run.ConnectSharedWorkersAsync(endpoint);
-        var turns = ParticipantSet.WithMutexes.Select(participant => new HandoffRunner(workers, $"handoff:{title}", participant)).ToArray();
+        var runners = ParticipantSet.WithMutexes.Select(participant => new HandoffRunner(workers, $"handoff:{title}", participant)).ToArray();
         var length = run.GetTurnDuration(seconds: 1, quickSeconds: 0.2);
-        var rounds = await run.AlternateAsync([.. turns.Select(turn => (Func<Task<Round>>)(() => turn.RunAsync(length)))]);
+        var rounds = await run.AlternateAsync([.. runners.Select(CreateTurn)]);
 
         var measurement = new Measurement(Name, title, "µs");
         foreach (var (participant, results) in ParticipantSet.WithMutexes.Zip(rounds))
@@ -49,6 +49,8 @@ internal sealed class HandoffScenario : IScenario
         }
 
         return measurement.Add("idle PING", rounds[0].Select(round => round.RoundTrips.Median()));
+
+        Func<Task<Round>> CreateTurn(HandoffRunner runner) => () => runner.RunAsync(length);
     }
 
     private sealed record Round(IReadOnlyList<double> Handoffs, IReadOnlyList<double> RoundTrips);
@@ -72,7 +74,8 @@ internal sealed class HandoffScenario : IScenario
                 var released = await holder.SendAsync<ReleasedReply>(new ReleaseRequest(holdTime));
                 var acquired = await acquire;
                 (holder, waiter) = (waiter, holder);
-                if (Stopwatch.GetElapsedTime(acquired.AskedAt, released.CalledAt) >= MinWait)
+                var wasWaiterQueued = Stopwatch.GetElapsedTime(acquired.CalledAt, released.CalledAt) >= MinWait;
+                if (wasWaiterQueued)
                     handoffs.Add(Stopwatch.GetElapsedTime(released.CalledAt, acquired.At).TotalMicroseconds);
 
                 var ping = await waiter.SendAsync<PingReply>(new PingRequest(Idle));

@@ -32,9 +32,9 @@ internal sealed class HistoryScenario : IScenario
 
         if (run.Network is null)
             yield break;
-        using var toEtcd = etcd is null ? null : LatencyProxy.TryStart(etcd.Address.Authority);
-        yield return await WatchDelays.MeasureAsync(
-            run, new Measurement(Name, "2 processes, network", "µs"), run.Network.Endpoint, toEtcd is null ? null : new Uri($"http://{toEtcd.Endpoint}"));
+        using var etcdProxy = etcd is null ? null : LatencyProxy.TryStart(etcd.Address.Authority);
+        var etcdProxyAddress = etcdProxy is null ? null : new Uri($"http://{etcdProxy.Endpoint}");
+        yield return await WatchDelays.MeasureAsync(run, new Measurement(Name, "2 processes, network", "µs"), run.Network.Endpoint, etcdProxyAddress);
     }
 
     private async Task<Measurement> MeasureWritesAsync(BenchmarkRun run, RedisClient redis)
@@ -56,12 +56,15 @@ internal sealed class HistoryScenario : IScenario
             },
             () => MeasureAsync(plain));
         await withHistory.History.DisableAsync(run.Stop);
-        return new Measurement(Name, $"{Workers} workers, {Keys} entries", "writes/s")
-            .Add($"with {RetainedVersions} kept versions", [.. rounds[0].Select(round => round.Load)], ("µs of Redis", rounds[0].Median(round => round.Server)))
-            .Add("without a history", [.. rounds[1].Select(round => round.Load)], ("µs of Redis", rounds[1].Median(round => round.Server)));
+
+        var measurement = new Measurement(Name, $"{Workers} workers, {Keys} entries", "writes/s");
+        string[] titles = [$"with {RetainedVersions} kept versions", "without a history"];
+        foreach (var (title, turns) in titles.Zip(rounds))
+            measurement.Add(title, [.. turns.Select(result => result.Load)], ("µs of Redis", turns.Median(result => result.RedisMicrosecondsPerWrite)));
+        return measurement;
 
         // Record the server's CPU time, which doesn't depend on other load on the machine.
-        async Task<(LoadResult Load, double Server)> MeasureAsync(RedisVersionedStore store)
+        async Task<(LoadResult Load, double RedisMicrosecondsPerWrite)> MeasureAsync(RedisVersionedStore store)
         {
             var before = await ReadProcessorTimeAsync(redis);
             var load = await PutAsync(store);
@@ -84,7 +87,9 @@ internal sealed class HistoryScenario : IScenario
     private static async Task<TimeSpan> ReadProcessorTimeAsync(RedisClient redis)
     {
         var info = await redis.ReadInfoAsync("cpu");
-        return TimeSpan.FromSeconds(
-            info.Where(field => field.Key is "used_cpu_user" or "used_cpu_sys").Sum(field => double.Parse(field.Value, CultureInfo.InvariantCulture)));
+        var seconds = info
+            .Where(field => field.Key is "used_cpu_user" or "used_cpu_sys")
+            .Sum(field => double.Parse(field.Value, CultureInfo.InvariantCulture));
+        return TimeSpan.FromSeconds(seconds);
     }
 }

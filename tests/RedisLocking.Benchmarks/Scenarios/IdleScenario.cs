@@ -6,8 +6,8 @@ using RedisLocking.Benchmarks.Workers;
 namespace RedisLocking.Benchmarks.Scenarios;
 
 /// <summary>
-/// Measures the cost of waiters while no lock is released. Each case has two sites with the same holders, and only one has waiters, so the
-/// difference is their cost. All sites are measured concurrently because the measurement is slow.
+/// Measures the cost of waiters while no lock is released. Each case has two sites, each a Redis server with a worker process. Both have the same
+/// holders, and only one has waiters, so the difference is their cost. All sites are measured concurrently because the measurement is slow.
 /// </summary>
 internal sealed class IdleScenario : IScenario
 {
@@ -30,17 +30,16 @@ internal sealed class IdleScenario : IScenario
         // Let the waiters settle, because a new waiter polls more often. The window is a multiple of the renewal and polling intervals.
         await Task.Delay(run.GetTurnDuration(seconds: 20, quickSeconds: 1), run.Stop);
         var window = run.GetTurnDuration(seconds: 30, quickSeconds: 2);
-        var costs = await Task.WhenAll(
-            cases.Select(idleCase => Task.WhenAll(idleCase.WithWaiters.CountAsync(window), idleCase.WithoutWaiters.CountAsync(window))));
+        var costs = await Task.WhenAll(cases.Select(idleCase => idleCase.MeasureCostsAsync(window)));
         var freeLocks = await CompareFreeLocksAsync(run, [distinct, semaphore]);
 
         foreach (var (idleCase, cost) in cases.Zip(costs))
-            yield return await ServeAsync(idleCase, cost[0], cost[1]);
+            yield return await ServeWaitersAndReportAsync(idleCase, cost.WithWaiters, cost.WithoutWaiters);
         foreach (var measurement in freeLocks)
             yield return measurement;
     }
 
-    private async Task<Measurement> ServeAsync(IdleCase idleCase, IdleCost with, IdleCost without)
+    private async Task<Measurement> ServeWaitersAndReportAsync(IdleCase idleCase, IdleCost with, IdleCost without)
     {
         var (served, time) = await idleCase.WithWaiters.ServeAsync();
         // The memory of a single waiter is below the measurement noise.
@@ -60,12 +59,18 @@ internal sealed class IdleScenario : IScenario
     {
         var turn = run.GetTurnDuration(seconds: 0.12, quickSeconds: 0.01);
         var sites = cases.SelectMany(idleCase => new[] { idleCase.WithWaiters, idleCase.WithoutWaiters });
-        var turns = await run.AlternateAsync(FreeLocks.TurnsInRound, [.. sites.Select(site => (Func<Task<double>>)(() => site.MeasureFreeLocksAsync(turn)))]);
-        var times = turns.Select(rates => rates.Chunk(FreeLocks.TurnsInRound).Select(round => 1e6 / round.Average()));
-        return cases.Zip(
-            times.Chunk(2),
-            (idleCase, both) => new Measurement(Name, idleCase.Title, "µs of a free lock").Add("with waiters", both[0]).Add("without waiters", both[1]));
+        var ratesBySite = await run.AlternateAsync(FreeLocks.TurnsInRound, [.. sites.Select(CreateTurn)]);
+        var ratesByCase = ratesBySite.Chunk(2);
+        return cases.Zip(ratesByCase, (idleCase, rates) => new Measurement(Name, idleCase.Title, "µs of a free lock")
+            .Add("with waiters", GetMicrosecondsByRound(rates[0]))
+            .Add("without waiters", GetMicrosecondsByRound(rates[1])));
+
+        Func<Task<double>> CreateTurn(IdleSite site) => () => site.MeasureFreeLocksAsync(turn);
     }
+
+    // Converts the pairs per second of each turn to the microseconds per pair in each round.
+    private static IEnumerable<double> GetMicrosecondsByRound(IReadOnlyList<double> rates) =>
+        rates.Chunk(FreeLocks.TurnsInRound).Select(round => 1e6 / round.Average());
 
     private sealed class IdleCase(BenchmarkRun run, string title, Awaited awaited, int holders, int waiters) : IAsyncDisposable
     {
@@ -78,6 +83,12 @@ internal sealed class IdleScenario : IScenario
         public IdleSite WithoutWaiters { get; } = new(run, awaited);
 
         public Task StartAsync() => Task.WhenAll(WithWaiters.StartAsync(holders, waiters), WithoutWaiters.StartAsync(holders, waiters: 0));
+
+        public async Task<(IdleCost WithWaiters, IdleCost WithoutWaiters)> MeasureCostsAsync(TimeSpan window)
+        {
+            var costs = await Task.WhenAll(WithWaiters.MeasureCostAsync(window), WithoutWaiters.MeasureCostAsync(window));
+            return (costs[0], costs[1]);
+        }
 
         public async ValueTask DisposeAsync()
         {

@@ -31,7 +31,7 @@ internal sealed class IdleSite(BenchmarkRun run, Awaited awaited) : IAsyncDispos
         await Worker.SendAsync<DoneReply>(new StartWaitersRequest(awaited, waiters));
     }
 
-    public async Task<IdleCost> CountAsync(TimeSpan window)
+    public async Task<IdleCost> MeasureCostAsync(TimeSpan window)
     {
         var before = await ServerCommands.ReadAsync(_redis!);
         var startedAt = Stopwatch.GetTimestamp();
@@ -51,9 +51,10 @@ internal sealed class IdleSite(BenchmarkRun run, Awaited awaited) : IAsyncDispos
     public async Task<(double Served, TimeSpan Time)> ServeAsync()
     {
         var startedAt = Stopwatch.GetTimestamp();
-        var served = Worker.SendAsync<NumberReply>(new ServeWaitersRequest());
+        var pendingReply = Worker.SendAsync<NumberReply>(new ServeWaitersRequest());
         await ReleaseAsync();
-        return ((await served).Value, Stopwatch.GetElapsedTime(startedAt));
+        var served = await pendingReply;
+        return (served.Value, Stopwatch.GetElapsedTime(startedAt));
     }
 
     public async ValueTask DisposeAsync()
@@ -62,8 +63,12 @@ internal sealed class IdleSite(BenchmarkRun run, Awaited awaited) : IAsyncDispos
             await _workers.DisposeAsync();
         // Release first, because disposing a provider waits for its holders.
         await ReleaseAsync();
-        foreach (var part in new IAsyncDisposable?[] { _locks, _redis, _server }.OfType<IAsyncDisposable>())
-            await part.DisposeAsync();
+        if (_locks is not null)
+            await _locks.DisposeAsync();
+        if (_redis is not null)
+            await _redis.DisposeAsync();
+        if (_server is not null)
+            await _server.DisposeAsync();
     }
 
     private Task ReleaseAsync() => Task.WhenAll(_held.Select(lease => lease.DisposeAsync().AsTask()));

@@ -12,7 +12,7 @@ internal sealed class ListScenario : IScenario
     private const int MeasuredPages = 1000;
     private const int BatchSize = 1000;
 
-    // Writes lock keys in the provider's format, a thousand per call.
+    // Writes lock keys in the provider's format, a thousand per call. In both scripts, ARGV is the first index, the count and the key prefix.
     private const string CreateLocksScript = """
         for i = ARGV[1], ARGV[1] + ARGV[2] - 1 do
           redis.call('SET', ARGV[3] .. ':{listed:' .. i .. '}', 'v1/web-1/4711/k3x9c8w2m5qp/1795267544' .. string.format('%06d', i % 1000000), 'PX', 600000)
@@ -48,7 +48,8 @@ internal sealed class ListScenario : IScenario
 
             startedAt = Stopwatch.GetTimestamp();
             var scanReply = await redis.Database.ExecuteAsync("SCAN", scanCursor, "COUNT", PageSize);
-            scanCursor = (string)((RedisResult[])scanReply!)[0]!;
+            var cursorAndKeys = (RedisResult[])scanReply!;
+            scanCursor = (string)cursorAndKeys[0]!;
             raw.Add(Stopwatch.GetTimestamp() - startedAt);
         }
 

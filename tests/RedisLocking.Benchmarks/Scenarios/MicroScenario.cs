@@ -60,13 +60,16 @@ internal sealed class MicroScenario : IScenario
 
     // Run in this process, because a generated project would inherit this repository's build rules. The toolchain that emits code isn't used
     // because it doesn't await an async setup.
-    private static ManualConfig CreateConfig(string artifacts, CommandLine.BenchmarkOptions options, ILogger log) =>
-        ManualConfig.CreateEmpty()
-            .AddJob((options.Quick ? Job.Dry : Job.ShortRun.WithIterationCount(Math.Max(5, options.Rounds))).WithToolchain(InProcessNoEmitToolchain.Instance))
+    private static ManualConfig CreateConfig(string artifacts, CommandLine.BenchmarkOptions options, ILogger log)
+    {
+        var job = options.Quick ? Job.Dry : Job.ShortRun.WithIterationCount(Math.Max(5, options.Rounds));
+        return ManualConfig.CreateEmpty()
+            .AddJob(job.WithToolchain(InProcessNoEmitToolchain.Instance))
             .AddColumnProvider(DefaultColumnProviders.Instance)
             .AddDiagnoser(MemoryDiagnoser.Default)
             .AddLogger(log)
             .WithArtifactsPath(artifacts);
+    }
 
     private static (double MedianTime, double Bytes) GetResult(Summary summary, string method, AccumulationLogger log)
     {

@@ -26,5 +26,5 @@ internal sealed class MultiScenario : IScenario
     }
 
     private static IDistributedLock AllOf(RedisLockProvider provider, string name, int count) =>
-        provider.AllOf([.. Enumerable.Range(0, count).Select(part => new LockName($"{name}:{part}"))]);
+        provider.AllOf([.. Enumerable.Range(0, count).Select(index => new LockName($"{name}:{index}"))]);
 }

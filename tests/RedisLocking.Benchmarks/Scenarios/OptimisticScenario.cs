@@ -38,19 +38,13 @@ internal sealed class OptimisticScenario : IScenario
         long attempts = 0, conflicts = 0;
 
         var uncontended = await run.AlternateAsync(
-            () => Load.RunAsync(Workers, turn, (worker, clock) => RepeatAsync(clock, () => IncrementAsync(store, $"own:{worker}")), run.Stop),
-            () => Load.RunAsync(Workers, turn, (worker, clock) => RepeatAsync(clock, async () => await raw[worker].TryIncrementAsync()), run.Stop));
+            CreateTurn(worker => IncrementAsync(store, $"own:{worker}")),
+            CreateTurn(async worker => await raw[worker].TryIncrementAsync()));
         yield return Compare("entries of their own", "additions/s", "transactions of the store", "WATCH, MULTI, EXEC", uncontended);
 
         var shared = await run.AlternateAsync(
-            () => Load.RunAsync(
-                Workers, turn, (_, clock) => RepeatAsync(clock, () => IncrementAsync(store, $"shared:{Random.Shared.Next(SharedKeys)}")), run.Stop),
-            () => Load.RunAsync(
-                Workers,
-                turn,
-                (_, clock) => RepeatAsync(
-                    clock, () => IncrementWithConditionAsync(redis.Database, $"{run.KeyPrefix}:raw:shared:{Random.Shared.Next(SharedKeys)}")),
-                run.Stop));
+            CreateTurn(_ => IncrementAsync(store, $"shared:{Random.Shared.Next(SharedKeys)}")),
+            CreateTurn(_ => IncrementWithConditionAsync(redis.Database, $"{run.KeyPrefix}:raw:shared:{Random.Shared.Next(SharedKeys)}")));
         yield return Compare(
             $"{SharedKeys} entries",
             "additions/s",
@@ -60,20 +54,19 @@ internal sealed class OptimisticScenario : IScenario
             ("share of late attempts", (double)conflicts / attempts));
 
         var blocks = sequence.InBlocksOf(BlockSize);
-        var numbers = await run.AlternateAsync(
-            () => Load.RunAsync(Workers, turn, (_, clock) => RepeatAsync(clock, async () => await blocks.NextAsync()), run.Stop),
-            () => Load.RunAsync(
-                Workers, turn, (_, clock) => RepeatAsync(clock, () => redis.Database.StringIncrementAsync($"{run.KeyPrefix}:raw:incr")), run.Stop));
-        yield return Compare("one sequence", "numbers/s", $"in blocks of {BlockSize:N0}", "INCR", numbers);
+        var incrBaseline = CreateTurn(_ => redis.Database.StringIncrementAsync($"{run.KeyPrefix}:raw:incr"));
+        var inBlocks = await run.AlternateAsync(CreateTurn(async _ => await blocks.NextAsync()), incrBaseline);
+        yield return Compare("one sequence", "numbers/s", $"in blocks of {BlockSize:N0}", "INCR", inBlocks);
 
-        var single = await run.AlternateAsync(
-            () => Load.RunAsync(Workers, turn, (_, clock) => RepeatAsync(clock, async () => await sequence.NextAsync()), run.Stop),
-            () => Load.RunAsync(
-                Workers, turn, (_, clock) => RepeatAsync(clock, () => redis.Database.StringIncrementAsync($"{run.KeyPrefix}:raw:incr")), run.Stop));
-        yield return Compare("one sequence", "numbers/s", "one by one", "INCR", single);
+        var oneByOne = await run.AlternateAsync(CreateTurn(async _ => await sequence.NextAsync()), incrBaseline);
+        yield return Compare("one sequence", "numbers/s", "one by one", "INCR", oneByOne);
 
         foreach (var connection in raw)
             await connection.DisposeAsync();
+
+        // The operation receives the index of its worker.
+        Func<Task<LoadResult>> CreateTurn(Func<int, Task> operation) =>
+            () => Load.RunAsync(Workers, turn, (worker, clock) => RepeatAsync(operation, worker, clock), run.Stop);
 
         async Task IncrementWithConditionAsync(IDatabase database, RedisKey key)
         {
@@ -82,6 +75,8 @@ internal sealed class OptimisticScenario : IScenario
                 var value = await database.StringGetAsync(key);
                 var transaction = database.CreateTransaction();
                 transaction.AddCondition(value.IsNull ? Condition.KeyNotExists(key) : Condition.StringEqual(key, value));
+
+                // A queued command completes only when the transaction executes, so it can't be awaited here.
                 _ = transaction.StringSetAsync(key, (int)value + 1);
                 Interlocked.Increment(ref attempts);
                 if (await transaction.ExecuteAsync())
@@ -103,11 +98,11 @@ internal sealed class OptimisticScenario : IScenario
     private static Task IncrementAsync(RedisVersionedStore store, string key) =>
         store.RunAsync(async tx => tx.Put(key, await tx.GetAsync<int>(key) + 1), RetryOptions);
 
-    private static async Task<long> RepeatAsync(TurnClock clock, Func<Task> operation)
+    private static async Task<long> RepeatAsync(Func<int, Task> operation, int worker, TurnClock clock)
     {
         var done = 0L;
         for (; clock.IsRunning; done++)
-            await operation();
+            await operation(worker);
         return done;
     }
 }

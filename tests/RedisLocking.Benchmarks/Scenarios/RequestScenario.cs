@@ -49,7 +49,8 @@ internal sealed class RequestScenario : IScenario
         ThreadPool.SetMinThreads(minWorkerThreads, minIoThreads);
 
         // The distance to Redis doesn't affect allocations.
-        if (server != run.Endpoint)
+        var hasAddedLatency = server != run.Endpoint;
+        if (hasAddedLatency)
             yield break;
 
         foreach (var clients in UploadClients)
@@ -60,7 +61,8 @@ internal sealed class RequestScenario : IScenario
     {
         var turn = run.GetTurnDuration(seconds: 0.2, quickSeconds: 0.05);
         var rounds = await run.AlternateAsync(TurnsInRound, [.. endpoints.Select(endpoint => CreateTurn(endpoint.Path))]);
-        return Compare(title + (workers == 1 ? "1 client" : $"{workers} clients"), [.. endpoints.Select(endpoint => endpoint.Title)], rounds);
+        var concurrency = workers == 1 ? "1 client" : $"{workers} clients";
+        return Compare(title + concurrency, [.. endpoints.Select(endpoint => endpoint.Title)], rounds);
 
         Func<Task<TurnResult>> CreateTurn(string path) => () => RunTurnAsync(workers, turn, worker => PostAsync(http, $"{path}/{worker}"), run.Stop);
     }

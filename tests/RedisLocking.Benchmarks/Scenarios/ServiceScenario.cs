@@ -43,14 +43,17 @@ internal sealed class ServiceScenario : IScenario
             ("library", _ => AcquireAndReleaseAsync(locks, "library:one", TimeSpan.FromMinutes(1))));
     }
 
+    // Pair acquires and releases one lock for the worker with the specified index. It's null for a candidate that isn't installed.
     private async Task<Measurement> CompareAsync(BenchmarkRun run, string title, int workers, params (string Name, Func<int, Task>? Pair)[] candidates)
     {
         var compared = Array.FindAll(candidates, candidate => candidate.Pair is not null);
-        var rounds = await run.AlternateAsync([.. compared.Select(candidate => (Func<Task<LoadResult>>)(() => RunTurnAsync(run, workers, candidate.Pair!)))]);
+        var rounds = await run.AlternateAsync([.. compared.Select(candidate => CreateTurn(candidate.Pair!))]);
         var measurement = new Measurement(Name, title, "pairs/s");
         foreach (var (candidate, turns) in compared.Zip(rounds))
             measurement = measurement.Add(candidate.Name, turns.Select(turn => turn.PerSecond));
         return measurement;
+
+        Func<Task<LoadResult>> CreateTurn(Func<int, Task> pair) => () => RunTurnAsync(run, workers, pair);
     }
 
     private static Task<LoadResult> RunTurnAsync(BenchmarkRun run, int workers, Func<int, Task> pair) => Load.RunAsync(

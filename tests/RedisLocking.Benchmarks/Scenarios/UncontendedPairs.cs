@@ -51,9 +51,9 @@ internal sealed class UncontendedPairs(BenchmarkRun run, RedisLockProvider locks
         var pairs = 0L;
         while (clock.IsRunning)
         {
-            for (var part = 0; part < rawPairs; part++)
+            for (var rawPair = 0; rawPair < rawPairs; rawPair++)
             {
-                var key = keys[(int)(((pairs * rawPairs) + part) % NamesEach)];
+                var key = keys[(int)(((pairs * rawPairs) + rawPair) % NamesEach)];
                 var id = raw.NextId();
                 if (!await raw.TryAcquireAsync(key, id))
                     throw new InvalidOperationException($"The benchmark key {key} is already locked.");

@@ -12,34 +12,37 @@ internal sealed record WaitCycles(IReadOnlyList<TimeSpan> Durations, int CyclesW
     public static WaitCycles Find(IReadOnlyList<RecordedWait> waits)
     {
         var durations = new List<TimeSpan>();
-        var waitOfHolder = new Dictionary<int, RecordedWait>();
-        var cycleOfVictim = new Dictionary<RecordedWait, int>();
+        var waitByHeldLock = new Dictionary<int, RecordedWait>();
+        var cycleIndexByVictim = new Dictionary<RecordedWait, int>();
         foreach (var wait in waits.OrderBy(wait => wait.From))
         {
             if (wait.Held is not { } held)
                 continue;
-            if (waitOfHolder.TryGetValue(held, out var previous) && previous.Until > wait.From)
+            if (waitByHeldLock.TryGetValue(held, out var previous) && previous.Until > wait.From)
                 throw new InvalidOperationException($"Two workers held lock {held} at the same time.");
-            waitOfHolder[held] = wait;
-            if (FindCycleClosedBy(wait, waitOfHolder) is not { } cycle)
+            waitByHeldLock[held] = wait;
+            if (FindCycleClosedBy(wait, waitByHeldLock) is not { } cycle)
                 continue;
 
             // A wait can survive one cycle and become part of another. A victim is attributed to its last cycle.
             foreach (var victim in cycle.Where(IsVictim))
-                cycleOfVictim[victim] = durations.Count;
+                cycleIndexByVictim[victim] = durations.Count;
             durations.Add(Stopwatch.GetElapsedTime(wait.From, cycle.Min(member => member.Until)));
         }
 
-        var withOneVictim = cycleOfVictim.Values.CountBy(cycle => cycle).Count(victims => victims.Value == 1);
-        return new WaitCycles(durations, durations.Count - withOneVictim, waits.Count(IsVictim) - cycleOfVictim.Count);
+        var victimsPerCycle = cycleIndexByVictim.Values.CountBy(cycleIndex => cycleIndex);
+        var cyclesWithOneVictim = victimsPerCycle.Count(victims => victims.Value == 1);
+        var victimsOutsideCycles = waits.Count(IsVictim) - cycleIndexByVictim.Count;
+        return new WaitCycles(durations, durations.Count - cyclesWithOneVictim, victimsOutsideCycles);
     }
 
     private static bool IsVictim(RecordedWait wait) => wait.Outcome == WaitOutcome.Interrupted;
 
-    private static List<RecordedWait>? FindCycleClosedBy(RecordedWait newest, Dictionary<int, RecordedWait> waitOfHolder)
+    // Follows each wanted lock to the wait of its holder, as long as that wait was still pending when the newest one started.
+    private static List<RecordedWait>? FindCycleClosedBy(RecordedWait newest, Dictionary<int, RecordedWait> waitByHeldLock)
     {
         List<RecordedWait> path = [newest];
-        while (waitOfHolder.TryGetValue(path[^1].Wanted, out var next) && next.Until > newest.From)
+        while (waitByHeldLock.TryGetValue(path[^1].Wanted, out var next) && next.Until > newest.From)
         {
             // If the path loops back to a different wait, it has only reached an older cycle.
             if (path.Contains(next))

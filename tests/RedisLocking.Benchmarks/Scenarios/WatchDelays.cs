@@ -33,22 +33,34 @@ internal static class WatchDelays
             compared.Add(("watch of etcd", () => MeasureDelayAsync(watchers[1], () => etcd.PutAsync(Key, "1", run.Stop), run.Stop)));
         }
 
-        compared.Add(("idle PING", async () => Stopwatch.GetElapsedTime(0, (await watchers[0].SendAsync<PingReply>(new PingRequest(Idle))).Ticks)));
+        compared.Add(("idle PING", () => MeasurePingAsync(watchers[0])));
 
         var turn = run.GetTurnDuration(seconds: 1, quickSeconds: 0.1);
-        var rounds = await run.AlternateAsync([.. compared.Select(candidate => (Func<Task<List<double>>>)(() => SampleAsync(candidate.Sample, turn)))]);
+        var rounds = await run.AlternateAsync([.. compared.Select(candidate => CreateTurn(candidate.Sample))]);
         await store.History.DisableAsync(run.Stop);
 
         foreach (var (candidate, turns) in compared.Zip(rounds))
             measurement.Add(candidate.Name, turns.Select(delays => delays.Median()), ("p99", turns.SelectMany(delays => delays).Percentile(0.99)));
         return measurement;
+
+        Func<Task<List<double>>> CreateTurn(Func<Task<TimeSpan>> sample) => () => SampleAsync(sample, turn);
+    }
+
+    private static async Task<TimeSpan> MeasurePingAsync(WorkerProcess watcher)
+    {
+        var ping = await watcher.SendAsync<PingReply>(new PingRequest(Idle));
+        return Stopwatch.GetElapsedTime(0, ping.Ticks);
     }
 
     private static async Task<List<double>> SampleAsync(Func<Task<TimeSpan>> sample, TimeSpan turn)
     {
         var delays = new List<double>();
         for (var clock = new TurnClock(turn); clock.IsRunning || delays.Count == 0;)
-            delays.Add((await sample()).TotalMicroseconds);
+        {
+            var delay = await sample();
+            delays.Add(delay.TotalMicroseconds);
+        }
+
         return delays;
     }
 

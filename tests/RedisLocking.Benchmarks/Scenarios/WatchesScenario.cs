@@ -30,7 +30,7 @@ internal sealed class WatchesScenario : IScenario
         var watches = run.Options.Quick ? Watches / 10 : Watches;
         var puts = run.Options.Quick ? Puts / 10 : Puts;
         KeyRange[] keys = [.. Enumerable.Range(0, watches).Select(index => KeyRange.Key($"{Watched}{index}"))];
-        (string Title, KeyRange[] Ranges, string Written)[] compared =
+        (string Title, KeyRange[] Ranges, string WrittenPrefix)[] compared =
         [
             ($"{watches:N0} watches", keys, Watched),
             ("1 watch of the same keys", [KeyRange.Prefix(Watched)], Watched),
@@ -38,16 +38,17 @@ internal sealed class WatchesScenario : IScenario
         ];
 
         var measurement = new Measurement(Name, $"{puts} puts of 1 KB", "KB sent");
-        foreach (var (title, ranges, written) in compared)
+        foreach (var (title, ranges, writtenPrefix) in compared)
         {
-            var (atStart, later) = await CountAsync(run, ranges, [.. Enumerable.Range(0, puts).Select(index => $"{written}{index}")]);
-            measurement.Add(title, [later / 1000.0], ("initial KB", atStart / 1000.0));
+            string[] writtenKeys = [.. Enumerable.Range(0, puts).Select(index => $"{writtenPrefix}{index}")];
+            var (initialBytes, changeBytes) = await CountSentBytesAsync(run, ranges, writtenKeys);
+            measurement.Add(title, [changeBytes / 1000.0], ("initial KB", initialBytes / 1000.0));
         }
 
         yield return measurement;
     }
 
-    private static async Task<(long AtStart, long Later)> CountAsync(BenchmarkRun run, KeyRange[] ranges, string[] written)
+    private static async Task<(long InitialBytes, long ChangeBytes)> CountSentBytesAsync(BenchmarkRun run, KeyRange[] ranges, string[] writtenKeys)
     {
         await using var server = await RedisServer.StartAsync();
         await using var proxy = TcpProxy.Start(server.Port);
@@ -58,36 +59,37 @@ internal sealed class WatchesScenario : IScenario
         await writer.History.EnableAsync(new HistoryLimits { MaxVersions = HistoryScenario.RetainedVersions }, run.Stop);
         var revision = (await writer.PutAsync("first", 0, run.Stop)).ModifyRevision;
 
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(run.Stop);
+        using var stopWatching = CancellationTokenSource.CreateLinkedTokenSource(run.Stop);
         using var arrived = new SemaphoreSlim(0);
-        var connected = proxy.BytesToClient;
+        var bytesBeforeWatches = proxy.BytesToClient;
         var watching = Task.WhenAll(ranges.Select(async range =>
         {
-            await foreach (var _ in watcher.WatchAsync<string>(range, revision, end.Token))
+            await foreach (var _ in watcher.WatchAsync<string>(range, revision, stopWatching.Token))
                 arrived.Release();
         }));
         try
         {
             await Task.Delay(SettleTime, run.Stop);
-            var started = proxy.BytesToClient;
-            foreach (var key in written)
+            var bytesBeforePuts = proxy.BytesToClient;
+            foreach (var key in writtenKeys)
             {
                 await writer.PutAsync(key, Value, run.Stop);
                 await Task.Delay(PutInterval, run.Stop);
             }
 
-            foreach (var key in written.Where(key => ranges.Any(range => range.Contains(key))))
+            var expectedChanges = writtenKeys.Count(key => ranges.Any(range => range.Contains(key)));
+            for (var change = 0; change < expectedChanges; change++)
             {
                 if (!await arrived.WaitAsync(DeliveryTimeout, run.Stop))
                     throw new TimeoutException("The watches did not get all changes.");
             }
 
             await Task.Delay(SettleTime, run.Stop);
-            return (started - connected, proxy.BytesToClient - started);
+            return (bytesBeforePuts - bytesBeforeWatches, proxy.BytesToClient - bytesBeforePuts);
         }
         finally
         {
-            await end.CancelAsync();
+            await stopWatching.CancelAsync();
             await watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             // A failed watch receives no more bytes, so the count would be too low.
             if (watching.IsFaulted)

@@ -16,6 +16,8 @@ internal sealed class ContendWork(ParticipantSet participants, ContendRequest re
     public async Task<WorkerReply> RunAsync(CancellationToken cancellationToken)
     {
         WaiterStatistics[] records = [.. Enumerable.Range(0, request.Waiters).Select(_ => new WaiterStatistics())];
+
+        // Simulates the work under the lock by completing each added task after the requested time.
         using var work = request.Work > TimeSpan.Zero ? new DelayLine<TaskCompletionSource>(request.Work, done => done.SetResult()) : null;
         using var turnOver = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         turnOver.CancelAfter(SharedStart.TimeUntil(_end) + TimerError);
@@ -35,22 +37,22 @@ internal sealed class ContendWork(ParticipantSet participants, ContendRequest re
     {
         for (var requestedAt = request.StartAt; requestedAt < _end; requestedAt = Stopwatch.GetTimestamp())
         {
-            var kind = Random.Shared.Next(_participantsByKind.Length);
+            var kindIndex = Random.Shared.Next(_participantsByKind.Length);
             IAsyncDisposable lease;
             try
             {
-                lease = await _participantsByKind[kind].AcquireAsync(request.Name, turnOver);
+                lease = await _participantsByKind[kindIndex].AcquireAsync(request.Name, turnOver);
             }
             catch (OperationCanceledException) when (turnOver.IsCancellationRequested)
             {
-                record.AddWait(request.Kinds[kind], _end - requestedAt);
+                record.AddWait(request.Kinds[kindIndex], _end - requestedAt);
                 return;
             }
 
             await using (lease)
             {
                 var acquiredAt = Stopwatch.GetTimestamp();
-                record.AddWait(request.Kinds[kind], Math.Min(acquiredAt, _end) - requestedAt);
+                record.AddWait(request.Kinds[kindIndex], Math.Min(acquiredAt, _end) - requestedAt);
                 if (acquiredAt < _end)
                     record.Acquisitions++;
                 if (work is null)
@@ -59,7 +61,7 @@ internal sealed class ContendWork(ParticipantSet participants, ContendRequest re
                 var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
                 work.Add(done);
                 await done.Task;
-                record.Holds.Add(new RecordedHold(request.Kinds[kind], acquiredAt, Stopwatch.GetTimestamp()));
+                record.Holds.Add(new RecordedHold(request.Kinds[kindIndex], acquiredAt, Stopwatch.GetTimestamp()));
             }
         }
     }

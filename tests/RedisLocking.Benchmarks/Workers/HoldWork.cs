@@ -37,16 +37,23 @@ internal sealed class HoldWork(RedisClient redis, ILockProvider locks, RawLock r
         var timers = time.PeakActive;
         var timersCreated = time.Created - timersBefore;
 
+        var lostCount = await ReleaseAllAndCountLostAsync(leases, cancellationToken);
+        return new HoldReply(shares, (double)bytes / request.Count, timers, timersCreated, commands.Scripts, commands.All, lostCount);
+    }
+
+    private static async Task<int> ReleaseAllAndCountLostAsync(IAsyncDisposable[] leases, CancellationToken cancellationToken)
+    {
         var lost = new ConcurrentBag<int>();
         await ForEachAsync(
-            request.Count,
+            leases.Length,
             async i =>
             {
-                if (!await ReleaseAsync(leases[i]))
+                var wasStillHeld = await ReleaseAsync(leases[i]);
+                if (!wasStillHeld)
                     lost.Add(i);
             },
             cancellationToken);
-        return new HoldReply(shares, (double)bytes / request.Count, timers, timersCreated, commands.Scripts, commands.All, lost.Count);
+        return lost.Count;
     }
 
     // Warm up first, so that one-time allocations and the loading of the renewal script aren't attributed to the leases.
@@ -58,6 +65,7 @@ internal sealed class HoldWork(RedisClient redis, ILockProvider locks, RawLock r
         await Task.Delay(shortTtl, cancellationToken);
     }
 
+    // Returns false if the lease was lost before the release.
     private static async ValueTask<bool> ReleaseAsync(IAsyncDisposable held)
     {
         if (held is ILockLease lease)

@@ -57,9 +57,9 @@ internal sealed record ConnectRequest(string Endpoint, string KeyPrefix, IReadOn
 internal sealed record AcquireRequest(string Name, string Participant) : WorkerRequest;
 
 /// <summary>Reports that the worker acquired the lock.</summary>
-/// <param name="AskedAt">The timestamp of the acquire call.</param>
+/// <param name="CalledAt">The timestamp of the acquire call.</param>
 /// <param name="At">The timestamp at which the call returned.</param>
-internal sealed record AcquiredReply(long AskedAt, long At) : WorkerReply;
+internal sealed record AcquiredReply(long CalledAt, long At) : WorkerReply;
 
 /// <summary>Releases the held lock after a delay.</summary>
 internal sealed record ReleaseRequest(TimeSpan After) : WorkerRequest;
@@ -71,6 +71,7 @@ internal sealed record ReleasedReply(long CalledAt) : WorkerReply;
 /// <summary>Sends a PING after an idle period.</summary>
 internal sealed record PingRequest(TimeSpan After) : WorkerRequest;
 
+/// <summary>Reports the round-trip time of a PING, in <see cref="System.Diagnostics.Stopwatch"/> ticks.</summary>
 internal sealed record PingReply(long Ticks) : WorkerReply;
 
 /// <summary>Requests the total JIT compilation time in seconds.</summary>
@@ -88,14 +89,15 @@ internal sealed record ContendRequest(string Name, string Participant, IReadOnly
     : WorkerRequest;
 
 /// <summary>Reports the results of a <see cref="ContendRequest"/>.</summary>
-/// <param name="Grants">The number of acquisitions during the turn.</param>
+/// <param name="Acquisitions">The number of acquisitions during the turn.</param>
 /// <param name="Waits">The histogram of wait times. Unfinished waits are measured to the end of the turn.</param>
-/// <param name="LongestWait">The longest wait.</param>
-/// <param name="LongestWriterWait">The longest wait for a write lock.</param>
+/// <param name="MaxWait">The longest wait.</param>
+/// <param name="MaxWriterWait">The longest wait for a write lock.</param>
 /// <param name="Holds">The intervals in which the lock was held. Empty if no work runs under the lock.</param>
-internal sealed record ContendReply(long Grants, Dictionary<int, long> Waits, long LongestWait, long LongestWriterWait, IReadOnlyList<RecordedHold> Holds)
+internal sealed record ContendReply(long Acquisitions, Dictionary<int, long> Waits, long MaxWait, long MaxWriterWait, IReadOnlyList<RecordedHold> Holds)
     : WorkerReply;
 
+/// <summary>Represents the interval between two timestamps in which a waiter held the lock.</summary>
 internal sealed record RecordedHold(LockKind Kind, long From, long Until);
 
 /// <summary>Holds many locks with the default TTL and measures their cost.</summary>
@@ -175,9 +177,9 @@ internal sealed record ChangeReply(long At) : WorkerReply;
 internal sealed record DeadlockRequest(DeadlockOptions Options, int Locks, int Tasks, TimeSpan Wait, long StartAt, TimeSpan Length) : WorkerRequest;
 
 /// <summary>Reports the results of a <see cref="DeadlockRequest"/>.</summary>
-/// <param name="InTime">The number of pairs completed during the turn.</param>
+/// <param name="CompletedPairs">The number of pairs completed during the turn.</param>
 /// <param name="Waits">All waits for a second lock, and the failed waits for a first one.</param>
-internal sealed record DeadlockReply(long InTime, IReadOnlyList<RecordedWait> Waits) : WorkerReply;
+internal sealed record DeadlockReply(long CompletedPairs, IReadOnlyList<RecordedWait> Waits) : WorkerReply;
 
 /// <summary>Represents one wait for a lock in the deadlock scenario.</summary>
 /// <param name="Held">The lock that the task held during the wait, if any.</param>
