@@ -65,10 +65,14 @@ public sealed class HoldOffTests : IDisposable
         await using (var plain = CreateQuorum(servers, ShortDuration, "plain"))
             await Should.ThrowAsync<LockUnavailableException>(async () => await plain.Mutex("report").TryAcquireAsync());
 
+        // A token counter shows that RedisLocking has used the server before.
         await servers.All[0].CliAsync("SET", "counted:token", "7");
         await AssertHoldOffIsNotSkippedAsync("counted");
+
         await servers.All[1].CliAsync("FLUSHALL");
         await AssertHoldOffIsNotSkippedAsync("flushed");
+
+        // Hide the flush, so that the promotion of a replica is the only remaining sign of data loss.
         await servers.All[1].CliAsync("CONFIG", "RESETSTAT");
         await servers.All[2].CliAsync("REPLICAOF", "127.0.0.1", servers.All[1].Endpoint.Split(':')[1]);
         await servers.All[2].CliAsync("REPLICAOF", "NO", "ONE");

@@ -15,6 +15,8 @@ public sealed class StallTests
         await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = server.ConnectionString });
         var provider = new DistributedSynchronizationProvider(locks);
         using var factory = new DistributedLockFactory(locks);
+
+        // Acquire a lock first, so that the provider is connected before the pause.
         await using var connected = await factory.CreateLockAsync("connected", Wait, Wait, TimeSpan.Zero);
         await using var reader = await provider.AcquireUpgradeableReadLockAsync("shelf", Wait);
 

@@ -28,7 +28,10 @@ internal static class OtherProject
             new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary));
         using var image = new MemoryStream();
         var isFullAssembly = form is not LibraryForm.ReferenceAssembly;
-        library.Emit(image, options: new EmitOptions(metadataOnly: !isFullAssembly, includePrivateMembers: isFullAssembly)).Success.ShouldBeTrue();
-        return project.AddMetadataReference(form is LibraryForm.Source ? library.ToMetadataReference() : MetadataReference.CreateFromImage(image.ToArray()));
+        var result = library.Emit(image, options: new EmitOptions(metadataOnly: !isFullAssembly, includePrivateMembers: isFullAssembly));
+        result.Success.ShouldBeTrue();
+
+        MetadataReference reference = form is LibraryForm.Source ? library.ToMetadataReference() : MetadataReference.CreateFromImage(image.ToArray());
+        return project.AddMetadataReference(reference);
     }
 }

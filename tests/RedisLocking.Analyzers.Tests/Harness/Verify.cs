@@ -45,7 +45,7 @@ internal static class Verify
         var changed = operation.ChangedSolution.GetProject(project.Id)!;
         var document = changed.Documents.Single(document => document.Name == "Application.cs");
         (await document.GetTextAsync()).ToString().ShouldBe(expected.ReplaceLineEndings("\n"));
-        (await AnalyzedCode.FindAsync(changed)).ShouldNotContain(left => left.Id == diagnostic.Id);
+        (await AnalyzedCode.FindAsync(changed)).ShouldNotContain(remaining => remaining.Id == diagnostic.Id);
     }
 
     /// <summary>Asserts that the marked diagnostic is reported, and that no code fix is offered for it.</summary>

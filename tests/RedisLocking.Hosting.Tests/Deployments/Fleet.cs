@@ -17,6 +17,8 @@ internal sealed class Fleet : IAsyncDisposable
     private readonly TestLocks _locks;
     private readonly MissedRuns _rule;
     private readonly Random _random;
+
+    // A RunOutcome, which is exchanged atomically because the hosts run concurrently.
     private int _nextOutcome;
 
     public Fleet(MissedRuns rule, Random random)
@@ -41,6 +43,7 @@ internal sealed class Fleet : IAsyncDisposable
 
     private Release[] RunningReleases => [.. _hosts.OfType<Host>().Select(host => host.Release)];
 
+    /// <summary>Performs a rolling deployment, which replaces one host at a time.</summary>
     public async Task RollAsync(Release release, int minutesBetweenHosts)
     {
         for (var slot = 0; slot < _hosts.Length; slot++)
@@ -60,6 +63,7 @@ internal sealed class Fleet : IAsyncDisposable
         await StopAsync(0);
     }
 
+    /// <summary>Stops all hosts, and starts them with the specified release after an outage.</summary>
     public async Task RecreateAsync(Release release, int minutesDown)
     {
         await StopAllAsync();
@@ -72,7 +76,7 @@ internal sealed class Fleet : IAsyncDisposable
         for (var minute = 0; minute < minutes; minute++)
         {
             // This outcome applies to the first run of this minute, on whichever host acquires the lock.
-            _nextOutcome = (int)(_random.Next(8) switch { 0 => RunOutcome.Kill, 1 => RunOutcome.Stop, _ => RunOutcome.Complete });
+            _nextOutcome = (int)ChooseRandomOutcome();
             Ledger.OnMinute(_time.GetUtcNow() + HalfMinute, RunningReleases);
             _time.Advance(HalfMinute);
             await SettleAsync();
@@ -87,6 +91,13 @@ internal sealed class Fleet : IAsyncDisposable
         await StopAllAsync();
         _locks.Dispose();
     }
+
+    private RunOutcome ChooseRandomOutcome() => _random.Next(8) switch
+    {
+        0 => RunOutcome.Kill,
+        1 => RunOutcome.Stop,
+        _ => RunOutcome.Complete,
+    };
 
     private async Task StartAsync(int slot, Release release)
     {

@@ -29,7 +29,8 @@ internal sealed class OldScheduler(ILockProvider locks, LockName name, CronSched
 
     private DateTimeOffset? ChooseOccurrence(JobStatus status)
     {
-        if (status.LastStarted != status.LastCompleted)
+        var isLastRunIncomplete = status.LastStarted != status.LastCompleted;
+        if (isLastRunIncomplete)
             return status.LastStarted;
 
         var earliestStart = status.Registered < _started ? status.Registered.Value : _started;

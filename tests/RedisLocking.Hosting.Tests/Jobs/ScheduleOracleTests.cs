@@ -38,7 +38,8 @@ public sealed class ScheduleOracleTests
         string[] otherExpressions = ["@hourly", "0 1/1 * * *", "0,30 1-2 * * *", "0/30 30 1,2 * * ?"];
         foreach (var text in ScheduleOracle.Schedules.Select(reference => reference.Expression).Concat(otherExpressions))
         {
-            var expression = CronExpression.Parse(text, text.Split(' ').Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard);
+            var hasSecondsField = text.Split(' ').Length == 6;
+            var expression = CronExpression.Parse(text, hasSecondsField ? CronFormat.IncludeSeconds : CronFormat.Standard);
             var expected = expression.GetOccurrences(ScheduleOracle.Start, ScheduleOracle.End, zone, fromInclusive: false, toInclusive: true);
 
             FindDifference(CronSchedule.Parse(text, zoneName).GetOccurrences(ScheduleOracle.Start, ScheduleOracle.End), expected).ShouldBeNull(text);
@@ -54,8 +55,9 @@ public sealed class ScheduleOracleTests
 
         // A host can query the schedule at any time, not only at an occurrence.
         DateTimeOffset[] sorted = [.. expected];
-        foreach (var now in oracle.Changes.SelectMany(change => Enumerable.Range(-15, 31).Select(step => change.AddSeconds(step * 599.5))))
+        foreach (var now in oracle.Changes.SelectMany(GetTimesAround))
         {
+            // Without an exact match, BinarySearch returns the complement of the next occurrence's index.
             var index = Array.BinarySearch(sorted, now);
             var next = index >= 0 ? index + 1 : ~index;
             if (next == 0 || next == sorted.Length)
@@ -63,14 +65,19 @@ public sealed class ScheduleOracleTests
 
             var found = (schedule.GetLatest(now), schedule.GetNext(now));
             if (found != (sorted[next - 1], sorted[next]))
-                Assert.Fail($"{where} at {now:O} is between {found}, and not between {(sorted[next - 1], sorted[next])}.");
+                Assert.Fail($"{where} at {now:O}: the latest and next occurrences are {found}, but should be {(sorted[next - 1], sorted[next])}.");
         }
     }
 
+    // Covers about 2.5 hours on each side. The step is just under 10 minutes, so that the times don't all fall on whole minutes.
+    private static IEnumerable<DateTimeOffset> GetTimesAround(DateTimeOffset transition) =>
+        Enumerable.Range(-15, 31).Select(step => transition.AddSeconds(step * 599.5));
+
+    // Describes the first difference, or returns null. The appended MaxValue makes a difference in length visible to Zip.
     private static string? FindDifference(IEnumerable<DateTimeOffset> found, IEnumerable<DateTimeOffset> expected) =>
         found.Append(DateTimeOffset.MaxValue)
             .Zip(expected.Append(DateTimeOffset.MaxValue))
             .Where(pair => pair.First != pair.Second)
-            .Select(pair => $"{pair.First:u} for {pair.Second:u}")
+            .Select(pair => $"found {pair.First:u}, but expected {pair.Second:u}")
             .FirstOrDefault();
 }

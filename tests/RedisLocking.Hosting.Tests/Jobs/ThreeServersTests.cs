@@ -8,20 +8,20 @@ namespace RedisLocking.Hosting.Tests.Jobs;
 [Tier.System]
 public sealed class ThreeServersTests
 {
-    private const int Count = 200;
+    private const int OccurrenceCount = 200;
 
     private readonly Lock _gate = new();
 
     // The faults by occurrence number. The process that runs 90 is killed, and the one that takes over is paused.
-    private readonly List<(long Number, Fault Fault)> _faults =
-        [(20, Fault.Kill), (50, Fault.Stop), (90, Fault.Kill), (90, Fault.Stop), (150, Fault.Stop), (180, Fault.Kill)];
+    private readonly List<(long Number, Fault Fault)> _pendingFaults =
+        [(20, Fault.Kill), (50, Fault.Pause), (90, Fault.Kill), (90, Fault.Pause), (150, Fault.Pause), (180, Fault.Kill)];
     private readonly List<long> _runs = [];
 
     private enum Fault
     {
         None,
         Kill,
-        Stop,
+        Pause,
     }
 
     /// <param name="scheduler">The source of the runs: a cron job, or a loop that uses the clock of the process.</param>
@@ -38,11 +38,13 @@ public sealed class ThreeServersTests
         await redis.CliAsync("HMSET", "locks:{report}:job", "started", Format(first - 1), "completed", Format(first - 1));
         await completions.WatchAsync(redis);
 
-        Task[] servers = [.. Enumerable.Range(0, 3)
-            .Select(minutes => ServeAsync(() => WorkerProcess.StartAsync(redis, "job", scheduler, Format(minutes * 60_000), Format(first)), first, end.Token))];
+        Task<WorkerProcess> StartWorkerAsync(int clockOffsetMinutes) =>
+            WorkerProcess.StartAsync(redis, "job", scheduler, Format(clockOffsetMinutes * 60_000), Format(first));
+
+        Task[] servers = [.. Enumerable.Range(0, 3).Select(clockOffsetMinutes => ServeAsync(() => StartWorkerAsync(clockOffsetMinutes), first, end.Token))];
         try
         {
-            await Eventually.BecomesTrueAsync(() => completions.Occurrences.Contains(first + Count - 1) || servers.Any(server => server.IsFaulted),
+            await Eventually.BecomesTrueAsync(() => completions.Occurrences.Contains(first + OccurrenceCount - 1) || servers.Any(server => server.IsFaulted),
                 "the last occurrence is complete", TimeSpan.FromMinutes(3));
         }
         finally
@@ -51,8 +53,11 @@ public sealed class ThreeServersTests
             await Task.WhenAll(servers);
         }
 
-        completions.Occurrences.Select(occurrence => (int)(occurrence - first)).Where(number => number < Count).ShouldBe(Enumerable.Range(0, Count));
-        _faults.ShouldBeEmpty();
+        var completedNumbers = completions.Occurrences.Select(occurrence => (int)(occurrence - first));
+        completedNumbers.Where(number => number < OccurrenceCount).ShouldBe(Enumerable.Range(0, OccurrenceCount));
+        _pendingFaults.ShouldBeEmpty();
+
+        // Occurrence 90 is interrupted twice, so it must have started at least three times.
         _runs.Count(number => number == 90).ShouldBeGreaterThanOrEqualTo(3);
     }
 
@@ -81,12 +86,13 @@ public sealed class ThreeServersTests
         {
             while (true)
             {
+                // For each run, the worker prints "running" and the occurrence as a Unix time, and then waits for a reply.
                 var line = await worker.NextLineAsync().WaitAsync(end);
                 var number = long.Parse(line["running ".Length..], CultureInfo.InvariantCulture) - first;
-                var (fault, runs) = OnRun(number);
+                var (fault, runs) = RecordRunAndTakeFault(number);
                 if (fault == Fault.Kill)
                     return;
-                if (fault == Fault.Stop)
+                if (fault == Fault.Pause)
                 {
                     worker.Pause();
                     await Eventually.BecomesTrueAsync(() => GetRunCount() > runs, "another server has taken over", TimeSpan.FromMinutes(2));
@@ -102,13 +108,15 @@ public sealed class ThreeServersTests
         }
     }
 
-    private (Fault Fault, int Runs) OnRun(long number)
+    private (Fault Fault, int Runs) RecordRunAndTakeFault(long number)
     {
         lock (_gate)
         {
             _runs.Add(number);
-            var planned = _faults.Find(fault => fault.Number == number);
-            _faults.Remove(planned);
+
+            // If no fault is planned, Find returns the default tuple, whose fault is None.
+            var planned = _pendingFaults.Find(fault => fault.Number == number);
+            _pendingFaults.Remove(planned);
             return (planned.Fault, _runs.Count);
         }
     }

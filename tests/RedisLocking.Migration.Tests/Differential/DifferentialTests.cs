@@ -80,7 +80,9 @@ public sealed class DifferentialTests : IDisposable
             ProgramRun.RunAsync(program, connection, usesAdapter: false),
             ProgramRun.RunAsync(program, connection, usesAdapter: true));
 
-        foreach (var (original, adapter) in runs[0].Zip(runs[1]))
+        var originalObservations = runs[0];
+        var adapterObservations = runs[1];
+        foreach (var (original, adapter) in originalObservations.Zip(adapterObservations))
         {
             if (original == adapter || DocumentedDifferences.Any(difference => difference.Matches(original, adapter)))
                 continue;
@@ -89,7 +91,7 @@ public sealed class DifferentialTests : IDisposable
             return $"{program.Library} {program.Kind}, seed {program.Seed}, {operation}: original {original}, adapter {adapter}";
         }
 
-        runs[1].Count.ShouldBe(runs[0].Count);
+        adapterObservations.Count.ShouldBe(originalObservations.Count);
         return null;
     }
 

@@ -76,7 +76,7 @@ internal sealed class ProgramRun : IDisposable
         if (needsHolder && _handle is null)
             await AcquireAsync(step.Instance);
 
-        await (step.Operation switch
+        var operation = step.Operation switch
         {
             Operation.TryAcquire => _handle is null ? AcquireAsync(step.Instance) : ProbeAsync("the lock", _instances[step.Instance]),
             Operation.Release => ReleaseAsync(),
@@ -89,10 +89,11 @@ internal sealed class ProgramRun : IDisposable
             Operation.DeleteKeyAndAcquireElsewhere => DeleteKeyAndAcquireElsewhereAsync(),
             Operation.ShutDown => ShutDownAsync(),
             _ => throw new UnreachableException(),
-        });
+        };
+        await operation;
     }
 
-    // A canceled or timed-out waiter leaves the queue in the background, so a call without a wait could still find it there.
+    // The lock is free, but the call still waits, because a canceled or timed-out waiter leaves the queue in the background and might be ahead of it.
     private async Task AcquireAsync(int instance)
     {
         _handle = await _instances[instance].TryAcquireAsync(_name, LongWait);
@@ -219,6 +220,7 @@ internal sealed class ProgramRun : IDisposable
 
     private Task ReleaseIfLostAsync() => GetStatus(_handle) == "Acquired" ? Task.CompletedTask : ReleaseAsync();
 
+    // Records whether the instance can acquire the lock, and releases it again if so.
     private async Task ProbeAsync(string subject, AppInstance instance, TimeSpan wait = default)
     {
         await using var handle = await instance.TryAcquireAsync(_name, wait);

@@ -20,20 +20,23 @@ public sealed class BlockedPoolTests
         await worker.SendAsync("block");
 
         (await worker.NextLineAsync()).ShouldBe("blocked");
-        var expired = await Task.WhenAll(WaitForExpiryAsync(server, "mutex"), WaitForExpiryAsync(server, "redlock:redlock")).WithTestTimeout();
-        Dictionary<string, long> lost = [];
+        var expiredAt = await Task.WhenAll(WaitForExpiryAsync(server, "mutex"), WaitForExpiryAsync(server, "redlock:redlock")).WithTestTimeout();
+
+        // For each lost lease, the worker prints "lost NAME TIMESTAMP".
+        Dictionary<string, long> lostAt = [];
         string[] leaseNames = ["mutex", "reader", "writer", "permit", "redlock"];
-        while (lost.Count < leaseNames.Length)
+        while (lostAt.Count < leaseNames.Length)
         {
             var line = await worker.NextLineAsync();
             if (line.Split(' ') is not ["lost", var name, var timestamp])
                 break;
 
-            lost[name] = long.Parse(timestamp, CultureInfo.InvariantCulture);
+            lostAt[name] = long.Parse(timestamp, CultureInfo.InvariantCulture);
         }
-        lost.Keys.ShouldBe(leaseNames, ignoreOrder: true);
-        lost["mutex"].ShouldBeLessThan(expired[0]);
-        lost["redlock"].ShouldBeLessThan(expired[1]);
+
+        lostAt.Keys.ShouldBe(leaseNames, ignoreOrder: true);
+        lostAt["mutex"].ShouldBeLessThan(expiredAt[0]);
+        lostAt["redlock"].ShouldBeLessThan(expiredAt[1]);
     }
 
     private static async Task<long> WaitForExpiryAsync(RedisServer server, string key)

@@ -81,6 +81,8 @@ public sealed class PolledRedLockTests : IDisposable
         try
         {
             await blocked.Task.WithTestTimeout();
+
+            // The deadline is at 9/10 of the expiry, and 1/10 has already passed. Stop one tick before it.
             _time.Advance((8 * Expiry / 10) - TimeSpan.FromTicks(1));
             lease.ThrowIfLost();
 

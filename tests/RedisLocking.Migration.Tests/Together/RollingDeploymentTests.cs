@@ -33,7 +33,8 @@ public sealed class RollingDeploymentTests : IAsyncDisposable
             {
                 await StopAsync(instances[index]);
                 instances[index] = await StartAsync(redis, next);
-                (await Task.WhenAll(instances.Select(TryRunRoundsAsync))).ShouldAllBe(succeeded => succeeded);
+                var results = await Task.WhenAll(instances.Select(TryRunRoundsAsync));
+                results.ShouldAllBe(succeeded => succeeded);
             }
         }
 
@@ -84,7 +85,7 @@ public sealed class RollingDeploymentTests : IAsyncDisposable
     {
         await using var old = await MigratingInstance.StartAsync(redis.ConnectionString, Deployment.Old);
         (await old.Administration.ListAsync()).Locks.ShouldBeEmpty();
-        await using var all = await old.Locks.TryAcquireAllLocksAsync(["a", "b", "c"]);
-        all.ShouldNotBeNull();
+        await using var allLocks = await old.Locks.TryAcquireAllLocksAsync(["a", "b", "c"]);
+        allLocks.ShouldNotBeNull();
     }
 }

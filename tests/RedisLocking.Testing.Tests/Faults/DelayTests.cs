@@ -12,12 +12,12 @@ public sealed class DelayTests : IAsyncDisposable
 
     public DelayTests() => _locks = new TestLocks(_time);
 
-    public static TheoryData<Kind> All => Kinds.All;
+    public static TheoryData<Kind> AllKinds => Kinds.All;
 
     public ValueTask DisposeAsync() => _locks.DisposeAsync();
 
     [Theory]
-    [MemberData(nameof(All))]
+    [MemberData(nameof(AllKinds))]
     public async Task Delay_postpones_the_result_of_acquire_and_release(Kind kind)
     {
         using var slow = _locks.Delay("order:42", Latency);

@@ -8,12 +8,12 @@ public sealed class FailTests : IAsyncDisposable
 {
     private readonly TestLocks _locks = new(new FakeTimeProvider());
 
-    public static TheoryData<Kind> All => Kinds.All;
+    public static TheoryData<Kind> AllKinds => Kinds.All;
 
     public ValueTask DisposeAsync() => _locks.DisposeAsync();
 
     [Theory]
-    [MemberData(nameof(All))]
+    [MemberData(nameof(AllKinds))]
     public async Task Fail_makes_an_acquire_throw_LockUnavailableException(Kind kind)
     {
         using (_locks.Fail("order:42"))
@@ -27,7 +27,7 @@ public sealed class FailTests : IAsyncDisposable
     }
 
     [Theory]
-    [MemberData(nameof(All))]
+    [MemberData(nameof(AllKinds))]
     public async Task Fail_makes_a_release_throw_and_releases_the_lock_after_the_outage(Kind kind)
     {
         var lease = await _locks.CreateOrderLock(kind).AcquireAsync(TimeSpan.Zero);

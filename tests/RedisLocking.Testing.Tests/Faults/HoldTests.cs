@@ -11,12 +11,12 @@ public sealed class HoldTests : IAsyncDisposable
 
     public HoldTests() => _locks = new TestLocks(_time);
 
-    public static TheoryData<Kind> All => Kinds.All;
+    public static TheoryData<Kind> AllKinds => Kinds.All;
 
     public ValueTask DisposeAsync() => _locks.DisposeAsync();
 
     [Theory]
-    [MemberData(nameof(All))]
+    [MemberData(nameof(AllKinds))]
     public async Task Hold_causes_a_conflict_until_it_is_disposed(Kind kind)
     {
         using (_locks.Hold("order:42"))
@@ -32,7 +32,7 @@ public sealed class HoldTests : IAsyncDisposable
     }
 
     [Theory]
-    [MemberData(nameof(All))]
+    [MemberData(nameof(AllKinds))]
     public async Task Waiter_acquires_the_lock_when_Hold_is_disposed(Kind kind)
     {
         var otherHolder = _locks.Hold("order:42");
@@ -47,7 +47,7 @@ public sealed class HoldTests : IAsyncDisposable
     }
 
     [Theory]
-    [MemberData(nameof(All))]
+    [MemberData(nameof(AllKinds))]
     public async Task Wait_that_expires_during_Hold_gets_a_conflict(Kind kind)
     {
         using var otherHolder = _locks.Hold("order:42");
@@ -79,10 +79,8 @@ public sealed class HoldTests : IAsyncDisposable
     [Fact]
     public async Task Hold_on_a_lock_that_is_already_held_applies_from_the_next_request()
     {
-        using var otherHolder = _locks.Hold("order:42");
-        otherHolder.Dispose();
         var first = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        using var later = _locks.Hold("order:42");
+        using var otherHolder = _locks.Hold("order:42");
 
         (await first.ReleaseAsync()).ShouldBeTrue();
 

@@ -8,12 +8,12 @@ public sealed class LoseTests : IAsyncDisposable
 {
     private readonly TestLocks _locks = new(new FakeTimeProvider());
 
-    public static TheoryData<Kind> All => Kinds.All;
+    public static TheoryData<Kind> AllKinds => Kinds.All;
 
     public ValueTask DisposeAsync() => _locks.DisposeAsync();
 
     [Theory]
-    [MemberData(nameof(All))]
+    [MemberData(nameof(AllKinds))]
     public async Task Lose_signals_Lost_immediately_and_the_release_returns_false(Kind kind)
     {
         var lease = await _locks.CreateOrderLock(kind).AcquireAsync(TimeSpan.Zero);
@@ -116,7 +116,7 @@ public sealed class LoseTests : IAsyncDisposable
     }
 
     [Theory]
-    [MemberData(nameof(All))]
+    [MemberData(nameof(AllKinds))]
     public async Task LoseWhenGranted_revokes_every_new_lease_until_it_is_disposed(Kind kind)
     {
         using (_locks.LoseWhenGranted("order:42"))
