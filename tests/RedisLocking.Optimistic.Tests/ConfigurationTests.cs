@@ -76,11 +76,11 @@ public sealed class ConfigurationTests
 
         services.GetRequiredKeyedService<IVersionedStore>("redis").ShouldBeOfType<RedisVersionedStore>();
         services.GetRequiredKeyedService<IVersionedStore>("orders").ShouldBeOfType<RedisVersionedStore>();
-        var number = services.GetRequiredKeyedService<IVersionedStore>(1);
-        var text = services.GetRequiredKeyedService<IVersionedStore>("1");
-        (number.SerializerOptions.WriteIndented, text.SerializerOptions.WriteIndented).ShouldBe((true, false));
-        await number.PutAsync("a", 1);
-        (await text.GetAsync<int>("a")).ShouldBeNull();
+        var storeWithIntegerKey = services.GetRequiredKeyedService<IVersionedStore>(1);
+        var storeWithStringKey = services.GetRequiredKeyedService<IVersionedStore>("1");
+        (storeWithIntegerKey.SerializerOptions.WriteIndented, storeWithStringKey.SerializerOptions.WriteIndented).ShouldBe((true, false));
+        await storeWithIntegerKey.PutAsync("a", 1);
+        (await storeWithStringKey.GetAsync<int>("a")).ShouldBeNull();
         services.GetService<IVersionedStore>().ShouldBeNull();
     }
 

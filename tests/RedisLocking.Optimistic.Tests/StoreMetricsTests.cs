@@ -44,6 +44,7 @@ public sealed class StoreMetricsTests : DedicatedRedisTestBase
     [Fact]
     public async Task Large_listing_is_split_into_multiple_calls()
     {
+        // Build the index first, so that its calls aren't measured.
         await Store.CountAsync(KeyRange.All);
         await Task.WhenAll(Enumerable.Range(0, 600).Select(async index => await Store.PutAsync($"key:{index}", index)));
         var before = CountCalls("list", "answered");

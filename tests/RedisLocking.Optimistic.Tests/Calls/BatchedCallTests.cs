@@ -6,9 +6,13 @@ namespace RedisLocking.Optimistic.Tests.Calls;
 [Tier.System]
 public sealed class BatchedCallTests : DedicatedRedisTestBase
 {
+    // The number of calls that the store sends immediately, before it starts to queue calls for a batch.
     private const int UnbatchedCalls = 2;
-    private const int MaxInFlight = 64;
     private const int QueuedCalls = 60;
+    private const int BatchesOfQueuedCalls = 2;
+
+    // More batches than the store ever has in flight.
+    private const int BlockingBatches = 64;
 
     private TcpProxy _network = null!;
     private RedisVersionedStore _store = null!;
@@ -32,7 +36,8 @@ public sealed class BatchedCallTests : DedicatedRedisTestBase
 
         var entries = await Task.WhenAll(puts).WithTestTimeout();
 
-        (_network.ScriptCalls - before).ShouldBe(UnbatchedCalls + 2, "two calls are sent immediately, and the rest are sent in two batches");
+        (_network.ScriptCalls - before)
+            .ShouldBe(UnbatchedCalls + BatchesOfQueuedCalls, "two calls are sent immediately, and the rest are sent in two batches");
         entries.Select(entry => (entry.Key, entry.Value)).ShouldBe(Enumerable.Range(0, UnbatchedCalls + QueuedCalls).Select(key => ($"key:{key}", key)));
         entries.Select(entry => entry.ModifyRevision).Distinct().Count().ShouldBe(entries.Length);
         (await _store.GetAllAsync<int>(entries.Select(entry => entry.Key))).ShouldBe(entries);
@@ -41,6 +46,7 @@ public sealed class BatchedCallTests : DedicatedRedisTestBase
     [Fact]
     public async Task Failed_call_in_a_batch_does_not_affect_the_other_calls()
     {
+        // Call 7 fails because its key contains unrelated data, and call 9 because it compares a string with a number.
         await Server.CliAsync("SET", "store:{key:7}", "x");
         await _store.PutAsync("key:9", "text");
         _network.HoldReplies();
@@ -79,17 +85,18 @@ public sealed class BatchedCallTests : DedicatedRedisTestBase
     [Fact]
     public async Task Large_puts_are_sent_individually_and_sequence_calls_are_batched()
     {
+        const int largePuts = 8;
         var text = new string('a', 40_000);
         var before = _network.ScriptCalls;
         _network.HoldReplies();
-        var puts = Enumerable.Range(0, 8).Select(key => _store.PutAsync($"key:{key}", text).AsTask()).ToList();
+        var puts = Enumerable.Range(0, largePuts).Select(key => _store.PutAsync($"key:{key}", text).AsTask()).ToList();
         var numbers = Enumerable.Range(0, UnbatchedCalls + QueuedCalls).Select(_ => _store.Sequence("invoice").NextAsync(3).AsTask()).ToList();
         _network.PassReplies();
 
         await Task.WhenAll(puts).WithTestTimeout();
         (await Task.WhenAll(numbers).WithTestTimeout()).SelectMany(range => range.Numbers())
             .ShouldBe(Enumerable.Range(1, 3 * (UnbatchedCalls + QueuedCalls)).Select(number => (long)number), ignoreOrder: true);
-        (_network.ScriptCalls - before).ShouldBe(8 + UnbatchedCalls + 2);
+        (_network.ScriptCalls - before).ShouldBe(largePuts + UnbatchedCalls + BatchesOfQueuedCalls);
     }
 
     [Fact]
@@ -102,7 +109,9 @@ public sealed class BatchedCallTests : DedicatedRedisTestBase
         var sent = Enumerable.Range(0, UnbatchedCalls).Select(key => shortDeadlineStore.PutAsync($"sent:{key}", 1).AsTask()).ToList();
 
         // Each of these calls fills a batch, so no further calls are sent when the first replies are slow.
-        var large = Enumerable.Range(0, MaxInFlight).Select(key => shortDeadlineStore.PutAsync($"large:{key}", new string('a', 40_000)).AsTask()).ToList();
+        var large = Enumerable.Range(0, BlockingBatches)
+            .Select(key => shortDeadlineStore.PutAsync($"large:{key}", new string('a', 40_000)).AsTask())
+            .ToList();
         using var cancellation = new CancellationTokenSource();
         var canceled = shortDeadlineStore.PutAsync("canceled", 1, cancellation.Token).AsTask();
         var late = shortDeadlineStore.PutAsync("late", 1).AsTask();

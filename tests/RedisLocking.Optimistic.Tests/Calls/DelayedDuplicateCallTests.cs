@@ -100,7 +100,8 @@ public sealed class DelayedDuplicateCallTests : DedicatedRedisTestBase
         await Server.CliAsync("CONFIG", "SET", "maxmemory", "1");
 
         await Should.ThrowAsync<VersionConflictException>(() => _otherStore.PutAsync("seat:7", "ann", Expected.Absent).WithTestTimeout());
-        _network.DetainNextRequestContaining("seat:8");
+        // The request is never delivered, but the store can't know that when its retry fails.
+        _ = _network.DetainNextRequestContaining("seat:8");
         (await Should.ThrowAsync<StoreUnavailableException>(() => _store.PutAsync("seat:8", "ann").WithTestTimeout())).MayHaveHappened.ShouldBeTrue();
     }
 }

@@ -16,17 +16,15 @@ public sealed class FailingClientTests
     public async Task Put_fails_with_an_unknown_outcome_for_any_client_exception(Type exceptionType)
     {
         await using var server = await RedisServer.StartAsync();
-        await using var real = await ConnectionMultiplexer.ConnectAsync($"{server.ConnectionString},connectTimeout=30000");
-        var database = ResultOverrideProxy.Create(
-            real.GetDatabase(),
-            typeof(Task<RedisResult>),
-            Task.FromException<RedisResult>((Exception)Activator.CreateInstance(exceptionType)!));
-        var client = ResultOverrideProxy.Create<IConnectionMultiplexer>(real, typeof(IDatabase), real.GetDatabase());
+        await using var realClient = await ConnectionMultiplexer.ConnectAsync($"{server.ConnectionString},connectTimeout=30000");
+        var failedCall = Task.FromException<RedisResult>((Exception)Activator.CreateInstance(exceptionType)!);
+        var failingDatabase = ResultOverrideProxy.Create(realClient.GetDatabase(), typeof(Task<RedisResult>), failedCall);
+        var client = ResultOverrideProxy.Create<IConnectionMultiplexer>(realClient, typeof(IDatabase), realClient.GetDatabase());
         await using var store = new RedisVersionedStore(client, new RedisStoreOptions { OperationDeadline = TimeSpan.FromSeconds(5) });
 
         // The first call queries the server topology, and doesn't send the put if that query fails.
         await store.PutAsync("first", 1).WithTestTimeout();
-        ((ResultOverrideProxy)client).SetResult(database);
+        ((ResultOverrideProxy)client).SetResult(failingDatabase);
 
         (await Should.ThrowAsync<StoreUnavailableException>(store.PutAsync("a", 1).AsTask()).WithTestTimeout()).MayHaveHappened.ShouldBeTrue();
     }
@@ -46,19 +44,30 @@ public sealed class FailingClientTests
     /// <summary>Forwards calls to a real object, except for methods with a specific return type.</summary>
     public class ResultOverrideProxy : DispatchProxy
     {
-        private (object Real, Type Returns, object Result) _rule;
+        private object _target = null!;
+        private Type _overriddenReturnType = null!;
+        private object _result = null!;
 
-        internal static T Create<T>(T real, Type returns, object result)
+        /// <summary>Creates a proxy that returns <paramref name="result"/> from every method whose return type is <paramref name="returnType"/>.</summary>
+        internal static T Create<T>(T target, Type returnType, object result)
             where T : class
         {
-            var proxy = Create<T, ResultOverrideProxy>();
-            ((ResultOverrideProxy)(object)proxy)._rule = (real, returns, result);
-            return proxy;
+            var instance = Create<T, ResultOverrideProxy>();
+            var proxy = (ResultOverrideProxy)(object)instance;
+            proxy._target = target;
+            proxy._overriddenReturnType = returnType;
+            proxy._result = result;
+            return instance;
         }
 
-        internal void SetResult(object result) => _rule.Result = result;
+        internal void SetResult(object result) => _result = result;
 
-        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
-            targetMethod!.ReturnType == _rule.Returns ? _rule.Result : targetMethod.Invoke(_rule.Real, args);
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+        {
+            if (targetMethod!.ReturnType == _overriddenReturnType)
+                return _result;
+
+            return targetMethod.Invoke(_target, args);
+        }
     }
 }

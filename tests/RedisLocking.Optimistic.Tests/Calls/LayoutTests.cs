@@ -26,7 +26,7 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
         (await _server.CliAsync("HGET", "store:group:{order:42}", "v1")).Text!.ShouldEndWith(" 1");
     }
 
-    // The first release writes only the v1 field.
+    // The first release of this library writes only the v1 field of a group, so the field that identifies the changed member is then stale.
     [Fact]
     public async Task Change_by_the_first_release_is_not_attributed_to_the_previously_changed_member()
     {
@@ -141,6 +141,7 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
     [InlineData(65_536)]
     public async Task Value_of_any_length_is_stored_unchanged(int bytes)
     {
+        // The JSON of a string includes two quotation marks.
         var text = new string('a', bytes - 2);
         await _store.PutAsync("a", text);
 

@@ -38,6 +38,7 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
     {
         await _otherStore.History.EnableAsync(new HistoryLimits());
         await _network.RefuseConnectionsAsync();
+        // "off" is the script argument that disables the history.
         var disconnected = _network.CutAfterNextRequestContaining("off");
 
         var disabling = _store.History.DisableAsync().AsTask();
@@ -197,16 +198,16 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
         }
     }
 
-    // Drop connections based on progress, about 20 times in total, because the time to reconnect depends on the machine.
-    private async Task DropConnectionsAsync(Func<int> progress, CancellationToken done)
+    // Drops connections based on progress, about 20 times in total, because the time to reconnect depends on the machine.
+    private async Task DropConnectionsAsync(Func<int> getMoveCount, CancellationToken stop)
     {
         const int movesPerDrop = 12;
-        var seen = progress();
-        while (!done.IsCancellationRequested)
+        var movesAtLastDrop = getMoveCount();
+        while (!stop.IsCancellationRequested)
         {
-            if (progress() - seen >= movesPerDrop)
+            if (getMoveCount() - movesAtLastDrop >= movesPerDrop)
             {
-                seen = progress();
+                movesAtLastDrop = getMoveCount();
                 _network.DropConnections();
             }
 

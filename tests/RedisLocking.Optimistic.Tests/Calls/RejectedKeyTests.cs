@@ -15,12 +15,17 @@ public sealed class RejectedKeyTests
         await using var store = CreateStore(redis.ConnectionString);
 
         // These transactions share script calls. Only those that use a sequence access an undeclared key.
-        await Task.WhenAll(Enumerable.Range(0, 60).Select(number => number % 10 == 9
-            ? store.Txn().Then(Op.Next("invoice"), Op.Put("counter", number)).CommitAsync().AsTask()
-            : store.Txn().Then(Op.Put("counter", number)).CommitAsync().AsTask()));
+        var commits = Enumerable.Range(0, 60).Select(number =>
+        {
+            var usesSequence = number % 10 == 9;
+            IOp[] operations = usesSequence ? [Op.Next("invoice"), Op.Put("counter", number)] : [Op.Put("counter", number)];
+            return store.Txn().Then(operations).CommitAsync().AsTask();
+        });
+        await Task.WhenAll(commits);
 
         var counter = (await store.GetAsync<int>("counter"))!;
-        (counter.Version - counter.CreateRevision + 1).ShouldBe(60);
+        var changeCount = counter.Version - counter.CreateRevision + 1;
+        changeCount.ShouldBe(60);
         (await store.Sequence("invoice").NextAsync()).First.ShouldBe(7);
     }
 
@@ -35,7 +40,8 @@ public sealed class RejectedKeyTests
         await writer.PutAsync("code", 1, Lifetime.Of(TimeSpan.FromMilliseconds(1)));
         await Task.Delay(20);
 
-        (await Task.WhenAll(Enumerable.Range(0, 40).Select(_ => reader.GetAsync<int>("code").AsTask()))).ShouldAllBe(entry => entry == null);
+        var reads = Enumerable.Range(0, 40).Select(_ => reader.GetAsync<int>("code").AsTask());
+        (await Task.WhenAll(reads)).ShouldAllBe(entry => entry == null);
     }
 
     [Fact]
@@ -63,6 +69,8 @@ public sealed class RejectedKeyTests
         await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = LongDeadline });
         await using var lease = await locks.Mutex("node").AcquireAsync(TimeSpan.Zero);
         await store.PutAsync("address", 1, Lifetime.Of(lease));
+
+        // The proxy replaces the lease check in the script's source with an error. Flushing the script cache makes the store send that source.
         await using var proxy = TcpProxy.Start(server.Port, new RequestRewriter("redis.call('MGET', lock)[1]", "error('rejected by the shard')"));
         await using var proxiedStore = CreateStore(proxy.Endpoint);
         await server.CliAsync("SCRIPT", "FLUSH");

@@ -77,24 +77,29 @@ public sealed class SlowNetworkTests : DedicatedRedisTestBase
             new RedisStoreOptions { ConnectionString = _network.Endpoint, OperationDeadline = TimeSpan.FromMinutes(1) },
             _time);
         await store.PutAsync("a", 2).WithTestTimeout();
-        _network.HoldReplies();
-        Task[] ahead = [store.PutAsync("b", 1).AsTask(), store.PutAsync("c", 1).AsTask()];
-        var early = store.PutAsync("key:early", 1).AsTask();
-        _time.Advance(TimeSpan.FromSeconds(7));
-        var later = store.PutAsync("key:later", 2).AsTask();
-        await WaitUntilStoredAsync("c");
-        await _network.RefuseConnectionsAsync();
-        var first = _network.DetainNextRequestContaining("key:early");
-        _time.Advance(TimeSpan.FromSeconds(0.5));
-        await first.Caught.WithTestTimeout();
 
+        // Two calls remain in flight, so the next two are queued and share a batch. Their deadlines are at 60 s and 67 s.
+        _network.HoldReplies();
+        Task[] putsInFlight = [store.PutAsync("b", 1).AsTask(), store.PutAsync("c", 1).AsTask()];
+        var earlyPut = store.PutAsync("key:early", 1).AsTask();
+        _time.Advance(TimeSpan.FromSeconds(7));
+        var laterPut = store.PutAsync("key:later", 2).AsTask();
+        await WaitUntilStoredAsync("c");
+
+        // The first attempt of the batch doesn't reach Redis, and the store can't reconnect to retry it.
+        await _network.RefuseConnectionsAsync();
+        var firstAttempt = _network.DetainNextRequestContaining("key:early");
+        _time.Advance(TimeSpan.FromSeconds(0.5));
+        await firstAttempt.Caught.WithTestTimeout();
+
+        // At 60 s, only the early call has expired.
         _time.Advance(TimeSpan.FromSeconds(52.5));
-        (await Should.ThrowAsync<StoreUnavailableException>(_time.AdvanceSlowlyUntilAsync(early)).WithTestTimeout()).MayHaveHappened.ShouldBeTrue();
+        (await Should.ThrowAsync<StoreUnavailableException>(_time.AdvanceSlowlyUntilAsync(earlyPut)).WithTestTimeout()).MayHaveHappened.ShouldBeTrue();
         _network.PassReplies();
         _network.AcceptConnections();
-        var stored = await _time.AdvanceSlowlyUntilAsync(later).WithTestTimeout();
-        await Should.ThrowAsync<StoreUnavailableException>(Task.WhenAll(ahead)).WithTestTimeout();
-        await first.DeliverAsync().WithTestTimeout();
+        var stored = await _time.AdvanceSlowlyUntilAsync(laterPut).WithTestTimeout();
+        await Should.ThrowAsync<StoreUnavailableException>(Task.WhenAll(putsInFlight)).WithTestTimeout();
+        await firstAttempt.DeliverAsync().WithTestTimeout();
 
         (await _otherStore.GetAllAsync<int>(["key:early", "key:later"])).ShouldBe([null, stored]);
     }

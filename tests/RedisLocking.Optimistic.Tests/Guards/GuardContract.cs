@@ -64,7 +64,7 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
         var first = await distributedLock.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         (await Store.Txn().If(first.IsHeld()).Then(Op.Put("a", 1)).CommitAsync()).Succeeded.ShouldBeTrue();
 
-        // A waiter changes how Redis stores the holder.
+        // A waiter changes how Redis stores the holder. The failed read attempt shows that the writer is queued.
         var waiting = Tested.Locks.WriteLock(Tested.LockName).AcquireAsync(TimeSpan.FromMinutes(1)).AsTask();
         (await Tested.Locks.ReadLock(Tested.LockName).TryAcquireAsync(TimeSpan.FromMilliseconds(50))).ShouldBeNull();
         (await Store.Txn().If(first.IsHeld()).Then(Op.Put("a", 2)).CommitAsync()).Succeeded.ShouldBeTrue();

@@ -27,43 +27,49 @@ internal static class RandomWorkload
         {
             // Choose the reads and writes up front, so that every attempt performs the same steps.
             var steps = Enumerable.Range(0, random.Next(2, 6))
-                .Select(_ => (Key: $"k{random.Next(KeyCount)}", Writes: random.Next(2) == 0))
+                .Select(_ => new Step(Key: $"k{random.Next(KeyCount)}", IsWrite: random.Next(2) == 0))
                 .ToList();
-            history.Add(await RunOneAsync(store, options, $"{worker}/{round}", steps));
+            var transaction = await RunTransactionAsync(store, options, $"{worker}/{round}", steps);
+            history.Add(transaction);
         }
 
         return history;
     }
 
-    private static async Task<CommittedTransaction> RunOneAsync(RecordingStore store, StmOptions options, string name, List<(string Key, bool Writes)> steps)
+    private static async Task<CommittedTransaction> RunTransactionAsync(RecordingStore store, StmOptions options, string name, List<Step> steps)
     {
-        var written = RecordingStore.StartRecording();
+        var writtenVersions = RecordingStore.StartRecording();
         var reads = new List<(string Key, long Version)>();
-        await store.RunAsync(
-            async tx =>
-            {
-                reads.Clear();
-                var writtenKeys = new HashSet<string>(StringComparer.Ordinal);
-                foreach (var (key, writes) in steps)
-                {
-                    // Yield so that transactions overlap even on a single processor.
-                    await Task.Yield();
-                    if (writtenKeys.Contains(key))
-                        continue;
+        await store.RunAsync(RunAttemptAsync, options);
+        return new CommittedTransaction(name, reads, writtenVersions);
 
-                    if (writes)
-                    {
-                        writtenKeys.Add(key);
-                        tx.Put(key, name);
-                    }
-                    else
-                    {
-                        var entry = await tx.GetEntryAsync<string>(key);
-                        reads.Add((key, entry?.Version ?? 0));
-                    }
+        async Task RunAttemptAsync(StmTransaction tx)
+        {
+            // Only the reads of the attempt that commits belong to the history.
+            reads.Clear();
+            var writtenKeys = new HashSet<string>(StringComparer.Ordinal);
+            foreach (var (key, isWrite) in steps)
+            {
+                // Yield so that transactions overlap even on a single processor.
+                await Task.Yield();
+
+                // A read would return the attempt's pending write, which isn't a dependency on another transaction.
+                if (writtenKeys.Contains(key))
+                    continue;
+
+                if (isWrite)
+                {
+                    writtenKeys.Add(key);
+                    tx.Put(key, name);
                 }
-            },
-            options);
-        return new CommittedTransaction(name, reads, written);
+                else
+                {
+                    var entry = await tx.GetEntryAsync<string>(key);
+                    reads.Add((key, entry?.Version ?? 0));
+                }
+            }
+        }
     }
+
+    private sealed record Step(string Key, bool IsWrite);
 }

@@ -32,15 +32,18 @@ public sealed class SeededBugTests
     [Fact]
     public void Checker_reports_each_cycle_with_its_dependencies()
     {
-        var first = CreateTransaction("one", reads: [("a", 1)], writes: [("a", 2)]);
-        var other = CreateTransaction("other", reads: [("a", 1)], writes: [("a", 3)]);
-        var skewed = CreateTransaction("skewed", reads: [("a", 3), ("b", 0)], writes: [("c", 1)]);
-        var between = CreateTransaction("between", reads: [("c", 0)], writes: [("b", 1)]);
+        // Both transactions overwrite the version of "a" that they read.
+        var update = CreateTransaction("update", reads: [("a", 1)], writes: [("a", 2)]);
+        var competingUpdate = CreateTransaction("competing", reads: [("a", 1)], writes: [("a", 3)]);
 
-        new SerializationGraph([first, other]).FindCycle().ShouldNotBeNull();
-        new SerializationGraph([skewed, between]).FindCycle()!.ShouldBe(["skewed → between (ReadWrite)", "between → skewed (ReadWrite)"]);
-        new SerializationGraph([skewed, between]).FindCycle(dependency => dependency != Dependency.ReadWrite).ShouldBeNull();
-        new SerializationGraph([first, skewed]).FindCycle().ShouldBeNull();
+        // Each transaction writes a key that the other one read as missing, which is a write skew.
+        var writesC = CreateTransaction("writesC", reads: [("a", 3), ("b", 0)], writes: [("c", 1)]);
+        var writesB = CreateTransaction("writesB", reads: [("c", 0)], writes: [("b", 1)]);
+
+        new SerializationGraph([update, competingUpdate]).FindCycle().ShouldNotBeNull();
+        new SerializationGraph([writesC, writesB]).FindCycle()!.ShouldBe(["writesC → writesB (ReadWrite)", "writesB → writesC (ReadWrite)"]);
+        new SerializationGraph([writesC, writesB]).FindCycle(dependency => dependency != Dependency.ReadWrite).ShouldBeNull();
+        new SerializationGraph([update, writesC]).FindCycle().ShouldBeNull();
     }
 
     private static async Task AssertHasCycleAsync(RecordingStore store, StmIsolation isolation, int seed)
@@ -55,17 +58,20 @@ public sealed class SeededBugTests
 
     private sealed class NoComparisonsStore() : RecordingStore(new InMemoryVersionedStore())
     {
-        protected override TransactionRequest Change(TransactionRequest request) => new([], request.Then, request.Else);
+        protected override TransactionRequest RewriteRequest(TransactionRequest request) => new([], request.Then, request.Else);
     }
 
     private sealed class WrittenKeysOnlyStore() : RecordingStore(new InMemoryVersionedStore())
     {
-        protected override TransactionRequest Change(TransactionRequest request) =>
-            new([.. request.Comparisons.Where(comparison => request.Then.Any(then => then.Key == comparison.Key))], request.Then, request.Else);
+        protected override TransactionRequest RewriteRequest(TransactionRequest request)
+        {
+            var comparisons = request.Comparisons.Where(comparison => request.Then.Any(operation => operation.Key == comparison.Key));
+            return new([.. comparisons], request.Then, request.Else);
+        }
     }
 
     private sealed class SkipFirstComparisonStore() : RecordingStore(new InMemoryVersionedStore())
     {
-        protected override TransactionRequest Change(TransactionRequest request) => new([.. request.Comparisons.Skip(1)], request.Then, request.Else);
+        protected override TransactionRequest RewriteRequest(TransactionRequest request) => new([.. request.Comparisons.Skip(1)], request.Then, request.Else);
     }
 }

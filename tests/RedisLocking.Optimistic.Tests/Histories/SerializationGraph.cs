@@ -24,32 +24,18 @@ internal sealed class SerializationGraph
     public SerializationGraph(IReadOnlyList<CommittedTransaction> history)
     {
         _edges = history.ToDictionary(transaction => transaction, _ => new List<(CommittedTransaction, Dependency)>());
-        var writers = history
-            .SelectMany(transaction => transaction.Writes.Select(write => (write.Key, Version: write.Value, Writer: transaction)))
+        var writesByKey = history
+            .SelectMany(transaction => transaction.Writes.Select(write => new KeyWrite(write.Key, write.Value, transaction)))
             .GroupBy(write => write.Key)
             .ToDictionary(writes => writes.Key, writes => writes.OrderBy(write => write.Version).ToList());
 
-        // If two transactions wrote the same version, each one overwrote the other.
-        foreach (var (_, writes) in writers)
-        {
-            foreach (var (earlier, later) in writes.Zip(writes.Skip(1)))
-            {
-                AddEdge(earlier.Writer, later.Writer, Dependency.WriteWrite);
-                if (earlier.Version == later.Version)
-                    AddEdge(later.Writer, earlier.Writer, Dependency.WriteWrite);
-            }
-        }
+        foreach (var writes in writesByKey.Values)
+            AddWriteDependencies(writes);
 
         foreach (var reader in history)
         {
             foreach (var (key, version) in reader.Reads)
-            {
-                var writes = writers.GetValueOrDefault(key, []);
-                if (writes.FirstOrDefault(write => write.Version == version).Writer is { } writer)
-                    AddEdge(writer, reader, Dependency.WriteRead);
-                if (writes.FirstOrDefault(write => write.Version > version).Writer is { } next)
-                    AddEdge(reader, next, Dependency.ReadWrite);
-            }
+                AddReadDependencies(reader, version, writesByKey.GetValueOrDefault(key, []));
         }
     }
 
@@ -57,17 +43,28 @@ internal sealed class SerializationGraph
     /// <param name="include">Selects the dependencies to consider, or null for all.</param>
     public IReadOnlyList<string>? FindCycle(Func<Dependency, bool>? include = null)
     {
+        include ??= _ => true;
         var finished = new HashSet<CommittedTransaction>();
         var path = new List<(CommittedTransaction From, Dependency Kind)>();
-        return _edges.Keys
-            .Select(start => Search(start, include ?? (_ => true), finished, path))
-            .FirstOrDefault(cycle => cycle is not null);
+        foreach (var start in _edges.Keys)
+        {
+            var cycle = FindCycleFrom(start, include, finished, path);
+            if (cycle is not null)
+                return cycle;
+        }
+
+        return null;
     }
 
     private static List<string> DescribeCycle(List<(CommittedTransaction From, Dependency Kind)> steps) =>
         [.. steps.Select((step, index) => $"{step.From} → {steps[(index + 1) % steps.Count].From} ({step.Kind})")];
 
-    private List<string>? Search(
+    /// <summary>Searches depth-first for a cycle that is reachable from a transaction.</summary>
+    /// <param name="current">The transaction to visit.</param>
+    /// <param name="include">Selects the dependencies to follow.</param>
+    /// <param name="finished">The transactions from which no cycle is reachable.</param>
+    /// <param name="path">The edges that lead to <paramref name="current"/>.</param>
+    private List<string>? FindCycleFrom(
         CommittedTransaction current,
         Func<Dependency, bool> include,
         HashSet<CommittedTransaction> finished,
@@ -82,7 +79,7 @@ internal sealed class SerializationGraph
         foreach (var (later, dependency) in _edges[current].Where(edge => include(edge.Kind)))
         {
             path.Add((current, dependency));
-            var cycle = Search(later, include, finished, path);
+            var cycle = FindCycleFrom(later, include, finished, path);
             if (cycle is not null)
                 return cycle;
             path.RemoveAt(path.Count - 1);
@@ -92,9 +89,34 @@ internal sealed class SerializationGraph
         return null;
     }
 
+    private void AddWriteDependencies(List<KeyWrite> orderedWrites)
+    {
+        foreach (var (earlier, later) in orderedWrites.Zip(orderedWrites.Skip(1)))
+        {
+            AddEdge(earlier.Writer, later.Writer, Dependency.WriteWrite);
+
+            // If two transactions wrote the same version, each one overwrote the other.
+            if (earlier.Version == later.Version)
+                AddEdge(later.Writer, earlier.Writer, Dependency.WriteWrite);
+        }
+    }
+
+    private void AddReadDependencies(CommittedTransaction reader, long readVersion, List<KeyWrite> orderedWrites)
+    {
+        var observedWrite = orderedWrites.Find(write => write.Version == readVersion);
+        if (observedWrite is not null)
+            AddEdge(observedWrite.Writer, reader, Dependency.WriteRead);
+
+        var nextWrite = orderedWrites.Find(write => write.Version > readVersion);
+        if (nextWrite is not null)
+            AddEdge(reader, nextWrite.Writer, Dependency.ReadWrite);
+    }
+
     private void AddEdge(CommittedTransaction earlier, CommittedTransaction later, Dependency dependency)
     {
         if (earlier != later)
             _edges[earlier].Add((later, dependency));
     }
+
+    private sealed record KeyWrite(string Key, long Version, CommittedTransaction Writer);
 }

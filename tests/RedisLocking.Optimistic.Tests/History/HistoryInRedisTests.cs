@@ -7,6 +7,8 @@ namespace RedisLocking.Optimistic.Tests.History;
 [Tier.Redis]
 public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
+    private const int ManyVersions = 40;
+
     private readonly RedisVersionedStore _store = new(new RedisStoreOptions
     {
         ConnectionString = fixture.Server.ConnectionString,
@@ -67,6 +69,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     {
         await _store.History.EnableAsync(new HistoryLimits());
         var first = await _store.PutAsync("a", 1);
+        // A malformed record ID causes a runtime error in the script.
         await _redis.SendAsync("RPUSH", "store:revision:of:a", "no id");
 
         var failure = await Should.ThrowAsync<StoreUnavailableException>(async () => await _store.GetAsOfAsync<int>("a", first.ModifyRevision));
@@ -82,24 +85,23 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
         await PutManyVersionsAsync();
         (await _store.GetAsOfAsync<int>("a", first.ModifyRevision)).ShouldBe(first);
 
-        // Set the maximum age to one microsecond, so the test doesn't have to wait an hour.
-        await _redis.SendAsync("HSET", "store:revision:history", "age", "1");
+        await SetMaxAgeToOneMicrosecondAsync();
         await PutManyVersionsAsync();
 
         await Should.ThrowAsync<HistoryCompactedException>(async () => await _store.GetAsOfAsync<int>("a", first.ModifyRevision));
-        (await _redis.SendAsync("XLEN", "store:revision:changes")).Number.ShouldBeLessThan(40);
+        (await _redis.SendAsync("XLEN", "store:revision:changes")).Number.ShouldBeLessThan(ManyVersions);
     }
 
     [Fact]
     public async Task Large_transactions_remove_as_many_old_records_as_they_add()
     {
         await _store.History.EnableAsync(new HistoryLimits { MaxAge = TimeSpan.FromHours(1) });
-        await _redis.SendAsync("HSET", "store:revision:history", "age", "1");
+        await SetMaxAgeToOneMicrosecondAsync();
 
         for (var round = 0; round < 5; round++)
             await _store.ChangeAllAsync([.. Enumerable.Range(0, 100).Select(number => EntryChange.Put($"{number}", round))]);
 
-        (await _redis.SendAsync("XLEN", "store:revision:changes")).Number.ShouldBeLessThan(100 + 16);
+        (await _redis.SendAsync("XLEN", "store:revision:changes")).Number.ShouldBeLessThan(100 + StoreScripts.RecordsPerTrimStep);
     }
 
     [Fact]
@@ -155,11 +157,14 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
         await _store.ChangeAllAsync([EntryChange.Put("damaged", 1), EntryChange.Put("a", 1)]);
         await _redis.SendAsync("SET", "store:{damaged}", "text");
 
+        const int damagedWatchIndex = 10;
         var watches = Enumerable.Range(0, 20)
-            .Select(number => _store.WatchAsync<int>(KeyRange.Key(number == 10 ? "damaged" : "a"), startRevision).FirstAsync().AsTask()).ToList();
+            .Select(index => KeyRange.Key(index == damagedWatchIndex ? "damaged" : "a"))
+            .Select(range => _store.WatchAsync<int>(range, startRevision).FirstAsync().AsTask())
+            .ToList();
 
-        await Should.ThrowAsync<StoreUnavailableException>(() => watches[10].WithTestTimeout());
-        watches.RemoveAt(10);
+        await Should.ThrowAsync<StoreUnavailableException>(() => watches[damagedWatchIndex].WithTestTimeout());
+        watches.RemoveAt(damagedWatchIndex);
         (await Task.WhenAll(watches).WithTestTimeout()).ShouldAllBe(change => change.Key == "a");
     }
 
@@ -208,9 +213,12 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
         return watch;
     }
 
+    // Bypasses the minimum of HistoryLimits.MaxAge, so that a test doesn't have to wait for records to become old.
+    private async Task SetMaxAgeToOneMicrosecondAsync() => await _redis.SendAsync("HSET", "store:revision:history", "age", "1");
+
     private async Task PutManyVersionsAsync()
     {
-        for (var number = 0; number < 40; number++)
+        for (var number = 0; number < ManyVersions; number++)
             await _store.PutAsync("a", number);
     }
 }

@@ -6,6 +6,7 @@ namespace RedisLocking.Optimistic.Tests.History;
 [Tier.Redis]
 public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
+    // The start of a Lua loop over the keys that these tests use. Each script appends the loop body and "end".
     private const string ForEachStoreKey =
         "for _, key in ipairs({ 'store:{a}', 'store:{b}', 'store:revision', 'store:revision:history', "
         + "'store:revision:changes', 'store:revision:of:a', 'store:revision:of:b' }) do ";
@@ -59,7 +60,7 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
     [InlineData(false)]
     public async Task Watch_that_follows_a_listing_throws_if_a_listed_change_is_lost(bool isFirstListing)
     {
-        // The first listing consumes a revision without recording a change.
+        // The first listing builds the index, which consumes a revision without recording a change. Test with and without that revision.
         if (!isFirstListing)
             await _store.CountAsync(KeyRange.All);
         await TakeBackupAsync();
@@ -77,6 +78,8 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
     public async Task Watch_that_is_catching_up_throws_if_a_change_from_a_later_listing_page_is_lost()
     {
         await _store.PutAsync("a", 1);
+
+        // These changes push the next change of "a" to a later page.
         await _store.ChangeAllAsync([.. Enumerable.Range(0, 200).Select(number => EntryChange.Put($"{number}", 0))]);
         await TakeBackupAsync();
         await _store.PutAsync("a", 2);
@@ -93,12 +96,14 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
     {
         await using var busy = _store.WatchAsync<int>(KeyRange.Key("a"), _startRevision).GetAsyncEnumerator();
         var (quiet, waiting) = await StartWatchAsync(KeyRange.Key("b"), _startRevision);
-        var old = await PutLaterAsync();
-        await PutLaterAsync();
-        await PutLaterAsync();
-        await _store.History.CompactAsync(old);
+        var firstRevision = await PutAfterDelayAsync();
+        await PutAfterDelayAsync();
+        await PutAfterDelayAsync();
+
+        // A watch that rewinds to its start revision would now fail.
+        await _store.History.CompactAsync(firstRevision);
         await TakeBackupAsync();
-        await PutLaterAsync();
+        await PutAfterDelayAsync();
 
         await RestoreBackupAsync();
         await _store.PutAsync("b", 1);
@@ -107,7 +112,7 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
         quiet.Current.Entry!.Value.ShouldBe(1);
         await quiet.DisposeAsync();
 
-        async Task<long> PutLaterAsync()
+        async Task<long> PutAfterDelayAsync()
         {
             await _redis.SkipRevisionsAsync(TimeSpan.FromSeconds(11));
             await _store.PutAsync("a", 1);
@@ -119,9 +124,9 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
     public async Task Lost_change_that_is_buffered_for_a_slow_consumer_is_not_returned()
     {
         await _store.PutAsync("a", 1);
-        await using var busy = _store.WatchAsync<int>(KeyRange.Key("a"), _startRevision).GetAsyncEnumerator();
+        await using var slow = _store.WatchAsync<int>(KeyRange.Key("a"), _startRevision).GetAsyncEnumerator();
         await using var quick = _store.WatchAsync<int>(KeyRange.Key("a"), _startRevision).GetAsyncEnumerator();
-        await Task.WhenAll(busy.NextAsync(), quick.NextAsync());
+        await Task.WhenAll(slow.NextAsync(), quick.NextAsync());
         await TakeBackupAsync();
         await _store.PutAsync("a", 2);
         (await quick.NextAsync()).Entry!.Value.ShouldBe(2);
@@ -130,7 +135,7 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
         await Should.ThrowAsync<HistoryCompactedException>(quick.NextAsync);
         await _store.PutAsync("a", 3);
 
-        (await busy.NextAsync()).Entry!.Value.ShouldBe(3);
+        (await slow.NextAsync()).Entry!.Value.ShouldBe(3);
     }
 
     [Fact]
@@ -164,14 +169,15 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
         (await _store.ListChangesAsync<int>(KeyRange.All, exception.OldestRevision).LastAsync()).Revision.ShouldBe(kept.ModifyRevision);
     }
 
-    // Starts a watch and waits until its first read has completed. A second watch from the same position is read with it or after it.
+    // Starts a watch and waits until its first read has completed. That read isn't observable, so this method waits for a second watch from the
+    // same position, which is read with the first one or after it.
     private async Task<(IAsyncEnumerator<Change<int>> Watch, Task<bool> Waiting)> StartWatchAsync(KeyRange range, long after)
     {
         var watch = _store.WatchAsync<int>(range, after).GetAsyncEnumerator();
         var waiting = watch.MoveNextAsync().AsTask();
-        var later = _store.WatchAsync<int>(KeyRange.Key("c"), after).FirstAsync().AsTask();
+        var changeOfSecondWatch = _store.WatchAsync<int>(KeyRange.Key("c"), after).FirstAsync().AsTask();
         await _store.PutAsync("c", 0);
-        await later.WithTestTimeout();
+        await changeOfSecondWatch.WithTestTimeout();
         return (watch, waiting);
     }
 

@@ -19,28 +19,38 @@ public sealed class MemoryHistoryModelTests
         var time = new FakeTimeProvider();
         var store = new InMemoryVersionedStore(timeProvider: time);
         await store.History.EnableAsync(new HistoryLimits { MaxVersions = MaxVersions });
-        var changes = new List<(string Key, Entry<int> Entry)>();
+        var changes = new List<Entry<int>>();
         for (var step = 0; step < 400; step++)
         {
             time.Advance(TimeSpan.FromSeconds(random.Next(10)));
             var key = $"key:{random.Next(5)}";
-            changes.Add((key, await store.PutAsync(key, step)));
+            var entry = await store.PutAsync(key, step);
+            changes.Add(entry);
 
-            var index = Math.Max(0, changes.Count - random.Next(1, 40));
-            var (pastKey, past) = changes[index];
-            var later = changes.Skip(index + 1).Where(change => change.Key == pastKey).Select(change => change.Entry).ToList();
-            var isTrimmed = later.Count > MaxVersions && later[0].ModifyRevision <= later[^1].ModifyRevision - MicrosecondsPerMinute;
-            var listing = store.ListChangesAsync<int>(KeyRange.Key(pastKey), past.ModifyRevision).Select(change => change.Entry!);
-            if (isTrimmed)
+            var pastIndex = Math.Max(0, changes.Count - random.Next(1, 40));
+            var past = changes[pastIndex];
+            var laterVersions = changes.Skip(pastIndex + 1).Where(change => change.Key == past.Key).ToList();
+            var listing = store.ListChangesAsync<int>(KeyRange.Key(past.Key), past.ModifyRevision).Select(change => change.Entry!);
+            if (IsTrimmed(laterVersions))
             {
-                await Should.ThrowAsync<HistoryCompactedException>(async () => await store.GetAsOfAsync<int>(pastKey, past.ModifyRevision));
+                await Should.ThrowAsync<HistoryCompactedException>(async () => await store.GetAsOfAsync<int>(past.Key, past.ModifyRevision));
                 await Should.ThrowAsync<HistoryCompactedException>(async () => await listing.ToListAsync());
             }
             else
             {
-                (await store.GetAsOfAsync<int>(pastKey, past.ModifyRevision)).ShouldBe(past);
-                (await listing.ToListAsync()).ShouldBe(later);
+                (await store.GetAsOfAsync<int>(past.Key, past.ModifyRevision)).ShouldBe(past);
+                (await listing.ToListAsync()).ShouldBe(laterVersions);
             }
         }
+    }
+
+    // A version is trimmed if more than MaxVersions follow it, and it was replaced at least a minute before the latest write of its entry.
+    private static bool IsTrimmed(List<Entry<int>> laterVersions)
+    {
+        if (laterVersions.Count <= MaxVersions)
+            return false;
+
+        var microsecondsSinceReplaced = laterVersions[^1].ModifyRevision - laterVersions[0].ModifyRevision;
+        return microsecondsSinceReplaced >= MicrosecondsPerMinute;
     }
 }

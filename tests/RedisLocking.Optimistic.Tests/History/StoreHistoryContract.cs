@@ -32,35 +32,45 @@ public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreCo
         await Store.ChangeAllAsync([.. Keys.Select(key => EntryChange.Put(key, -1))]);
         await Store.History.EnableAsync(new HistoryLimits());
         var startRevision = (await Store.PutAsync("a", -2)).ModifyRevision;
-        var state = Keys.ToDictionary(key => key, key => (int?)(key == "a" ? -2 : -1));
-        var states = new List<(long Revision, int?[] Values)> { (startRevision, [.. Keys.Select(key => state[key])]) };
+        var initialState = Keys.ToDictionary(key => key, key => (int?)(key == "a" ? -2 : -1));
+
+        // Make random changes, and record the expected values at each revision.
+        var state = new Dictionary<string, int?>(initialState);
+        var snapshots = new List<(long Revision, int?[] Values)> { (startRevision, GetValues(state)) };
         var random = new Random(33);
         for (var round = 0; round < 60; round++)
         {
-            var key = Keys[random.Next(Keys.Length)];
-            var other = Keys[random.Next(Keys.Length)];
+            var putKey = Keys[random.Next(Keys.Length)];
+            var deletedKey = Keys[random.Next(Keys.Length)];
             var store = round % 2 == 0 ? Store : OtherStore;
-            var result = await store.Txn().Then(Op.Delete(other), Op.Put(key, round)).CommitAsync();
-            state[other] = null;
-            state[key] = round;
-            states.Add((result.Revision, [.. Keys.Select(candidate => state[candidate])]));
+            var result = await store.Txn().Then(Op.Delete(deletedKey), Op.Put(putKey, round)).CommitAsync();
+            state[deletedKey] = null;
+            state[putKey] = round;
+            snapshots.Add((result.Revision, GetValues(state)));
         }
 
-        var replayed = Keys.ToDictionary(key => key, key => (int?)(key == "a" ? -2 : -1));
-        var last = startRevision;
+        // Replay the listed changes. After the last change of each revision, the values must match the snapshot of that revision.
+        var replayed = new Dictionary<string, int?>(initialState);
+        var replayedRevision = startRevision;
         await foreach (var change in Store.ListChangesAsync<int>(KeyRange.All, startRevision))
         {
-            change.Revision.ShouldBeGreaterThanOrEqualTo(last);
-            if (change.Revision > last)
-                states.ShouldContain(known => known.Revision == last && known.Values.SequenceEqual(Keys.Select(key => replayed[key])));
-            last = change.Revision;
+            change.Revision.ShouldBeGreaterThanOrEqualTo(replayedRevision);
+            if (change.Revision > replayedRevision)
+            {
+                var replayedValues = GetValues(replayed);
+                snapshots.ShouldContain(snapshot => snapshot.Revision == replayedRevision && Enumerable.SequenceEqual(snapshot.Values, replayedValues));
+            }
+
+            replayedRevision = change.Revision;
             replayed[change.Key] = change.Entry?.Value;
         }
 
-        last.ShouldBe(states[^1].Revision);
+        replayedRevision.ShouldBe(snapshots[^1].Revision);
         replayed.ShouldBe(state);
-        foreach (var (revision, values) in states)
+        foreach (var (revision, values) in snapshots)
             (await Store.GetAllAsOfAsync<int>(Keys, revision)).Select(entry => entry?.Value).ShouldBe(values);
+
+        static int?[] GetValues(Dictionary<string, int?> valuesByKey) => [.. Keys.Select(key => valuesByKey[key])];
     }
 
     [Fact]
@@ -192,5 +202,6 @@ public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreCo
         (await Should.ThrowAsync<ArgumentException>(async () => await Store.History.ReadAsync([], 1))).Message.ShouldContain("1 to 1,000 keys");
     }
 
+    // A revision is a Unix time in microseconds.
     private static DateTimeOffset ToTime(long revision) => DateTimeOffset.UnixEpoch.AddTicks(revision * TimeSpan.TicksPerMicrosecond);
 }

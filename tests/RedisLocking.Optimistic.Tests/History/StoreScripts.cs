@@ -6,13 +6,19 @@ namespace RedisLocking.Optimistic.Tests.History;
 /// <summary>Modifies the history directly in Redis, bypassing the store.</summary>
 internal static class StoreScripts
 {
-    /// <summary>Adds microseconds to the revision and preserves its markers. Revisions follow the clock, so the history treats this as elapsed time.</summary>
+    /// <summary>The maximum number of old records that one trimming step removes, which is <c>MAX_DROPPED</c> in trim.lua.</summary>
+    public const int RecordsPerTrimStep = 16;
+
+    /// <summary>
+    /// Adds microseconds to the revision. Revisions follow the clock, so the history treats this as elapsed time. The script preserves the feature
+    /// markers around the digits, such as "h0" in "h01767225600000000".
+    /// </summary>
     public const string SkipRevisionsScript = """
         local marks, digits, rest = string.match(redis.call('GET', KEYS[1]), '^(%a*0*)(%d+)(.*)$')
         redis.call('SET', KEYS[1], marks .. string.format('%.0f', digits + ARGV[1]) .. rest)
         """;
 
-    // Reproduces how the second release enforces MaxVersions and how it reads and writes the revision.
+    // Reproduces how the second release of this library enforces MaxVersions and how it reads and writes the revision.
     private const string TrimScript = """
         local id = redis.call('LPOP', KEYS[1] .. ':of:' .. ARGV[1])
         redis.call('XDEL', KEYS[1] .. ':changes', id)

@@ -10,11 +10,14 @@ internal static class StoreWriter
     public static string GetKey(int number) => string.Create(CultureInfo.InvariantCulture, $"{{group:{number % 10}}}:{number}");
 
     /// <summary>Writes entries indefinitely.</summary>
-    /// <param name="options">The connection string and the random seed.</param>
-    public static async Task RunAsync(string[] options)
+    /// <param name="arguments">The connection string and the random seed.</param>
+    public static async Task RunAsync(string[] arguments)
     {
-        await using var store = new RedisVersionedStore(new RedisStoreOptions { ConnectionString = options[0], OperationDeadline = TimeSpan.FromSeconds(30) });
-        var random = new Random(int.Parse(options[1], CultureInfo.InvariantCulture));
+        var connectionString = arguments[0];
+        var seed = int.Parse(arguments[1], CultureInfo.InvariantCulture);
+        await using var store = new RedisVersionedStore(
+            new RedisStoreOptions { ConnectionString = connectionString, OperationDeadline = TimeSpan.FromSeconds(30) });
+        var random = new Random(seed);
         for (var number = 0; ; number++)
         {
             var key = GetKey(random.Next(KeyCount));

@@ -3,7 +3,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.History;
 
-/// <summary>Tests a third-party store whose history implements only the members from the second release.</summary>
+/// <summary>
+/// Tests a third-party store whose history implements only the members from the second release of this library. It can't filter by range, and its
+/// pages have no position.
+/// </summary>
 [Tier.Unit]
 public sealed class ThirdPartyHistoryTests
 {

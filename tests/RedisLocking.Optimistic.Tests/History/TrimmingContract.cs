@@ -78,15 +78,16 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
         var quiet = await Store.PutAsync("quiet", 1);
         var deleted = await Store.PutAsync("deleted", 1);
         var expired = await Store.PutAsync("{g}:expired", 1, Lifetime.Of(TimeSpan.FromMilliseconds(1)));
-        var again = await Store.PutAsync("again", 1);
-        await Store.Txn().Then(Op.Delete("deleted"), Op.Delete("again")).CommitAsync();
-        await Store.PutAsync("again", 2);
+        var recreated = await Store.PutAsync("recreated", 1);
+        await Store.Txn().Then(Op.Delete("deleted"), Op.Delete("recreated")).CommitAsync();
+        await Store.PutAsync("recreated", 2);
         await Store.PutAsync("quiet", 2);
         await Eventually.BecomesTrueAsync(async () => await Store.GetAsync<int>("{g}:expired") is null, "the entry has expired");
         await Store.History.EnableAsync(new HistoryLimits { MaxAgeOfDeleted = TimeSpan.FromMinutes(1) });
         var recent = await Store.PutAsync("recent", 1);
         (await Store.GetAsOfAsync<int>("deleted", deleted.ModifyRevision)).ShouldBe(deleted);
 
+        // The next write trims the history. The entry that it deletes is still too recent to be trimmed.
         await Tested.SkipRevisionsAsync(TimeUntilTrimmable);
         await Store.DeleteAsync("recent");
 
@@ -98,7 +99,7 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
             await Should.ThrowAsync<HistoryCompactedException>(() => ListValuesAsync(KeyRange.Key(removed.Key), quiet.ModifyRevision));
         }
 
-        foreach (var retained in (Entry<int>[])[quiet, again, recent])
+        foreach (var retained in (Entry<int>[])[quiet, recreated, recent])
             (await Store.GetAsOfAsync<int>(retained.Key, retained.ModifyRevision)).ShouldBe(retained);
         (await ListValuesAsync(KeyRange.Key("quiet"), quiet.ModifyRevision)).ShouldBe([2]);
         Should.Throw<ArgumentOutOfRangeException>(() => new HistoryLimits { MaxAgeOfDeleted = TimeSpan.FromSeconds(59) })
@@ -108,9 +109,11 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
     [Fact]
     public async Task Removing_the_history_of_a_deleted_entry_does_not_affect_readers_of_other_entries()
     {
-        var startRevision = (await Store.PutAsync("other", 0)).ModifyRevision;
+        var revisionBeforeHistory = (await Store.PutAsync("other", 0)).ModifyRevision;
         await Store.History.EnableAsync(new HistoryLimits { MaxAgeOfDeleted = TimeSpan.FromMinutes(1) });
-        startRevision = (await Should.ThrowAsync<HistoryCompactedException>(() => ListValuesAsync(KeyRange.All, startRevision))).OldestRevision;
+
+        // Reading from before the history was enabled fails, and reports the revision at which it starts.
+        var startRevision = (await Should.ThrowAsync<HistoryCompactedException>(() => ListValuesAsync(KeyRange.All, revisionBeforeHistory))).OldestRevision;
         await Store.PutAsync("session", 1);
         await Store.PutAsync("settings", 1);
         await Store.DeleteAsync("session");

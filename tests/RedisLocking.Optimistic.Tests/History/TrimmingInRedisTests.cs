@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.History;
 
-/// <summary>Tests the data that trimming leaves in Redis, including when processes of the second release use the same store.</summary>
+/// <summary>Tests the data that trimming leaves in Redis, including when the store is shared with the second release of this library.</summary>
 [Tier.Redis]
 public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFixture<RedisServerFixture>, IAsyncLifetime
 {
@@ -80,7 +80,8 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
         var last = await _store.ListChangesAsync<int>(KeyRange.All, _startRevision).LastAsync();
         await _redis.SkipRevisionsAsync(TimeUntilTrimmable);
 
-        const int writes = (2 * entries / 16) + 1;
+        // Each entry has two records, for its put and its expiration. Write often enough to trim them all.
+        const int writes = (2 * entries / StoreScripts.RecordsPerTrimStep) + 1;
         for (var number = 0; number < writes; number++)
             await _store.PutAsync("busy", number);
 
@@ -115,9 +116,12 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
         await _store.PutAsync("quiet", 1);
         await TrimBusyAsync();
 
-        // The second release updates neither the floor nor the revision during these steps.
+        // Remove records as the second release does while it disables the history. It updates neither the "floor" field nor the revision.
         foreach (var key in (string[])["begin", "quiet"])
-            await _redis.SendAsync("XDEL", "store:revision:changes", (await _redis.SendAsync("LPOP", $"store:revision:of:{key}")).Text!);
+        {
+            var recordId = (await _redis.SendAsync("LPOP", $"store:revision:of:{key}")).Text!;
+            await _redis.SendAsync("XDEL", "store:revision:changes", recordId);
+        }
 
         await Should.ThrowAsync<HistoryCompactedException>(ListQuietChangesAsync);
         await TrimBusyAsync();
@@ -129,6 +133,8 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
     public async Task No_change_is_silently_skipped_between_two_steps_of_disabling_history()
     {
         var quiet = await _store.PutAsync("quiet", 1);
+
+        // Add enough records that disabling the history takes multiple steps.
         await _store.ChangeAllAsync([.. Enumerable.Range(0, 500).Select(number => EntryChange.Put($"{number}", 0))]);
         await TrimBusyAsync();
         await using var network = TcpProxy.Start(fixture.Server.Port);
@@ -137,6 +143,8 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
             ConnectionString = network.Endpoint,
             OperationDeadline = TimeSpan.FromSeconds(30),
         });
+
+        // This call removes nothing, but connects the store before replies are held.
         await other.History.CompactAsync(0);
         network.HoldReplies();
         var disabling = other.History.DisableAsync().AsTask();
@@ -151,6 +159,7 @@ public sealed class TrimmingInRedisTests(RedisServerFixture fixture) : IClassFix
         await disabling.WithTestTimeout();
     }
 
+    // Makes MaxVersions trim a change of the entry "busy".
     private async Task TrimBusyAsync()
     {
         await _store.PutAsync("busy", 1);

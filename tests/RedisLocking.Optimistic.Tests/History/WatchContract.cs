@@ -105,6 +105,7 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
     [Fact]
     public async Task Overlapping_watches_from_different_positions_each_return_their_changes_once_and_in_order()
     {
+        const int endMarker = -1; // The last value of each key, at which the watches stop.
         string[] keys = ["a", "ab", "b", "{g}:a", "ä{g}"];
         KeyRange[] ranges = [KeyRange.All, KeyRange.Key("a"), KeyRange.Prefix("a"), KeyRange.Prefix("ä"), KeyRange.Group("g")];
         await Store.History.EnableAsync(new HistoryLimits());
@@ -117,7 +118,7 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
             var after = revisions[random.Next(revisions.Count)];
             var maxCount = random.Next(1, 500);
             var watch = Store.WatchAsync<int>(range, after)
-                .TakeWhile(change => change.Entry!.Value >= 0)
+                .TakeWhile(change => change.Entry!.Value != endMarker)
                 .Take(maxCount)
                 .ToListAsync()
                 .AsTask();
@@ -128,11 +129,14 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
             revisions.Add(result.Revision);
         }
 
-        var all = await Store.ListChangesAsync<int>(KeyRange.All, revisions[0]).ToListAsync();
-        await OtherStore.ChangeAllAsync([.. keys.Select(key => EntryChange.Put(key, -1))]);
+        var allChanges = await Store.ListChangesAsync<int>(KeyRange.All, revisions[0]).ToListAsync();
+        await OtherStore.ChangeAllAsync([.. keys.Select(key => EntryChange.Put(key, endMarker))]);
 
         foreach (var (range, after, maxCount, changes) in watches)
-            (await changes.WithTestTimeout()).ShouldBe(all.Where(change => change.Revision > after && range.Contains(change.Key)).Take(maxCount));
+        {
+            var expected = allChanges.Where(change => change.Revision > after && range.Contains(change.Key)).Take(maxCount);
+            (await changes.WithTestTimeout()).ShouldBe(expected);
+        }
     }
 
     [Fact]
@@ -195,8 +199,8 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
     public async Task Watch_of_an_idle_range_advances_and_reports_its_position()
     {
         await Store.History.EnableAsync(new HistoryLimits());
-        var startRevision = ChangePosition.EndOf((await Store.PutAsync("quiet", 0)).ModifyRevision);
-        await using var pages = ((IRangeHistory)Store.History).WatchRangeAsync(KeyRange.Key("quiet"), startRevision).GetAsyncEnumerator();
+        var startPosition = ChangePosition.EndOf((await Store.PutAsync("quiet", 0)).ModifyRevision);
+        await using var pages = ((IRangeHistory)Store.History).WatchRangeAsync(KeyRange.Key("quiet"), startPosition).GetAsyncEnumerator();
         await Tested.SkipRevisionsAsync(TimeSpan.FromSeconds(2));
         var busy = await OtherStore.PutAsync("busy", 0);
 

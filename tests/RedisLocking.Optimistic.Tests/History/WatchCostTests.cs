@@ -32,34 +32,38 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
     [Theory]
     [InlineData(1)]
     [InlineData(WatchCount)]
-    public async Task Thousand_watches_receive_at_most_twice_the_bytes_of_one_watch(int keys)
+    public async Task Thousand_watches_receive_at_most_twice_the_bytes_of_one_watch(int keyCount)
     {
         const int changes = 200;
-        var single = await MeasureBytesAsync([KeyRange.Prefix("key:")]);
-        var many = await MeasureBytesAsync([.. Enumerable.Range(0, WatchCount).Select(number => KeyRange.Key(GetKey(number)))]);
+        var bytesForOneWatch = await MeasureBytesAsync([KeyRange.Prefix("key:")]);
+        var bytesForManyWatches = await MeasureBytesAsync([.. Enumerable.Range(0, WatchCount).Select(number => KeyRange.Key(GetKey(number)))]);
 
-        many.ShouldBeLessThanOrEqualTo(2 * single);
+        bytesForManyWatches.ShouldBeLessThanOrEqualTo(2 * bytesForOneWatch);
 
-        // The same amount of data is also written to a key that isn't watched.
-        single.ShouldBeInRange(changes * Kilobyte.Length, 2 * changes * Kilobyte.Length);
+        // The same amount of data is also written to a key that isn't watched, so receiving that data would exceed the upper bound.
+        bytesForOneWatch.ShouldBeInRange(changes * Kilobyte.Length, 2 * changes * Kilobyte.Length);
 
-        string GetKey(int number) => $"key:{number % keys}";
+        string GetKey(int number) => $"key:{number % keyCount}";
 
         async Task<long> MeasureBytesAsync(KeyRange[] ranges)
         {
             var startRevision = (await _writer.PutAsync("begin", "")).ModifyRevision;
             await using var store = CreateStore(_network.Endpoint);
-            await store.GetAsync<string>("begin");
-            var before = _network.BytesToClient;
+            await store.GetAsync<string>("begin"); // Connect before measuring.
+            var bytesBefore = _network.BytesToClient;
+
+            // Each watch counts its changes until it receives an empty string.
             var watches = ranges
-                .Select(range => store.WatchAsync<string>(range, startRevision).TakeWhile(change => change.Entry!.Value.Length > 0).CountAsync().AsTask())
+                .Select(range => store.WatchAsync<string>(range, startRevision))
+                .Select(watch => watch.TakeWhile(change => change.Entry!.Value.Length > 0).CountAsync().AsTask())
                 .ToList();
             for (var number = 0; number < changes; number++)
                 await _writer.ChangeAllAsync([EntryChange.Put(GetKey(number), Kilobyte), EntryChange.Put("other", Kilobyte)]);
-            await _writer.ChangeAllAsync([.. Enumerable.Range(0, keys).Select(number => EntryChange.Put(GetKey(number), ""))]);
+            await _writer.ChangeAllAsync([.. Enumerable.Range(0, keyCount).Select(number => EntryChange.Put(GetKey(number), ""))]);
 
-            (await Task.WhenAll(watches).WithTestTimeout()).Sum().ShouldBe(ranges.Length > keys ? WatchCount * changes : changes);
-            return _network.BytesToClient - before;
+            var watchesPerChange = ranges.Length > keyCount ? WatchCount : 1;
+            (await Task.WhenAll(watches).WithTestTimeout()).Sum().ShouldBe(watchesPerChange * changes);
+            return _network.BytesToClient - bytesBefore;
         }
     }
 
@@ -82,7 +86,7 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
             return watch.FirstAsync().AsTask();
         }).ToList();
 
-        // Calls of one type are sent in order, so this call completes after all watches have their start position.
+        // This call is of the same type as the reads of the start positions, and such calls are sent in order. So it completes after all of them.
         await ((RedisStoreHistory)store.History).RemoveExpiredAsync(new("", _prefix, ""));
         await _writer.ChangeAllAsync([.. positions.Keys.Select(key => EntryChange.Put(key, 1))]);
 
@@ -132,7 +136,8 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
         // Catching up takes 200 reads.
         behind.IsCompleted.ShouldBeFalse();
 
-        // The consumer is busy, so its watch falls behind and joins these reads. An unfiltered page would exceed 10,000 bytes.
+        // The consumer of the current watch stops reading, so its watch falls behind and joins these reads. They must remain filtered: the limit is
+        // 500 bytes per call, and an unfiltered page would exceed 10,000 bytes.
         var bytes = _network.BytesToClient;
         var calls = _network.ScriptCalls;
         await _writer.PutAsync("a", 3);
@@ -159,12 +164,14 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
         await Task.Delay(TimeSpan.FromSeconds(2));
 
         // Allow one read after the subscription, one after its new connection, and one that might already be in flight.
-        (_network.ScriptCalls - before).ShouldBeLessThanOrEqualTo(4 + (long)TimeProvider.System.GetElapsedTime(start).TotalSeconds);
+        var scriptCalls = _network.ScriptCalls - before;
+        var elapsedSeconds = (long)TimeProvider.System.GetElapsedTime(start).TotalSeconds;
+        scriptCalls.ShouldBeLessThanOrEqualTo(4 + elapsedSeconds);
         await cancel.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => idle.WithTestTimeout());
         await Eventually.BecomesTrueAsync(
             async () => (await fixture.Server.CliAsync("PUBLISH", $"{_prefix}:revision:changed", "")).Number == 0,
-            "the reader has stopped");
+            "the store has unsubscribed from change notifications");
     }
 
     private RedisVersionedStore CreateStore(string connection) =>

@@ -14,9 +14,12 @@ public sealed class WatchFailoverTests
         await using var writer = CreateStore(redis);
         await writer.History.EnableAsync(new HistoryLimits());
         var startRevision = (await writer.PutAsync("a", 0)).ModifyRevision;
+        // Build the index before the failover.
         (await writer.CountAsync(KeyRange.All)).ShouldBe(1);
         await using var watch = watcher.WatchAsync<int>(KeyRange.Key("a"), startRevision).GetAsyncEnumerator();
         await WriteAndWatchAsync(1, 20);
+
+        // Wait until both replicas have these changes, so that they survive.
         await redis.Primary.CliAsync("WAIT", "2", "30000");
         var waiting = watch.MoveNextAsync().AsTask();
 

@@ -40,6 +40,8 @@ public sealed class WatchOutageTests : DedicatedRedisTestBase
     public async Task Change_without_a_notification_is_found_by_the_next_poll()
     {
         var startRevision = (await _writer.PutAsync("a", 0)).ModifyRevision;
+
+        // Deny access to all pub/sub channels.
         await Server.CliAsync("ACL", "SETUSER", "default", "resetchannels");
         var watch = _watcher.WatchAsync<int>(KeyRange.All, startRevision).Take(2).ToListAsync().AsTask();
 

@@ -28,31 +28,32 @@ public sealed class WatchUnderFaultsTests(ITestOutputHelper output)
         await store.History.EnableAsync(new HistoryLimits());
         var startRevision = (await store.PutAsync("begin", 0)).ModifyRevision;
         var watchers = Enumerable.Range(0, ClientCount).Select(_ => CreateStore(redis)).ToList();
-        var watches = watchers.Select(watcher => Task.Run(() => FollowAsync(watcher, startRevision))).ToList();
+        var watches = watchers.Select(watcher => Task.Run(() => WatchUntilEndAsync(watcher, startRevision))).ToList();
 
         var (kills, failovers) = await RunWritersWithFaultsAsync(redis, store);
         await redis.SettleAsync();
         await store.PutAsync(EndKey, 0);
 
         var surviving = await store.ListChangesAsync<int>(KeyRange.All, startRevision).TakeWhile(change => change.Key != EndKey).ToListAsync();
-        var positions = surviving.Select(change => change.Position).ToHashSet();
-        var seen = await Task.WhenAll(watches).WaitAsync(TestTimeout);
-        output.WriteLine(
-            $"{surviving.Count} changes, {surviving.Count(change => change.Entry is null)} of them deletions, {kills} kills, {failovers} failovers; "
-            + $"seen and lost: {string.Join(' ', seen.Select(watch => watch.Lost.Count))}");
+        var survivingPositions = surviving.Select(change => change.Position).ToHashSet();
+        var watchResults = await Task.WhenAll(watches).WaitAsync(TestTimeout);
+        var deletionCount = surviving.Count(change => change.Entry is null);
+        var lostCounts = string.Join(' ', watchResults.Select(result => result.Lost.Count));
+        output.WriteLine($"{surviving.Count} changes, including {deletionCount} deletions; {kills} kills; {failovers} failovers");
+        output.WriteLine($"Changes that each watch received and that were then lost: {lostCounts}");
         surviving.Count.ShouldBeGreaterThan(100);
-        foreach (var (changes, lost) in seen)
+        foreach (var (changes, lost) in watchResults)
         {
             changes.ShouldBe(surviving);
-            lost.Where(positions.Contains).ShouldBeEmpty();
+            lost.Where(survivingPositions.Contains).ShouldBeEmpty();
         }
 
-        await CompareWithReplayAsync(store, surviving);
+        await AssertPastReadsMatchReplayAsync(store, surviving);
         foreach (var watcher in watchers)
             await watcher.DisposeAsync();
     }
 
-    private static async Task CompareWithReplayAsync(RedisVersionedStore store, List<Change<int>> surviving)
+    private static async Task AssertPastReadsMatchReplayAsync(RedisVersionedStore store, List<Change<int>> surviving)
     {
         var transactions = surviving.GroupBy(change => change.Revision).ToList();
         var sampleInterval = Math.Max(1, transactions.Count / SampledRevisions);
@@ -61,8 +62,12 @@ public sealed class WatchUnderFaultsTests(ITestOutputHelper output)
         {
             foreach (var change in transactions[index])
                 state[change.Key] = change.Entry;
-            if (index % sampleInterval == 0)
-                (await store.GetAllAsOfAsync<int>(Keys, transactions[index].Key)).ShouldBe(Keys.Select(key => state.GetValueOrDefault(key)));
+            if (index % sampleInterval != 0)
+                continue;
+
+            var revision = transactions[index].Key;
+            var expected = Keys.Select(key => state.GetValueOrDefault(key));
+            (await store.GetAllAsOfAsync<int>(Keys, revision)).ShouldBe(expected);
         }
     }
 
@@ -84,8 +89,11 @@ public sealed class WatchUnderFaultsTests(ITestOutputHelper output)
             while (clock.Elapsed < LongRun.Duration)
             {
                 await Task.Delay(random.Next(500, 1000));
-                await RestartAsync(random.Next(ClientCount));
-                if (clock.Elapsed < FailoverInterval * (failovers + 0.5))
+                await RestartWriterAsync(random.Next(ClientCount));
+
+                // One failover is due in the middle of each interval.
+                var nextFailoverTime = FailoverInterval * (failovers + 0.5);
+                if (clock.Elapsed < nextFailoverTime)
                     continue;
 
                 // Measure only the time during which writes are possible.
@@ -105,7 +113,7 @@ public sealed class WatchUnderFaultsTests(ITestOutputHelper output)
                 await KillAsync(writer);
         }
 
-        async Task RestartAsync(int index)
+        async Task RestartWriterAsync(int index)
         {
             kills++;
             await KillAsync(writers[index]);
@@ -128,8 +136,8 @@ public sealed class WatchUnderFaultsTests(ITestOutputHelper output)
         writer.Dispose();
     }
 
-    // Collects changes. When a loss is reported, discards the last change and resumes from the previous one.
-    private static async Task<(List<Change<int>> Changes, List<ChangePosition> Lost)> FollowAsync(RedisVersionedStore store, long startRevision)
+    // Collects changes until EndKey is written. When a loss is reported, discards the last change and resumes from the previous one.
+    private static async Task<(List<Change<int>> Changes, List<ChangePosition> Lost)> WatchUntilEndAsync(RedisVersionedStore store, long startRevision)
     {
         var changes = new List<Change<int>>();
         var lost = new List<ChangePosition>();

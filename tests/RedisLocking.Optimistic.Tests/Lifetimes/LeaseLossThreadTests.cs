@@ -12,41 +12,42 @@ public sealed class LeaseLossThreadTests
         await using var server = await RedisServer.StartAsync();
         await using var network = TcpProxy.Start(server.Port);
         var time = new ManualTime();
-        var clock = new WatchedClock();
+        var storeClock = new ThreadObservingClock();
         await using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = network.Endpoint }, time);
         await using var store = new RedisVersionedStore(
             new RedisStoreOptions { ConnectionString = server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) },
-            clock);
+            storeClock);
         await using var lease = await locks.Mutex("node:7", new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await store.PutAsync("a", 1, Lifetime.Of(lease));
         await server.CliAsync("DEL", "locks:{node:7}");
         network.HoldReplies();
 
-        clock.Watch(() => time.Advance(TimeSpan.FromMinutes(5)));
+        // Advancing the manual clock runs the provider's timer on this thread, and the timer detects that the lease has expired.
+        storeClock.ObserveCurrentThreadDuring(() => time.Advance(TimeSpan.FromMinutes(5)));
 
         network.PassReplies();
         await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("EXISTS", "store:{a}")).Number == 0, "the entry is removed");
-        clock.WasRead.ShouldBeFalse();
+        storeClock.WasReadOnObservedThread.ShouldBeFalse();
     }
 
     /// <summary>Detects store calls on one thread. Every store call starts by reading the clock.</summary>
-    private sealed class WatchedClock : TimeProvider
+    private sealed class ThreadObservingClock : TimeProvider
     {
-        private volatile Thread? _watched;
+        private volatile Thread? _observedThread;
 
-        public bool WasRead { get; private set; }
+        public bool WasReadOnObservedThread { get; private set; }
 
-        public void Watch(Action act)
+        public void ObserveCurrentThreadDuring(Action action)
         {
-            _watched = Thread.CurrentThread;
-            act();
-            _watched = null;
+            _observedThread = Thread.CurrentThread;
+            action();
+            _observedThread = null;
         }
 
         public override long GetTimestamp()
         {
-            if (Thread.CurrentThread == _watched)
-                WasRead = true;
+            if (Thread.CurrentThread == _observedThread)
+                WasReadOnObservedThread = true;
             return base.GetTimestamp();
         }
     }

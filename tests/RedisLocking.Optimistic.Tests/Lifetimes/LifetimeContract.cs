@@ -64,7 +64,8 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
         var expiration = await OtherStore.ListChangesAsync<int>(KeyRange.All, entry.ModifyRevision).SingleAsync();
 
         expiration.Entry.ShouldBeNull();
-        (expiration.Revision - entry.ModifyRevision).ShouldBeGreaterThanOrEqualTo(20_000);
+        var lifetimeInMicroseconds = expiration.Revision - entry.ModifyRevision;
+        lifetimeInMicroseconds.ShouldBeGreaterThanOrEqualTo(20_000);
         (await Store.GetAsOfAsync<int>("a", expiration.Revision - 1)).ShouldBe(entry);
     }
 
@@ -94,6 +95,7 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
         await Store.Txn().Then(Op.Put("a", 2), Op.Put("b", 2, LongLifetime)).CommitAsync();
         await OtherStore.RunAsync(async tx => tx.Put("c", await tx.GetAsync<int>("a"), LongLifetime));
 
+        // Only "d" still has the short lifetime, so its expiration shows that this lifetime has elapsed.
         await WaitForExpirationAsync("d");
 
         (await Store.GetAllAsync<int>(["a", "b", "c"])).Select(entry => entry?.Value).ShouldBe([2, 2, 2]);

@@ -42,6 +42,8 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
         await Should.ThrowAsync<RedisErrorException>(() => FirstRelease.PutAsync(_redis, "a", "2"));
 
         await _store.DeleteAsync("a");
+
+        // The next call detects that no entry has a lifetime, and removes the marker that the first release rejects.
         await _store.GetAsync<int>("a");
 
         await FirstRelease.PutAsync(_redis, "a", "3");
@@ -74,9 +76,10 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
     public async Task Watch_receives_many_expirations_without_any_other_call()
     {
         await _store.History.EnableAsync(new HistoryLimits());
-        var put = (await _store.Txn().Then([.. Enumerable.Range(0, 350).Select(number => Op.Put($"{number}", 1, ShortLifetime))]).CommitAsync()).Revision;
+        var puts = Enumerable.Range(0, 350).Select(number => Op.Put($"{number}", 1, ShortLifetime));
+        var putRevision = (await _store.Txn().Then([.. puts]).CommitAsync()).Revision;
 
-        var expirations = await _store.WatchAsync<int>(KeyRange.All, put).Take(350).ToListAsync().AsTask().WithTestTimeout();
+        var expirations = await _store.WatchAsync<int>(KeyRange.All, putRevision).Take(350).ToListAsync().AsTask().WithTestTimeout();
 
         expirations.Select(change => change.Key).Distinct().Count().ShouldBe(350);
     }
@@ -100,11 +103,13 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
         await using var reader = await _locks.ReadLock("worker").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await _store.PutAsync("a", 1, Lifetime.Of(reader));
 
-        // Simulate an upgrade that Redis has granted, but that the process hasn't accepted or abandoned yet.
-        var id = reader.LeaseId;
-        var number = id[(id.LastIndexOf('/') + 1)..^1];
+        // Simulate an upgrade that Redis has granted, but that the process hasn't accepted or abandoned yet. The ID of an upgrade includes the
+        // number of its reader, so the read lease ".../42r" is replaced with ".../999u42".
+        var numberStart = reader.LeaseId.LastIndexOf('/') + 1;
+        var idPrefix = reader.LeaseId[..numberStart];
+        var readerNumber = reader.LeaseId[numberStart..^1];
         await _redis.SendAsync("DEL", "locks:{worker}");
-        await _redis.SendAsync("ZADD", "locks:{worker}", "99999999999999", $"{id[..^(number.Length + 1)]}999u{number}");
+        await _redis.SendAsync("ZADD", "locks:{worker}", "99999999999999", $"{idPrefix}999u{readerNumber}");
 
         (await _store.GetAsync<int>("a")).ShouldNotBeNull();
         (await _store.Txn().If(reader.IsHeld()).CommitAsync()).Succeeded.ShouldBeTrue();

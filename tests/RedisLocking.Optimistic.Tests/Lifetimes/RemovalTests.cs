@@ -74,25 +74,27 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
     public async Task Watches_skip_the_full_lease_check_if_one_ran_within_the_last_second()
     {
         await _store.History.EnableAsync(new HistoryLimits());
-        var last = 0L;
+        var lastRevision = 0L;
         for (var number = 0; number < 40; number++)
         {
             var lease = await AcquireLeaseAsync(number);
             var entry = await _store.PutAsync($"{number}", 1, Lifetime.Of(lease));
-            last = entry.ModifyRevision;
+            lastRevision = entry.ModifyRevision;
         }
+
+        // While this key exists, the store assumes that a watch has just checked all leases.
         await _redis.SendAsync("SET", "store:revision:checked", "", "PX", "3600000");
         await _redis.SendAsync("CONFIG", "RESETSTAT");
 
         for (var read = 0; read < 10; read++)
-            (await ReadAsWatchAsync(last)).ShouldBeEmpty();
+            (await ReadAsWatchAsync(lastRevision)).ShouldBeEmpty();
 
-        // Each lease check runs one MGET.
-        var statistics = (await _redis.SendAsync("INFO", "commandstats")).Text!;
-        var calls = statistics.Split("cmdstat_mget:calls=")[1].Split(',')[0];
-        int.Parse(calls, CultureInfo.InvariantCulture).ShouldBeLessThan(200);
+        // Each lease check runs one MGET, so ten full checks would run 400.
+        (await GetMgetCountAsync()).ShouldBeLessThan(200);
+
+        // Without the key, the next read checks all leases and creates the key again.
         await _redis.SendAsync("DEL", "store:revision:checked", "locks:{0}", "locks:{39}");
-        (await ReadAsWatchAsync(last)).ShouldBe(["0", "39"], ignoreOrder: true);
+        (await ReadAsWatchAsync(lastRevision)).ShouldBe(["0", "39"], ignoreOrder: true);
         (await _redis.SendAsync("PTTL", "store:revision:checked")).Number.ShouldBeLessThan(1000);
     }
 
@@ -119,7 +121,7 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
                 var existing = await _redis.SendAsync(["EXISTS", .. keys]);
                 return existing.Number == 0;
             },
-            "gets of another key have removed all entries");
+            "reading another key has removed all entries");
         (await _redis.SendAsync("EXISTS", "store:revision:ends", "store:revision:leases")).Number.ShouldBe(0);
     }
 
@@ -163,6 +165,15 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
         await _locks.Mutex(number.ToString(CultureInfo.InvariantCulture), new LeaseOptions { Ttl = TimeSpan.FromHours(1) })
             .AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
+    // Parses a line such as "cmdstat_mget:calls=12,usec=34".
+    private async Task<int> GetMgetCountAsync()
+    {
+        var statistics = (await _redis.SendAsync("INFO", "commandstats")).Text!;
+        var calls = statistics.Split("cmdstat_mget:calls=")[1].Split(',')[0];
+        return int.Parse(calls, CultureInfo.InvariantCulture);
+    }
+
+    // Makes one read as a watch does, and returns the keys that have changed.
     private async Task<IEnumerable<string>> ReadAsWatchAsync(long after)
     {
         var query = new ChangeQuery([(KeyRange.All, ReadCursor.At(ChangePosition.EndOf(after)))], Limit: 100) { IsForWatches = true };

@@ -52,9 +52,9 @@ public sealed class SessionInSlotsTests : IAsyncLifetime
     {
         await using var session = await _locks.OpenSessionAsync(TimeSpan.FromSeconds(60));
         await _store.PutAsync("node:1", 1, Lifetime.Of(session));
-        var inSlot = (await _redis.Primaries[0].CliAsync("KEYS", "locks:session:{session:*:*}")).Texts.ShouldHaveSingleItem()!;
+        var sessionKey = (await _redis.Primaries[0].CliAsync("KEYS", "locks:session:{session:*:*}")).Texts.ShouldHaveSingleItem()!;
 
-        await _redis.Primaries[0].CliAsync("DEL", inSlot);
+        await _redis.Primaries[0].CliAsync("DEL", sessionKey);
         _redis.Proxies[0].DropConnections();
 
         await session.Lost.WaitForCancellationAsync();

@@ -2,7 +2,10 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Optimistic.Tests.Listing;
 
-/// <summary>Writes entries like the first release, which ignores the revision's markers and stores the next revision without them.</summary>
+/// <summary>
+/// Writes entries like the first release of this library. It stores the next revision without the feature markers that newer releases add to it,
+/// and fails if a marker makes the revision nonnumeric.
+/// </summary>
 internal static class FirstRelease
 {
     private const string PutScript = """

@@ -54,12 +54,13 @@ public sealed class IndexBuildTests
     [Fact]
     public async Task Index_build_restarts_on_a_server_that_is_missing_one_of_its_steps()
     {
-        // Before the third step, simulate the promotion of a replica that has only the first step.
-        const string Reads = "local found, steps_done";
+        // The proxy inserts code into the build script. Before the third step, that code simulates the promotion of a replica that has only the
+        // first step.
+        const string InsertionPoint = "local found, steps_done";
         const string Promotion =
             "if step == 3 and redis.call('SETNX', 'promoted', 1) == 1 then redis.call('ZREMRANGEBYLEX', index, '[g', '+') redis.call('SET', progress, 1) end ";
         await using var server = await RedisServer.StartAsync();
-        await using var proxy = TcpProxy.Start(server.Port, new RequestRewriter(Reads, Promotion + Reads));
+        await using var proxy = TcpProxy.Start(server.Port, new RequestRewriter(InsertionPoint, Promotion + InsertionPoint));
         await using var store = CreateStore(proxy.Endpoint);
         await FillAsync(store, "a", 600);
 

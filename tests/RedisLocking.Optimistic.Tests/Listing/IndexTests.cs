@@ -96,6 +96,8 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
     public async Task Partially_built_index_is_completed()
     {
         var entry = await _store.PutAsync("a", 1);
+
+        // Simulate an abandoned build: the prefix "00" marks the index as incomplete, and the index has only the member that identifies the build.
         await _redis.SendAsync("SET", "store:revision", $"00{entry.Version}");
         await _redis.SendAsync("ZADD", Index, "0", $"build{entry.Version}");
         await _store.PutAsync("b", 1);
@@ -110,7 +112,7 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
     public async Task Deleted_index_is_rebuilt(params string[] command)
     {
         await _store.PutAsync("a", 1);
-        await ListKeysAsync();
+        await ListKeysAsync(); // Build the index.
         await _redis.SendAsync(command);
         await _store.PutAsync("b", 1);
 
@@ -122,7 +124,7 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
     {
         await _store.PutAsync("a", 1);
         await _store.PutAsync("{g}b", 1);
-        await ListKeysAsync();
+        await ListKeysAsync(); // Build the index.
         await _redis.SendAsync("DEL", "store:{g}:{g}b");
 
         var page = await _store.ListAsync<int>(KeyRange.All);

@@ -31,7 +31,8 @@ public sealed class MemoryIndexTests
             await store.DeleteAsync(removed);
             model.Remove(removed);
 
-            var range = random.GetItems([KeyRange.All, KeyRange.Group("a"), KeyRange.Prefix(CreateKey()), KeyRange.Key(CreateKey())], 1)[0];
+            KeyRange[] ranges = [KeyRange.All, KeyRange.Group("a"), KeyRange.Prefix(CreateKey()), KeyRange.Key(CreateKey())];
+            var range = random.GetItems(ranges, 1)[0];
             var candidate = CreateKey();
             var after = range.Contains(candidate) ? candidate : null;
             var page = await store.ListAsync<int>(range, after, limit: 5);
@@ -60,7 +61,7 @@ public sealed class MemoryIndexTests
         for (var index = 0; index < count; index++)
             await store.PutAsync($"order:{index}", index);
         var request = new RangeRequest(KeyRange.Prefix("order:"), after: null, limit: 10);
-        await store.ReadRangeAsync(request);
+        await store.ReadRangeAsync(request); // Exclude one-time allocations.
 
         // The in-memory store completes synchronously, so the call stays on this thread.
         var before = GC.GetAllocatedBytesForCurrentThread();

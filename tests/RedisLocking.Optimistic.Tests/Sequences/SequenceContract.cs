@@ -156,7 +156,8 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
     {
         var sequence = Store.Sequence("seat", SequenceOptions.Range(1, 5));
         await sequence.NextAsync(3);
-        (await sequence.TryReturnAsync(await sequence.NextAsync(2))).ShouldBeTrue();
+        var lastNumbers = await sequence.NextAsync(2);
+        (await sequence.TryReturnAsync(lastNumbers)).ShouldBeTrue();
         (await sequence.NextAsync()).First.ShouldBe(4);
     }
 

@@ -25,7 +25,8 @@ public sealed class SequenceProcessTests
 
         var numbers = allocated.SelectMany(processNumbers => processNumbers).Order().ToList();
         numbers.Count.ShouldBe(countPerProcess * ProcessCount);
-        numbers.Zip(numbers.Skip(1)).Count(pair => pair.First == pair.Second).ShouldBe(0);
+        var duplicateCount = numbers.Zip(numbers.Skip(1)).Count(pair => pair.First == pair.Second);
+        duplicateCount.ShouldBe(0);
         numbers[0].ShouldBe(1);
         numbers[^1].ShouldBeLessThanOrEqualTo(numbers.Count + (ProcessCount / 2 * BlockSize), "each process leaves at most one block unused");
     }
@@ -40,18 +41,7 @@ public sealed class SequenceProcessTests
         using var process = Process.Start(new ProcessStartInfo("dotnet", command) { RedirectStandardOutput = true })!;
         try
         {
-            var numbers = new List<long>(count);
-            while (await process.StandardOutput.ReadLineAsync().WaitAsync(ProcessTimeout) is { } line)
-            {
-                if (line.Split(' ') is not [var firstText, var lastText])
-                    throw new InvalidOperationException(line);
-
-                var first = long.Parse(firstText, CultureInfo.InvariantCulture);
-                var last = long.Parse(lastText, CultureInfo.InvariantCulture);
-                for (var number = first; number <= last; number++)
-                    numbers.Add(number);
-            }
-
+            var numbers = await ReadNumbersAsync(process.StandardOutput);
             await process.WaitForExitAsync().WaitAsync(ProcessTimeout);
             process.ExitCode.ShouldBe(0);
             return numbers;
@@ -61,5 +51,23 @@ public sealed class SequenceProcessTests
             if (!process.HasExited)
                 process.Kill();
         }
+    }
+
+    // Each line is an inclusive range. For example, "4 6" represents the numbers 4, 5 and 6.
+    private static async Task<List<long>> ReadNumbersAsync(StreamReader output)
+    {
+        var numbers = new List<long>();
+        while (await output.ReadLineAsync().WaitAsync(ProcessTimeout) is { } line)
+        {
+            if (line.Split(' ') is not [var firstText, var lastText])
+                throw new InvalidOperationException($"The worker printed a line that isn't a range: {line}");
+
+            var first = long.Parse(firstText, CultureInfo.InvariantCulture);
+            var last = long.Parse(lastText, CultureInfo.InvariantCulture);
+            for (var number = first; number <= last; number++)
+                numbers.Add(number);
+        }
+
+        return numbers;
     }
 }

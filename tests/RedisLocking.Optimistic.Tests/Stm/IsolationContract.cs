@@ -146,7 +146,8 @@ public abstract class IsolationContract<TFixture>(TFixture fixture) : StoreContr
             level);
     }
 
-    // Interferes only during the first attempt, so that each test shows the effect of a single change.
+    // Runs a transaction body that receives a callback. The callback runs "interfere" only on its first call, so that each test shows the effect
+    // of a single concurrent change.
     private async Task RunWithInterferenceAsync(StmIsolation level, Func<Task> interfere, Func<StmTransaction, Func<Task>, Task> body)
     {
         var hasInterfered = false;

@@ -11,13 +11,13 @@ public sealed class StmCacheTests
     private static readonly StmOptions NoPause = new() { MaxAttempts = 10_000, MaxPause = TimeSpan.Zero };
 
     private readonly FakeTimeProvider _time = new();
-    private readonly InMemoryVersionedStore _entries;
+    private readonly InMemoryVersionedStore _innerStore;
     private readonly CountingStore _store;
 
     public StmCacheTests()
     {
-        _entries = new InMemoryVersionedStore(timeProvider: _time);
-        _store = new CountingStore(_entries);
+        _innerStore = new InMemoryVersionedStore(timeProvider: _time);
+        _store = new CountingStore(_innerStore);
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class StmCacheTests
     public async Task Stale_cached_entry_requires_two_commit_requests()
     {
         await IncrementAsync("a");
-        await _entries.PutAsync("a", 10);
+        await _innerStore.PutAsync("a", 10);
 
         await IncrementAsync("a");
 
@@ -66,7 +66,7 @@ public sealed class StmCacheTests
     [Fact]
     public async Task Large_value_is_not_cached()
     {
-        await _entries.PutAsync("a", new string('a', 3000));
+        await _innerStore.PutAsync("a", new string('a', 3000));
         for (var round = 0; round < 2; round++)
             await _store.RunAsync(async tx => tx.Put("a", await tx.GetAsync<string>("a")));
 
@@ -93,7 +93,7 @@ public sealed class StmCacheTests
 
         await Task.WhenAll(Enumerable.Range(0, bodies).Select(_ => Task.Run(() => IncrementAsync("a")))).WithTestTimeout();
 
-        (await _entries.GetAsync<int>("a"))!.Value.ShouldBe(1 + bodies);
+        (await _innerStore.GetAsync<int>("a"))!.Value.ShouldBe(1 + bodies);
         _store.Conflicts.ShouldBe(0);
         _store.Requests.ShouldBe(2 + bodies);
     }
@@ -106,7 +106,7 @@ public sealed class StmCacheTests
 
         await Task.WhenAll(Enumerable.Range(0, bodies).Select(_ => Task.Run(AddNumberAsync))).WithTestTimeout();
 
-        (await _entries.Sequence("order").PeekAsync()).ShouldBe(2 + bodies);
+        (await _innerStore.Sequence("order").PeekAsync()).ShouldBe(2 + bodies);
         _store.Conflicts.ShouldBe(0);
 
         Task AddNumberAsync() => _store.RunAsync(
@@ -162,16 +162,18 @@ public sealed class StmCacheTests
         (await writing.WithTestTimeout()).ShouldBe(2);
     }
 
+    // Increments the entries in one transaction, and returns the new value of the last one.
     private Task<int> IncrementAsync(params string[] keys) => _store.RunAsync(
         async tx =>
         {
-            var sum = 0;
+            var newValue = 0;
             foreach (var key in keys)
             {
-                sum = await tx.GetAsync<int>(key) + 1;
-                tx.Put(key, sum);
+                newValue = await tx.GetAsync<int>(key) + 1;
+                tx.Put(key, newValue);
             }
-            return sum;
+
+            return newValue;
         },
         NoPause);
 }

@@ -60,9 +60,9 @@ public abstract partial class StmContract<TFixture>
     public async Task Cached_entries_from_different_revisions_are_not_seen_together(StmIsolation isolation)
     {
         await Store.ChangeAllAsync([EntryChange.Put("a", 1), EntryChange.Put("b", 1)]);
-        await ReadAndMarkAsync("a");
+        await CacheEntryAsync("a");
         await OtherStore.ChangeAllAsync([EntryChange.Put("a", 2), EntryChange.Put("b", 2)]);
-        await ReadAndMarkAsync("b");
+        await CacheEntryAsync("b");
 
         await Store.RunAsync(
             async tx =>
@@ -72,7 +72,8 @@ public abstract partial class StmContract<TFixture>
             },
             isolation);
 
-        Task ReadAndMarkAsync(string key) => Store.RunAsync(async tx => tx.Put("mark", await tx.GetAsync<int>(key)));
+        // Reads the entry in a transaction that commits a write, which caches the entry.
+        Task CacheEntryAsync(string key) => Store.RunAsync(async tx => tx.Put("mark", await tx.GetAsync<int>(key)));
     }
 
     [Fact]

@@ -4,6 +4,7 @@ namespace RedisLocking.Optimistic.Tests.Stm;
 
 public abstract partial class StmContract<TFixture>
 {
+    // In a cluster, the sequence with this name is in the same hash slot as the entries.
     private string SequenceName => Tested.LockName.Value;
 
     [Fact]
@@ -30,16 +31,19 @@ public abstract partial class StmContract<TFixture>
     {
         var options = new StmOptions { Isolation = isolation, MaxAttempts = 10_000 };
 
-        var allocated = await Task.WhenAll(Enumerable.Range(0, 40).Select(body => (body % 2 == 0 ? Store : OtherStore).RunAsync(
-            async tx =>
-            {
-                var number = (await tx.NextAsync(SequenceName)).First;
-                tx.Put(GetKey(number), "new");
-                return number;
-            },
-            options))).WithTestTimeout();
+        var transactions = Enumerable.Range(0, 40)
+            .Select(index => index % 2 == 0 ? Store : OtherStore)
+            .Select(store => store.RunAsync(CreateEntryAsync, options));
+        var allocated = await Task.WhenAll(transactions).WithTestTimeout();
 
         allocated.Order().ShouldBe(Enumerable.Range(1, 40).Select(number => (long)number));
+
+        async Task<long> CreateEntryAsync(StmTransaction tx)
+        {
+            var number = (await tx.NextAsync(SequenceName)).First;
+            tx.Put(GetKey(number), "new");
+            return number;
+        }
     }
 
     [Fact]
@@ -101,6 +105,8 @@ public abstract partial class StmContract<TFixture>
         await Store.Sequence(SequenceName).SetAsync(2);
         var attempts = 0;
 
+        // Attempt 1 conflicts on entry 0. Attempt 2 doesn't read entry 0, but both that entry and the range change before it reads entry 1.
+        // Attempt 3 runs without interference.
         var allocated = await Store.RunAsync(async tx =>
         {
             attempts++;

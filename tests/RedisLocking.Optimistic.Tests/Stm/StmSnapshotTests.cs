@@ -6,9 +6,13 @@ namespace RedisLocking.Optimistic.Tests.Stm;
 [Tier.Unit]
 public sealed class StmSnapshotTests
 {
+    private const int GroupCount = 4;
+
+    // Disable the delay between attempts, because nothing advances the fake clock.
     private static readonly StmOptions NoPause = new() { MaxAttempts = 10_000, MaxPause = TimeSpan.Zero };
 
-    private static readonly string[] Keys = [.. Enumerable.Range(0, 40).Select(index => $"{{g{index % 4}}}:{index}")];
+    // The keys are "{g0}:0", "{g1}:1" and so on, where the hash tag is the group.
+    private static readonly string[] Keys = [.. Enumerable.Range(0, 40).Select(index => $"{{g{index % GroupCount}}}:{index}")];
 
     private readonly FakeTimeProvider _time = new();
 
@@ -78,6 +82,8 @@ public sealed class StmSnapshotTests
         var replica = new InMemoryVersionedStore(timeProvider: _time);
         foreach (var server in (IVersionedStore[])[primary, replica])
             await server.ChangeAllAsync([.. Keys.Select(key => EntryChange.Put(key, 10))]);
+
+        // The replica misses a transfer from a key in the first half to a key in the second half.
         await primary.ChangeAllAsync([EntryChange.Put(Keys[15], 5), EntryChange.Put(Keys[35], 15)]);
         _time.Advance(TimeSpan.FromSeconds(1));
         if (isReplicaWritten)
@@ -99,55 +105,71 @@ public sealed class StmSnapshotTests
     {
         var random = new Random(seed);
         var store = new InMemoryVersionedStore(timeProvider: _time);
-        var model = new List<Dictionary<string, long>> { new() };
-        var isConsistent = true;
+
+        // Every state that the store has had, oldest first. A state has the value of each key and the version of each group, where 0 means absent.
+        var states = new List<Dictionary<string, long>> { new() };
+        var sawOnlyRealStates = true;
         var writePercent = random.Next(5, 100);
-        var observed = new ObservedStore(store) { AfterRequest = () => random.Next(100) < writePercent ? WriteAsync() : Task.CompletedTask };
+        var observed = new ObservedStore(store) { AfterRequest = WriteOccasionallyAsync };
         for (var write = 0; write < 30; write++)
-            await WriteAsync();
+            await WriteRandomKeysAsync();
 
         // Later rounds start with the entries that previous rounds have cached.
         for (var round = 0; round < 4; round++)
         {
-            var firstState = model.Count - 1;
-            var seen = await observed.RunAsync(ReadAsync, NoPause with { Isolation = isolation });
-            isConsistent.ShouldBeTrue($"Seed {seed} saw a state that never existed.");
-            model.Skip(firstState).Any(state => Matches(state, seen)).ShouldBeTrue($"Seed {seed} returned an outdated state.");
+            var startStateIndex = states.Count - 1;
+            var reads = await observed.RunAsync(ReadRandomKeysAsync, NoPause with { Isolation = isolation });
+            sawOnlyRealStates.ShouldBeTrue($"With seed {seed}, an attempt read values that never existed together.");
+            var isCurrent = states.Skip(startStateIndex).Any(state => Matches(state, reads));
+            isCurrent.ShouldBeTrue($"With seed {seed}, the transaction returned a state that was replaced before it started.");
         }
 
-        async Task<List<(string Key, long Value)>> ReadAsync(StmTransaction tx)
+        async Task<List<(string Key, long Value)>> ReadRandomKeysAsync(StmTransaction tx)
         {
             var seen = new List<(string Key, long Value)>();
             for (var step = 0; step < 20; step++)
             {
                 var keys = random.GetItems(Keys, random.Next(1, 4));
-                var group = $"g{random.Next(4)}";
-                if (random.Next(15) == 0)
+                var group = $"g{random.Next(GroupCount)}";
+                var readsGroupVersion = random.Next(15) == 0;
+                if (readsGroupVersion)
                     seen.Add((group, await tx.GetGroupVersionAsync(group)));
                 else if (keys is [var key])
                     seen.Add((key, await tx.GetAsync<long>(key)));
                 else
                     seen.AddRange(keys.Zip(await tx.GetManyAsync<long>(keys)));
 
-                // An assertion here would be swallowed if the attempt is restarted.
-                isConsistent &= model.Exists(state => Matches(state, seen));
+                // Only record the result, because a failed assertion would be swallowed if the attempt is restarted.
+                sawOnlyRealStates &= states.Exists(state => Matches(state, seen));
             }
 
             return seen;
         }
 
-        async Task WriteAsync()
+        async Task WriteOccasionallyAsync()
         {
-            var state = new Dictionary<string, long>(model[^1]);
+            if (random.Next(100) < writePercent)
+                await WriteRandomKeysAsync();
+        }
+
+        async Task WriteRandomKeysAsync()
+        {
+            var state = new Dictionary<string, long>(states[^1]);
             var keys = random.GetItems(Keys, 3).Distinct().ToList();
             foreach (var key in keys)
-                state[key] = random.Next(5) == 0 ? 0 : model.Count;
-            await store.ChangeAllAsync([.. keys.Select(key => state[key] == 0 ? EntryChange.Delete(key, Expected.Any) : EntryChange.Put(key, state[key]))]);
-            for (var group = 0; group < 4; group++)
+            {
+                var isDeleted = random.Next(5) == 0;
+                state[key] = isDeleted ? 0 : states.Count;
+            }
+
+            await store.ChangeAllAsync([.. keys.Select(key => CreateChange(key, state[key]))]);
+            for (var group = 0; group < GroupCount; group++)
                 state[$"g{group}"] = await store.Group($"g{group}").GetVersionAsync();
-            model.Add(state);
+            states.Add(state);
         }
     }
+
+    private static EntryChange CreateChange(string key, long value) => value == 0 ? EntryChange.Delete(key, Expected.Any) : EntryChange.Put(key, value);
 
     private static bool Matches(Dictionary<string, long> state, List<(string Key, long Value)> seen) =>
         seen.TrueForAll(read => state.GetValueOrDefault(read.Key) == read.Value);

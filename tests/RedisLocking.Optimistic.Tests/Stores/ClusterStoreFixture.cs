@@ -5,7 +5,7 @@ namespace RedisLocking.Optimistic.Tests.Stores;
 /// <summary>Provides a store on a cluster. The store uses a partition, which multi-key transactions require there.</summary>
 public sealed class ClusterStoreFixture : StoreFixture
 {
-    private static int _tests;
+    private static int _testCount;
     private string? _connectionString;
 
     public override Type StoreType => typeof(RedisVersionedStore);
@@ -14,7 +14,7 @@ public sealed class ClusterStoreFixture : StoreFixture
 
     public override TestedStore Create()
     {
-        var test = "test-" + Interlocked.Increment(ref _tests).ToString(CultureInfo.InvariantCulture);
-        return new TestedRedisStore(_connectionString!, test, partition: test);
+        var testId = "test-" + Interlocked.Increment(ref _testCount).ToString(CultureInfo.InvariantCulture);
+        return new TestedRedisStore(_connectionString!, testId, partition: testId);
     }
 }

@@ -68,6 +68,8 @@ public sealed class PermissionTests : IAsyncLifetime
         await _redis.AllowOnlyAsync([.. DocumentedPermissions.For("versioned values"), .. DocumentedPermissions.Row("history of versioned values")]);
         await using var store = CreateStore();
         await store.History.EnableAsync(new HistoryLimits { MaxVersions = 2, MaxAge = TimeSpan.FromHours(1), MaxAgeOfDeleted = TimeSpan.FromMinutes(1) });
+
+        // These writes make both MaxVersions and MaxAgeOfDeleted trim the history, so that their commands are also checked.
         var initial = await store.PutAsync("quiet", 0);
         for (var value = 1; value < 5; value++)
             await store.PutAsync("settings", value);

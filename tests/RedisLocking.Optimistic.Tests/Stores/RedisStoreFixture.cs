@@ -13,7 +13,7 @@ public sealed class RedisStoreFixture : StoreFixture
 {
     // The first test starts the servers, because xUnit treats a skip during fixture initialization as a failure.
     private readonly Servers _servers = new();
-    private int _tests;
+    private int _testCount;
 
     public override Type StoreType => typeof(RedisVersionedStore);
 
@@ -25,9 +25,9 @@ public sealed class RedisStoreFixture : StoreFixture
 
     public override TestedStore Create()
     {
-        var test = "test-" + Interlocked.Increment(ref _tests).ToString(CultureInfo.InvariantCulture);
+        var testId = "test-" + Interlocked.Increment(ref _testCount).ToString(CultureInfo.InvariantCulture);
         var server = _servers.Server;
-        return new TestedRedisStore(server.ConnectionString, test, partition: server.Profile.HasSlots ? test : null);
+        return new TestedRedisStore(server.ConnectionString, testId, partition: server.Profile.HasSlots ? testId : null);
     }
 
     private sealed class Servers() : SharedServerFixture<VendorRedis>(() => VendorRedis.StartAsync(VendorProfile.Selected))
@@ -37,17 +37,20 @@ public sealed class RedisStoreFixture : StoreFixture
 }
 
 /// <summary>Wraps a Redis store on any topology.</summary>
-internal sealed class TestedRedisStore(string connectionString, string test, string? partition) : TestedStore
+/// <param name="connectionString">The connection string of the Redis server.</param>
+/// <param name="testId">A unique ID that prefixes the keys of the test.</param>
+/// <param name="partition">The partition that puts all entries in one hash slot, or null if the server has no slots.</param>
+internal sealed class TestedRedisStore(string connectionString, string testId, string? partition) : TestedStore
 {
     // On a busy machine, the first call of a new process can take much longer than the default deadline.
     private static readonly TimeSpan LongDeadline = TimeSpan.FromSeconds(30);
 
-    private readonly RedisVersionedStore _store = CreateStore(connectionString, test, partition);
-    private readonly RedisVersionedStore _otherStore = CreateStore(connectionString, test, partition);
+    private readonly RedisVersionedStore _store = CreateStore(connectionString, testId, partition);
+    private readonly RedisVersionedStore _otherStore = CreateStore(connectionString, testId, partition);
     private readonly RedisLockProvider _locks = new(new RedisLockOptions
     {
         ConnectionString = connectionString,
-        KeyPrefix = test + "-locks",
+        KeyPrefix = testId + "-locks",
         OperationDeadline = LongDeadline,
     });
 
@@ -64,7 +67,9 @@ internal sealed class TestedRedisStore(string connectionString, string test, str
     public override async Task SkipRevisionsAsync(TimeSpan time)
     {
         await using var redis = await ConnectionMultiplexer.ConnectAsync(connectionString + ",connectTimeout=30000,asyncTimeout=30000");
-        var pattern = partition is null ? $"{test}-store:revision" : $"{test}-store:revision:{{*}}";
+
+        // With a partition, the revision key has a hash tag that depends on the slot, so search for it.
+        var pattern = partition is null ? $"{testId}-store:revision" : $"{testId}-store:revision:{{*}}";
         var key = await redis.GetServers()
             .Where(server => !server.IsReplica)
             .ToAsyncEnumerable()
@@ -81,10 +86,10 @@ internal sealed class TestedRedisStore(string connectionString, string test, str
         _locks.Dispose();
     }
 
-    private static RedisVersionedStore CreateStore(string connectionString, string test, string? partition) => new(new RedisStoreOptions
+    private static RedisVersionedStore CreateStore(string connectionString, string testId, string? partition) => new(new RedisStoreOptions
     {
         ConnectionString = connectionString,
-        KeyPrefix = test + "-store",
+        KeyPrefix = testId + "-store",
         Partition = partition,
         OperationDeadline = LongDeadline,
     });

@@ -39,6 +39,7 @@ public abstract partial class TransactionContract<TFixture>
     [Fact]
     public async Task Integer_operands_are_not_rounded_to_float_precision()
     {
+        // The smallest positive integer that a float can't represent.
         const int number = 16_777_217;
         await Store.PutAsync("count", number);
         var count = Compare.Value("count");

@@ -45,13 +45,12 @@ public abstract partial class TransactionContract<TFixture>
     {
         var order = new Order("ann", [1, 2], new Dictionary<string, double> { ["x"] = 0.1, ["y"] = 2 }, Note: null);
         await Store.PutAsync("order", order);
-        await OtherStore.ExecuteAsync(
-            new TransactionRequest(
-                [],
-                [Operation.Put("typed", """{ "note":null, "more": {"y": 2.0, "x" : 1e-1}, "lines": [1 , 2], "customer":"\u0061nn" }"""u8.ToArray())],
-                []));
 
-        foreach (var key in (string[])["order", "typed"])
+        // The same content with a different property order, spacing, escaping and number format.
+        var equivalentJson = """{ "note":null, "more": {"y": 2.0, "x" : 1e-1}, "lines": [1 , 2], "customer":"\u0061nn" }"""u8.ToArray();
+        await OtherStore.ExecuteAsync(new TransactionRequest([], [Operation.Put("equivalent", equivalentJson)], []));
+
+        foreach (var key in (string[])["order", "equivalent"])
         {
             (await EvaluateAsync(Compare.Value(key).Equal(order))).ShouldBeTrue(key);
             (await EvaluateAsync(Compare.Value(key).NotEqual(order))).ShouldBeFalse(key);
@@ -74,7 +73,7 @@ public abstract partial class TransactionContract<TFixture>
         (await EvaluateAsync(new Comparison(ComparisonTarget.Json, "a", ComparisonOperator.Equal, other))).ShouldBeTrue();
     }
 
-    // Redis decodes numbers as doubles, and an empty array as an empty object.
+    // Redis decodes numbers as doubles, and an empty array as an empty object, so a comparison of the decoded values alone would confuse some pairs.
     [Theory]
     [InlineData("[9007199254740993]", "[9007199254740992]")]
     [InlineData("[0.12345678901234567]", "[0.12345678901234568]")]

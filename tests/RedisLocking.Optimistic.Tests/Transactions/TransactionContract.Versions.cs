@@ -82,10 +82,10 @@ public abstract partial class TransactionContract<TFixture>
     private async Task<Account> CreateStaleAccountAsync(string key)
     {
         await Store.PutAsync(key, new Account { Balance = 10 });
-        var read = (await Store.GetAsync<Account>(key))!.Value;
-        var others = (await OtherStore.GetAsync<Account>(key))!.Value;
-        others.Balance = 7777;
-        await OtherStore.PutAsync(key, others);
-        return read;
+        var stale = (await Store.GetAsync<Account>(key))!.Value;
+        var current = (await OtherStore.GetAsync<Account>(key))!.Value;
+        current.Balance = 7777;
+        await OtherStore.PutAsync(key, current);
+        return stale;
     }
 }

@@ -84,10 +84,10 @@ public abstract partial class TransactionContract<TFixture>(TFixture fixture) : 
     }
 
     [Theory]
-    [InlineData(0, "===", true)]
-    [InlineData(1, "===", false)]
-    [InlineData(0, "!", false)]
-    [InlineData(1, "!", true)]
+    [InlineData(0, "==", true)]
+    [InlineData(1, "==", false)]
+    [InlineData(0, "!=", false)]
+    [InlineData(1, "!=", true)]
     [InlineData(-1, ">", true)]
     [InlineData(0, ">", false)]
     [InlineData(1, "<", true)]
@@ -103,8 +103,8 @@ public abstract partial class TransactionContract<TFixture>(TFixture fixture) : 
 
         Comparison CreateComparison(NumberComparison compare, long number) => operation switch
         {
-            "===" => compare.Equal(number),
-            "!" => compare.NotEqual(number),
+            "==" => compare.Equal(number),
+            "!=" => compare.NotEqual(number),
             ">" => compare.Greater(number),
             _ => compare.Less(number),
         };

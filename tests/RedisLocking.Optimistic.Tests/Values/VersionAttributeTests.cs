@@ -28,17 +28,17 @@ public sealed partial class VersionAttributeTests
     [MemberData(nameof(PutMethods))]
     public async Task Stale_put_is_rejected_for_every_property_declaration(PutMethod method)
     {
-        await VerifyEveryDeclaredTypeAsync<PublicVersion>(method);
-        await VerifyEveryDeclaredTypeAsync<InternalVersion>(method);
-        await VerifyEveryDeclaredTypeAsync<PrivateVersion>(method);
-        await VerifyEveryDeclaredTypeAsync<InheritedPrivateVersion>(method);
-        await VerifyEveryDeclaredTypeAsync<PrivateSetter>(method);
-        await VerifyEveryDeclaredTypeAsync<IgnoredVersion>(method);
-        await VerifyEveryDeclaredTypeAsync<InitOnlyVersion>(method);
-        await VerifyEveryDeclaredTypeAsync<OverriddenVersion>(method);
-        await VerifyEveryDeclaredTypeAsync<InterfaceVersion>(method);
-        await VerifyEveryDeclaredTypeAsync<StructVersion>(method);
-        await VerifyAsync<Shape, Shape>(_store, new Circle { Version = 0 }, method);
+        await AssertStalePutFailsAsAnyTypeAsync<PublicVersion>(method);
+        await AssertStalePutFailsAsAnyTypeAsync<InternalVersion>(method);
+        await AssertStalePutFailsAsAnyTypeAsync<PrivateVersion>(method);
+        await AssertStalePutFailsAsAnyTypeAsync<InheritedPrivateVersion>(method);
+        await AssertStalePutFailsAsAnyTypeAsync<PrivateSetter>(method);
+        await AssertStalePutFailsAsAnyTypeAsync<IgnoredVersion>(method);
+        await AssertStalePutFailsAsAnyTypeAsync<InitOnlyVersion>(method);
+        await AssertStalePutFailsAsAnyTypeAsync<OverriddenVersion>(method);
+        await AssertStalePutFailsAsAnyTypeAsync<InterfaceVersion>(method);
+        await AssertStalePutFailsAsAnyTypeAsync<StructVersion>(method);
+        await AssertStalePutFailsAsync<Shape, Shape>(_store, new Circle { Version = 0 }, method);
     }
 
     [Theory]
@@ -49,12 +49,12 @@ public sealed partial class VersionAttributeTests
         options.SerializerOptions.TypeInfoResolver = EntityContext.Default;
         var store = new InMemoryVersionedStore(options);
 
-        await VerifyAsync<PublicVersion, object>(store, new(), method);
-        await VerifyAsync<InternalVersion, InternalVersion>(store, new(), method);
-        await VerifyAsync<PrivateSetter, PrivateSetter>(store, new(), method);
-        await VerifyAsync<IgnoredVersion, IgnoredVersion>(store, new(), method);
-        await VerifyAsync<InitOnlyVersion, InitOnlyVersion>(store, new(), method);
-        await VerifyAsync<Shape, Shape>(store, new Circle { Version = 0 }, method);
+        await AssertStalePutFailsAsync<PublicVersion, object>(store, new(), method);
+        await AssertStalePutFailsAsync<InternalVersion, InternalVersion>(store, new(), method);
+        await AssertStalePutFailsAsync<PrivateSetter, PrivateSetter>(store, new(), method);
+        await AssertStalePutFailsAsync<IgnoredVersion, IgnoredVersion>(store, new(), method);
+        await AssertStalePutFailsAsync<InitOnlyVersion, InitOnlyVersion>(store, new(), method);
+        await AssertStalePutFailsAsync<Shape, Shape>(store, new Circle { Version = 0 }, method);
     }
 
     [Fact]
@@ -87,11 +87,11 @@ public sealed partial class VersionAttributeTests
     [Fact]
     public async Task Unusable_property_is_rejected_with_a_remedy_before_anything_is_written()
     {
-        await VerifyRejectedAsync(new GetterOnlyVersion(), "GetterOnlyVersion.Version cannot be set", "Add a set or init accessor");
-        await VerifyRejectedAsync<object>(new ConstructorVersion(0), "ConstructorVersion.Version cannot be set", "Add a set or init accessor");
-        await VerifyRejectedAsync(new StaticVersion(), "StaticVersion.Version cannot be read", "Use an instance property");
-        await VerifyRejectedAsync(new InternalInt32Version(), "InternalInt32Version.Version is of type Int32", "Change its type to long");
-        await VerifyRejectedAsync<object>(new TwoVersions(), "TwoVersions has 2 properties", "only one property");
+        await AssertTypeIsRejectedAsync(new GetterOnlyVersion(), "GetterOnlyVersion.Version cannot be set", "Add a set or init accessor");
+        await AssertTypeIsRejectedAsync<object>(new ConstructorVersion(0), "ConstructorVersion.Version cannot be set", "Add a set or init accessor");
+        await AssertTypeIsRejectedAsync(new StaticVersion(), "StaticVersion.Version cannot be read", "Use an instance property");
+        await AssertTypeIsRejectedAsync(new InternalInt32Version(), "InternalInt32Version.Version is of type Int32", "Change its type to long");
+        await AssertTypeIsRejectedAsync<object>(new TwoVersions(), "TwoVersions has 2 properties", "only one property");
     }
 
     [Fact]
@@ -140,16 +140,16 @@ public sealed partial class VersionAttributeTests
         (await _store.GetValueAsync<Page>(Key))!.Text.ShouldBe("c");
     }
 
-    private async Task VerifyEveryDeclaredTypeAsync<TEntity>(PutMethod method)
+    private async Task AssertStalePutFailsAsAnyTypeAsync<TEntity>(PutMethod method)
         where TEntity : IEntity, new()
     {
-        await VerifyAsync<TEntity, TEntity>(_store, new(), method);
-        await VerifyAsync<TEntity, IEntity>(_store, new(), method);
-        await VerifyAsync<TEntity, object>(_store, new(), method);
+        await AssertStalePutFailsAsync<TEntity, TEntity>(_store, new(), method);
+        await AssertStalePutFailsAsync<TEntity, IEntity>(_store, new(), method);
+        await AssertStalePutFailsAsync<TEntity, object>(_store, new(), method);
     }
 
     // Two clients read the entity as TEntity and save it as TDeclared. The second save must not overwrite the first.
-    private static async Task VerifyAsync<TEntity, TDeclared>(IVersionedStore store, TEntity initial, PutMethod method)
+    private static async Task AssertStalePutFailsAsync<TEntity, TDeclared>(IVersionedStore store, TEntity initial, PutMethod method)
         where TEntity : IEntity
     {
         var key = $"{typeof(TEntity).Name} as {typeof(TDeclared).Name}";
@@ -166,7 +166,7 @@ public sealed partial class VersionAttributeTests
         (await store.GetValueAsync<TEntity>(key))!.Salary.ShouldBe(200, key);
     }
 
-    private async Task VerifyRejectedAsync<T>(T value, string reason, string remedy)
+    private async Task AssertTypeIsRejectedAsync<T>(T value, string reason, string remedy)
     {
         var exception = await Should.ThrowAsync<InvalidOperationException>(async () => await _store.PutAsync(Key, value, Expected.Any));
 

@@ -7,6 +7,7 @@ public abstract partial class VersionedValueContract<TFixture>
     [Fact]
     public async Task Value_larger_than_1_MB_is_rejected_with_its_key_in_the_message()
     {
+        // The JSON of a string includes two quotation marks.
         var largest = new string('x', StoreLimits.MaxValueBytes - 2);
         await Store.PutAsync("large", largest);
         (await Store.GetAsync<string>("large"))!.Value.Length.ShouldBe(largest.Length);
