@@ -85,7 +85,11 @@ public abstract partial class AdministrationContract<TFixture>
     {
         var leases = new List<ILockLease>();
         for (var holder = 0; holder < 3; holder++)
-            leases.Add(await GetSharedLock(holder % 2 == 0 ? Locks : OtherLocks).AcquireAsync(TimeSpan.Zero).WithTestTimeout());
+        {
+            var locks = holder % 2 == 0 ? Locks : OtherLocks;
+            leases.Add(await GetSharedLock(locks).AcquireAsync(TimeSpan.Zero).WithTestTimeout());
+        }
+
         var leaseToDetach = await GetSharedLock(Locks).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var detached = Locks.Attach(await leaseToDetach.DetachAsync(LongTtl).WithTestTimeout());
 

@@ -39,6 +39,7 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
         holder.Since.ShouldNotBeNull();
         holder.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(1), LongTtl);
 
+        // Detaching the lease keeps the owner and the mode, but the holder gets a new ID and no longer belongs to a process.
         var detached = Locks.Attach(await lease.DetachAsync().WithTestTimeout());
         var detachedInfo = (await OtherAdministration.FindAsync("document:42").WithTestTimeout()).ShouldNotBeNull();
         (detachedInfo.Type, detachedInfo.HolderCount, detachedInfo.Permits).ShouldBe((type, 1, permits));
@@ -49,6 +50,7 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
         detachedHolder.Since.ShouldNotBeNull().ShouldBeGreaterThanOrEqualTo(holder.Since.Value);
         detachedHolder.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(1), LongTtl);
 
+        // The ID of the detached lease stays the same when a process holds it.
         var heldLocally = await detached.HoldAsync().WithTestTimeout();
         var handle = await heldLocally.DetachAsync().WithTestTimeout();
         await using (await OtherLocks.Attach(handle).HoldAsync().WithTestTimeout())
@@ -105,7 +107,8 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
             "one caller is waiting");
         var waiter = info!.Queue.ShouldHaveSingleItem();
         (waiter.Owner, waiter.Machine, waiter.ProcessId).ShouldBe((null, Environment.MachineName, Environment.ProcessId));
-        waiter.Mode.ShouldBe(kind is HeldAs.Reader or HeldAs.Writer ? LockMode.Write : null);
+        LockMode? expectedMode = kind is HeldAs.Reader or HeldAs.Writer ? LockMode.Write : null;
+        waiter.Mode.ShouldBe(expectedMode);
 
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());

@@ -34,7 +34,8 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockCon
     {
         var trying = await HoldAsync(Locks.Mutex("a"));
         var other = await HoldAsync(OtherLocks.Mutex("b"));
-        var attempt = trying.Start(() => (wantsMultiple ? Locks.AllOf("b", "c") : Locks.Mutex("b")).TryAcquireAsync(LongWait));
+        var wanted = wantsMultiple ? Locks.AllOf("b", "c") : Locks.Mutex("b");
+        var attempt = trying.Start(() => wanted.TryAcquireAsync(LongWait));
         await AdvanceDetectionIntervalsAsync();
         var younger = WaitAndReleaseAsync(other, OtherLocks.Mutex("a"));
 
@@ -83,21 +84,25 @@ public abstract class DeadlockContract<TFixture>(TFixture fixture) : DeadlockCon
 
         var wait = waiting.Start(() => Locks.Mutex("b").AcquireAsync(ShortWait));
 
+        // LockDeadlockException derives from LockConflictException, so check the exact type.
         (await Should.ThrowAsync<LockConflictException>(AdvanceUntilAsync(wait))).ShouldBeOfType<LockConflictException>();
     }
 
     [TimedFact]
     public async Task Deadlock_detection_includes_RunAsync_and_makes_TryRunAsync_return_false()
     {
-        TaskCompletionSource[] holds = [new(), new()];
-        Task<bool> RunAsync(ILockProvider locks, int own) => locks.Mutex($"lock:{own}").RunAsync(async (_, ct) =>
+        TaskCompletionSource[] isHeld = [new(), new()];
+        Task<bool> HoldAndTryOtherAsync(ILockProvider locks, int heldIndex) => locks.Mutex($"lock:{heldIndex}").RunAsync(async (_, ct) =>
         {
-            holds[own].SetResult();
-            await holds[1 - own].Task;
-            return await locks.Mutex($"lock:{1 - own}").TryRunAsync(Timeout.InfiniteTimeSpan, (_, _) => Task.CompletedTask, ct);
+            var otherIndex = 1 - heldIndex;
+            isHeld[heldIndex].SetResult();
+            await isHeld[otherIndex].Task;
+            return await locks.Mutex($"lock:{otherIndex}").TryRunAsync(Timeout.InfiniteTimeSpan, (_, _) => Task.CompletedTask, ct);
         });
 
-        (await AdvanceUntilAsync(Task.WhenAll(RunAsync(Locks, 0), RunAsync(OtherLocks, 1)))).ShouldBe([true, false], ignoreOrder: true);
+        var runs = Task.WhenAll(HoldAndTryOtherAsync(Locks, 0), HoldAndTryOtherAsync(OtherLocks, 1));
+
+        (await AdvanceUntilAsync(runs)).ShouldBe([true, false], ignoreOrder: true);
     }
 
     [TimedFact]

@@ -9,6 +9,7 @@ public abstract class DeadlockContractBase(ProviderFixture fixture, DeadlockOpti
 {
     protected static readonly TimeSpan SearchAfter = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>Acquires the lock in a new async flow, which can then wait for other locks.</summary>
     protected static Task<HoldingFlow<ILockLease>> HoldAsync(IDistributedLock distributedLock) =>
         HoldingFlow.StartAsync(() => distributedLock.AcquireAsync(LongWait));
 
@@ -26,6 +27,7 @@ public abstract class DeadlockContractBase(ProviderFixture fixture, DeadlockOpti
         }
         catch (LockDeadlockException deadlock)
         {
+            // A failed wait must not affect the lock that the flow already holds.
             flow.Lease.ThrowIfLost();
             return deadlock;
         }
@@ -54,10 +56,11 @@ public abstract class DeadlockContractBase(ProviderFixture fixture, DeadlockOpti
         return [.. results.OfType<LockDeadlockException>()];
     }
 
+    /// <summary>Runs the retry loop from the documentation for five transfers in each direction between two accounts, and waits for all of them.</summary>
     protected async Task TenOpposingTransfersShouldFinishAsync()
     {
         // Hold both accounts at first, so that the transfers start together.
-        var start = await HoldAsync(Locks.AllOf("account:0", "account:1"));
+        var initialHolder = await HoldAsync(Locks.AllOf("account:0", "account:1"));
         var transfers = Task.WhenAll(Enumerable.Range(0, 10).Select(index =>
         {
             var locks = index < 5 ? Locks : OtherLocks;
@@ -66,7 +69,7 @@ public abstract class DeadlockContractBase(ProviderFixture fixture, DeadlockOpti
             return Repository.Tests.Snippets.Deadlocks.TransferAsync(locks, source, target, () => Task.Delay(5), CancellationToken.None);
         }));
         await AdvanceDetectionIntervalsAsync();
-        await start.DisposeAsync();
+        await initialHolder.DisposeAsync();
 
         await AdvanceUntilAsync(() => Task.FromResult(transfers.IsCompleted), "the transfers have completed");
         await transfers;

@@ -143,14 +143,15 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     {
         var working = await HoldAsync(OtherLocks.Mutex("b"));
         var other = await HoldAsync(OtherLocks.Mutex("c"));
-        var all = Locks.AllOf("a", "b", "c").AcquireAsync(LongWait).AsTask();
+        var acquiringAll = Locks.AllOf("a", "b", "c").AcquireAsync(LongWait).AsTask();
         (await WaitUntilListedAsync(1))[0].Holds.ShouldBe(["a"]);
         var second = WaitAndReleaseAsync(other, OtherLocks.Mutex("a"));
         await WaitUntilListedAsync(2);
 
+        // AllOf now acquires "b" and waits for "c", whose holder waits for "a".
         await working.DisposeAsync();
 
-        (await Should.ThrowAsync<LockDeadlockException>(AdvanceUntilAsync(all))).Name.Value.ShouldBe("c");
+        (await Should.ThrowAsync<LockDeadlockException>(AdvanceUntilAsync(acquiringAll))).Name.Value.ShouldBe("c");
         (await GetVictimsAsync(second)).ShouldBeEmpty();
         (await Administration.FindAsync("b")).ShouldBeNull();
     }
@@ -160,8 +161,10 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     {
         var waiting = await HoldAsync(Locks.Mutex("a"));
         var working = await HoldAsync(OtherLocks.Mutex("lock:99"));
-        var finished = WaitAndReleaseAsync(waiting, Locks.AllOf([.. Enumerable.Range(0, 100).Select(index => Locks.Mutex($"lock:{index}"))]));
+        var hundredLocks = Locks.AllOf([.. Enumerable.Range(0, 100).Select(index => Locks.Mutex($"lock:{index}"))]);
+        var finished = WaitAndReleaseAsync(waiting, hundredLocks);
 
+        // The caller holds "a" and the first 99 locks.
         (await WaitUntilListedAsync(1))[0].Holds.Count.ShouldBe(100);
 
         await working.DisposeAsync();

@@ -88,6 +88,8 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockC
         var deadlock = await Should.ThrowAsync<LockDeadlockException>(AdvanceUntilAsync(waiting));
         (deadlock.Name.Value, deadlock.IsVictim).ShouldBe((names[0], false));
         deadlock.Cycle.Select(wait => wait.Name.Value).ShouldBe(["a", "b"], ignoreOrder: true);
+
+        // Resolve the cycle before it gets a victim.
         await first.Lease.DisposeAsync();
         (await GetVictimsAsync(waits)).ShouldBeEmpty();
     }
@@ -101,8 +103,10 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockC
         Task<LockDeadlockException?>[] waits = [WaitAndReleaseAsync(first, Locks.Mutex("b")), WaitAndReleaseAsync(second, Locks.Mutex("a"))];
         await WaitUntilListedAsync(2);
 
+        // The holder of one permit is in the cycle, but the other holder could still release its permit.
         var waiting = OtherLocks.Semaphore("permits", 2).AcquireAsync(TimeSpan.FromSeconds(2)).AsTask();
 
+        // LockDeadlockException derives from LockConflictException, so check the exact type.
         (await Should.ThrowAsync<LockConflictException>(AdvanceUntilAsync(waiting))).ShouldBeOfType<LockConflictException>();
         await first.Lease.DisposeAsync();
         (await GetVictimsAsync(waits)).ShouldBeEmpty();
@@ -126,13 +130,14 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockC
     [InlineData(true)]
     public async Task Retry_loop_of_the_second_release_finishes_two_transfers_in_each_direction(bool isInOneProcess)
     {
-        var start = await HoldAsync(Locks.AllOf("a", "b"));
+        // Hold both locks at first, so that the transfers start together.
+        var initialHolder = await HoldAsync(Locks.AllOf("a", "b"));
         var reverseLocks = isInOneProcess ? Locks : OtherLocks;
         var holders = 0;
         var bothHold = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var transfers = Task.WhenAll(
             TransferAsync(Locks, "a", "b"), TransferAsync(Locks, "a", "b"), TransferAsync(reverseLocks, "b", "a"), TransferAsync(reverseLocks, "b", "a"));
-        await start.DisposeAsync();
+        await initialHolder.DisposeAsync();
 
         await AdvanceUntilAsync(() => Task.FromResult(transfers.IsCompleted), "the transfers have completed", within: TimeSpan.FromMinutes(2));
         await transfers;
@@ -146,6 +151,8 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockC
                 try
                 {
                     await using var first = await locks.Mutex(from).AcquireAsync(wait);
+
+                    // Force a deadlock: the first two holders wait for each other before they request their second lock.
                     var holderCount = Interlocked.Increment(ref holders);
                     if (holderCount == 2)
                         bothHold.SetResult();
@@ -155,7 +162,7 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockC
                 }
                 catch (LockDeadlockException) when (attempt < 3)
                 {
-                    // The first lock is released here.
+                    // The first lock has been released, so the other transfer can proceed. Retry.
                 }
             }
         }

@@ -46,13 +46,17 @@ public abstract partial class DetachedLeaseContract<TFixture>
         var lost = await Should.ThrowAsync<LockLostException>(() => Locks.Attach(handle).HoldAsync().WithTestTimeout());
 
         var secret = HandleForger.GetSecret(handle);
-        string[] forms = [handle.Value, Convert.ToHexString(secret), Convert.ToBase64String(secret), Base64Url.EncodeToString(secret)];
-        string[] shown =
+        string[] secretEncodings = [handle.Value, Convert.ToHexString(secret), Convert.ToBase64String(secret), Base64Url.EncodeToString(secret)];
+        string[] diagnosticOutput =
         [
-            handle.ToString(), held.LeaseId, lost.ToString(),
-            .. new[] { seen!.Holders, page.Locks.ShouldHaveSingleItem().Holders, forced!.Holders }.Select(holders => holders.ShouldHaveSingleItem().ToString()),
+            handle.ToString(),
+            held.LeaseId,
+            lost.ToString(),
+            seen!.Holders.ShouldHaveSingleItem().ToString(),
+            page.Locks.ShouldHaveSingleItem().Holders.ShouldHaveSingleItem().ToString(),
+            forced!.Holders.ShouldHaveSingleItem().ToString(),
         ];
-        foreach (var text in shown)
-            forms.ShouldAllBe(form => !text.Contains(form, StringComparison.OrdinalIgnoreCase));
+        foreach (var text in diagnosticOutput)
+            secretEncodings.ShouldAllBe(encoded => !text.Contains(encoded, StringComparison.OrdinalIgnoreCase));
     }
 }

@@ -80,14 +80,15 @@ public abstract partial class ElectionContract<TFixture>
         foreach (var locks in new[] { Locks, OtherLocks })
         {
             var election = locks.Election("billing");
-            foreach (var use in new Func<Task>[]
-            {
+            Func<Task>[] calls =
+            [
                 () => election.GetLeaderAsync().WithTestTimeout(),
                 () => election.CampaignAsync("a").WithTestTimeout(),
                 () => new RecordingObserver(election).Completion.WithTestTimeout(),
-            })
+            ];
+            foreach (var call in calls)
             {
-                (await Should.ThrowAsync<LockUnavailableException>(use))
+                (await Should.ThrowAsync<LockUnavailableException>(call))
                     .Message.ShouldContain("'billing' is held as a mutex and was asked for as an election: a name stands for one kind of lock");
             }
         }

@@ -74,8 +74,10 @@ public abstract partial class ElectionContract<TFixture>
 
         var tokens = observer.Changes.Select(change => change.Leader?.FencingToken).OfType<FencingToken>().ToList();
         tokens.ShouldBe(tokens.Order());
+
+        // "-" represents no leader. The observer might have started before the first campaign, so skip that initial state.
         var observed = observer.Changes.Select(change => change.Leader?.Value ?? "-").SkipWhile(value => value == "-").ToList();
-        IsSubsequence(observed, actual).ShouldBeTrue(string.Join(' ', observed));
+        IsSubsequence(observed, actual).ShouldBeTrue($"The observed states didn't occur in this order: {string.Join(' ', observed)}");
         observed.Zip(observed.Skip(1)).ShouldAllBe(pair => pair.First != pair.Second);
     }
 
@@ -114,12 +116,12 @@ public abstract partial class ElectionContract<TFixture>
         exception.ShouldBeAssignableTo<LockUnavailableException>().ShouldNotBeNull().Message.ShouldContain("while election 'billing' was observed");
     }
 
-    private static bool IsSubsequence(List<string> part, List<string> whole)
+    private static bool IsSubsequence(List<string> candidate, List<string> sequence)
     {
         var searchStart = 0;
-        foreach (var item in part)
+        foreach (var item in candidate)
         {
-            var index = whole.IndexOf(item, searchStart);
+            var index = sequence.IndexOf(item, searchStart);
             if (index < 0)
                 return false;
 

@@ -32,15 +32,17 @@ internal sealed class RecordingObserver : IAsyncDisposable
     /// <summary>Gets a task that completes when the observation stops. It's faulted if the observation fails.</summary>
     public Task Completion => _observing;
 
-    /// <summary>Waits until the last change has this value.</summary>
-    /// <param name="last">The expected value, or null for no leader.</param>
-    public async Task WaitUntilObservedAsync(string? last)
+    /// <summary>Waits until the latest change has the specified value. If the observation fails, throws its exception.</summary>
+    /// <param name="value">The expected value, or null for no leader.</param>
+    public async Task WaitUntilObservedAsync(string? value)
     {
         await Eventually.BecomesTrueAsync(
-            () => _observing.IsFaulted || (Changes is [.., var change] && change.Leader?.Value == last),
-            $"the observer received '{last ?? "no leader"}' as its latest change");
+            () => _observing.IsFaulted || IsObserved(),
+            $"the observer received '{value ?? "no leader"}' as its latest change");
         if (_observing.IsFaulted)
             await _observing;
+
+        bool IsObserved() => Changes is [.., var latest] && latest.Leader?.Value == value;
     }
 
     public async ValueTask DisposeAsync()

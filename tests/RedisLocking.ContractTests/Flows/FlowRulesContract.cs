@@ -39,6 +39,8 @@ public abstract class FlowRulesContract<TFixture>(TFixture fixture)
 
         foreach (var index in new[] { 0, 62, 64 })
             await Should.ThrowAsync<LockHeldByFlowException>(() => Locks.Mutex($"lock:{index}").TryAcquireAsync().WithTestTimeout());
+
+        // An untracked lease isn't recognized, so requesting its lock is an ordinary conflict.
         (await Locks.Mutex("lock:63").TryAcquireAsync()).ShouldBeNull();
     }
 
@@ -49,6 +51,7 @@ public abstract class FlowRulesContract<TFixture>(TFixture fixture)
         var previous = await Locks.Mutex("b").AcquireAsync(LongWait);
         for (var index = 0; index < 100; index++)
         {
+            // Release each lease only after the next one is acquired, so that it's no longer the flow's latest lease.
             await using var released = previous;
             previous = await Locks.Mutex($"lock:{index}").AcquireAsync(TimeSpan.Zero);
         }
@@ -64,6 +67,7 @@ public abstract class FlowRulesContract<TFixture>(TFixture fixture)
     [InlineData("Bar", "Foo")]
     public async Task Waiting_for_locks_out_of_order_is_rejected(string first, string second)
     {
+        // Waiting in the configured order is allowed.
         await using (await Locks.Mutex(first).AcquireAsync(LongWait))
             await Locks.Mutex(second).RunAsync(LongWait, (_, _) => Task.CompletedTask);
         await using var held = await Locks.Mutex(second).AcquireAsync(LongWait);

@@ -57,7 +57,7 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
             await both.DisposeAsync();
         }).WithTestTimeout();
 
-        // Callbacks run in reverse order of registration, so a leaked callback would have run by then.
+        // Callbacks run in reverse order of registration, so a callback that the released lease leaked runs before that of the held lease.
         await heldLeaseLost.WaitForCancellationAsync();
         releasedLeaseLost.IsCancellationRequested.ShouldBeFalse();
     }

@@ -57,7 +57,7 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
 
         await Should.ThrowAsync<LockLostException>(() => order.RunAsync(async (_, _) =>
         {
-            await Should.ThrowAsync<LockLostException>(() => order.RunAsync(LoseAsync, CancellationToken.None));
+            await Should.ThrowAsync<LockLostException>(() => order.RunAsync(ForceReleaseAndWaitAsync, CancellationToken.None));
             await order.RunAsync(
                 (_, _) =>
                 {
@@ -69,7 +69,7 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
 
         ranAgain.ShouldBeFalse();
 
-        async Task LoseAsync(ILockLease lease, CancellationToken ct)
+        async Task ForceReleaseAndWaitAsync(ILockLease lease, CancellationToken ct)
         {
             await Administration.ForceReleaseAsync("order:42", CancellationToken.None);
             await Task.Delay(Timeout.Infinite, ct);
@@ -99,6 +99,7 @@ public abstract class ShareHeldKindsContract<TFixture>(TFixture fixture) : Provi
         {
             await using var shared = await catalog.AcquireAsync(TimeSpan.Zero, ct);
 
+            // The shared lease can be used as a transaction guard and as the lifetime of an entry.
             Should.NotThrow(() => (shared.IsHeld(), Lifetime.Of(shared)));
             (await Should.ThrowAsync<InvalidOperationException>(() => shared.TryUpgradeAsync(TimeSpan.Zero, ct).AsTask()))
                 .Message.ShouldContain("shared with an outer call");

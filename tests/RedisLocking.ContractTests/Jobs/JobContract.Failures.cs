@@ -8,32 +8,32 @@ public abstract partial class JobContract<TFixture>
     [Fact]
     public async Task Waiting_instance_takes_over_a_run_that_fails()
     {
-        var first = await StartAsync(Job, Monday);
-        var takeover = StartAsync(OtherJob, Monday);
+        var first = await StartRunAsync(Job, Monday);
+        var takeover = StartRunAsync(OtherJob, Monday);
 
-        first.End.SetException(new IOException());
+        first.Work.SetException(new IOException());
 
-        await Should.ThrowAsync<IOException>(first.Call);
+        await Should.ThrowAsync<IOException>(first.Outcome);
         var second = await takeover;
         (second.Run.Occurrence, second.Run.Attempt).ShouldBe((Monday, 2));
-        second.End.SetResult();
-        (await second.Call.WithTestTimeout()).ShouldBe(JobOutcome.Completed);
+        second.Work.SetResult();
+        (await second.Outcome.WithTestTimeout()).ShouldBe(JobOutcome.Completed);
     }
 
     [Fact]
     public async Task A_run_whose_lease_was_lost_records_nothing_and_starts_again_with_a_greater_token()
     {
-        var first = await StartAsync(Job, Monday);
+        var first = await StartRunAsync(Job, Monday);
         await OtherAdministration.ForceReleaseAsync("report").WithTestTimeout();
-        var second = await StartAsync(OtherJob, Monday);
+        var second = await StartRunAsync(OtherJob, Monday);
 
-        first.End.SetResult();
+        first.Work.SetResult();
 
-        await Should.ThrowAsync<LockLostException>(first.Call);
+        await Should.ThrowAsync<LockLostException>(first.Outcome);
         (await Job.GetStatusAsync().WithTestTimeout()).LastCompleted.ShouldBeNull();
         second.Run.FencingToken.ShouldBeGreaterThan(first.Run.FencingToken);
-        second.End.SetResult();
-        (await second.Call.WithTestTimeout()).ShouldBe(JobOutcome.Completed);
+        second.Work.SetResult();
+        (await second.Outcome.WithTestTimeout()).ShouldBe(JobOutcome.Completed);
     }
 
     [Fact]
@@ -44,10 +44,10 @@ public abstract partial class JobContract<TFixture>
 
         (await OtherJob.RunOnceAsync(Monday, MustNotRun).WithTestTimeout()).ShouldBe(JobOutcome.GivenUp);
 
-        var next = await StartAsync(OtherJob, Tuesday);
+        var next = await StartRunAsync(OtherJob, Tuesday);
         next.Run.Attempt.ShouldBe(1);
-        next.End.SetResult();
-        await next.Call.WithTestTimeout();
+        next.Work.SetResult();
+        await next.Outcome.WithTestTimeout();
     }
 
     [Fact]

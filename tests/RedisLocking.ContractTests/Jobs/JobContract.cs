@@ -53,14 +53,14 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     [Fact]
     public async Task Run_holds_the_mutex_of_the_job_and_a_call_without_a_wait_returns_Busy()
     {
-        var first = await StartAsync(Job, Tuesday);
+        var first = await StartRunAsync(Job, Tuesday);
 
         (await OtherLocks.Mutex("report").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         (await OtherLocks.Job("report", new() { Wait = TimeSpan.Zero }).RunOnceAsync(Tuesday, MustNotRun).WithTestTimeout()).ShouldBe(JobOutcome.Busy);
         (await OtherJob.RunOnceAsync(Monday, MustNotRun).WithTestTimeout()).ShouldBe(JobOutcome.Superseded);
 
-        first.End.SetResult();
-        (await first.Call.WithTestTimeout()).ShouldBe(JobOutcome.Completed);
+        first.Work.SetResult();
+        (await first.Outcome.WithTestTimeout()).ShouldBe(JobOutcome.Completed);
         (await Administration.FindAsync("report").WithTestTimeout()).ShouldBeNull();
     }
 
@@ -151,7 +151,8 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     [Fact]
     public async Task Occurrence_too_far_in_the_future_is_rejected()
     {
-        var now = DateTimeOffset.FromUnixTimeSeconds((await Job.GetStatusAsync().WithTestTimeout()).Now.ToUnixTimeSeconds());
+        var storeTime = (await Job.GetStatusAsync().WithTestTimeout()).Now;
+        var now = DateTimeOffset.FromUnixTimeSeconds(storeTime.ToUnixTimeSeconds()); // An occurrence must be in whole seconds.
 
         (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Job.RunOnceAsync(now.AddHours(1), MustNotRun)))
             .Message.ShouldContain("at most 10 minutes ahead");
@@ -177,15 +178,22 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
         throw new InvalidOperationException($"The work ran for {run.Occurrence:u}.");
 
     /// <summary>Starts a run that ignores its cancellation token and continues until the test completes it.</summary>
-    private static async Task<(JobRun Run, TaskCompletionSource End, Task<JobOutcome> Call)> StartAsync(IDistributedJob job, DateTimeOffset occurrence)
+    private static async Task<PendingRun> StartRunAsync(IDistributedJob job, DateTimeOffset occurrence)
     {
         var started = new TaskCompletionSource<JobRun>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var end = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var call = job.RunOnceAsync(occurrence, (run, _) =>
+        var work = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var outcome = job.RunOnceAsync(occurrence, (run, _) =>
         {
             started.SetResult(run);
-            return end.Task;
+            return work.Task;
         });
-        return (await started.Task.WithTestTimeout(), end, call);
+        var startedRun = await started.Task.WithTestTimeout();
+        return new PendingRun(startedRun, work, outcome);
     }
+
+    /// <summary>Represents a run whose work has started.</summary>
+    /// <param name="Run">The run that the job passed to the work.</param>
+    /// <param name="Work">Completes or fails the work.</param>
+    /// <param name="Outcome">The task that RunOnceAsync returned.</param>
+    private sealed record PendingRun(JobRun Run, TaskCompletionSource Work, Task<JobOutcome> Outcome);
 }

@@ -24,13 +24,13 @@ public abstract partial class EveryKindContract<TFixture>
     public async Task Wait_that_times_out_returns_null_or_throws_a_conflict(HeldAs kind)
     {
         await using var holder = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var tried = Locks.ConflictingLock(kind, "order:42").TryAcquireAsync(ShortWait).AsTask();
-        var wanted = Locks.ConflictingLock(kind, "order:42").AcquireAsync(ShortWait).AsTask();
+        var tryAcquire = Locks.ConflictingLock(kind, "order:42").TryAcquireAsync(ShortWait).AsTask();
+        var acquire = Locks.ConflictingLock(kind, "order:42").AcquireAsync(ShortWait).AsTask();
 
         await Provider.PassAsync(ShortWait);
 
-        (await tried.WithTestTimeout()).ShouldBeNull();
-        var conflict = await Should.ThrowAsync<LockConflictException>(() => wanted.WithTestTimeout());
+        (await tryAcquire.WithTestTimeout()).ShouldBeNull();
+        var conflict = await Should.ThrowAsync<LockConflictException>(() => acquire.WithTestTimeout());
         conflict.Name.ShouldBe(new LockName("order:42"));
         conflict.Message.ShouldContain("waited 0.3 s");
         conflict.RetryAfter.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromTicks(1), TimeSpan.FromSeconds(1));

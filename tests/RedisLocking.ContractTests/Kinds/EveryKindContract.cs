@@ -104,13 +104,14 @@ public abstract partial class EveryKindContract<TFixture>(TFixture fixture) : Pr
     {
         foreach (var wait in new[] { TimeSpan.FromTicks(-1), TimeSpan.FromMilliseconds(-2), TimeSpan.MinValue })
         {
-            var tried = await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Locks.Lock(kind, "order:42").TryAcquireAsync(wait).WithTestTimeout());
-            var wanted = await Should.ThrowAsync<ArgumentOutOfRangeException>(() => Locks.Lock(kind, "order:42").AcquireAsync(wait).WithTestTimeout());
+            var distributedLock = Locks.Lock(kind, "order:42");
+            var tryAcquireError = await Should.ThrowAsync<ArgumentOutOfRangeException>(() => distributedLock.TryAcquireAsync(wait).WithTestTimeout());
+            var acquireError = await Should.ThrowAsync<ArgumentOutOfRangeException>(() => distributedLock.AcquireAsync(wait).WithTestTimeout());
 
-            tried.ParamName.ShouldBe("wait");
-            tried.Message.ShouldContain("order:42");
-            wanted.ParamName.ShouldBe("wait");
-            wanted.Message.ShouldContain("order:42");
+            tryAcquireError.ParamName.ShouldBe("wait");
+            tryAcquireError.Message.ShouldContain("order:42");
+            acquireError.ParamName.ShouldBe("wait");
+            acquireError.Message.ShouldContain("order:42");
         }
     }
 }

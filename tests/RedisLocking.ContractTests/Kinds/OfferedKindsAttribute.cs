@@ -11,7 +11,9 @@ public sealed class OfferedKindsAttribute : DataAttribute
 {
     public override ValueTask<IReadOnlyCollection<ITheoryDataRow>> GetData(MethodInfo testMethod, DisposalTracker disposalTracker)
     {
-        var fixture = (ProviderFixture)Activator.CreateInstance(testMethod.DeclaringType!.GenericTypeArguments[0])!;
+        // The method is declared by a contract whose type argument is the fixture, as in EveryKindContract<RedisFixture>.
+        var fixtureType = testMethod.DeclaringType!.GenericTypeArguments[0];
+        var fixture = (ProviderFixture)Activator.CreateInstance(fixtureType)!;
         return new([.. fixture.Kinds.Select(kind => new TheoryDataRow<HeldAs>(kind))]);
     }
 

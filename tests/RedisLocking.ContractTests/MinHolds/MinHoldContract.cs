@@ -126,6 +126,7 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldContr
     {
         await using var both = await AcquireBothWithDelayAsync(ShortHold with { MaxHold = 4 * ShortMinHold }, locks => locks.AcquireAsync(LongWait));
 
+        // "a" has now been held for five times ShortMinHold, and "b" for only three times.
         await Provider.PassAsync(3 * ShortMinHold);
 
         Should.Throw<LockLostException>(both.ThrowIfLost).Name.Value.ShouldBe("a");
@@ -146,9 +147,10 @@ public abstract class MinHoldContract<TFixture>(TFixture fixture) : MinHoldContr
     public async Task MinHold_does_not_apply_when_AllOf_fails_to_acquire_every_lock(bool waits)
     {
         await using var held = await OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var acquiring = Locks.AllOf(Locks.Mutex("a", LongHold), Locks.Mutex("b", LongHold)).TryAcquireAsync(waits ? ShortWait : TimeSpan.Zero).AsTask();
+        var wait = waits ? ShortWait : TimeSpan.Zero;
+        var acquiring = Locks.AllOf(Locks.Mutex("a", LongHold), Locks.Mutex("b", LongHold)).TryAcquireAsync(wait).AsTask();
 
-        await Provider.PassAsync(waits ? ShortWait : TimeSpan.Zero);
+        await Provider.PassAsync(wait);
 
         (await acquiring.WithTestTimeout()).ShouldBeNull();
         await ShouldBeFreeAsync(HeldAs.Mutex, "a");

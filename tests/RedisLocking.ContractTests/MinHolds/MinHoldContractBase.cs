@@ -32,11 +32,11 @@ public abstract class MinHoldContractBase(ProviderFixture fixture) : ProviderCon
     /// <summary>Acquires the mutexes "a" and "b" together. The caller holds "a" for longer than <see cref="ShortMinHold"/> before it acquires "b".</summary>
     protected async Task<T> AcquireBothWithDelayAsync<T>(LeaseOptions firstOptions, Func<IDistributedLock, ValueTask<T>> acquire)
     {
-        var second = await SeparateAsyncFlow.RunAsync(() => OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
-        var both = acquire(Locks.AllOf(Locks.Mutex("a", firstOptions), Locks.Mutex("b"))).AsTask();
+        var blockingLease = await SeparateAsyncFlow.RunAsync(() => OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
+        var acquiring = acquire(Locks.AllOf(Locks.Mutex("a", firstOptions), Locks.Mutex("b"))).AsTask();
         await Provider.PassAsync(2 * ShortMinHold);
-        await second.DisposeAsync();
-        return await both.WithTestTimeout();
+        await blockingLease.DisposeAsync();
+        return await acquiring.WithTestTimeout();
     }
 
     protected async Task ShouldBeHeldAsync(HeldAs kind, LockName name)
@@ -45,7 +45,10 @@ public abstract class MinHoldContractBase(ProviderFixture fixture) : ProviderCon
         (await OtherLocks.ConflictingLock(kind, name).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
     }
 
-    /// <summary>Asserts that the lock is free. It waits, for far less than an hour, because a quorum might still be releasing on its last server.</summary>
+    /// <summary>
+    /// Asserts that the lock is free. A quorum might still be releasing it on its last server, so this method waits, but for less than the MinHold
+    /// of <see cref="LongHold"/>.
+    /// </summary>
     protected async Task ShouldBeFreeAsync(HeldAs kind, LockName name) =>
         await (await OtherLocks.ConflictingLock(kind, name).AcquireAsync(LongWait).WithTestTimeout()).DisposeAsync();
 }

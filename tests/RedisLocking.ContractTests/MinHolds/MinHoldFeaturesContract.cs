@@ -105,7 +105,7 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
         await PassShortMinHoldAsync();
         await using var next = await waiting.WithTestTimeout();
 
-        // The handle stores the time that remained when it was created.
+        // The handle stores the MinHold that remained when it was created, so the delay from its token can be less than the full MinHold.
         TimeSpan.FromMicroseconds(next.FencingToken.Value - detached.FencingToken.Value).ShouldBeGreaterThan(ShortMinHold / 2);
     }
 

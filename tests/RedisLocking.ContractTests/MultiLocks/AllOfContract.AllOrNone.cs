@@ -36,9 +36,9 @@ public abstract partial class AllOfContract<TFixture>
 
             Task<ILockLease?> TryAcquireAllAsync(ILockProvider locks, params string[] names)
             {
-                var all = locks.AllOf(Array.ConvertAll(names, name => new LockName(name)));
+                var multiLock = locks.AllOf(Array.ConvertAll(names, name => new LockName(name)));
                 start.SignalAndWait(TimeSpan.FromSeconds(30)).ShouldBeTrue();
-                return all.TryAcquireAsync().AsTask();
+                return multiLock.TryAcquireAsync().AsTask();
             }
         }
     }

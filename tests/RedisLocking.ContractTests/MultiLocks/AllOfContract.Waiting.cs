@@ -61,10 +61,10 @@ public abstract partial class AllOfContract<TFixture>
         async Task WorkAsync(int worker)
         {
             var locks = worker % 3 == 0 ? OtherLocks : Locks;
-            var all = locks.AllOf(Array.ConvertAll(orders[worker % orders.Length], name => new LockName(name)));
+            var multiLock = locks.AllOf(Array.ConvertAll(orders[worker % orders.Length], name => new LockName(name)));
             for (var round = 0; round < 25; round++)
             {
-                await using var lease = await all.AcquireAsync(LongWait);
+                await using var lease = await multiLock.AcquireAsync(LongWait);
                 Interlocked.Increment(ref holderCount).ShouldBe(1);
                 await Task.Yield();
                 Interlocked.Decrement(ref holderCount);

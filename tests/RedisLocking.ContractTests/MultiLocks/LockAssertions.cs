@@ -6,7 +6,7 @@ namespace RedisLocking.ContractTests.MultiLocks;
 /// <summary>Checks whether locks are held, from the perspective of another application instance.</summary>
 internal static class LockAssertions
 {
-    // Shorter than the TTL of a lease that was never released.
+    // Shorter than the TTL, so that a lease that was never released fails the assertion instead of expiring during the wait.
     private static readonly TimeSpan Wait = LeaseOptions.DefaultTtl / 3;
 
     /// <summary>Asserts that the locks are free or about to be. A lock that is granted to a canceled request is released when the reply arrives.</summary>

@@ -17,7 +17,10 @@ public abstract partial class MutexContract<TFixture>
     {
         var leases = new List<ILockLease>();
         foreach (var name in UnusualNames)
-            leases.Add((await Locks.Mutex(name).TryAcquireAsync().WithTestTimeout()).ShouldNotBeNull($"The lock named {Describe(name)} was held."));
+        {
+            var lease = await Locks.Mutex(name).TryAcquireAsync().WithTestTimeout();
+            leases.Add(lease.ShouldNotBeNull($"The lock named {Describe(name)} was already held, so its name collides with another name."));
+        }
 
         foreach (var name in UnusualNames)
             (await OtherLocks.Mutex(name).TryAcquireAsync().WithTestTimeout()).ShouldBeNull($"The lock named {Describe(name)} was not held.");

@@ -24,6 +24,7 @@ public sealed class InMemoryFixture : ProviderFixture
 
         public override ILockAdministration OtherAdministration => _locks.Administration;
 
+        // Differs from the default, so that tests can detect whether the provider's TTL is used.
         public override TimeSpan Ttl => TimeSpan.FromSeconds(37);
 
         public override Task PassAsync(TimeSpan time)

@@ -29,6 +29,7 @@ public sealed class QuorumFixture : ProviderFixture
 
     public override async ValueTask InitializeAsync()
     {
+        // Each member of the quorum is a single server, so replace a profile that has hash slots.
         var profile = VendorProfile.Selected.HasSlots ? VendorProfile.Standalone : VendorProfile.Selected;
         for (var server = 0; server < 3; server++)
             _servers.Add(await VendorRedis.StartAsync(profile));

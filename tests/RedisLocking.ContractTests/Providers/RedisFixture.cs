@@ -32,6 +32,8 @@ public class RedisFixture : ProviderFixture
         KeyPrefix = "test-" + Interlocked.Increment(ref _testCount).ToString(CultureInfo.InvariantCulture),
         Deadlocks = deadlocks,
         OperationDeadline = TimeSpan.FromSeconds(30),
+
+        // Differs from the default, so that tests can detect whether the provider's TTL is used.
         Ttl = TimeSpan.FromSeconds(37),
     });
 
@@ -55,15 +57,7 @@ public class RedisFixture : ProviderFixture
             foreach (var locks in new[] { _locks, _otherLocks })
                 await (await locks.Mutex("connect").AcquireAsync(TimeSpan.Zero)).DisposeAsync();
 
-            // In a Cluster, a client can be subscribed on two nodes.
-            await Eventually.BecomesTrueAsync(
-                async () =>
-                {
-                    var channel = $"{options.KeyPrefix}:wake:forced";
-                    var replies = await Task.WhenAll(server.Servers.Select(node => node.CliAsync("PUBSUB", "NUMSUB", channel)));
-                    return replies.Sum(reply => reply.Items[1].Number) >= 2;
-                },
-                "both providers are subscribed to forced releases");
+            await Eventually.BecomesTrueAsync(AreBothSubscribedAsync, "both providers are subscribed to forced releases");
         }
 
         public override Task PassAsync(TimeSpan time)
@@ -80,6 +74,15 @@ public class RedisFixture : ProviderFixture
             _locks.Dispose();
             _otherLocks.Dispose();
             return ValueTask.CompletedTask;
+        }
+
+        private async Task<bool> AreBothSubscribedAsync()
+        {
+            var channel = $"{options.KeyPrefix}:wake:forced";
+            var replies = await Task.WhenAll(server.Servers.Select(node => node.CliAsync("PUBSUB", "NUMSUB", channel)));
+
+            // Each reply is [channel, count]. The total can exceed 2, because in a Cluster, a client can be subscribed on two nodes.
+            return replies.Sum(reply => reply.Items[1].Number) >= 2;
         }
     }
 }

@@ -8,6 +8,7 @@ public abstract partial class ReadWriteContract<TFixture>
     public async Task Writer_is_exclusive_and_its_token_is_greater_than_those_of_previous_readers()
     {
         const int workers = 16;
+        const int workersPerWriter = 4;
         const int rounds = 20;
         var readers = 0;
         var writers = 0;
@@ -16,13 +17,19 @@ public abstract partial class ReadWriteContract<TFixture>
 
         await Task.WhenAll(Enumerable.Range(0, workers).Select(worker => Task.Run(() => WorkAsync(worker)))).WithTestTimeout();
 
-        counter.ShouldBe(workers / 4 * rounds);
+        counter.ShouldBe(workers / workersPerWriter * rounds);
 
         async Task WorkAsync(int worker)
         {
             var locks = worker % 2 == 0 ? Locks : OtherLocks;
+            var isWriter = worker % workersPerWriter == 0;
             for (var round = 0; round < rounds; round++)
-                await (worker % 4 == 0 ? WriteAsync(locks) : ReadAsync(locks));
+            {
+                if (isWriter)
+                    await WriteAsync(locks);
+                else
+                    await ReadAsync(locks);
+            }
         }
 
         async Task ReadAsync(ILockProvider locks)
@@ -31,8 +38,7 @@ public abstract partial class ReadWriteContract<TFixture>
             Interlocked.Increment(ref readers);
             await Task.Yield();
             Volatile.Read(ref writers).ShouldBe(0);
-            for (var seen = Volatile.Read(ref greatestToken); seen < lease.FencingToken.Value; seen = Volatile.Read(ref greatestToken))
-                Interlocked.CompareExchange(ref greatestToken, lease.FencingToken.Value, seen);
+            InterlockedMaximum.Update(ref greatestToken, lease.FencingToken.Value);
             Interlocked.Decrement(ref readers);
         }
 

@@ -99,6 +99,7 @@ public abstract partial class ReadWriteContract<TFixture>
         }
     }
 
+    // A queued writer blocks new readers, so a failed read attempt shows that it's queued.
     private Task WaitUntilWriterIsQueuedAsync() => Eventually.BecomesTrueAsync(
         async () =>
         {

@@ -14,7 +14,10 @@ public abstract partial class ReadWriteContract<TFixture>(TFixture fixture) : Pr
     {
         var readers = new List<ILockLease>();
         for (var reader = 0; reader < 16; reader++)
-            readers.Add(await (reader % 2 == 0 ? Locks : OtherLocks).ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
+        {
+            var locks = reader % 2 == 0 ? Locks : OtherLocks;
+            readers.Add(await locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout());
+        }
 
         readers.Select(reader => reader.LeaseId).ShouldBeUnique();
         readers.Select(reader => reader.FencingToken).ShouldBe(readers.Select(reader => reader.FencingToken).Distinct().Order());
@@ -45,7 +48,7 @@ public abstract partial class ReadWriteContract<TFixture>(TFixture fixture) : Pr
 
         (await Locks.WriteLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         await first.DisposeAsync();
-        await first.DisposeAsync();
+        await first.DisposeAsync(); // A duplicate release must not count as the release of the other reader.
         (await Locks.WriteLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         await last.DisposeAsync();
 

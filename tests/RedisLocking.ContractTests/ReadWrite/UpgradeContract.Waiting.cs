@@ -168,6 +168,7 @@ public abstract partial class UpgradeContract<TFixture>
         await disposing.WithTestTimeout();
     }
 
+    // A queued upgrade blocks new readers, so a failed read attempt shows that it's queued.
     private Task WaitUntilUpgradeIsQueuedAsync() => Eventually.BecomesTrueAsync(
         async () =>
         {

@@ -81,7 +81,8 @@ public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : Prov
 
         async Task WorkAsync(ILockProvider locks)
         {
-            for (var round = 0; round < rounds;)
+            var completedRounds = 0;
+            while (completedRounds < rounds)
             {
                 await using var reader = await locks.ReadLock("catalog").AcquireAsync(LongWait);
                 var seen = Volatile.Read(ref counter);
@@ -92,7 +93,7 @@ public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : Prov
 
                 counter.ShouldBe(seen);
                 counter = seen + 1;
-                round++;
+                completedRounds++;
             }
         }
     }

@@ -71,14 +71,14 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
         const int workers = 24;
         const int rounds = 20;
         var holders = 0;
-        var maxHolders = 0;
+        long maxHolders = 0;
         var acquisitions = 0;
 
         var tasks = Enumerable.Range(0, workers).Select(worker => Task.Run(() => WorkAsync(worker % 2 == 0 ? Locks : OtherLocks)));
         await Task.WhenAll(tasks).WithTestTimeout();
 
         acquisitions.ShouldBe(workers * rounds);
-        maxHolders.ShouldBeInRange(1, permits);
+        maxHolders.ShouldBeInRange(1L, permits);
 
         async Task WorkAsync(ILockProvider locks)
         {
@@ -86,8 +86,7 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
             {
                 await using var lease = await locks.Semaphore("smtp", permits).AcquireAsync(LongWait);
                 var currentHolders = Interlocked.Increment(ref holders);
-                for (var seen = Volatile.Read(ref maxHolders); seen < currentHolders; seen = Volatile.Read(ref maxHolders))
-                    Interlocked.CompareExchange(ref maxHolders, currentHolders, seen);
+                InterlockedMaximum.Update(ref maxHolders, currentHolders);
                 Interlocked.Increment(ref acquisitions);
                 await Task.Yield();
                 Interlocked.Decrement(ref holders);

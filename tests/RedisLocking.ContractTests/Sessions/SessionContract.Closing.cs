@@ -103,12 +103,15 @@ public abstract partial class SessionContract<TFixture>
             var session = await OpenAsync();
             var names = Enumerable.Range(0, 50).Select(number => new LockName($"round:{round}:order:{number}")).ToArray();
             var acquires = names.Select(name => Task.Run(async () => await session.Mutex(name).AcquireAsync(LongWait))).ToArray();
+
+            // Close the session after a different acquisition in each round, to vary how many are still in flight.
             await acquires[round].WithTestTimeout();
 
             (await session.CloseAsync().WithTestTimeout()).ShouldBeTrue();
 
             foreach (var acquire in acquires)
             {
+                // WhenAny waits without throwing if the acquisition failed.
                 await Task.WhenAny(acquire).WithTestTimeout();
                 if (acquire.IsFaulted)
                     acquire.Exception!.InnerException.ShouldBeOfType<ObjectDisposedException>();

@@ -37,14 +37,16 @@ public abstract partial class SessionContract<TFixture>(TFixture fixture) : Prov
         await using var other = await OpenAsync(OtherLocks);
         FencingToken last = default;
 
-        foreach (var holder in new[] { session.Mutex("order:42"), other.Mutex("order:42"), Locks.Mutex("order:42"), OtherLocks.Mutex("order:42") })
+        foreach (var holder in CreateMutexes())
         {
             await using var lease = await holder.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-            foreach (var competitor in new[] { session.Mutex("order:42"), other.Mutex("order:42"), Locks.Mutex("order:42"), OtherLocks.Mutex("order:42") })
+            foreach (var competitor in CreateMutexes())
                 (await competitor.TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
             lease.FencingToken.ShouldBeGreaterThan(last);
             last = lease.FencingToken;
         }
+
+        IDistributedLock[] CreateMutexes() => [session.Mutex("order:42"), other.Mutex("order:42"), Locks.Mutex("order:42"), OtherLocks.Mutex("order:42")];
     }
 
     [TimedFact]
