@@ -12,7 +12,7 @@ public sealed class HandleTextTests
 
     // Use a fixed secret. One test reads its first byte as the lock type, and a random byte could be a valid type.
     private static readonly DetachedGrant Grant = new(
-        new LockName("document:42"), "", "ada", TimeSpan.FromMinutes(2), new FencingToken(1_767_225_600_000_000), "0123456789abcdef"u8.ToArray());
+        new LockName("document:42"), Kind: "", Owner: "ada", TimeSpan.FromMinutes(2), new FencingToken(1_767_225_600_000_000), "0123456789abcdef"u8.ToArray());
 
     [Theory]
     [InlineData("", null)]
@@ -23,11 +23,12 @@ public sealed class HandleTextTests
     {
         var grant = Grant with { Kind = kind, Owner = owner, Ttl = TimeSpan.FromTicks(12_345_678) };
 
-        var read = LeaseHandleFormat.Read(LeaseHandleFormat.Write([grant])).ShouldHaveSingleItem();
+        var parsed = LeaseHandleFormat.Read(LeaseHandleFormat.Write([grant])).ShouldHaveSingleItem();
 
-        (read with { Secret = grant.Secret }).ShouldBe(grant);
-        read.Secret.ToArray().ShouldBe(grant.Secret.ToArray());
-        read.LeaseId.ShouldBe(grant.LeaseId);
+        // Record equality compares the secret by reference, so compare its bytes separately.
+        (parsed with { Secret = grant.Secret }).ShouldBe(grant);
+        parsed.Secret.ToArray().ShouldBe(grant.Secret.ToArray());
+        parsed.LeaseId.ShouldBe(grant.LeaseId);
     }
 
     [Fact]
@@ -150,10 +151,10 @@ public sealed class HandleTextTests
     [Fact]
     public void LeaseId_of_a_detached_lease_exposes_its_metadata_but_not_its_secret()
     {
-        var read = LeaseIdText.Parse((Grant with { Kind = "s5" }).LeaseId);
+        var metadata = LeaseIdText.Parse((Grant with { Kind = "s5" }).LeaseId);
 
-        (read.IsDetached, read.Machine, read.ProcessId, read.Owner).ShouldBe((true, null, null, "ada"));
-        read.Since.ShouldBe(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
+        (metadata.IsDetached, metadata.Machine, metadata.ProcessId, metadata.Owner).ShouldBe((true, null, null, "ada"));
+        metadata.Since.ShouldBe(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
         Grant.LeaseId.ShouldNotContain(Convert.ToHexStringLower(Grant.Secret.Span));
     }
 

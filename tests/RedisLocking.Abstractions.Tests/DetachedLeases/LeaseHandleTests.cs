@@ -27,6 +27,8 @@ public sealed class LeaseHandleTests
     public void Handle_longer_than_MaxLength_is_rejected()
     {
         new LeaseHandle(new string('a', LeaseHandle.MaxLength)).Value.Length.ShouldBe(LeaseHandle.MaxLength);
+
+        // The message must not include the oversized text.
         Should.Throw<ArgumentException>(() => new LeaseHandle(new string('a', LeaseHandle.MaxLength + 1))).Message.Length.ShouldBeLessThan(200);
     }
 

@@ -17,10 +17,10 @@ public sealed class LeaseIdsTests
     [InlineData("w", "\U0001F512")]
     public void Lease_ID_contains_the_machine_process_owner_and_time(string kind, string? owner)
     {
-        var read = LeaseIdText.Parse(_ids.Next(kind, owner));
+        var metadata = LeaseIdText.Parse(_ids.Next(kind, owner));
 
-        read.ShouldBe(new LeaseIdText(Environment.MachineName, Environment.ProcessId, owner, Now));
-        read.IsDetached.ShouldBeFalse();
+        metadata.ShouldBe(new LeaseIdText(Environment.MachineName, Environment.ProcessId, owner, Now));
+        metadata.IsDetached.ShouldBeFalse();
     }
 
     [Fact]

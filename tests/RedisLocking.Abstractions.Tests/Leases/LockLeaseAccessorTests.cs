@@ -90,13 +90,13 @@ public sealed class LockLeaseAccessorTests
     [Fact]
     public async Task Scope_entered_in_an_async_method_is_not_visible_to_its_caller()
     {
-        await EnterAndForgetAsync();
+        await EnterWithoutDisposingAsync();
 
         _accessor.Lease.ShouldBeNull();
 
-        async Task EnterAndForgetAsync()
+        async Task EnterWithoutDisposingAsync()
         {
-            _accessor.Enter(_outer);
+            _ = _accessor.Enter(_outer);
             await Task.Yield();
             _accessor.Lease.ShouldBeSameAs(_outer);
         }

@@ -109,11 +109,11 @@ public sealed class LockNameFormatTests
         var valuesByName = new Dictionary<string, (string, string, string)>(StringComparer.Ordinal);
         for (var round = 0; round < 20_000; round++)
         {
-            var values = (CreateRandomValue(), CreateRandomValue(), CreateRandomValue());
-            var name = LockName.Format($"n:{values.Item1}:{values.Item2}, {values.Item3}/end").Value;
+            var values = (X: CreateRandomValue(), Y: CreateRandomValue(), Z: CreateRandomValue());
+            var name = LockName.Format($"n:{values.X}:{values.Y}, {values.Z}/end").Value;
 
             if (!valuesByName.TryAdd(name, values))
-                valuesByName[name].ShouldBe(values, $"Two lists of values made '{name}'.");
+                valuesByName[name].ShouldBe(values, $"Different values produced the same lock name '{name}'.");
             name.AsSpan().IndexOfAny('{', '}').ShouldBe(-1);
         }
 

@@ -46,6 +46,7 @@ public sealed class LockedAttributeTests
     [Locked("account:{From}", "account:{To}")]
     private class Transfer
     {
+        // The body only keeps analyzers from requiring a static method.
         [Locked("undo", Policy = "patient")]
         public void Undo() => GC.KeepAlive(this);
     }

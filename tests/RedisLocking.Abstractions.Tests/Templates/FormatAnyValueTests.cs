@@ -7,7 +7,7 @@ namespace RedisLocking.Abstractions.Tests.Templates;
 public sealed class FormatAnyValueTests
 {
     private static readonly LockTemplate Pair = LockTemplate.Parse("pair:{a}:{b}");
-    private static readonly string[] Parts = ["a", "B", "{", "}", "%", ":", "\t", "\0", "é", "\U0001F600", "\uD800", "\uFFFE"];
+    private static readonly string[] Alphabet = ["a", "B", "{", "}", "%", ":", "\t", "\0", "é", "\U0001F600", "\uD800", "\uFFFE"];
     private static readonly int[] Repetitions = [1, 1, 100, 400];
 
     [Theory]
@@ -44,10 +44,10 @@ public sealed class FormatAnyValueTests
     [Fact]
     public void Long_lock_name_ends_with_the_hash_of_the_name_after_modifiers_are_applied()
     {
-        var whole = $"user:{new string('a', 2000)}";
-        var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(whole)));
+        var fullName = $"user:{new string('a', 2000)}";
+        var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(fullName)));
 
-        LockTemplate.Parse("user:{name|lower}").FormatAnyValue(new string('A', 2000)).Value.ShouldBe($"{whole[..200]}%%{hash}");
+        LockTemplate.Parse("user:{name|lower}").FormatAnyValue(new string('A', 2000)).Value.ShouldBe($"{fullName[..200]}%%{hash}");
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class FormatAnyValueTests
 
         string CreateValue()
         {
-            var fragment = string.Concat(random.GetItems(Parts, random.Next(5)));
+            var fragment = string.Concat(random.GetItems(Alphabet, random.Next(5)));
             var repetitions = random.GetItems(Repetitions, 1)[0];
             return "x" + string.Concat(Enumerable.Repeat(fragment, repetitions));
         }

@@ -55,7 +55,10 @@ public sealed class LockTemplateFormatTests
         var template = LockTemplate.Parse($"{{name|{modifier}}}");
         var names = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
         var mismatches = new List<string>();
-        foreach (var character in GetAllowedCharacters().Where(character => mark.Length == 0 || character != IotaBelow))
+
+        // Normalization would reorder IotaBelow with the appended mark, so exclude that combination.
+        var characters = GetAllowedCharacters().Where(character => mark.Length == 0 || character != IotaBelow);
+        foreach (var character in characters)
         {
             var value = character + mark;
             var name = template.Format(value).Value;
@@ -159,11 +162,11 @@ public sealed class LockTemplateFormatTests
         var valuesByName = new Dictionary<string, (string, string, string)>(StringComparer.Ordinal);
         for (var round = 0; round < 20_000; round++)
         {
-            var values = (CreateRandomValue(), CreateRandomValue(), CreateRandomValue());
-            var name = template.Format(values.Item1, values.Item2, values.Item3).Value;
+            var values = (X: CreateRandomValue(), Y: CreateRandomValue(), Z: CreateRandomValue());
+            var name = template.Format(values.X, values.Y, values.Z).Value;
 
             if (!valuesByName.TryAdd(name, values))
-                valuesByName[name].ShouldBe(values, $"Two lists of values made '{name}'.");
+                valuesByName[name].ShouldBe(values, $"Different values produced the same lock name '{name}'.");
         }
 
         string CreateRandomValue() => "v" + string.Concat(random.GetItems(Alphabet, random.Next(5)));
@@ -178,11 +181,10 @@ public sealed class LockTemplateFormatTests
         var template = LockTemplate.Parse("n:{x|trim|lower}:{y|upper}");
         for (var round = 0; round < 20_000; round++)
         {
-            var value = string.Create(random.Next(1, 6), random, static (text, random) =>
-            {
-                for (var index = 0; index < text.Length; index++)
-                    text[index] = CreateRandomCharacter(random);
-            });
+            var characters = new char[random.Next(1, 6)];
+            for (var index = 0; index < characters.Length; index++)
+                characters[index] = CreateRandomCharacter(random);
+            var value = new string(characters);
 
             try
             {
@@ -206,6 +208,7 @@ public sealed class LockTemplateFormatTests
         return (char)random.Next(limit);
     }
 
+    /// <summary>Returns the characters for which the modifier produces a different lock name than the previous version did.</summary>
     private static string FindChangedCharacters(string modifier, Func<string, string> formatAsPreviousVersion)
     {
         var template = LockTemplate.Parse($"{{name|{modifier}}}");

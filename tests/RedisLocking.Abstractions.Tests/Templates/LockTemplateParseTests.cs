@@ -3,6 +3,7 @@ namespace RedisLocking.Abstractions.Tests.Templates;
 [Tier.Unit]
 public sealed class LockTemplateParseTests
 {
+    // Each expected placeholder has the form "source/path/modifiers", with "-" for no source. Placeholders are separated by "|".
     [Theory]
     [InlineData("nightly-report", "")]
     [InlineData("order:{id}", "-/id/")]

@@ -47,14 +47,17 @@ public sealed class LongValueTests
     public void A_long_name_ends_with_the_hash_of_the_full_escaped_name()
     {
         var template = LockTemplate.Parse("é:{a}/{b}:end");
-        string[] parts = ["a", ":", "%", "{", "\t", "é", "€", "\U0001F600"];
+        string[] alphabet = ["a", ":", "%", "{", "\t", "é", "€", "\U0001F600"];
         var random = new Random(82);
         for (var round = 0; round < 200; round++)
         {
-            var first = "x" + string.Concat(random.GetItems(parts, random.Next(200)));
-            var second = "y" + string.Concat(random.GetItems(parts, random.Next(1025, 5000)));
+            var first = "x" + string.Concat(random.GetItems(alphabet, random.Next(200)));
+            var second = "y" + string.Concat(random.GetItems(alphabet, random.Next(1025, 5000)));
             var full = $"é:{Escape(first)}/{Escape(second)}:end";
-            var prefix = full[..(char.IsHighSurrogate(full[199]) ? 199 : 200)];
+
+            // The name keeps its first 200 characters, or 199 to avoid splitting a surrogate pair.
+            var prefixLength = char.IsHighSurrogate(full[199]) ? 199 : 200;
+            var prefix = full[..prefixLength];
 
             template.FormatAnyValue(first, second).Value.ShouldBe($"{prefix}%%{Hash(full)}");
         }
@@ -67,7 +70,7 @@ public sealed class LongValueTests
     {
         var template = LockTemplate.Parse("user:{name}");
         var colons = new string(':', 1_000_000);
-        template.FormatAnyValue(colons[..2000]);
+        _ = template.FormatAnyValue(colons[..2000]); // Exclude one-time allocations.
         var before = GC.GetAllocatedBytesForCurrentThread();
 
         template.FormatAnyValue(colons);
