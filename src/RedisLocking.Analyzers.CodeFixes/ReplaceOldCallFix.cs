@@ -29,13 +29,13 @@ internal sealed class ReplaceOldCallFix : CodeFixProvider
             return;
         if (model?.GetOperation(call, context.CancellationToken) is not IInvocationOperation acquire)
             return;
-        if (OldCall.From(acquire) is not { } old || OldHandle.FindUses(acquire) is not { } uses)
+        if (OldCall.From(acquire) is not { } old || OldHandle.FindUsesToRewrite(acquire) is not { } uses)
             return;
-        if (context.Diagnostics[0].Properties[OldCallAnalyzer.ProviderNameKey] is not { } locks)
+        if (context.Diagnostics[0].Properties[OldCallAnalyzer.ProviderNameKey] is not { } providerName)
             return;
 
         var changes = uses.Select(RewriteUse).ToDictionary(change => change.Old, change => change.New);
-        changes.Add(call, CreateAcquireCall(old, locks).WithTriviaFrom(call));
+        changes.Add(call, CreateAcquireCall(old, providerName).WithTriviaFrom(call));
         var codeAction = CodeAction.Create(Title, _ => Task.FromResult(ApplyChanges(context.Document, root, changes)), equivalenceKey: Title);
         context.RegisterCodeFix(codeAction, context.Diagnostics);
     }
@@ -44,7 +44,7 @@ internal sealed class ReplaceOldCallFix : CodeFixProvider
         document.WithSyntaxRoot(root.ReplaceNodes(changes.Keys, (node, _) => changes[node]));
 
     // Creates an expression such as locks.Mutex(name, new LeaseOptions { Ttl = expiry }).
-    private static ExpressionSyntax CreateLockExpression(OldCall old, string locks)
+    private static ExpressionSyntax CreateLockExpression(OldCall old, string providerName)
     {
         var arguments = new[] { old.Name, old.Permits }
             .OfType<ExpressionSyntax>()
@@ -52,12 +52,12 @@ internal sealed class ReplaceOldCallFix : CodeFixProvider
             .ToList();
         if (old.Expiry is { } expiry)
             arguments.Add($"new LeaseOptions {{ Ttl = {expiry.WithoutTrivia()} }}");
-        return SyntaxFactory.ParseExpression($"{locks}.{old.Kind}({string.Join(", ", arguments)})");
+        return SyntaxFactory.ParseExpression($"{providerName}.{old.ProviderMethodName}({string.Join(", ", arguments)})");
     }
 
-    private static InvocationExpressionSyntax CreateAcquireCall(OldCall old, string locks)
+    private static InvocationExpressionSyntax CreateAcquireCall(OldCall old, string providerName)
     {
-        var lockExpression = CreateLockExpression(old, locks);
+        var lockExpression = CreateLockExpression(old, providerName);
 
         // Without a timeout, DistributedLock's AcquireAsync waits indefinitely.
         var wait = old.Wait?.WithoutTrivia();

@@ -53,14 +53,14 @@ internal static class LockService
             kestrel.Limits.MaxRequestBufferSize = LimitServices.MaxBufferSize;
         });
         builder.WebHost.UseSockets(sockets => sockets.MaxReadBufferSize = LimitServices.MaxBufferSize);
-        var (unknownNames, warnings) = ServiceSettings.Check(builder.Configuration);
+        var (unknownNames, warnings) = ServiceSettings.CheckAndNormalize(builder.Configuration);
         builder.AddStore();
         AddServices(builder.Services);
         var metricsPort = AddTelemetry(builder);
         overrideServices?.Invoke(builder.Services);
 
         var app = builder.Build();
-        ServiceSettings.Validate(app.Services);
+        ServiceSettings.ValidateOptions(app.Services);
         if (metricsPort is { } port)
             app.UseMetrics(port);
         UsePipeline(app);
@@ -106,7 +106,7 @@ internal static class LockService
         var authorization = services.AddAuthorizationBuilder();
         foreach (var scope in Scopes.All)
             authorization.AddPolicy(scope, policy => policy.RequireClaim(CallerClaims.Scope, scope));
-        authorization.AddPolicy(JobEndpoints.LockOrRead, policy => policy.RequireClaim(CallerClaims.Scope, Scopes.Lock, Scopes.Read));
+        authorization.AddPolicy(JobEndpoints.LockOrReadPolicy, policy => policy.RequireClaim(CallerClaims.Scope, Scopes.Lock, Scopes.Read));
     }
 
     private static void AddRequestServices(IServiceCollection services)

@@ -21,7 +21,7 @@ internal static class ServiceSettings
     /// <summary>Checks the sections, and converts their values to the formats that the configuration binder accepts.</summary>
     /// <returns>The unknown names that might belong to another program, and the warnings to log.</returns>
     /// <exception cref="OptionsValidationException">A setting is invalid.</exception>
-    public static (IReadOnlyList<string> UnknownNames, IReadOnlyList<string> Warnings) Check(ConfigurationManager configuration)
+    public static (IReadOnlyList<string> UnknownNames, IReadOnlyList<string> Warnings) CheckAndNormalize(ConfigurationManager configuration)
     {
         var service = new SettingsReader();
         service.Read(configuration.GetSection(ServiceOptions.Section),
@@ -43,7 +43,7 @@ internal static class ServiceSettings
 
     /// <summary>Validates the bound options. The host would do the same, but would log a stack trace.</summary>
     /// <exception cref="OptionsValidationException">An option is invalid.</exception>
-    public static void Validate(IServiceProvider services)
+    public static void ValidateOptions(IServiceProvider services)
     {
         try
         {

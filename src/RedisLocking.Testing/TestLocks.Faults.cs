@@ -84,7 +84,7 @@ public sealed partial class TestLocks
     /// <inheritdoc cref="Delay(LockName, TimeSpan)"/>
     public IDisposable Delay(TimeSpan delay) => _store.Faults.Add(new DelayFault(name: null, Validate(delay), _store.Faults));
 
-    private bool LoseWhere(Func<LockName, bool> matches) => _store.Lose(hold => matches(hold.Name), "the test revoked it");
+    private bool LoseWhere(Func<LockName, bool> matches) => _store.RevokeWhere(heldLease => matches(heldLease.Name), "the test revoked it");
 
     private static LockName Validate(LockName name)
     {

@@ -67,9 +67,9 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
     public IReadOnlyList<LockName> Held =>
         [
             .. _store.Held
-                .Where(hold => hold is not TestDetachedHold { IsLive: false })
-                .DistinctBy(hold => hold.LeaseId, StringComparer.Ordinal)
-                .Select(hold => hold.Name),
+                .Where(heldLease => heldLease is not HeldDetachedLease { IsLive: false })
+                .DistinctBy(heldLease => heldLease.LeaseId, StringComparer.Ordinal)
+                .Select(heldLease => heldLease.Name),
         ];
 
     /// <summary>

@@ -80,7 +80,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     private readonly LockStore _permitStore;
     private readonly ReadWriteLocks _readWrite;
     private readonly PermitCountMismatchLog _permitMismatchLog;
-    private readonly MultiLockAcquirer _multiLockCalls;
+    private readonly MultiLockAcquirer _multiLockAcquirer;
     private readonly ForcedReleaseHandler _forcedReleaseHandler;
     private readonly ForcedReleaseChannel _forcedChannel;
     private readonly ElectionKind _election;
@@ -142,17 +142,17 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         _host = setup.CreateHost(_connection);
         _sweeper = new Sweeper(_host);
         _connection.WhenRestored(_sweeper.RetryNow);
-        var runner = new ScriptRunner(_connection, _keys, clock) { Delete = new NativeDelete(_keys) };
-        _connection.WhenRestored(runner.Delete.Invalidate);
+        var runner = new ScriptRunner(_connection, _keys, clock) { NativeDelete = new NativeDelete(_keys) };
+        _connection.WhenRestored(runner.NativeDelete.Invalidate);
         if (options.RestartHoldOff is { } holdOffDuration)
             _holdOff = CreateHoldOff(holdOffDuration, runner);
         if (options.ReplicaAcks > 0)
             _acks = CreateReplicaAcks();
 
         // The stores and services that the lock types share.
-        var mutexes = new LockStore(MutexScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
+        var mutexStore = new LockStore(MutexScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
         _permitStore = new LockStore(PermitScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
-        var wakeChannelName = _keys.WakeChannels + ids.Random;
+        var wakeChannelName = _keys.WakeChannelPrefix + ids.Random;
         _wakeChannel = new WakeChannel(
             _messageConnection, clock, _host.Wheel, wakeChannelName, handoff => ReleaseUnexpectedHandoff(handoff, GetStore(handoff.LeaseId)));
         if (_messageConnection != _connection)
@@ -167,24 +167,24 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
         _table = new LockTable(_services);
 
         // The lock types, and the features that are built on them.
-        _mutex = new MutexKind(mutexes, _services);
+        _mutex = new MutexKind(mutexStore, _services);
         _readWrite = new ReadWriteLocks(_permitStore, PermitScripts.DowngradeFor(options.RestartHoldOff), _services, _table);
         _permitMismatchLog = new PermitCountMismatchLog(logger);
-        _multiLockCalls = new MultiLockAcquirer(MultiLockScripts.For(options.RestartHoldOff), runner, _table, _host, options.OperationDeadline);
-        var elections = new LockStore(ElectionScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
-        _election = new ElectionKind(elections, _services);
+        _multiLockAcquirer = new MultiLockAcquirer(MultiLockScripts.For(options.RestartHoldOff), runner, _table, _host, options.OperationDeadline);
+        var electionStore = new LockStore(ElectionScripts.For(options.RestartHoldOff), runner, _host, options.OperationDeadline);
+        _election = new ElectionKind(electionStore, _services);
         _forcedReleaseHandler = new ForcedReleaseHandler(_host, entry => GetStore(entry.Id));
-        _forcedChannel = new ForcedReleaseChannel(_messageConnection, clock, _keys.ForcedChannel, OnForced);
-        _sessions = new RedisSessions(mutexes, options.RestartHoldOff, runner, _services)
+        _forcedChannel = new ForcedReleaseChannel(_messageConnection, clock, _keys.ForcedChannel, OnForcedRelease);
+        _sessions = new RedisSessions(mutexStore, options.RestartHoldOff, runner, _services)
         {
-            CreateElectionFactory = session => CreateElectionFactory(session, new SessionElectionKind(session, elections, _services)),
+            CreateElectionFactory = session => CreateElectionFactory(session, new SessionElectionKind(session, electionStore, _services)),
         };
-        Administration = new RedisLockAdministration(runner, [mutexes, _permitStore], _host.Background, options.OperationDeadline);
+        Administration = new RedisLockAdministration(runner, [mutexStore, _permitStore], _host.Background, options.OperationDeadline);
         _jobs = new RedisJobRecords(runner, _acks, options.OperationDeadline);
         Answers = new RedisResponseStore(runner, _mutex, options.RestartHoldOff);
         Scripts = new ScriptResender(runner, options.OperationDeadline);
 
-        LockStore GetStore(string leaseId) => PermitKind.IsPermitId(leaseId) ? _permitStore : mutexes;
+        LockStore GetStore(string leaseId) => PermitKind.IsPermitId(leaseId) ? _permitStore : mutexStore;
     }
 
     /// <summary>
@@ -268,7 +268,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     {
         var parts = MultiLockParts.Flatten<RedisLock, LockTable>(locks, _table, static (part, table) => part.BelongsTo(table));
         ObjectDisposedException.ThrowIf(_closed != 0, this);
-        return parts is [var only] ? only : new RedisMultiLock(parts, _multiLockCalls);
+        return parts is [var only] ? only : new RedisMultiLock(parts, _multiLockAcquirer);
     }
 
     /// <inheritdoc/>
@@ -303,7 +303,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     /// </summary>
     public void Dispose()
     {
-        if (!BeginClose())
+        if (!TryBeginClose())
             return;
 
         _host.Close(_options.OperationDeadline);
@@ -319,7 +319,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        if (!BeginClose())
+        if (!TryBeginClose())
             return;
 
         await _host.CloseAsync(WaitForCleanupAsync, _options.OperationDeadline).ConfigureAwait(false);
@@ -402,7 +402,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     private void ReleaseUnexpectedHandoff(HandoffMessage handoff, LockStore store) =>
         _ = _services.LeaveAsync(store, store.GetKeys(handoff.LockKey), handoff.LeaseId);
 
-    private void OnForced(ForcedReleaseMessage forced)
+    private void OnForcedRelease(ForcedReleaseMessage forced)
     {
         _forcedReleaseHandler.OnForcedRelease(forced);
         _observers.OnForcedRelease(forced.LockKey);
@@ -422,7 +422,7 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     }
 
     /// <summary>Rejects new calls and fails pending waits. Returns false if disposal has already started.</summary>
-    private bool BeginClose()
+    private bool TryBeginClose()
     {
         var wasClosed = Interlocked.Exchange(ref _closed, 1) != 0;
         if (wasClosed)

@@ -114,7 +114,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         ObjectDisposedException.ThrowIf(_closed != 0, this);
         try
         {
-            await _rejoin.BeginFirstUseAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+            await _rejoin.AdmitAllImmediatelyAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (StoreFailure failure)
         {
@@ -176,7 +176,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
     /// </summary>
     public void Dispose()
     {
-        if (!BeginClose())
+        if (!TryBeginClose())
             return;
         _host.Close(_options.OperationDeadline);
         foreach (var server in _servers)
@@ -187,7 +187,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        if (!BeginClose())
+        if (!TryBeginClose())
             return;
 
         await _host.CloseAsync(_table.WaitForCleanupAsync, _options.OperationDeadline).ConfigureAwait(false);
@@ -229,10 +229,10 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
         new($"{feature} are not offered on a quorum of Redis servers, only mutexes: use a provider on one Redis (or Sentinel or Cluster) for them.");
 
     // Use only the endpoints, because the connection string can contain a password.
-    private static string GetServerName(string connectionString) => string.Join(',', ConnectionString.Read(connectionString).EndPoints);
+    private static string GetServerName(string connectionString) => string.Join(',', ConnectionString.ParseOptions(connectionString).EndPoints);
 
     /// <summary>Rejects new calls and fails pending waits. Returns false if disposal has already started.</summary>
-    private bool BeginClose()
+    private bool TryBeginClose()
     {
         var wasClosed = Interlocked.Exchange(ref _closed, 1) != 0;
         if (wasClosed)

@@ -22,9 +22,9 @@ public sealed class BackoffTests
         for (var failure = 0; failure < 10; failure++)
             backoff.GetNextDelay();
 
-        backoff.ReportLeadership(TimeSpan.FromSeconds(29));
+        backoff.ResetIfLeadershipWasStable(TimeSpan.FromSeconds(29));
         backoff.GetNextDelay().TotalSeconds.ShouldBeGreaterThan(1);
-        backoff.ReportLeadership(TimeSpan.FromSeconds(30));
+        backoff.ResetIfLeadershipWasStable(TimeSpan.FromSeconds(30));
         backoff.GetNextDelay().TotalSeconds.ShouldBeInRange(0.5, 1);
     }
 }

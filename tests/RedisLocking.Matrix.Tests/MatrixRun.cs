@@ -46,7 +46,7 @@ public sealed class MatrixRun : IAsyncLifetime
         }
         catch (Exception failure)
         {
-            Report.Fail(Fault.ComparisonThrows, plan.Application, failure.ToString());
+            Report.RecordFailure(Fault.ComparisonThrows, plan.Application, failure.ToString());
         }
     }
 

@@ -60,7 +60,7 @@ internal sealed class EndpointPlaceholders(EndpointRoute? route, HandlerInputs? 
         if (IsInRoute(route.Parameters, placeholder.Path) || inputs.MightRead(placeholder.Path))
             return null;
 
-        var isInBody = inputs.Bodies.Any(body => BodyShape.HasValue(body, placeholder.Path.Split('.')));
+        var isInBody = inputs.BodyTypes.Any(body => BodyShape.HasValue(body, placeholder.Path.Split('.')));
         var withSource = PlaceholderError.Rewrite(placeholder, isInBody ? "body" : "query", placeholder.Path);
         var availableNames = route.Parameters.Union(inputs.Names, StringComparer.OrdinalIgnoreCase);
         var closest = Spelling.FindClosest(placeholder.Path, [.. availableNames]);
@@ -77,15 +77,15 @@ internal sealed class EndpointPlaceholders(EndpointRoute? route, HandlerInputs? 
         var path = placeholder.Path.Split('.');
         if (path.Contains("", StringComparer.Ordinal))
             return new PlaceholderError("has a path with an empty step; it is written {body:user.email}");
-        if (inputs is null || inputs.HasUnknownInputs || inputs.Bodies.Count == 0)
+        if (inputs is null || inputs.HasUnknownInputs || inputs.BodyTypes.Count == 0)
             return null;
-        if (inputs.Bodies.Any(body => BodyShape.MightHave(body, path)))
+        if (inputs.BodyTypes.Any(body => BodyShape.MightHave(body, path)))
             return null;
 
-        var descriptions = inputs.Bodies.Select(body => $"{body.Name} {NameList.Format("property", BodyShape.GetNames(body) ?? [])}");
+        var descriptions = inputs.BodyTypes.Select(body => $"{body.Name} {NameList.Format("property", BodyShape.GetNames(body) ?? [])}");
         var bodies = string.Join(", and ", descriptions);
-        var canSuggest = path.Length == 1 && inputs.Bodies.Count == 1;
-        var closest = canSuggest ? Spelling.FindClosest(path[0], BodyShape.GetNames(inputs.Bodies.First()) ?? []) : null;
+        var canSuggest = path.Length == 1 && inputs.BodyTypes.Count == 1;
+        var closest = canSuggest ? Spelling.FindClosest(path[0], BodyShape.GetNames(inputs.BodyTypes.First()) ?? []) : null;
         return new PlaceholderError(
             $"is not a value that the handler reads from the body: {bodies}",
             closest is null ? null : PlaceholderError.Rewrite(placeholder, "body", closest));

@@ -12,7 +12,7 @@ internal sealed class HandlerInputs
     private static readonly HashSet<string> NonInputTypes = new(StringComparer.Ordinal) { "CancellationToken", "ClaimsPrincipal" };
 
     private readonly List<string> _names = [];
-    private readonly List<INamedTypeSymbol> _bodies = [];
+    private readonly List<INamedTypeSymbol> _bodyTypes = [];
 
     public HandlerInputs(IMethodSymbol handler, bool isAction)
     {
@@ -27,7 +27,7 @@ internal sealed class HandlerInputs
     public IReadOnlyCollection<string> Names => _names;
 
     /// <summary>Gets the types to which the body might be deserialized. The collection is empty if no parameter is bound from the body.</summary>
-    public IReadOnlyCollection<INamedTypeSymbol> Bodies => _bodies;
+    public IReadOnlyCollection<INamedTypeSymbol> BodyTypes => _bodyTypes;
 
     public bool MightRead(string name) => HasUnknownInputs || _names.Contains(name, StringComparer.OrdinalIgnoreCase);
 
@@ -41,7 +41,7 @@ internal sealed class HandlerInputs
             case "FromServicesAttribute" or "FromKeyedServicesAttribute" or "FromHeaderAttribute" or "FromFormAttribute":
                 return;
             case "FromBodyAttribute" when type is INamedTypeSymbol body:
-                _bodies.Add(body);
+                _bodyTypes.Add(body);
                 return;
             case "FromRouteAttribute" or "FromQueryAttribute" when IsSimple(type):
                 var explicitName = source.NamedArguments.FirstOrDefault(argument => argument.Key == "Name").Value.Value as string;
@@ -79,7 +79,7 @@ internal sealed class HandlerInputs
         if (isAction || type is not INamedTypeSymbol body)
             HasUnknownInputs = true; // A model binder can fill it from any source.
         else
-            _bodies.Add(body);
+            _bodyTypes.Add(body);
     }
 
     // A simple type is one that ASP.NET Core parses from the strings in a route or a query string.

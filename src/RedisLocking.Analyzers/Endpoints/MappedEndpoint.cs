@@ -48,14 +48,14 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
     }
 
     /// <summary>Returns the effective idempotency <c>Key</c> template, if a chained convention or the handler specifies one.</summary>
-    public IEnumerable<TemplateLiteral> FindKey(CancellationToken cancellationToken)
+    public IEnumerable<TemplateLiteral> FindIdempotencyKey(CancellationToken cancellationToken)
     {
         if (FindLastConvention(types.IsIdempotencyConvention) is { } convention)
         {
             return convention.Arguments
                 .Skip(1) // The first argument of the extension method is the endpoint builder.
                 .SelectMany(argument => argument.Descendants())
-                .SelectMany(TemplateLiteral.FindKey);
+                .SelectMany(TemplateLiteral.FindIdempotencyKey);
         }
 
         var attribute = types.FindIdempotentAttribute(Handler);

@@ -35,7 +35,7 @@ internal sealed class MappedEndpointAnalyzer : DiagnosticAnalyzer
             context.ReportDiagnostic(Diagnostic.Create(Rules.LockedGet, locked.Value.Location, "This endpoint", Rules.DisableLockingAdvice));
 
         var lockTemplates = locked?.Templates ?? [];
-        List<TemplateLiteral> templates = [.. lockTemplates, .. endpoint.FindKey(context.CancellationToken)];
+        List<TemplateLiteral> templates = [.. lockTemplates, .. endpoint.FindIdempotencyKey(context.CancellationToken)];
         if (templates.Count == 0)
             return;
 

@@ -32,7 +32,7 @@ internal sealed class UnfencedWriteAnalyzer : DiagnosticAnalyzer
 
     private static void AnalyzeBlock(OperationBlockStartAnalysisContext context, LockingTypes types, DatabaseTypes databases)
     {
-        var method = new LockedMethod();
+        var method = new MethodAnalysis();
         context.RegisterOperationAction(
             operation => method.Analyze((IInvocationOperation)operation.Operation, types, databases), OperationKind.Invocation);
         context.RegisterOperationAction(operation => method.Analyze((IPropertyReferenceOperation)operation.Operation, types), OperationKind.PropertyReference);
@@ -40,7 +40,7 @@ internal sealed class UnfencedWriteAnalyzer : DiagnosticAnalyzer
     }
 
     /// <summary>Collects the acquisitions, writes and lease checks of one method. Roslyn can call it from multiple threads concurrently.</summary>
-    private sealed class LockedMethod
+    private sealed class MethodAnalysis
     {
         private readonly ConcurrentBag<IInvocationOperation> _writes = [];
         private volatile bool _acquiresLock;
@@ -55,7 +55,7 @@ internal sealed class UnfencedWriteAnalyzer : DiagnosticAnalyzer
 
             // If a lease is passed to another method, that method is responsible for the check.
             var checksLoss = call.TargetMethod.Name is "ThrowIfLost" && types.IsLease(call.Instance?.Type);
-            if (checksLoss || call.Arguments.Any(argument => IsPassedOn(argument, types)))
+            if (checksLoss || call.Arguments.Any(argument => PassesLease(argument, types)))
                 _isFenced = true;
         }
 
@@ -73,7 +73,7 @@ internal sealed class UnfencedWriteAnalyzer : DiagnosticAnalyzer
                 context.ReportDiagnostic(Diagnostic.Create(Rules.UnfencedWrite, write.Syntax.GetLocation(), write.TargetMethod.Name));
         }
 
-        private static bool IsPassedOn(IArgumentOperation argument, LockingTypes types)
+        private static bool PassesLease(IArgumentOperation argument, LockingTypes types)
         {
             var value = argument.Value;
             while (value is IConversionOperation conversion)

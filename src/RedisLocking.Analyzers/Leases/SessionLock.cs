@@ -10,7 +10,7 @@ internal static class SessionLock
     /// Determines whether the acquired lock comes from <c>session.Mutex(…)</c> or <c>session.AllOf(…)</c>, either directly or through a local
     /// variable that is assigned nothing else.
     /// </summary>
-    public static bool IsAcquiredBy(IInvocationOperation acquire, LockingTypes types)
+    public static bool IsTargetOf(IInvocationOperation acquire, LockingTypes types)
     {
         // For an extension method, the lock is the first argument.
         var lockExpression = acquire.Instance ?? acquire.Arguments.FirstOrDefault()?.Value;

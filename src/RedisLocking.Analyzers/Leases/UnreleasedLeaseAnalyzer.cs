@@ -27,7 +27,7 @@ internal sealed class UnreleasedLeaseAnalyzer : DiagnosticAnalyzer
         var acquire = (IInvocationOperation)context.Operation;
         if (!types.IsAcquire(acquire.TargetMethod))
             return;
-        if (FindProblem(AcquiredLease.From(acquire)) is { } problem && !SessionLock.IsAcquiredBy(acquire, types))
+        if (FindProblem(AcquiredLease.From(acquire)) is { } problem && !SessionLock.IsTargetOf(acquire, types))
             context.ReportDiagnostic(Diagnostic.Create(Rules.UnreleasedLease, acquire.Syntax.GetLocation(), acquire.TargetMethod.Name, problem));
     }
 

@@ -11,16 +11,16 @@ internal sealed class OldCall
     private readonly IInvocationOperation _acquire;
     private readonly IInvocationOperation _create;
 
-    private OldCall(IInvocationOperation acquire, IInvocationOperation create, string kind, bool throws)
+    private OldCall(IInvocationOperation acquire, IInvocationOperation create, string providerMethodName, bool throwsOnConflict)
     {
         _acquire = acquire;
         _create = create;
-        Kind = kind;
-        ThrowsOnConflict = throws;
+        ProviderMethodName = providerMethodName;
+        ThrowsOnConflict = throwsOnConflict;
     }
 
     /// <summary>Gets the equivalent <c>ILockProvider</c> method: <c>Mutex</c>, <c>ReadLock</c>, <c>WriteLock</c> or <c>Semaphore</c>.</summary>
-    public string Kind { get; }
+    public string ProviderMethodName { get; }
 
     /// <summary>
     /// Gets a value indicating whether the call throws if another caller holds the lock. Otherwise, it returns null or a lock that isn't acquired.
@@ -49,24 +49,24 @@ internal sealed class OldCall
     public static OldCall? From(IInvocationOperation acquire) => acquire.TargetMethod.ContainingNamespace.ToDisplayString() switch
     {
         "Medallion.Threading" => FromDistributedLock(acquire),
-        "RedLockNet" when acquire.TargetMethod.Name == "CreateLockAsync" => new OldCall(acquire, acquire, "Mutex", throws: false),
+        "RedLockNet" when acquire.TargetMethod.Name == "CreateLockAsync" => new OldCall(acquire, acquire, "Mutex", throwsOnConflict: false),
         _ => null,
     };
 
     private static OldCall? FromDistributedLock(IInvocationOperation acquire)
     {
         var create = acquire.TargetMethod.IsExtensionMethod ? acquire : acquire.Instance as IInvocationOperation;
-        var throws = acquire.TargetMethod.Name.StartsWith("Acquire", StringComparison.Ordinal);
+        var throwsOnConflict = acquire.TargetMethod.Name.StartsWith("Acquire", StringComparison.Ordinal);
         if (create is null || create.TargetMethod.Parameters.All(parameter => parameter.Name != "name"))
             return null;
 
         // The method is named AcquireAsync on a lock object, and AcquireLockAsync on a provider.
         return (acquire.TargetMethod.Name.Replace("Try", ""), create.TargetMethod.Name) switch
         {
-            ("AcquireLockAsync", _) or ("AcquireAsync", "CreateLock") => new OldCall(acquire, create, "Mutex", throws),
-            ("AcquireReadLockAsync", _) => new OldCall(acquire, create, "ReadLock", throws),
-            ("AcquireWriteLockAsync", _) => new OldCall(acquire, create, "WriteLock", throws),
-            ("AcquireSemaphoreAsync", _) or ("AcquireAsync", "CreateSemaphore") => new OldCall(acquire, create, "Semaphore", throws),
+            ("AcquireLockAsync", _) or ("AcquireAsync", "CreateLock") => new OldCall(acquire, create, "Mutex", throwsOnConflict),
+            ("AcquireReadLockAsync", _) => new OldCall(acquire, create, "ReadLock", throwsOnConflict),
+            ("AcquireWriteLockAsync", _) => new OldCall(acquire, create, "WriteLock", throwsOnConflict),
+            ("AcquireSemaphoreAsync", _) or ("AcquireAsync", "CreateSemaphore") => new OldCall(acquire, create, "Semaphore", throwsOnConflict),
             _ => null,
         };
     }

@@ -41,16 +41,16 @@ internal sealed class OldCallAnalyzer : DiagnosticAnalyzer
         if (!hasAdapter)
             return;
 
-        var dependsOnOldHandleType = OldHandle.FindUses(acquire) is null;
+        var dependsOnOldHandleType = OldHandle.FindUsesToRewrite(acquire) is null;
         if (dependsOnOldHandleType)
             return;
-        if (FindProviderName(acquire, provider) is not { } locks)
+        if (FindProviderName(acquire, provider) is not { } providerName)
             return;
 
-        var properties = ImmutableDictionary<string, string?>.Empty.Add(ProviderNameKey, locks);
+        var properties = ImmutableDictionary<string, string?>.Empty.Add(ProviderNameKey, providerName);
         var library = old.IsRedLock ? "RedLock.net" : "DistributedLock";
         var acquireMethod = old.ThrowsOnConflict ? "AcquireAsync" : "TryAcquireAsync";
-        var replacement = $"{locks}.{old.Kind}(…).{acquireMethod}(…)";
+        var replacement = $"{providerName}.{old.ProviderMethodName}(…).{acquireMethod}(…)";
         context.ReportDiagnostic(Diagnostic.Create(Rules.OldCall, acquire.Syntax.GetLocation(), properties, library, replacement));
     }
 
@@ -59,7 +59,7 @@ internal sealed class OldCallAnalyzer : DiagnosticAnalyzer
     {
         var position = acquire.Syntax.SpanStart;
         var model = acquire.SemanticModel!;
-        var isStatic = IsStatic(model.GetEnclosingSymbol(position));
+        var isStatic = IsInStaticFunction(model.GetEnclosingSymbol(position));
         var found = model.LookupSymbols(position)
             .Where(symbol => IsProvider(GetVariableType(symbol), provider) && IsUsable(symbol))
             .Take(2)
@@ -86,7 +86,7 @@ internal sealed class OldCallAnalyzer : DiagnosticAnalyzer
     private static bool IsProvider(ITypeSymbol? type, INamedTypeSymbol provider) =>
         type is not null && (LockingTypes.AreSame(type, provider) || type.AllInterfaces.Any(implemented => LockingTypes.AreSame(implemented, provider)));
 
-    private static bool IsStatic(ISymbol? symbol)
+    private static bool IsInStaticFunction(ISymbol? symbol)
     {
         for (; symbol is IMethodSymbol; symbol = symbol.ContainingSymbol)
         {

@@ -11,7 +11,7 @@ internal static class OldHandle
     /// Returns the uses that change with the type of the handle: <c>HandleLostToken</c> and <c>IsAcquired</c>. Returns null if the
     /// code depends on the old type in another way.
     /// </summary>
-    public static IReadOnlyList<MemberAccessExpressionSyntax>? FindUses(IInvocationOperation acquire)
+    public static IReadOnlyList<MemberAccessExpressionSyntax>? FindUsesToRewrite(IInvocationOperation acquire)
     {
         IOperation value = acquire;
         while (value.Parent is IAwaitOperation or IConversionOperation { IsImplicit: true } or IInvocationOperation { TargetMethod.Name: "ConfigureAwait" })
@@ -20,7 +20,7 @@ internal static class OldHandle
         return value.Parent switch
         {
             IUsingOperation { IsAsynchronous: true } => [],
-            IVariableInitializerOperation { Parent: IVariableDeclaratorOperation variable } when CanChangeType(variable) => FindUses(variable),
+            IVariableInitializerOperation { Parent: IVariableDeclaratorOperation variable } when CanChangeType(variable) => FindUsesToRewrite(variable),
             _ => null,
         };
     }
@@ -35,7 +35,7 @@ internal static class OldHandle
         return isImplicitlyTyped && !isDisposedSynchronously;
     }
 
-    private static List<MemberAccessExpressionSyntax>? FindUses(IVariableDeclaratorOperation variable)
+    private static List<MemberAccessExpressionSyntax>? FindUsesToRewrite(IVariableDeclaratorOperation variable)
     {
         IOperation root = variable;
         while (root.Parent is { } parent)

@@ -63,7 +63,7 @@ internal static class Frameworks
         type.Is("RedisLocking.ILockedMessage", "Mediator.IMessage", "FastEndpoints.ICommandBase", "FastEndpoints.IEvent");
 
     /// <summary>Determines whether a base type or interface can't be resolved, for example while the code is being edited.</summary>
-    public static bool IsIncomplete(INamedTypeSymbol type) => type.WithSupertypes().Any(super => super.TypeKind is TypeKind.Error);
+    public static bool HasUnresolvedSupertype(INamedTypeSymbol type) => type.WithSupertypes().Any(super => super.TypeKind is TypeKind.Error);
 
     private static bool IsOrdinaryMethod(ISymbol member) => member is IMethodSymbol { MethodKind: MethodKind.Ordinary };
 }

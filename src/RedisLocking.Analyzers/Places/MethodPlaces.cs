@@ -16,7 +16,7 @@ internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpo
             return ApplyDelegateUse(method, Place.Function);
 
         var typeAndDerivedTypes = project.WithDerivedTypes(method.ContainingType).ToList();
-        if (typeAndDerivedTypes.Exists(Frameworks.IsIncomplete))
+        if (typeAndDerivedTypes.Exists(Frameworks.HasUnresolvedSupertype))
             return null;
 
         var isPageHandler = endpoints?.IsPageModel(method.ContainingType) is true && EndpointTypes.IsPageHandler(method);

@@ -8,20 +8,20 @@ namespace RedisLocking.Analyzers.Places;
 /// <param name="Name">The description of the declaration in messages.</param>
 /// <param name="LockedAdvice">The advice for <c>[Locked]</c>, or null if RedisLocking reads the attribute here.</param>
 /// <param name="IdempotentAdvice">The advice for <c>[Idempotent]</c>, or null if RedisLocking reads the attribute here.</param>
-internal sealed record Place(AttributePlaces Kinds, string Name, string? LockedAdvice, string? IdempotentAdvice = Place.UseEndpoint)
+internal sealed record Place(AttributePlaces Kinds, string Name, string? LockedAdvice, string? IdempotentAdvice = Place.UseEndpointAdvice)
 {
-    private const string UseEndpoint = "only endpoints can be idempotent, so put it on the endpoint";
-    private const string AcquireLock = "acquire the lock in the method with locks.Mutex(name).RunAsync(…)";
-    private const string MoveOrAcquireLock = $"put it on the endpoint or the request, or {AcquireLock}";
-    private const string AcquireLockInHandler =
+    private const string UseEndpointAdvice = "only endpoints can be idempotent, so put it on the endpoint";
+    private const string AcquireLockAdvice = "acquire the lock in the method with locks.Mutex(name).RunAsync(…)";
+    private const string MoveOrAcquireLockAdvice = $"put it on the endpoint or the request, or {AcquireLockAdvice}";
+    private const string AcquireLockInHandlerAdvice =
         "acquire the lock in the event handler with locks.Mutex(name).TryAcquireAsync(), or send a locked request from it";
 
     public static readonly Place Endpoint = new(AttributePlaces.Endpoints, "an endpoint", LockedAdvice: null, IdempotentAdvice: null);
 
-    public static readonly Place Request = new(AttributePlaces.MediatRRequests, "a MediatR request", LockedAdvice: null, $"{UseEndpoint} that sends it");
+    public static readonly Place Request = new(AttributePlaces.MediatRRequests, "a MediatR request", LockedAdvice: null, $"{UseEndpointAdvice} that sends it");
 
     public static readonly Place Message = new(
-        AttributePlaces.Messages, "a message", "run the message through IMessageLocks in its pipeline", $"{UseEndpoint} that sends it");
+        AttributePlaces.Messages, "a message", "run the message through IMessageLocks in its pipeline", $"{UseEndpointAdvice} that sends it");
 
     /// <summary>A MediatR notification, which might also be used as a message on a bus.</summary>
     public static readonly Place Notification = new(
@@ -29,31 +29,31 @@ internal sealed record Place(AttributePlaces Kinds, string Name, string? LockedA
 
     public static readonly Place Handler = new(AttributePlaces.Services, "a handler", "put it on the request");
 
-    public static readonly Place Service = new(AttributePlaces.Services, "a class that is not an endpoint or a request", MoveOrAcquireLock);
+    public static readonly Place Service = new(AttributePlaces.Services, "a class that is not an endpoint or a request", MoveOrAcquireLockAdvice);
 
     /// <summary>A class with both data and methods.</summary>
     public static readonly Place ServiceOrMessage = Service with { Kinds = AttributePlaces.Services | AttributePlaces.Messages };
 
-    public static readonly Place Method = new(AttributePlaces.Services, "a method that is not an endpoint", MoveOrAcquireLock);
+    public static readonly Place Method = new(AttributePlaces.Services, "a method that is not an endpoint", MoveOrAcquireLockAdvice);
 
     public static readonly Place Function = Method with { Name = "a function that is not an endpoint" };
 
     public static readonly Place HubMethod = new(
-        AttributePlaces.Services, "a method of a hub", AcquireLock, "remove it, because a hub cannot be idempotent");
+        AttributePlaces.Services, "a method of a hub", AcquireLockAdvice, "remove it, because a hub cannot be idempotent");
 
-    public static readonly Place NonAction = CreateInsideEndpoint("a method that is not an action", "put it on the action that calls the method");
+    public static readonly Place NonAction = CreateWithSameAdvice("a method that is not an action", "put it on the action that calls the method");
 
-    public static readonly Place PageMethod = CreateInsideEndpoint("a method of a page", "put it on the class of the page");
+    public static readonly Place PageMethod = CreateWithSameAdvice("a method of a page", "put it on the class of the page");
 
     public static readonly Place InteractiveComponent = new(
-        AttributePlaces.Services, "the clicks and forms of an interactive component", AcquireLockInHandler,
+        AttributePlaces.Services, "the clicks and forms of an interactive component", AcquireLockInHandlerAdvice,
         "remove it, because it needs an HTTP request");
 
     public static readonly Place Component = InteractiveComponent with { Name = "a component that is not a page" };
 
     public static readonly Place ComponentMethod = InteractiveComponent with { Name = "a method of a component" };
 
-    public static readonly Place FastEndpointMethod = CreateInsideEndpoint("a method of FastEndpoints", "put it on the class of the endpoint");
+    public static readonly Place FastEndpointMethod = CreateWithSameAdvice("a method of FastEndpoints", "put it on the class of the endpoint");
 
     public static readonly Place FastEndpointRequest = FastEndpointMethod with { Kinds = ServiceOrMessage.Kinds, Name = "a request of FastEndpoints" };
 
@@ -66,10 +66,10 @@ internal sealed record Place(AttributePlaces Kinds, string Name, string? LockedA
         AttributeKind.Idempotent => IdempotentAdvice,
 
         // [Fenced] shares the advice for [Locked], except for acquiring the lock in the method, which doesn't fence a transaction.
-        AttributeKind.Fenced when LockedAdvice?.Contains(AcquireLock) is true =>
+        AttributeKind.Fenced when LockedAdvice?.Contains(AcquireLockAdvice) is true =>
             "put it on the endpoint or the request, or guard a transaction in the method",
         _ => LockedAdvice,
     };
 
-    private static Place CreateInsideEndpoint(string name, string advice) => new(AttributePlaces.Services, name, advice, advice);
+    private static Place CreateWithSameAdvice(string name, string advice) => new(AttributePlaces.Services, name, advice, advice);
 }

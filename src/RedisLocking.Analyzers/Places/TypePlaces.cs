@@ -13,7 +13,7 @@ internal sealed class TypePlaces(AnalyzedProject project)
         var typeAndDerivedTypes = project.WithDerivedTypes(type).ToList();
 
         // The compiler copies the attributes of _Imports.razor to each component of its folder, so that class doesn't determine their role.
-        if (typeAndDerivedTypes.Exists(Frameworks.IsIncomplete) || type.Name == "_Imports")
+        if (typeAndDerivedTypes.Exists(Frameworks.HasUnresolvedSupertype) || type.Name == "_Imports")
             return null;
 
         // [Idempotent] has an effect only on endpoints, so for that attribute, the endpoint checks below take precedence.

@@ -79,13 +79,13 @@ internal sealed class AttributeCheck
     /// <summary>Returns RL0010, or null if some code might read the attribute.</summary>
     /// <param name="attribute">The attribute, or the attribute to which the code is equivalent.</param>
     /// <param name="place">An endpoint or a request.</param>
-    /// <param name="written">The code as it appears in the message, such as <c>RequireLock</c>.</param>
+    /// <param name="displayName">The code as it appears in the message, such as <c>RequireLock</c>.</param>
     /// <param name="location">The location of that code.</param>
-    public Diagnostic? FindMissingRegistration(AttributeKind attribute, Place place, string written, Location location)
+    public Diagnostic? FindMissingRegistration(AttributeKind attribute, Place place, string displayName, Location location)
     {
-        var advice = _registrations.FindMissing(attribute, place);
+        var advice = _registrations.FindAdviceIfMissing(attribute, place);
         if (advice is null || _customReaders.MightRead(attribute, place))
             return null;
-        return Diagnostic.Create(Rules.MissingRegistration, location, written, place.Name, advice);
+        return Diagnostic.Create(Rules.MissingRegistration, location, displayName, place.Name, advice);
     }
 }

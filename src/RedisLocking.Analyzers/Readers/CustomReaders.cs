@@ -10,7 +10,7 @@ namespace RedisLocking.Analyzers.Readers;
 /// </summary>
 internal sealed class CustomReaders(AnalyzedProject project, LockingTypes types)
 {
-    private readonly Lazy<AttributePlaces> _declared = new(() =>
+    private readonly Lazy<AttributePlaces> _declaredPlaces = new(() =>
         project.Libraries
             .Select(library => library.Assembly)
             .Prepend(project.Assembly)
@@ -21,19 +21,19 @@ internal sealed class CustomReaders(AnalyzedProject project, LockingTypes types)
     {
         // Application code that acquires the locks itself doesn't start fenced transactions. Only IMessageLocks does that.
         if (attribute is AttributeKind.Fenced)
-            return place.Kinds.HasFlag(AttributePlaces.Messages) && (_declared.Value.HasFlag(AttributePlaces.Messages) || UsesMessageLocks());
+            return place.Kinds.HasFlag(AttributePlaces.Messages) && (_declaredPlaces.Value.HasFlag(AttributePlaces.Messages) || UsesMessageLocks());
 
-        var isDeclared = (_declared.Value & place.Kinds) != AttributePlaces.None;
+        var isDeclared = (_declaredPlaces.Value & place.Kinds) != AttributePlaces.None;
         if (isDeclared || InspectsType($"{attribute}Attribute"))
             return true;
-        if (attribute is AttributeKind.Locked && MightLock(place))
+        if (attribute is AttributeKind.Locked && MightHaveLockingPipeline(place))
             return true;
 
         // A library's code can't be analyzed, but code that implements the attributes needs one of these types.
         return project.Libraries.Any(library => library.UsesAny("ILockProvider", "IDistributedLock"));
     }
 
-    private bool MightLock(Place place)
+    private bool MightHaveLockingPipeline(Place place)
     {
         var hasCustomBehavior = place == Place.Request
             && (InspectsType("ILockedRequest") || project.Names.ContainsAny("LockingBehavior", "LockingStreamBehavior"));

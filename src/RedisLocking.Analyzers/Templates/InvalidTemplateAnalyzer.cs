@@ -25,7 +25,7 @@ internal sealed class InvalidTemplateAnalyzer : DiagnosticAnalyzer
             // Roslyn presents attributes as object creations, except on lambdas and local functions, which therefore need a separate action.
             start.RegisterOperationAction(operation => Analyze(operation, types), OperationKind.ObjectCreation, OperationKind.Invocation);
             start.RegisterOperationAction(
-                operation => Report(operation, TemplateLiteral.FindKey(operation.Operation)), OperationKind.SimpleAssignment);
+                operation => ReportInvalid(operation, TemplateLiteral.FindIdempotencyKey(operation.Operation)), OperationKind.SimpleAssignment);
             start.RegisterOperationAction(operation => AnalyzeFunction(operation, types), OperationKind.AnonymousFunction, OperationKind.LocalFunction);
         });
     }
@@ -38,7 +38,7 @@ internal sealed class InvalidTemplateAnalyzer : DiagnosticAnalyzer
             IInvocationOperation call when types.IsRequireLock(call.TargetMethod) || types.IsTemplateParse(call.TargetMethod) => call.Arguments,
             _ => [],
         };
-        Report(context, TemplateLiteral.FindAll(arguments));
+        ReportInvalid(context, TemplateLiteral.FindAll(arguments));
     }
 
     private static void AnalyzeFunction(OperationAnalysisContext context, LockingTypes types)
@@ -50,12 +50,12 @@ internal sealed class InvalidTemplateAnalyzer : DiagnosticAnalyzer
             _ => null,
         };
         if (types.FindLockedAttribute(symbol) is { } locked)
-            Report(context, TemplateLiteral.FindAll(locked, context.Operation.Syntax.GetLocation(), context.CancellationToken));
+            ReportInvalid(context, TemplateLiteral.FindAll(locked, context.Operation.Syntax.GetLocation(), context.CancellationToken));
         if (types.FindIdempotentAttribute(symbol) is { } idempotent)
-            Report(context, TemplateLiteral.FindInNamedArgument(idempotent, "Key", context.Operation.Syntax.GetLocation(), context.CancellationToken));
+            ReportInvalid(context, TemplateLiteral.FindInNamedArgument(idempotent, "Key", context.Operation.Syntax.GetLocation(), context.CancellationToken));
     }
 
-    private static void Report(OperationAnalysisContext context, IEnumerable<TemplateLiteral> templates)
+    private static void ReportInvalid(OperationAnalysisContext context, IEnumerable<TemplateLiteral> templates)
     {
         foreach (var template in templates)
         {

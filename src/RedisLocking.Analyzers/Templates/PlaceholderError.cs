@@ -42,7 +42,7 @@ internal sealed record PlaceholderError(string Description, string? Replacement 
             properties = properties.Add(PlaceholderKey, placeholder.Text).Add(ReplacementKey, Replacement);
 
         // Clients can send an idempotency key that the handler doesn't read, so an error in a Key is only a suggestion.
-        var severity = template.IsKey ? DiagnosticSeverity.Info : DiagnosticSeverity.Warning;
+        var severity = template.IsIdempotencyKey ? DiagnosticSeverity.Info : DiagnosticSeverity.Warning;
         var subject = $"The placeholder {placeholder.Text} of the lock template '{template.Text}'";
         return Diagnostic.Create(Rules.UnknownPlaceholder, template.Location, severity, additionalLocations: null, properties, subject, Description);
     }

@@ -9,7 +9,7 @@ namespace RedisLocking.Analyzers.Templates;
 internal readonly record struct TemplateLiteral(string Text, Location Location)
 {
     /// <summary>Gets a value indicating whether the template is an idempotency <c>Key</c>.</summary>
-    public bool IsKey { get; init; }
+    public bool IsIdempotencyKey { get; init; }
 
     /// <summary>Returns the templates in the arguments of <c>new LockedAttribute(…)</c>, <c>RequireLock(…)</c> or <c>LockTemplate.Parse(…)</c>.</summary>
     public static IEnumerable<TemplateLiteral> FindAll(ImmutableArray<IArgumentOperation> arguments) =>
@@ -42,7 +42,7 @@ internal readonly record struct TemplateLiteral(string Text, Location Location)
     }
 
     /// <summary>Returns the template if the operation sets <c>Key</c> of an <c>IdempotentAttribute</c> or an <c>IdempotencyPolicy</c>.</summary>
-    public static IEnumerable<TemplateLiteral> FindKey(IOperation operation)
+    public static IEnumerable<TemplateLiteral> FindIdempotencyKey(IOperation operation)
     {
         if (operation is not ISimpleAssignmentOperation { Target: IPropertyReferenceOperation { Property.Name: "Key" } key } assignment)
             return [];
@@ -50,7 +50,7 @@ internal readonly record struct TemplateLiteral(string Text, Location Location)
             return [];
         if (key.Property.ContainingType.ToDisplayString() is not ("RedisLocking.IdempotentAttribute" or "RedisLocking.IdempotencyPolicy"))
             return [];
-        return [new TemplateLiteral(text, assignment.Value.Syntax.GetLocation()) { IsKey = true }];
+        return [new TemplateLiteral(text, assignment.Value.Syntax.GetLocation()) { IsIdempotencyKey = true }];
     }
 
     /// <summary>
@@ -66,7 +66,7 @@ internal readonly record struct TemplateLiteral(string Text, Location Location)
         var syntax = attribute.ApplicationSyntaxReference?.GetSyntax(cancellationToken) as AttributeSyntax;
         var value = syntax?.ArgumentList?.Arguments.FirstOrDefault(argument => argument.NameEquals?.Name.Identifier.ValueText == argumentName)?.Expression;
         var location = value is not null && value.SyntaxTree == fallbackLocation.SourceTree ? value.GetLocation() : fallbackLocation;
-        return [new TemplateLiteral(text, location) { IsKey = argumentName is "Key" }];
+        return [new TemplateLiteral(text, location) { IsIdempotencyKey = argumentName is "Key" }];
     }
 
     private static IEnumerable<IOperation> GetElements(IOperation value) => value switch

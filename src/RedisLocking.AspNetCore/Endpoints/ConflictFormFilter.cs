@@ -10,7 +10,7 @@ namespace RedisLocking.AspNetCore.Endpoints;
 /// </summary>
 internal sealed class ConflictFormFilter : IAsyncPageFilter, IOrderedFilter
 {
-    public static readonly ConflictFormFilter Filter = new();
+    public static readonly ConflictFormFilter Instance = new();
 
     // Runs after the application's page filters, which might load data that the view requires.
     public int Order => int.MaxValue;

@@ -16,6 +16,6 @@ internal static class EffectiveLock
             return endpoint;
 
         var hasLockSetting = endpoint.Metadata.Any(static item => item is LockedAttribute or DisableLockingAttribute);
-        return hasLockSetting ? endpoint : endpoint.With(run: null, locked, new RequestClassLockMetadata(fastEndpoint.Request!));
+        return hasLockSetting ? endpoint : endpoint.With(run: null, locked, new RequestClassLockMetadata(fastEndpoint.RequestType!));
     }
 }

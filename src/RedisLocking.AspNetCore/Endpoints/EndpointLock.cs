@@ -17,7 +17,7 @@ internal sealed class EndpointLock(
 
     public LockedAttribute Locked => locked;
 
-    public LockNameReader Names => names;
+    public LockNameReader NameReader => names;
 
     public LockPolicy Policy => policy;
 

@@ -15,16 +15,16 @@ public static class FencingEndpointConventionBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         builder.Finally(static endpoint =>
         {
-            if (endpoint.RequestDelegate is { } handle)
-                endpoint.RequestDelegate = context => InvokeAsync(context, handle);
+            if (endpoint.RequestDelegate is { } next)
+                endpoint.RequestDelegate = context => InvokeAsync(context, next);
         });
         return builder;
     }
 
-    private static Task InvokeAsync(HttpContext context, RequestDelegate handle)
+    private static Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
         if (context.Features.Get<IFencingTokenFeature>() is not null)
-            return handle(context);
+            return next(context);
         if (!context.Request.Headers.ContainsKey(FencingHeaders.Token))
             return FencingResponses.WriteMissingTokenAsync(context);
         throw new InvalidOperationException(

@@ -8,7 +8,7 @@ namespace RedisLocking.AspNetCore.Fencing;
 internal static class FencingResponses
 {
     // ASP.NET Core has no default problem type for status code 428.
-    private const string PreconditionRequired = "https://tools.ietf.org/html/rfc6585#section-3";
+    private const string PreconditionRequiredType = "https://tools.ietf.org/html/rfc6585#section-3";
 
     public static Task WriteStaleTokenAsync(HttpContext context) => WriteProblemAsync(
         context, StatusCodes.Status412PreconditionFailed, "The fencing token is stale",
@@ -17,7 +17,7 @@ internal static class FencingResponses
 
     public static Task WriteMissingTokenAsync(HttpContext context) => WriteProblemAsync(
         context, StatusCodes.Status428PreconditionRequired, "A fencing token is required",
-        $"Send the lock's fencing token in the {FencingHeaders.Token} header.", GrpcStatusCode.FailedPrecondition, PreconditionRequired);
+        $"Send the lock's fencing token in the {FencingHeaders.Token} header.", GrpcStatusCode.FailedPrecondition, PreconditionRequiredType);
 
     public static Task WriteInvalidTokenAsync(HttpContext context) => WriteProblemAsync(
         context, StatusCodes.Status400BadRequest, "The fencing token is invalid",

@@ -21,7 +21,7 @@ internal sealed class InMemoryFencingTokenStore(int capacity = InMemoryFencingTo
 
     private bool TryAdvance_NeedsGate(string resource, FencingToken token)
     {
-        var isStale = _highestTokens.TryGetValue(resource, out var seen) ? token < seen : token <= _highestEvictedToken;
+        var isStale = _highestTokens.TryGetValue(resource, out var highestToken) ? token < highestToken : token <= _highestEvictedToken;
         if (isStale)
             return false;
 

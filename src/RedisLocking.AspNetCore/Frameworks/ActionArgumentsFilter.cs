@@ -32,13 +32,13 @@ internal sealed class ActionArgumentsFilter(int order) : IAsyncActionFilter, IAs
             endpoint.AddFilter(AmbientStateFilter.Instance, FilterScope.First);
             AppliedRequestLimitFilter.AddTo(endpoint);
             if (locked.ShowConflictInForm)
-                endpoint.AddFilter(ConflictFormFilter.Filter, ConflictFormScope);
+                endpoint.AddFilter(ConflictFormFilter.Instance, ConflictFormScope);
         }
 
         if (IdempotentEndpoints.FindEffectiveAttribute(endpoint.Metadata) is not null)
-            endpoint.AddFilter(HandlerStartFilter.Filter);
+            endpoint.AddFilter(HandlerStartFilter.Instance);
         if (FencedEndpoints.IsFenced(endpoint))
-            endpoint.AddFilter(HandlerFailureFilter.Filter);
+            endpoint.AddFilter(HandlerFailureFilter.Instance);
         return endpoint.With(run: null, new ArgumentCheckMetadata());
     }
 
@@ -71,7 +71,7 @@ internal sealed class ActionArgumentsFilter(int order) : IAsyncActionFilter, IAs
         var rejection = await LockedRequest.CheckAsync(context.HttpContext, arguments).ConfigureAwait(false);
         if (rejection is null)
             await next().ConfigureAwait(false);
-        else if (LockedRequest.FromContext(context.HttpContext)!.Lock.Locked.ShowConflictInForm)
+        else if (LockedRequest.FromContext(context.HttpContext)!.EndpointLock.Locked.ShowConflictInForm)
             await rejection.ExecuteAsync(context.HttpContext, page: async _ => await next().ConfigureAwait(false)).ConfigureAwait(false);
         else
             context.Result = rejection;

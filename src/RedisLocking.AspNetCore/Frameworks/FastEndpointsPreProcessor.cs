@@ -47,8 +47,8 @@ internal class FastEndpointsPreProcessor : DispatchProxy
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
     {
         var processorContext = args![0];
-        var context = (HttpContext)FastEndpoint.GetProperty(processorContext, "HttpContext")!;
-        var request = FastEndpoint.GetProperty(processorContext, "Request");
+        var context = (HttpContext)FastEndpoint.GetPropertyValue(processorContext, "HttpContext")!;
+        var request = FastEndpoint.GetPropertyValue(processorContext, "Request");
         if (context.Features.Get<RequestState>() is not { } state)
             return Task.CompletedTask;
 
@@ -59,7 +59,7 @@ internal class FastEndpointsPreProcessor : DispatchProxy
         }
 
         // FastEndpoints also calls the pre-processors for a request that it's about to reject. The lock of a request class isn't acquired then.
-        var hasFailures = FastEndpoint.GetProperty(processorContext, "ValidationFailures") is ICollection { Count: > 0 };
+        var hasFailures = FastEndpoint.GetPropertyValue(processorContext, "ValidationFailures") is ICollection { Count: > 0 };
         state.IsInvalid = hasFailures && (request is null || state.StopsAtFailures);
         return state.IsInvalid && state.HasRequestClassLock ? Task.CompletedTask : CheckAsync(context, state, request);
     }
@@ -92,7 +92,7 @@ internal class FastEndpointsPreProcessor : DispatchProxy
         if (!_isLast)
             return;
 
-        var canStart = await HandlerStartFilter.BeginAsync(context).ConfigureAwait(false);
+        var canStart = await HandlerStartFilter.TryBeginHandlerAsync(context).ConfigureAwait(false);
         if (!canStart)
             state.ThrowIfRejected(Results.Empty);
     }

@@ -51,7 +51,7 @@ internal sealed class MinimalApiFilter
         {
             // Values count as checked only on an endpoint with this marker, so create the lock of a marked copy.
             var withCheck = endpoint.With(run: null, new ArgumentCheckMetadata());
-            return services.GetService<EndpointLocks>()?.Find(withCheck) is { Names.IsChecked: true };
+            return services.GetService<EndpointLocks>()?.Find(withCheck) is { NameReader.HasCheckedValues: true };
         }
         catch (InvalidOperationException)
         {
@@ -90,7 +90,7 @@ internal sealed class MinimalApiFilter
         if (rejection is not null)
             return rejection;
 
-        var canStart = await HandlerStartFilter.BeginAsync(invocation.HttpContext).ConfigureAwait(false);
+        var canStart = await HandlerStartFilter.TryBeginHandlerAsync(invocation.HttpContext).ConfigureAwait(false);
         return canStart ? null : Results.Empty;
     }
 

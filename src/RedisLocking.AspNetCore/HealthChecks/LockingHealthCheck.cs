@@ -9,7 +9,7 @@ namespace RedisLocking.AspNetCore.HealthChecks;
 internal sealed class LockingHealthCheck(ILockProvider locks, TimeSpan degradedAbove, TimeProvider time) : IHealthCheck
 {
     // If two checks of this process overlap, the second waits for the first.
-    private static readonly TimeSpan Wait = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
@@ -17,9 +17,9 @@ internal sealed class LockingHealthCheck(ILockProvider locks, TimeSpan degradedA
         var startedAt = time.GetTimestamp();
         try
         {
-            var lease = await locks.Mutex(HealthCheckLock.Name).TryAcquireAsync(Wait, cancellationToken).ConfigureAwait(false);
+            var lease = await locks.Mutex(HealthCheckLock.Name).TryAcquireAsync(MaxWait, cancellationToken).ConfigureAwait(false);
             if (lease is null)
-                return new HealthCheckResult(context.Registration.FailureStatus, $"The health check's lock was not free within {Wait.TotalSeconds} s.");
+                return new HealthCheckResult(context.Registration.FailureStatus, $"The health check's lock was not free within {MaxWait.TotalSeconds} s.");
 
             var acquireDuration = time.GetElapsedTime(startedAt);
             var isReleased = await lease.ReleaseAsync().ConfigureAwait(false);

@@ -14,7 +14,7 @@ internal sealed class AnswerStoreCheck(
     private const string InMemoryAssemblyName = "RedisLocking.InMemory";
 
     // A record requires the digest of a request. The marker record has no request, so it uses this constant instead.
-    private static readonly byte[] MarkerVersion = [1];
+    private static readonly byte[] MarkerDigest = [1];
 
     // The store can't delete a record, so an obsolete marker is renewed with a lifetime that makes it expire almost immediately.
     private static readonly TimeSpan ObsoleteMarkerLifetime = TimeSpan.FromSeconds(1);
@@ -68,7 +68,7 @@ internal sealed class AnswerStoreCheck(
             var now = (time ?? TimeProvider.System).GetUtcNow();
             var token = new FencingToken(now.ToUnixTimeMilliseconds());
             var keepFor = usesExternalStore ? IdempotencyPolicy.MaxKeepFor : ObsoleteMarkerLifetime;
-            await redis.BeginAsync(marker, token, MarkerVersion, keepFor).ConfigureAwait(false);
+            await redis.BeginAsync(marker, token, MarkerDigest, keepFor).ConfigureAwait(false);
         }
         catch (Exception failure)
         {

@@ -13,12 +13,12 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// </summary>
 internal sealed class HandlerStartFilter : IAsyncActionFilter, IAsyncPageFilter, IOrderedFilter
 {
-    public static readonly HandlerStartFilter Filter = new();
+    public static readonly HandlerStartFilter Instance = new();
 
     public int Order => int.MaxValue;
 
-    /// <inheritdoc cref="PendingResponse.BeginHandlerAsync"/>
-    public static ValueTask<bool> BeginAsync(HttpContext context) => PendingResponse.Find(context)?.BeginHandlerAsync() ?? ValueTask.FromResult(true);
+    /// <inheritdoc cref="PendingResponse.TryBeginHandlerAsync"/>
+    public static ValueTask<bool> TryBeginHandlerAsync(HttpContext context) => PendingResponse.Find(context)?.TryBeginHandlerAsync() ?? ValueTask.FromResult(true);
 
     /// <summary>Wraps the endpoint in a delegate that reports the start of the handler, unless a filter or the framework reports it.</summary>
     public static RequestDelegate Wrap(Endpoint endpoint, RequestDelegate run)
@@ -52,7 +52,7 @@ internal sealed class HandlerStartFilter : IAsyncActionFilter, IAsyncPageFilter,
     // This method isn't async, because an async method discards the AsyncLocal values that the action sets for its result.
     public Task OnActionExecutionAsync(ActionExecutingContext context, ActionExecutionDelegate next)
     {
-        var canStart = BeginAsync(context.HttpContext);
+        var canStart = TryBeginHandlerAsync(context.HttpContext);
         if (!canStart.IsCompletedSuccessfully)
             return AwaitAndRunActionAsync(canStart, context.HttpContext, next);
 
@@ -63,7 +63,7 @@ internal sealed class HandlerStartFilter : IAsyncActionFilter, IAsyncPageFilter,
 
     public async Task OnPageHandlerExecutionAsync(PageHandlerExecutingContext context, PageHandlerExecutionDelegate next)
     {
-        var canStart = await BeginAsync(context.HttpContext).ConfigureAwait(false);
+        var canStart = await TryBeginHandlerAsync(context.HttpContext).ConfigureAwait(false);
         if (!canStart)
             return;
 
@@ -81,7 +81,7 @@ internal sealed class HandlerStartFilter : IAsyncActionFilter, IAsyncPageFilter,
             return;
         }
 
-        var canStart = await BeginAsync(context).ConfigureAwait(false);
+        var canStart = await TryBeginHandlerAsync(context).ConfigureAwait(false);
         if (canStart)
             await run(context).ConfigureAwait(false);
     }
@@ -100,7 +100,7 @@ internal sealed class HandlerStartFilter : IAsyncActionFilter, IAsyncPageFilter,
     }
 
     private static bool IsStartReportedByFramework(Endpoint endpoint) =>
-        endpoint.Metadata.GetMetadata<ArgumentCheckMetadata>() is not null || endpoint.HasFilter(Filter);
+        endpoint.Metadata.GetMetadata<ArgumentCheckMetadata>() is not null || endpoint.HasFilter(Instance);
 
     private static bool HasInvalidAntiforgeryToken(HttpContext context) => context.Features.Get<IAntiforgeryValidationFeature>() is { IsValid: false };
 

@@ -35,7 +35,7 @@ public static class IdempotencyApplicationBuilderExtensions
         {
             // When the pipeline is built, all endpoints are mapped, but the web server isn't listening yet.
             if (services.GetService<EndpointDataSource>() is { } endpoints)
-                idempotent.Check(endpoints.Endpoints);
+                idempotent.ValidateAtStartup(endpoints.Endpoints);
 
             // Startup must not wait for an application-managed Redis client. If it isn't ready, the first idempotent request creates the middleware.
             RequestDelegate? middleware = null;

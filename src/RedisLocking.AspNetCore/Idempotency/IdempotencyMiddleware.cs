@@ -15,7 +15,7 @@ internal sealed class IdempotencyMiddleware(
     ILockProvider locks,
     IAnswerStore responseStore,
     CallerResolver callerResolver,
-    IdempotentRun run,
+    IdempotentRun runner,
     LockRejections rejections,
     RequestMetrics metrics,
     IOptions<AntiforgeryOptions> antiforgery,
@@ -41,7 +41,7 @@ internal sealed class IdempotencyMiddleware(
             return next(context);
 
         GuardedEndpoint.ThrowIfFenceIsBypassed(endpoint);
-        var mayHaveKey = idempotent.Key is not null || context.Request.Headers.ContainsKey(KeyHeader.Name);
+        var mayHaveKey = idempotent.KeyTemplate is not null || context.Request.Headers.ContainsKey(KeyHeader.Name);
         if (mayHaveKey)
             _ = idempotent.MissingHeaderWarning?.TrySet(); // Suppresses the warning, which applies only if no request has ever had a key.
         if (!IdempotentEndpoint.IsUnsafeMethod(context.Request.Method) || IdempotentEndpoint.IsErrorPage(context))
@@ -82,7 +82,7 @@ internal sealed class IdempotencyMiddleware(
         {
             await RunOrRespondAsync(context, endpoint, request).ConfigureAwait(false);
         }
-        else if (endpoint.Key is not null)
+        else if (endpoint.KeyTemplate is not null)
         {
             // A key template throws if a required key is missing, so this key is optional.
             await RunAndWarnOfMissingKeyAsync(context, endpoint).ConfigureAwait(false);
@@ -105,7 +105,7 @@ internal sealed class IdempotencyMiddleware(
         if (isFirstWithoutHeader)
             logger.SucceededWithoutHeader(endpoint.Tags.Route);
 
-        if (endpoint.Key is not { } key || !key.CouldBeIn(context.Request))
+        if (endpoint.KeyTemplate is not { } key || !key.CouldBeIn(context.Request))
             return;
         if (key.MissingKeyWarning.TrySet())
         {
@@ -156,13 +156,13 @@ internal sealed class IdempotencyMiddleware(
         {
             var pending = new PendingResponse(responseStore, policy, request, record, lease!);
             var pipeline = GetPipelineWithHandlerStart(endpoint.Endpoint);
-            await run.RunAsync(context, pipeline, endpoint, pending, IsInnermost).ConfigureAwait(false);
+            await runner.RunAsync(context, pipeline, endpoint, pending, IsInnermost).ConfigureAwait(false);
             return;
         }
 
         // A replay doesn't wait for the release, because a stored response can be read without the lock. After any other verdict, the client's next
         // request might need the lock.
-        var release = lease is null ? Task.CompletedTask : run.ReleaseAsync(lease, tags);
+        var release = lease is null ? Task.CompletedTask : runner.ReleaseAsync(lease, tags);
         if (verdict is not Verdict.Replay)
             await release.ConfigureAwait(false);
         await RespondAsync(context, endpoint, verdict).ConfigureAwait(false);
@@ -181,18 +181,18 @@ internal sealed class IdempotencyMiddleware(
         var (lease, prefetched) = await records.TryAcquireAsync(mutex, endpoint.Policy.Wait, cancellationToken).ConfigureAwait(false);
         if (lease is null)
         {
-            var verdict = await records.FindAsync(prefetched, cancellationToken).ConfigureAwait(false);
+            var verdict = await records.GetVerdictWithoutLockAsync(prefetched, cancellationToken).ConfigureAwait(false);
             return (Lease: null, verdict);
         }
 
         try
         {
-            var verdict = await records.BeginAsync(lease.FencingToken, prefetched, cancellationToken).ConfigureAwait(false);
+            var verdict = await records.BeginAndGetVerdictAsync(lease.FencingToken, prefetched, cancellationToken).ConfigureAwait(false);
             return (lease, verdict);
         }
         catch
         {
-            await run.ReleaseAsync(lease, endpoint.Tags).ConfigureAwait(false);
+            await runner.ReleaseAsync(lease, endpoint.Tags).ConfigureAwait(false);
             throw;
         }
     }
@@ -245,10 +245,10 @@ internal sealed class IdempotencyMiddleware(
     private async ValueTask<IdempotentRequest?> ReadRequestAsync(HttpContext context, IdempotentEndpoint endpoint)
     {
         string? key;
-        if (endpoint.Key is null)
+        if (endpoint.KeyTemplate is null)
             key = KeyHeader.Find(context.Request);
         else
-            key = await endpoint.Key.ReadAsync(context, endpoint.Policy.MaxRequestBytes).ConfigureAwait(false);
+            key = await endpoint.KeyTemplate.ReadAsync(context, endpoint.Policy.MaxRequestBytes).ConfigureAwait(false);
 
         if (key is null)
             return null;
@@ -261,7 +261,7 @@ internal sealed class IdempotencyMiddleware(
     {
         metrics.CountIdempotent(endpoint.Tags, IdempotencyResults.Invalid);
         logger.RejectedInvalid(endpoint.Tags.Route, requestError.StatusCode, requestError.Message);
-        var isFormTooLarge = requestError.StatusCode is StatusCodes.Status413PayloadTooLarge && endpoint.Key is { IsInForm: true };
+        var isFormTooLarge = requestError.StatusCode is StatusCodes.Status413PayloadTooLarge && endpoint.KeyTemplate is { IsInForm: true };
         if (isFormTooLarge)
         {
             if (endpoint.LargeFormWarning.TrySet())

@@ -62,18 +62,18 @@ public sealed class IdempotencyOptions
     internal IdempotencyPolicy GetPolicy(IdempotentAttribute attribute)
     {
         var policy = attribute.Policy is null ? DefaultPolicy : GetNamedPolicy(attribute.Policy);
-        if (attribute.ExplicitWait is < Timeout.Infinite)
+        if (attribute.ExplicitWaitMilliseconds is < Timeout.Infinite)
         {
             throw new ArgumentException(
                 $"{nameof(IdempotentAttribute.WaitMilliseconds)} of [Idempotent] must be 0 or more, "
-                + $"or -1 to wait until the first request completes; it is {attribute.ExplicitWait}.");
+                + $"or -1 to wait until the first request completes; it is {attribute.ExplicitWaitMilliseconds}.");
         }
 
         return policy with
         {
             Key = attribute.Key ?? policy.Key,
             RequireKey = attribute.ExplicitRequireKey ?? policy.RequireKey,
-            Wait = attribute.ExplicitWait is { } wait ? TimeSpan.FromMilliseconds(wait) : policy.Wait,
+            Wait = attribute.ExplicitWaitMilliseconds is { } wait ? TimeSpan.FromMilliseconds(wait) : policy.Wait,
         };
     }
 

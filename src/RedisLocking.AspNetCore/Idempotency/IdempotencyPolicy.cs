@@ -15,7 +15,7 @@ public sealed record IdempotencyPolicy
     /// <summary>The maximum value of <see cref="MaxAnswerBytes"/>, which is 16 MB.</summary>
     public const int LargestAnswer = 16 * 1024 * 1024;
 
-    private const int TooEarly = 425;
+    private const int Status425TooEarly = 425;
     private const int MaxRequestBytesLimit = 1024 * 1024 * 1024;
 
     private static readonly FrozenSet<string> DefaultExcludedHeaders = FrozenSet.Create(StringComparer.OrdinalIgnoreCase, "Set-Cookie");
@@ -168,7 +168,7 @@ public sealed record IdempotencyPolicy
     private static bool IsTransient(int status) =>
         status is StatusCodes.Status408RequestTimeout
             or StatusCodes.Status409Conflict
-            or TooEarly
+            or Status425TooEarly
             or StatusCodes.Status429TooManyRequests
             or StatusCodes.Status499ClientClosedRequest
             or >= StatusCodes.Status500InternalServerError;

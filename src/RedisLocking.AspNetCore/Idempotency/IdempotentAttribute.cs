@@ -63,11 +63,11 @@ public sealed class IdempotentAttribute : Attribute
     /// <value>Zero or more, or -1 to wait until that request completes. If the property isn't set, the policy's value applies.</value>
     public int WaitMilliseconds
     {
-        get => ExplicitWait ?? 0;
-        set => ExplicitWait = value;
+        get => ExplicitWaitMilliseconds ?? 0;
+        set => ExplicitWaitMilliseconds = value;
     }
 
     internal bool? ExplicitRequireKey { get; private set; }
 
-    internal int? ExplicitWait { get; private set; }
+    internal int? ExplicitWaitMilliseconds { get; private set; }
 }

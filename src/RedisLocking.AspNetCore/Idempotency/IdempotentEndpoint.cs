@@ -14,7 +14,7 @@ namespace RedisLocking.AspNetCore.Idempotency;
 internal sealed record IdempotentEndpoint(Endpoint Endpoint, IdempotencyPolicy Policy, RequestTags Tags, Lazy<EndpointIdentity> Identity)
 {
     /// <summary>Gets the key template, or null if the key is in the <c>Idempotency-Key</c> header.</summary>
-    public KeyTemplate? Key { get; init; }
+    public KeyTemplate? KeyTemplate { get; init; }
 
     /// <summary>
     /// Gets the one-time warning that no request has included a key. It's null if the attribute sets <c>RequireKey</c> or if <c>AddRedisLocks</c>,

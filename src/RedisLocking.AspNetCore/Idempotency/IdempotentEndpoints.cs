@@ -16,11 +16,11 @@ namespace RedisLocking.AspNetCore.Idempotency;
 internal sealed class IdempotentEndpoints
 {
     private readonly ConditionalWeakTable<Endpoint, IdempotentEndpoint?> _cache = [];
-    private readonly ConditionalWeakTable<Endpoint, IdempotentEndpoint?>.CreateValueCallback _read;
+    private readonly ConditionalWeakTable<Endpoint, IdempotentEndpoint?>.CreateValueCallback _readSettings;
     private readonly IServiceProvider _services;
     private readonly RazorPages _pages;
     private readonly IOptions<IdempotencyOptions> _options;
-    private readonly AnswerStoreCheck _stores;
+    private readonly AnswerStoreCheck _storeCheck;
     private readonly OnceFlag _storesChecked = new();
     private readonly ILogger _logger;
     private readonly IHostEnvironment? _host;
@@ -30,7 +30,7 @@ internal sealed class IdempotentEndpoints
         IServiceProvider services,
         RazorPages pages,
         IOptions<IdempotencyOptions> options,
-        AnswerStoreCheck stores,
+        AnswerStoreCheck storeCheck,
         ILogger<IdempotentEndpoints> logger,
         IHostEnvironment? host = null,
         EndpointDataSource? endpointDataSource = null)
@@ -38,11 +38,11 @@ internal sealed class IdempotentEndpoints
         _services = services;
         _pages = pages;
         _options = options;
-        _stores = stores;
+        _storeCheck = storeCheck;
         _logger = logger;
         _host = host;
         _endpointDataSource = endpointDataSource;
-        _read = endpoint => FindEffectiveAttribute(endpoint.Metadata) is { } idempotent ? Read(endpoint, idempotent) : null;
+        _readSettings = endpoint => FindEffectiveAttribute(endpoint.Metadata) is { } idempotent ? ReadSettings(endpoint, idempotent) : null;
     }
 
     private string Application => _options.Value.Application ?? _host?.ApplicationName ?? "";
@@ -59,11 +59,11 @@ internal sealed class IdempotentEndpoints
     /// <summary>Returns the settings of the endpoint, or null if it isn't idempotent.</summary>
     /// <exception cref="InvalidOperationException">The settings are invalid.</exception>
     public IdempotentEndpoint? Find(Endpoint endpoint) =>
-        endpoint.Metadata.GetMetadata<IdempotentAttribute>() is null ? null : _cache.GetValue(endpoint, _read);
+        endpoint.Metadata.GetMetadata<IdempotentAttribute>() is null ? null : _cache.GetValue(endpoint, _readSettings);
 
     /// <summary>Validates all endpoints before the web server starts listening, so that invalid settings cause startup to fail.</summary>
     /// <exception cref="InvalidOperationException">Settings are invalid. The message lists each affected endpoint.</exception>
-    public void Check(IEnumerable<Endpoint> endpoints)
+    public void ValidateAtStartup(IEnumerable<Endpoint> endpoints)
     {
         var errors = new List<string>();
         var hasIdempotentEndpoint = false;
@@ -86,7 +86,7 @@ internal sealed class IdempotentEndpoints
         if (!hasIdempotentEndpoint)
             return;
         if (_storesChecked.TrySet())
-            _stores.Run(Application);
+            _storeCheck.Run(Application);
     }
 
     private static IdempotencyPolicy? FindInlinePolicy(IReadOnlyList<object> metadata, IdempotentAttribute idempotent) =>
@@ -102,7 +102,7 @@ internal sealed class IdempotentEndpoints
         return idempotent.Policy ?? "default";
     }
 
-    private IdempotentEndpoint Read(Endpoint endpoint, IdempotentAttribute idempotent)
+    private IdempotentEndpoint ReadSettings(Endpoint endpoint, IdempotentAttribute idempotent)
     {
         if (endpoint.IsHubOrGrpc())
             throw CreateError("It is a SignalR hub or a gRPC method, whose responses cannot be stored.", innerException: null);
@@ -121,7 +121,7 @@ internal sealed class IdempotentEndpoints
             var warnsOfMissingHeader = idempotent.ExplicitRequireKey is null && RecommendedSetUp.IsRegistered(_services);
             return new IdempotentEndpoint(endpoint, policy, tags, identity)
             {
-                Key = policy.Key is { } key ? CreateKeyTemplate(key, policy.RequireKey) : null,
+                KeyTemplate = policy.Key is { } key ? CreateKeyTemplate(key, policy.RequireKey) : null,
                 MissingHeaderWarning = warnsOfMissingHeader ? new OnceFlag() : null,
             };
         }

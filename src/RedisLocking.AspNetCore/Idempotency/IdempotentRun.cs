@@ -66,7 +66,7 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         if (delivery.AwaitsRelease)
             await keyRelease.ConfigureAwait(false);
 
-        await SendAsync(context, delivery.Reply, response, endpoint, pending, captured).ConfigureAwait(false);
+        await SendAsync(context, delivery.ClientResponse, response, endpoint, pending, captured).ConfigureAwait(false);
     }
 
     /// <summary>Releases the lock. A failure is only logged, so that the client still receives its response.</summary>
@@ -181,7 +181,7 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
     /// <summary>Records the metric and the log messages of a completed request.</summary>
     private void Report(Delivery delivery, IdempotentEndpoint endpoint, PendingResponse pending, RunningRequest request)
     {
-        metrics.CountIdempotent(endpoint.Tags, delivery.Result);
+        metrics.CountIdempotent(endpoint.Tags, delivery.MetricResult);
         LogProblem(delivery.Problem, pending, endpoint.Tags);
         if (!delivery.IsStoredAfterCommit)
             return;

@@ -27,14 +27,14 @@ internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPol
     /// Gets the placeholder that a fenced transaction contains until the response is available. If the transaction is committed too early, the
     /// placeholder prevents a duplicate request from running.
     /// </summary>
-    public AnswerToKeep OutcomeUnknown => CreateRecord(StoredResponse.OutcomeUnknown);
+    public AnswerToKeep OutcomeUnknownRecord => CreateRecord(StoredResponse.OutcomeUnknown);
 
     /// <summary>Returns the request's pending response, or null if the request has no key or is rendering an error page.</summary>
     public static PendingResponse? Find(HttpContext context) =>
         IdempotentEndpoint.IsErrorPage(context) ? null : context.Features.Get<IdempotencyFeature>()?.Response;
 
     /// <summary>Records that the handler is about to run. Returns false if the handler must not run.</summary>
-    public async ValueTask<bool> BeginHandlerAsync()
+    public async ValueTask<bool> TryBeginHandlerAsync()
     {
         if (policy.AtMostOnce && State.Stage is ResponseStage.BeforeHandler)
             await RecordStartAsync().ConfigureAwait(false);
@@ -48,7 +48,7 @@ internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPol
     /// With <c>AtMostOnce</c>, the start of the handler is recorded now, because the record is written on another connection. Inside the transaction,
     /// that write would deadlock in a single-writer database.
     /// </remarks>
-    public ValueTask<bool> BeginTransactionAsync() => policy.AtMostOnce ? BeginHandlerAsync() : ValueTask.FromResult(!State.IsSuppressed);
+    public ValueTask<bool> TryPrepareForTransactionAsync() => policy.AtMostOnce ? TryBeginHandlerAsync() : ValueTask.FromResult(!State.IsSuppressed);
 
     /// <summary>Prevents the response from being sent or stored.</summary>
     /// <param name="outage">The store failure, or null if a newer request has started or a lock was lost.</param>
@@ -83,7 +83,7 @@ internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPol
     public void OnCommitted() => State = State.Commit();
 
     /// <summary>Stores a response through the endpoint's callback, and returns a result that sends it.</summary>
-    public async Task<IResult> StoreWithDataAsync(HttpContext context, IResult result, Func<AnswerToKeep, Task> keep)
+    public async Task<IResult> StoreWithDataAsync(HttpContext context, IResult result, Func<AnswerToKeep, Task> storeRecord)
     {
         var response = await CaptureResultAsync(context, result).ConfigureAwait(false);
         if (response.Body is not { } body || body.Length > policy.MaxAnswerBytes)
@@ -97,7 +97,7 @@ internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPol
         {
             // Many results return normally when they're canceled, which leaves the response truncated.
             context.RequestAborted.ThrowIfCancellationRequested();
-            await keep(CreateRecord(response)).ConfigureAwait(false);
+            await storeRecord(CreateRecord(response)).ConfigureAwait(false);
             State = State.MarkStoredByEndpoint();
         }
 

@@ -12,22 +12,22 @@ namespace RedisLocking.AspNetCore.Idempotency;
 internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposable
 {
     private readonly HttpContext _context;
-    private readonly IHttpRequestLifetimeFeature _inner;
-    private readonly CancellationToken _lost;
-    private readonly CancellationTokenSource _stop = new(); // Never disposed, because another thread may be about to abort the request.
+    private readonly IHttpRequestLifetimeFeature _original;
+    private readonly CancellationToken _leaseLost;
+    private readonly CancellationTokenSource _stopSource = new(); // Never disposed, because another thread may be about to abort the request.
     private readonly CancellationTokenRegistration _onLoss;
     private CancellationTokenRegistration _onDisconnect;
     private CancellationTokenRegistration _onTimeout;
     private bool _wasInnerTokenCanceled;
     private volatile bool _isAborted;
 
-    public RunLifetime(HttpContext context, CancellationToken lost)
+    public RunLifetime(HttpContext context, CancellationToken leaseLost)
     {
         _context = context;
-        _inner = context.Features.GetRequiredFeature<IHttpRequestLifetimeFeature>();
-        _lost = lost;
-        RequestAborted = _stop.Token;
-        _onLoss = StopOn(lost);
+        _original = context.Features.GetRequiredFeature<IHttpRequestLifetimeFeature>();
+        _leaseLost = leaseLost;
+        RequestAborted = _stopSource.Token;
+        _onLoss = StopOn(leaseLost);
         context.Features.Set<IHttpRequestLifetimeFeature>(this);
     }
 
@@ -47,7 +47,7 @@ internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposabl
     public bool WasCanceled => _wasInnerTokenCanceled || RequestAborted.IsCancellationRequested;
 
     /// <summary>Gets a value indicating whether the request's lock was lost.</summary>
-    public bool IsLost => _lost.IsCancellationRequested;
+    public bool IsLost => _leaseLost.IsCancellationRequested;
 
     /// <summary>Gets a value indicating whether the application aborted the request.</summary>
     public bool IsAborted => _isAborted;
@@ -61,21 +61,21 @@ internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposabl
     /// <summary>
     /// Gets a value indicating whether this instance has canceled the endpoint. Unlike <see cref="WasCanceled"/>, it ignores inner middleware.
     /// </summary>
-    public bool IsStopped => _stop.IsCancellationRequested;
+    public bool IsStopped => _stopSource.IsCancellationRequested;
 
     public void Abort()
     {
         IsAbortedByTimeout = _context.HasTimedOut();
         _isAborted = true;
-        _inner.Abort();
-        _stop.Cancel();
+        _original.Abort();
+        _stopSource.Cancel();
     }
 
     /// <summary>Starts canceling the endpoint when the client disconnects.</summary>
     public void CancelOnDisconnect()
     {
         if (_onDisconnect == default)
-            _onDisconnect = StopOn(_inner.RequestAborted);
+            _onDisconnect = StopOn(_original.RequestAborted);
     }
 
     /// <summary>Starts canceling the endpoint when the timeout of outer middleware elapses.</summary>
@@ -86,20 +86,20 @@ internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposabl
 
         // The timeouts middleware returns 504 only if its cancellation token is canceled before the endpoint stops. A client disconnect also cancels
         // that token, so it's observed only after the timeout.
-        var middlewareToken = _inner.RequestAborted;
-        _onTimeout = timeout.UnsafeRegister(_ => middlewareToken.UnsafeRegister(Stop, _stop), state: null);
+        var middlewareToken = _original.RequestAborted;
+        _onTimeout = timeout.UnsafeRegister(_ => middlewareToken.UnsafeRegister(Stop, _stopSource), state: null);
     }
 
     /// <summary>Restores the original request lifetime feature.</summary>
     public async ValueTask DisposeAsync()
     {
-        _context.Features.Set(_inner);
+        _context.Features.Set(_original);
         await _onLoss.DisposeAsync().ConfigureAwait(false);
         await _onDisconnect.DisposeAsync().ConfigureAwait(false);
         await _onTimeout.DisposeAsync().ConfigureAwait(false);
     }
 
-    private CancellationTokenRegistration StopOn(CancellationToken token) => token.UnsafeRegister(Stop, _stop);
+    private CancellationTokenRegistration StopOn(CancellationToken token) => token.UnsafeRegister(Stop, _stopSource);
 
     private static void Stop(object? source) => ((CancellationTokenSource)source!).Cancel();
 }

@@ -18,20 +18,20 @@ public static class IfMatchEndpointConventionBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         builder.Finally(static endpoint =>
         {
-            if (endpoint.RequestDelegate is { } handle)
-                endpoint.RequestDelegate = context => InvokeAsync(context, handle);
+            if (endpoint.RequestDelegate is { } next)
+                endpoint.RequestDelegate = context => InvokeAsync(context, next);
         });
         return builder;
     }
 
-    private static Task InvokeAsync(HttpContext context, RequestDelegate handle) =>
-        context.Request.Headers.IfMatch.Count > 0 ? InvokeWithVersionAsync(context, handle) : VersionResponses.WriteMissingVersionAsync(context);
+    private static Task InvokeAsync(HttpContext context, RequestDelegate next) =>
+        context.Request.Headers.IfMatch.Count > 0 ? InvokeWithVersionAsync(context, next) : VersionResponses.WriteMissingVersionAsync(context);
 
-    private static async Task InvokeWithVersionAsync(HttpContext context, RequestDelegate handle)
+    private static async Task InvokeWithVersionAsync(HttpContext context, RequestDelegate next)
     {
         try
         {
-            await handle(context).ConfigureAwait(false);
+            await next(context).ConfigureAwait(false);
         }
         catch (VersionConflictException conflict) when (!context.Response.HasStarted)
         {

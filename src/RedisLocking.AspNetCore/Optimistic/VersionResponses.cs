@@ -9,11 +9,11 @@ namespace RedisLocking.AspNetCore.Optimistic;
 internal static class VersionResponses
 {
     // ASP.NET Core has no default problem type for status code 428.
-    private const string PreconditionRequired = "https://tools.ietf.org/html/rfc6585#section-3";
+    private const string PreconditionRequiredType = "https://tools.ietf.org/html/rfc6585#section-3";
 
     public static Task WriteMissingVersionAsync(HttpContext context) => WriteProblemAsync(
         context, StatusCodes.Status428PreconditionRequired, "A version is required",
-        "Read the entry, and send its ETag in the If-Match header.", GrpcStatusCode.FailedPrecondition, PreconditionRequired);
+        "Read the entry, and send its ETag in the If-Match header.", GrpcStatusCode.FailedPrecondition, PreconditionRequiredType);
 
     /// <summary>
     /// Returns 412. If the conflict concerns a single entry, the response includes its current version as an <c>ETag</c>, although the exception

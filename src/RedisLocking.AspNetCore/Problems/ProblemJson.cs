@@ -26,7 +26,7 @@ internal sealed partial class ProblemJson : JsonSerializerContext
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonTypeInfo<ProblemDetails>?> MetadataCache = [];
 
     /// <summary>Returns metadata that uses the application's JSON options, or null if the application can already serialize problem details.</summary>
-    public static JsonTypeInfo<ProblemDetails>? FindMissingMetadata(HttpContext context)
+    public static JsonTypeInfo<ProblemDetails>? GetFallbackMetadata(HttpContext context)
     {
         var options = context.RequestServices.GetService<IOptions<JsonOptions>>()?.Value.SerializerOptions;
         return options is null ? null : MetadataCache.GetValue(options, CreateMetadataIfMissing);

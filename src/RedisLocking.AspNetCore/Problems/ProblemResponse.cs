@@ -23,7 +23,7 @@ internal static class ProblemResponse
         if (ProblemPage.PrefersHtml(context.Request))
             return ProblemPage.WriteAsync(context, problem);
 
-        if (ProblemJson.FindMissingMetadata(context) is { } fallbackMetadata)
+        if (ProblemJson.GetFallbackMetadata(context) is { } fallbackMetadata)
             return TypedResults.Json(problem, fallbackMetadata, "application/problem+json", problem.Status).ExecuteAsync(context);
 
         // The problem details go through the application's IProblemDetailsService, if there is one.

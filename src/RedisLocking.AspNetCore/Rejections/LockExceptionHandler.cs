@@ -17,7 +17,7 @@ internal sealed class LockExceptionHandler(LockRejections rejections, ILogger<Lo
 {
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
     {
-        if (rejections.Find(exception, httpContext) is not { } rejection)
+        if (rejections.FindRejection(exception, httpContext) is not { } rejection)
             return false;
 
         if (rejection.Reason is LockRejectionReason.Unavailable)
@@ -41,7 +41,7 @@ internal sealed class LockExceptionHandler(LockRejections rejections, ILogger<Lo
         {
             await next(context).ConfigureAwait(false);
         }
-        catch (Exception failure) when (!context.Response.HasStarted && rejections.Find(failure, context) is not null)
+        catch (Exception failure) when (!context.Response.HasStarted && rejections.FindRejection(failure, context) is not null)
         {
             context.Response.Clear();
             _ = await TryHandleAsync(context, failure, CancellationToken.None).ConfigureAwait(false); // The filter has found a rejection.

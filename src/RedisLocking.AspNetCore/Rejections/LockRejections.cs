@@ -38,7 +38,7 @@ internal sealed class LockRejections(IOptions<LockingOptions> options)
         "The request with this Idempotency-Key was started, but has no stored response. It will not be processed again. "
         + "Check whether it had an effect before you send it with a new key."));
 
-    public Rejection? Find(Exception exception, HttpContext context) => Rejection.FromException(exception, context, _options);
+    public Rejection? FindRejection(Exception exception, HttpContext context) => Rejection.FromException(exception, context, _options);
 
     public async Task WriteAsync(HttpContext context, Rejection rejection, Func<LockRejectedContext, Task>? showForm = null)
     {

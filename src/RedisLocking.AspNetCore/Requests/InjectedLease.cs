@@ -33,7 +33,7 @@ internal class InjectedLease(Func<ILockLease?> getLease) : ILockLease, IDisposab
         var request = LockedRequest.FromContext(services.GetService<IHttpContextAccessor>()?.HttpContext);
 
         // Injection must succeed without a lease if the lock is acquired after model binding, or if the handler validates a missing value.
-        var allowsMissingLease = request is { NeedsBinder: true } or { Lock.Names.Rules.NeverRejects: true };
+        var allowsMissingLease = request is { NeedsBindingForNames: true } or { EndpointLock.NameReader.Rules.NeverRejects: true };
         if (lease is null && !allowsMissingLease)
             throw CreateNoLeaseException();
 
@@ -59,7 +59,7 @@ internal class InjectedLease(Func<ILockLease?> getLease) : ILockLease, IDisposab
 
     // If the lock isn't acquired yet, the endpoint's policy determines which kind of lease it will have.
     private static bool IsReadWrite(ILockLease? lease, LockedRequest? request) =>
-        lease is null ? request!.Lock.Policy.Mode != LockMode.Exclusive : lease is IReadWriteLease;
+        lease is null ? request!.EndpointLock.Policy.Mode != LockMode.Exclusive : lease is IReadWriteLease;
 
     private static InvalidOperationException CreateNoLeaseException() => new(
         $"An {nameof(ILockLease)} was injected, but the request holds no lock. Add [Locked(\"order:{{id}}\")] or RequireLock to the endpoint. "

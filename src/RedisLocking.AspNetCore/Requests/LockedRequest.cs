@@ -35,24 +35,24 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
         _values = values;
         _locker = locker;
         _remainingWait = endpointLock.Policy.Wait;
-        Lock = endpointLock;
+        EndpointLock = endpointLock;
         Policy = endpointLock.Policy;
         IsFenced = endpointLock.IsFenced;
         Transactions = locker.FindTransactions(context);
-        MayGetLease = endpointLock.Names.IsChecked;
-        Names = endpointLock.Names.PredictNames(values); // Null if model binding must first provide a value that is missing or invalid.
+        MayGetLease = endpointLock.NameReader.HasCheckedValues;
+        Names = endpointLock.NameReader.PredictNames(values); // Null if model binding must first provide a value that is missing or invalid.
     }
 
-    public EndpointLock Lock { get; }
+    public EndpointLock EndpointLock { get; }
 
     /// <summary>Gets a value indicating whether the request is rejected unless model binding provides a value.</summary>
-    public bool NeedsBinder => Names is null && MayGetLease;
+    public bool NeedsBindingForNames => Names is null && MayGetLease;
 
     /// <summary>Gets a value indicating whether a value is unreadable, or required and missing, and model binding hasn't run yet.</summary>
-    public bool IsWaitingForBinder => IsCheckPending && (Names is null || _values.FirstReadFailure is not null);
+    public bool IsValueStillUnavailable => HasUncheckedArguments && (Names is null || _values.FirstReadFailure is not null);
 
     /// <summary>Gets a value indicating whether the bound arguments must still be checked. The handler can't have run in that case.</summary>
-    public bool IsCheckPending => !_isBound && MayGetLease;
+    public bool HasUncheckedArguments => !_isBound && MayGetLease;
 
     /// <summary>
     /// Gets a value indicating whether application code, such as a constructor, used the injected lease before model binding could provide the lock
@@ -76,20 +76,20 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
     /// <summary>Gets the lease behind an injected <see cref="ILockLease"/>, or null if the request holds no lock.</summary>
     public ILockLease? GetInjectedLease()
     {
-        if (HandlerLease is null && IsWaitingForBinder)
+        if (HandlerLease is null && IsValueStillUnavailable)
             WasLeaseUsedTooEarly = true;
         return HandlerLease;
     }
 
     /// <summary>Rejects a request that failed before its arguments were checked. Returns null if the values of its locks aren't the cause.</summary>
-    public RejectionResult? RejectUnbound()
+    public RejectionResult? RejectIfValuesAreInvalid()
     {
         try
         {
             if (WasLeaseUsedTooEarly && _values.FirstReadFailure is { } unreadable)
                 return Reject(RequestError.FromException(unreadable)!);
 
-            _ = Lock.Names.FormatNames(_values); // Throws if a value is missing or invalid.
+            _ = EndpointLock.NameReader.FormatNames(_values); // Throws if a value is missing or invalid.
             return null;
         }
         catch (Exception failure) when (RequestError.FromException(failure) is { } error)
@@ -126,7 +126,7 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
                 await abort.DisposeAsync().ConfigureAwait(false);
         }
 
-        var release = lease is null ? Task.CompletedTask : _locker.ReleaseAsync(lease, Lock.Tags, _acquiredAt);
+        var release = lease is null ? Task.CompletedTask : _locker.ReleaseAsync(lease, EndpointLock.Tags, _acquiredAt);
 
         // If the release can overlap with storing an idempotent response, the idempotency middleware awaits it instead.
         if (PendingRelease.Find(_context) is { } pendingRelease)
@@ -144,11 +144,11 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
         ModelState = arguments.ModelState;
         try
         {
-            var hasChanged = Lock.Names.ApplyBoundValues(_context, _values, arguments);
-            if (!hasChanged && !NeedsBinder)
+            var hasChanged = EndpointLock.NameReader.ApplyBoundValues(_context, _values, arguments);
+            if (!hasChanged && !NeedsBindingForNames)
                 return default;
 
-            var names = Lock.Names.FormatNames(_values);
+            var names = EndpointLock.NameReader.FormatNames(_values);
             return AcquireMissingLocksAsync(names);
         }
         catch (Exception failure) when (RequestError.FromException(failure) is { } error)
@@ -159,7 +159,7 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
 
     private async ValueTask<RejectionResult?> AcquireMissingLocksAsync(RequestNames names)
     {
-        var previousNames = Names ?? new RequestNames(Lock.Names.Rules);
+        var previousNames = Names ?? new RequestNames(EndpointLock.NameReader.Rules);
         LockName[] missing = [.. names.Current.Except(previousNames.All)];
         names.IncludePrevious(previousNames);
         if (missing.Length == 0)
@@ -171,7 +171,7 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
         // Requests wait for locks in name order. Waiting for a name that sorts before a held one could cause a deadlock, so such a request doesn't wait.
         var isInOrder = missing.All(name => previousNames.All.All(held => NameOrder.Compare(held.Value, name.Value) < 0));
         var wait = isInOrder ? _remainingWait : TimeSpan.Zero;
-        var attempt = await _locker.AcquireAsync(_context, Lock, missing, wait).ConfigureAwait(false);
+        var attempt = await _locker.AcquireAsync(_context, EndpointLock, missing, wait).ConfigureAwait(false);
         if (attempt.Lease is not { } lease)
             return StopAcquiring(attempt.Rejection);
 
@@ -181,7 +181,7 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
 
         // The transaction of a fenced endpoint begins before model binding, so it must be fenced by the new lease too.
         if (IsFenced && CurrentTransaction is { } transaction)
-            await transaction.DependOnAsync(lease, Lock.Policy.CanGuard(), _context.RequestAborted).ConfigureAwait(false);
+            await transaction.DependOnAsync(lease, EndpointLock.Policy.CanGuard(), _context.RequestAborted).ConfigureAwait(false);
         return null;
     }
 
@@ -189,7 +189,7 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
     {
         if (_remainingWait > TimeSpan.Zero)
             _remainingWait = waited < _remainingWait ? _remainingWait - waited : TimeSpan.Zero;
-        if (Lock.Policy.WhenLost == WhenLost.Abort)
+        if (EndpointLock.Policy.WhenLost == WhenLost.Abort)
         {
             _aborts ??= [];
             _aborts.Push(new AbortOnLoss(_context, lease));
@@ -198,7 +198,7 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
         AddLease(Names!, lease);
     }
 
-    private RejectionResult? Reject(RequestError error) => StopAcquiring(_locker.RejectInvalid(Lock, error));
+    private RejectionResult? Reject(RequestError error) => StopAcquiring(_locker.RejectInvalid(EndpointLock, error));
 
     // Prevents further acquisitions. The rejection is null if the lock store is unavailable and the policy is to proceed.
     private RejectionResult? StopAcquiring(RejectionResult? rejection)

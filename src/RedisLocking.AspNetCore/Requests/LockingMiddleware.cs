@@ -37,7 +37,7 @@ internal sealed class LockingMiddleware(
     /// </summary>
     public static bool HasRunFor(LockedAttribute locked, HttpContext context) => context.Features.Get<ILockLeaseFeature>() switch
     {
-        LockedRequest request => ReferenceEquals(request.Lock.Locked, locked),
+        LockedRequest request => ReferenceEquals(request.EndpointLock.Locked, locked),
         WithoutLease without => ReferenceEquals(without.Locked, locked),
         var other => other is not null,
     };
@@ -53,7 +53,7 @@ internal sealed class LockingMiddleware(
         LockedRequest request;
         try
         {
-            var values = await endpointLock.Names.ReadAsync(context, _maxBodyBytes).ConfigureAwait(false);
+            var values = await endpointLock.NameReader.ReadAsync(context, _maxBodyBytes).ConfigureAwait(false);
             request = new LockedRequest(context, endpointLock, values, locker);
         }
         catch (Exception failure) when (RequestError.FromException(failure) is { } error)
@@ -71,7 +71,7 @@ internal sealed class LockingMiddleware(
         }
 
         var hasOrMayAcquireLease = request.Lease is not null || request.MayGetLease;
-        var defersToApplicationValidation = endpointLock.Names.Rules.NeverRejects && request.Names is { All.Count: 0 };
+        var defersToApplicationValidation = endpointLock.NameReader.Rules.NeverRejects && request.Names is { All.Count: 0 };
         if (rejection is not null)
         {
             // If ShowConflictInForm is set, the callback renders the page without the lock to display the conflict in its form.
@@ -79,7 +79,7 @@ internal sealed class LockingMiddleware(
         }
         else if (hasOrMayAcquireLease || defersToApplicationValidation)
         {
-            RequestDelegate pipeline = request.IsWaitingForBinder ? httpContext => RunAndReportBindingFailureAsync(httpContext, request) : next;
+            RequestDelegate pipeline = request.IsValueStillUnavailable ? httpContext => RunAndReportBindingFailureAsync(httpContext, request) : next;
             await request.RunAsync(pipeline).ConfigureAwait(false);
         }
         else
@@ -100,14 +100,14 @@ internal sealed class LockingMiddleware(
         {
             await next(context).ConfigureAwait(false);
         }
-        catch (BadHttpRequestException bindingFailure) when (request.NeedsBinder && !response.HasStarted)
+        catch (BadHttpRequestException bindingFailure) when (request.NeedsBindingForNames && !response.HasStarted)
         {
             response.StatusCode = bindingFailure.StatusCode;
         }
-        catch (Exception) when (request is { WasLeaseUsedTooEarly: true, IsWaitingForBinder: true } && !response.HasStarted)
+        catch (Exception) when (request is { WasLeaseUsedTooEarly: true, IsValueStillUnavailable: true } && !response.HasStarted)
         {
             // The container might have wrapped the exception from the injected lease, so its type is unknown.
-            var earlyRejection = request.RejectUnbound();
+            var earlyRejection = request.RejectIfValuesAreInvalid();
             if (earlyRejection is null)
                 throw;
 
@@ -116,10 +116,10 @@ internal sealed class LockingMiddleware(
         }
 
         var hasBindingFailed = response is { HasStarted: false, StatusCode: StatusCodes.Status400BadRequest or StatusCodes.Status415UnsupportedMediaType };
-        if (!request.NeedsBinder || !hasBindingFailed)
+        if (!request.NeedsBindingForNames || !hasBindingFailed)
             return;
 
-        var rejection = request.RejectUnbound();
+        var rejection = request.RejectIfValuesAreInvalid();
         if (rejection is not null)
             await rejection.ExecuteAsync(context).ConfigureAwait(false);
     }
@@ -127,11 +127,11 @@ internal sealed class LockingMiddleware(
     // A misspelled placeholder never has a value. Without this warning, its lock would be skipped silently for every request.
     private void ReportSkippedTemplates(HttpResponse response, LockedRequest request, RequestNames names)
     {
-        var endpointLock = request.Lock;
-        metrics.Count(endpointLock.Tags, RequestResults.NoValue);
+        var endpointLock = request.EndpointLock;
+        metrics.CountLocked(endpointLock.Tags, RequestResults.NoValue);
 
         // A filter can respond before the handler runs, for example by redirecting an anonymous user to the sign-in page.
-        if (response.StatusCode >= StatusCodes.Status400BadRequest || request.IsCheckPending)
+        if (response.StatusCode >= StatusCodes.Status400BadRequest || request.HasUncheckedArguments)
             return;
 
         // A form with an empty required field is displayed again with status 200.

@@ -82,7 +82,7 @@ internal sealed class RequestLocker(
 
     public RejectionResult RejectInvalid(EndpointLock endpointLock, RequestError error)
     {
-        metrics.Count(endpointLock.Tags, RequestResults.Invalid);
+        metrics.CountLocked(endpointLock.Tags, RequestResults.Invalid);
         logger.RejectedInvalid(endpointLock.Tags.Route, error.StatusCode, error.Message);
         return new RejectionResult((context, _) => rejections.WriteInvalidAsync(context, error));
     }

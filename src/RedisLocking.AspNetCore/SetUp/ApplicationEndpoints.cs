@@ -20,7 +20,7 @@ internal sealed class ApplicationEndpoints(IServiceProvider services)
     private readonly HashSet<Endpoint> _branchCopies = [];
 
     /// <summary>Gets the endpoints of all sources. Empty until <see cref="Build"/> is called.</summary>
-    public List<Endpoint> All { get; } = [];
+    public List<Endpoint> Endpoints { get; } = [];
 
     /// <summary>Gets the data sources of all route builders. Reading the endpoints of the composite source would build them again.</summary>
     public List<EndpointDataSource> GetSources() => services.GetService<EndpointDataSource>() switch
@@ -44,9 +44,9 @@ internal sealed class ApplicationEndpoints(IServiceProvider services)
         foreach (var source in sources)
         {
             if (PrebuiltEndpointDataSource.CanWrap(source))
-                All.AddRange(PrebuildAndReplace(source, routedSources));
+                Endpoints.AddRange(PrebuildAndReplace(source, routedSources));
             else
-                All.AddRange(source.Endpoints);
+                Endpoints.AddRange(source.Endpoints);
         }
     }
 
@@ -65,7 +65,7 @@ internal sealed class ApplicationEndpoints(IServiceProvider services)
             return endpoint;
 
         // In a branch, routing builds the endpoint without the filter, so its requests run the copy that was built at startup.
-        var copies = All.FindAll(candidate => HaveSameHandlerAndRoute(candidate, endpoint));
+        var copies = Endpoints.FindAll(candidate => HaveSameHandlerAndRoute(candidate, endpoint));
         return copies is [var copy] && MinimalApiFilter.Find(copy) is not null ? copy : null;
     }
 

@@ -54,7 +54,7 @@ internal sealed class EndpointPipeline(IServiceProvider services, bool addsMiddl
         if (services.GetService<IdempotentEndpoints>()?.Find(endpoint) is not { } idempotent)
             return;
 
-        var mayHaveKey = idempotent.Key is not null || request.Headers.ContainsKey(KeyHeader.Name);
+        var mayHaveKey = idempotent.KeyTemplate is not null || request.Headers.ContainsKey(KeyHeader.Name);
         if (mayHaveKey)
             request.EnableBuffering();
     }

@@ -14,7 +14,7 @@ internal static class FastEndpointClasses
 {
     public static IEnumerable<AttributeWithoutReader> FindIgnoredAttributes(Endpoint endpoint)
     {
-        if (FastEndpoint.Find(endpoint)?.Class is not { } type)
+        if (FastEndpoint.Find(endpoint)?.EndpointType is not { } type)
             yield break;
 
         if (IsIgnored<LockedAttribute>(type, endpoint, static (first, second) => first.Templates.SequenceEqual(second.Templates, StringComparer.Ordinal)))
@@ -37,7 +37,7 @@ internal static class FastEndpointClasses
         if (endpointLock.Templates.SequenceEqual(requestLock.Templates, StringComparer.Ordinal))
             return null;
 
-        return $"The endpoint {fastEndpoint.Class?.FullName} has a lock of its own, which overrides the lock of its request {fastEndpoint.Request!.Name}. "
+        return $"The endpoint {fastEndpoint.EndpointType?.FullName} has a lock of its own, which overrides the lock of its request {fastEndpoint.RequestType!.Name}. "
             + "Specify all locks in one [Locked] attribute.";
     }
 

@@ -68,7 +68,7 @@ internal sealed class RouteSelectionRegistry(IServiceProvider services)
     {
         if (FindPageOrAction(endpoint) is not null)
             return null;
-        if (FastEndpoint.Find(endpoint)?.Class is { } endpointClass)
+        if (FastEndpoint.Find(endpoint)?.EndpointType is { } endpointClass)
             return endpointClass;
 
         return endpoint.Metadata.GetMetadata<MethodInfo>();

@@ -49,7 +49,7 @@ internal sealed class SetUpCheck(
 
     private void Check()
     {
-        var mapped = application.All.ConvertAll(services.GetRequiredService<RazorPages>().Load);
+        var mapped = application.Endpoints.ConvertAll(services.GetRequiredService<RazorPages>().Load);
         ValidateAndWatch(mapped);
 
         selections.RecordHandlers(mapped);
@@ -142,7 +142,7 @@ internal sealed class SetUpCheck(
             // The provider checks are skipped for a provider that waits for an application-managed client, because it's known to pass them.
             ProviderCreation.RunIfReady(services, () => MissingProvider.GetProviderOrThrow(services));
             locks.ThrowIfInvalid(endpoints);
-            services.GetService<IdempotentEndpoints>()?.Check(endpoints);
+            services.GetService<IdempotentEndpoints>()?.ValidateAtStartup(endpoints);
 
             // A quorum provider has no idempotency store, and [Locked] alone doesn't require one.
             if (endpoints.Find(endpoint => IdempotentEndpoints.FindEffectiveAttribute(endpoint.Metadata) is not null) is { } idempotent)

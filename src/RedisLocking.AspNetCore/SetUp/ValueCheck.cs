@@ -119,9 +119,9 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
         try
         {
             List<Template> templates = [];
-            if (locks.Find(endpoint)?.Names is { } lockReader)
+            if (locks.Find(endpoint)?.NameReader is { } lockReader)
                 templates.Add(new Template(endpoint, lockReader, IsKey: false));
-            if (keys?.Find(endpoint)?.Key?.Reader is { } keyReader)
+            if (keys?.Find(endpoint)?.KeyTemplate?.Reader is { } keyReader)
                 templates.Add(new Template(endpoint, keyReader, IsKey: true));
             return templates;
         }

@@ -37,7 +37,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
     {
         if (pending is not null)
         {
-            var canBegin = await pending.BeginTransactionAsync().ConfigureAwait(false);
+            var canBegin = await pending.TryPrepareForTransactionAsync().ConfigureAwait(false);
             if (!canBegin)
                 return;
         }
@@ -107,7 +107,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         async Task<StoredResponse> RespondAndCommitAsync()
         {
             if (pending is not null)
-                await run.MarkOutcomeUnknownAsync(pending.OutcomeUnknown, context.RequestAborted).ConfigureAwait(false);
+                await run.MarkOutcomeUnknownAsync(pending.OutcomeUnknownRecord, context.RequestAborted).ConfigureAwait(false);
             await endpoint.Run(context).ConfigureAwait(false);
             var response = await captured.EndAsync().ConfigureAwait(false);
 

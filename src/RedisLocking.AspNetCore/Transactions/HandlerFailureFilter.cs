@@ -9,12 +9,12 @@ namespace RedisLocking.AspNetCore.Transactions;
 /// </summary>
 internal sealed class HandlerFailureFilter : IAsyncActionFilter, IAsyncPageFilter, IExceptionFilter, IOrderedFilter
 {
-    public static readonly HandlerFailureFilter Filter = new();
+    public static readonly HandlerFailureFilter Instance = new();
 
     public int Order => int.MaxValue;
 
     /// <summary>Returns true if a failure was recorded for the request, and removes that record.</summary>
-    public static bool TryConsumeFailure(HttpContext context) => context.Items.Remove(Filter);
+    public static bool TryConsumeFailure(HttpContext context) => context.Items.Remove(Instance);
 
     // This method isn't async, because an async method discards the AsyncLocal values that the action sets for its result.
     public Task OnActionExecutionAsync(ActionExecutingContext context, ActionExecutionDelegate next) => RecordOutcomeAsync(context.HttpContext, next());
@@ -38,6 +38,6 @@ internal sealed class HandlerFailureFilter : IAsyncActionFilter, IAsyncPageFilte
     private static void Record(HttpContext context, Exception? failure)
     {
         if (failure is not null)
-            context.Items[Filter] = failure;
+            context.Items[Instance] = failure;
     }
 }

@@ -25,7 +25,7 @@ internal sealed class LockNameReader
         _requiresBody = rules.WhenMissing is WhenValueIsMissing.Reject && Values.Any(value => value.IsInBody && !rules.IsOptional(value.Placeholder));
         ReadsForm = Values.Any(static value => value.Placeholder.Source is "form");
         ReadsJson = Values.Any(static value => value.Placeholder.Source is "body");
-        IsChecked = Values.Any(static value => value.IsChecked);
+        HasCheckedValues = Values.Any(static value => value.IsChecked);
     }
 
     public IEnumerable<RequestValue> Values => _templates.SelectMany(static template => template.Values);
@@ -37,7 +37,7 @@ internal sealed class LockNameReader
     public bool ReadsJson { get; }
 
     /// <summary>Gets a value indicating whether <see cref="ApplyBoundValues"/> can check at least one value after model binding.</summary>
-    public bool IsChecked { get; }
+    public bool HasCheckedValues { get; }
 
     /// <summary>Reads the raw values. The body is read only if a placeholder might come from it, and remains readable for the endpoint.</summary>
     /// <exception cref="InvalidRequestException">The body is invalid.</exception>
@@ -117,7 +117,7 @@ internal sealed class LockNameReader
             return false;
 
         var legacyText = value.IsMissing ? bound[0] : value.Text;
-        value = new PlaceholderValue(bound[0], legacyText, IsOtherValue: true) { Elements = bound.Count > 1 ? bound.ToArray() : null };
+        value = new PlaceholderValue(bound[0], legacyText, MayBeDifferentValues: true) { Elements = bound.Count > 1 ? bound.ToArray() : null };
         return true;
     }
 

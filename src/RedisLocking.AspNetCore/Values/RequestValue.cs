@@ -57,9 +57,9 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
             PlaceholderSource.Route when !isInRoute => throw CreateError($"but the route '{route?.RawText}' has no parameter of that name"),
             PlaceholderSource.Route or PlaceholderSource.Query or PlaceholderSource.Header or PlaceholderSource.Form => CreateKeyedValue(placeholder.Source),
             PlaceholderSource.Cookie or PlaceholderSource.Claim or PlaceholderSource.Value =>
-                new CallerRequestValue(placeholder, CallerValue.CreateReader(placeholder, bindings.Locking), bindings.IsCheckedAfterMvcFilters),
+                new CallerRequestValue(placeholder, CallerValue.CreateReader(placeholder, bindings.LockingOptions), bindings.IsCheckedAfterMvcFilters),
             PlaceholderSource.Body when path.Split('.').Contains("") => throw CreateError("whose path has an empty step. Write it as {body:user.email}"),
-            PlaceholderSource.Body => new JsonRequestValue(placeholder, bindings.FindInBody(path), new JsonValue(placeholder, bindings.Json)),
+            PlaceholderSource.Body => new JsonRequestValue(placeholder, bindings.FindInBody(path), new JsonValueReader(placeholder, bindings.Json)),
             null when route?.GetParameter(placeholder.Source) is not null =>
                 throw CreateError($"but placeholders don't have route constraints. Write {{{placeholder.Source}}}"),
             null => throw CreateError(
@@ -134,7 +134,7 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
             var preferredText = preferredValues is [{ } first, ..] ? first : sentText;
             var canonicalText = GetText(new RawValue(preferredText, culture));
             var text = string.IsNullOrWhiteSpace(canonicalText) ? sentText : canonicalText;
-            return new PlaceholderValue(text, LegacyText: sentText, IsOtherValue: preferredText != sentText);
+            return new PlaceholderValue(text, LegacyText: sentText, MayBeDifferentValues: preferredText != sentText);
         }
 
         private static (ValueLocation? Location, StringValues Values) FindFirst(ValueLocation[] locations, HttpRequest request, IFormCollection? form)
@@ -169,7 +169,7 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
         }
     }
 
-    private sealed class JsonRequestValue(LockPlaceholder placeholder, HandlerValue handlerValue, JsonValue reader) : RequestValue(placeholder, handlerValue)
+    private sealed class JsonRequestValue(LockPlaceholder placeholder, HandlerValue handlerValue, JsonValueReader reader) : RequestValue(placeholder, handlerValue)
     {
         public override PlaceholderValue Read(HttpContext context, RequestBody body)
         {

@@ -11,5 +11,5 @@ internal static class Conflicts
         "conflict",
         request.Wait == TimeSpan.Zero
             ? $"lock '{request.Name}' is held by another caller."
-            : $"lock '{request.Name}' is held by another caller; waited {DurationText.Rounded(request.Wait)} for it.");
+            : $"lock '{request.Name}' is held by another caller; waited {DurationText.FormatRounded(request.Wait)} for it.");
 }

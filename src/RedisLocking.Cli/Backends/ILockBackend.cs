@@ -20,7 +20,7 @@ internal interface ILockBackend : IAsyncDisposable
     Task<bool> RenewAsync(string handle, CancellationToken cancellationToken);
 
     /// <summary>Returns the lease and its remaining time, or null if it's no longer valid.</summary>
-    Task<LeaseView?> FindAsync(string handle, CancellationToken cancellationToken);
+    Task<LeaseView?> FindLeaseAsync(string handle, CancellationToken cancellationToken);
 
     /// <summary>Releases the lease. Returns false if it was no longer valid.</summary>
     Task<bool> ReleaseAsync(string handle, CancellationToken cancellationToken);

@@ -25,9 +25,9 @@ internal sealed class CommandOptions(string example)
         CaptureRemainingTokens = true,
     };
 
-    public Option Option => _grace;
+    public Option GraceOption => _grace;
 
-    public Argument Argument => _command;
+    public Argument CommandArgument => _command;
 
     /// <summary>Returns the command and its arguments as they were typed, or an empty array if the command is missing.</summary>
     public string[] GetCommandLine(ParseResult parsed) => parsed.GetValue(_command) ?? [];
@@ -51,7 +51,7 @@ internal sealed class CommandOptions(string example)
                 + "The command must exit before another caller can acquire the lock.");
         }
 
-        return new RunRequest(request, new LeaseTimes(request.Ttl, grace), CommandLine.Find(commandLine));
+        return new RunRequest(request, new LeaseTimes(request.Ttl, grace), CommandLine.Resolve(commandLine));
     }
 
     /// <summary>Creates the exception for Windows, where commands can't run under a lease.</summary>

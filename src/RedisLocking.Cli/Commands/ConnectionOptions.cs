@@ -162,7 +162,7 @@ internal sealed class ConnectionOptions
     {
         if (RedisLockOptionsRules.ValidateConnectionString(connectionString) is { } reason)
             throw CommandException.Usage($"{RedisSetting} cannot be used: {reason}");
-        if (ConnectionString.Read(connectionString).EndPoints.Count == 0)
+        if (ConnectionString.ParseOptions(connectionString).EndPoints.Count == 0)
             throw CommandException.Usage($"{RedisSetting} has no valid server address. Write {ConnectionString.Formats}.");
         return connectionString;
     }

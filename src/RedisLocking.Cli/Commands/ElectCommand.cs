@@ -29,15 +29,15 @@ internal sealed class ElectCommand
     };
 
     private readonly CommonLeaseOptions _leaseOptions = new();
-    private readonly CommandOptions _command = new("redislock elect --name billing --value \"$HOSTNAME\" -- ./serve");
+    private readonly CommandOptions _commandOptions = new("redislock elect --name billing --value \"$HOSTNAME\" -- ./serve");
 
     public Command Create(CommandHost host)
     {
         var command = new Command(Name, "Waits to become the leader of an election, and runs a command while it is the leader")
         {
-            _command.Argument,
+            _commandOptions.CommandArgument,
         };
-        Option[] options = [_name, _value, .. _leaseOptions.Options, _command.Option, _once];
+        Option[] options = [_name, _value, .. _leaseOptions.Options, _commandOptions.GraceOption, _once];
         foreach (var option in options)
             command.Add(option);
         host.SetAction(command, (parsed, backend, report) => RunAsync(parsed, backend, report, host.Clock));
@@ -51,7 +51,7 @@ internal sealed class ElectCommand
         if (OperatingSystem.IsWindows())
             throw CommandOptions.CreateWindowsNotSupportedException(Name);
 
-        var request = _command.Read(parsed, ReadLockRequest);
+        var request = _commandOptions.Read(parsed, ReadLockRequest);
         await TtlValidator.ValidateAsync(backend, request.Lock, clock).ConfigureAwait(false);
         using var run = new ElectedRun(backend, request, exitsOnFailure: parsed.GetValue(_once), report, clock);
         return await run.RunAsync().ConfigureAwait(false);

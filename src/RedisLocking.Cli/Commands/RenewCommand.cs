@@ -22,7 +22,7 @@ internal sealed class RenewCommand
         var isRenewed = await backend.RenewAsync(handle, CancellationToken.None).ConfigureAwait(false);
         LeaseView? lease = null;
         if (isRenewed)
-            lease = await backend.FindAsync(handle, CancellationToken.None).ConfigureAwait(false);
+            lease = await backend.FindLeaseAsync(handle, CancellationToken.None).ConfigureAwait(false);
 
         if (lease is null)
             throw CommandException.Lost("the lease is no longer valid. It expired, was released, or was force-released. Another caller might hold the lock.");
@@ -30,7 +30,7 @@ internal sealed class RenewCommand
         report.WriteResult(
             lease,
             CommandJson.Default.LeaseView,
-            () => $"{lease.Name}: renewed, expires in {DurationText.Rounded(TimeSpan.FromSeconds(lease.ExpiresIn))}");
+            () => $"{lease.Name}: renewed, expires in {DurationText.FormatRounded(TimeSpan.FromSeconds(lease.ExpiresIn))}");
         return ExitCodes.Success;
     }
 }

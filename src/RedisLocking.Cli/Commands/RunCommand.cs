@@ -10,14 +10,14 @@ internal sealed class RunCommand
 {
     public const string Name = "run";
 
-    private readonly LockOptions _lock = new();
-    private readonly CronOptions _cron = new();
-    private readonly CommandOptions _command = new("redislock run --key nightly-report -- ./report.sh");
+    private readonly LockOptions _lockOptions = new();
+    private readonly CronOptions _cronOptions = new();
+    private readonly CommandOptions _commandOptions = new("redislock run --key nightly-report -- ./report.sh");
 
     public Command Create(CommandHost host)
     {
-        var command = new Command(Name, "Runs a command while it holds a lock") { _command.Argument };
-        foreach (var option in _lock.Options.Append(_command.Option).Concat(_cron.Options))
+        var command = new Command(Name, "Runs a command while it holds a lock") { _commandOptions.CommandArgument };
+        foreach (var option in _lockOptions.Options.Append(_commandOptions.GraceOption).Concat(_cronOptions.Options))
             command.Add(option);
         host.SetAction(command, (parsed, backend, report) => RunAsync(parsed, backend, report, host.Clock));
         return command.WithExamples(
@@ -33,8 +33,8 @@ internal sealed class RunCommand
             throw CommandOptions.CreateWindowsNotSupportedException(Name);
 
         // By default, a job waits only until its next occurrence, when cron starts a new waiter. Waiters for a job that hangs would otherwise accumulate.
-        var job = _cron.Read(parsed, _command.GetCommandLine(parsed), clock.GetUtcNow());
-        var request = _command.Read(parsed, _ => _lock.Read(parsed, defaultWait: job?.Occurrence.UntilNext ?? TimeSpan.Zero));
+        var job = _cronOptions.Read(parsed, _commandOptions.GetCommandLine(parsed), clock.GetUtcNow());
+        var request = _commandOptions.Read(parsed, _ => _lockOptions.Read(parsed, defaultWait: job?.Occurrence.UntilNext ?? TimeSpan.Zero));
         if (job is not null)
             CronOptions.ValidateLock(request.Lock);
         await TtlValidator.ValidateAsync(backend, request.Lock, clock).ConfigureAwait(false);

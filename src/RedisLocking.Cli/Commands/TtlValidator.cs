@@ -38,8 +38,8 @@ internal static class TtlValidator
         {
             throw CommandException.Usage(
                 $"--ttl {DurationText.Format(request.Ttl)} is shorter than three round trips: "
-                + $"one takes {DurationText.Rounded(median)} (the median of {SampleCount}), "
-                + $"so the TTL must be at least {DurationText.Rounded(MinRoundTrips * median)}. 'redislock bench' recommends a TTL.");
+                + $"one takes {DurationText.FormatRounded(median)} (the median of {SampleCount}), "
+                + $"so the TTL must be at least {DurationText.FormatRounded(MinRoundTrips * median)}. 'redislock bench' recommends a TTL.");
         }
     }
 

@@ -19,10 +19,10 @@ internal sealed class Sandbox : IAsyncDisposable
     private static readonly string[] RevisionSuffixes = ["", ":index", ":history", ":changes", ":ends", ":leases", ":checked"];
 
     private readonly RedisLockOptions _options;
-    private readonly HashSet<string> _keys = new(StringComparer.Ordinal);
-    private readonly List<IAsyncDisposable> _opened = [];
-    private RedisLockProvider? _first;
-    private RedisLockProvider? _second;
+    private readonly HashSet<string> _knownKeys = new(StringComparer.Ordinal);
+    private readonly List<IAsyncDisposable> _resources = [];
+    private RedisLockProvider? _firstProvider;
+    private RedisLockProvider? _secondProvider;
     private RedisVersionedStore? _store;
 
     public Sandbox(RedisLockOptions options, string storePrefix, TimeProvider clock)
@@ -52,13 +52,13 @@ internal sealed class Sandbox : IAsyncDisposable
     public TimeSpan CheckTimeout => 5 * Timeout;
 
     /// <summary>Gets the keys that the checks might have written so far. Keys with random names aren't included, but all of them have a TTL.</summary>
-    public IReadOnlyCollection<string> KnownKeys => _keys;
+    public IReadOnlyCollection<string> KnownKeys => _knownKeys;
 
     /// <summary>Gets the provider that simulates the first process.</summary>
-    public RedisLockProvider First => _first ??= CreateProvider(_ => { });
+    public RedisLockProvider FirstProvider => _firstProvider ??= CreateProvider(_ => { });
 
     /// <summary>Gets a provider with separate connections, which simulates a second process.</summary>
-    public RedisLockProvider Second => _second ??= CreateProvider(_ => { });
+    public RedisLockProvider SecondProvider => _secondProvider ??= CreateProvider(_ => { });
 
     public IVersionedStore Store => _store ??= CreateStore();
 
@@ -73,10 +73,10 @@ internal sealed class Sandbox : IAsyncDisposable
     public LockName RegisterLock(string name)
     {
         var keys = Keys.ForLock(name);
-        string[] counters = [Keys.GetCounter(name, cluster: false)!, Keys.GetCounter(name, cluster: true)!, Keys.GetLockCounter(name)!];
+        string[] counters = [Keys.GetCounter(name, isCluster: false)!, Keys.GetCounter(name, isCluster: true)!, Keys.GetLockCounter(name)!];
         string[] acks = [Keys.GetAcksKey(tag: null)!, Keys.GetAcksKey(HashSlot.GetTag(KeySpace.GetSlot(name)))!, Keys.GetAcksKey(name)!];
-        _keys.UnionWith([keys.Lock, keys.Queue, keys.Leader, keys.Response!, Keys.Waits!, .. acks]);
-        _keys.UnionWith(counters.SelectMany(counter => CounterSuffixes.Select(suffix => counter + suffix)));
+        _knownKeys.UnionWith([keys.Lock, keys.Queue, keys.Leader, keys.Response!, Keys.WaitsKey!, .. acks]);
+        _knownKeys.UnionWith(counters.SelectMany(counter => CounterSuffixes.Select(suffix => counter + suffix)));
         return name;
     }
 
@@ -87,14 +87,14 @@ internal sealed class Sandbox : IAsyncDisposable
     public string RegisterEntry(string key)
     {
         var entry = $"{StoreArea.Prefix}:{{{Partition}}}:{key}";
-        _keys.UnionWith([entry, .. GetRevisionKeys().Select(revision => $"{revision}:of:{entry}")]);
+        _knownKeys.UnionWith([entry, .. GetRevisionKeys().Select(revision => $"{revision}:of:{entry}")]);
         return key;
     }
 
     /// <summary>Adds the key of a sequence to <see cref="KnownKeys"/>, and returns <paramref name="name"/>.</summary>
     public string RegisterSequence(string name)
     {
-        _keys.Add($"{StoreArea.Prefix}:sequence:{{{name}}}");
+        _knownKeys.Add($"{StoreArea.Prefix}:sequence:{{{name}}}");
         return name;
     }
 
@@ -102,20 +102,20 @@ internal sealed class Sandbox : IAsyncDisposable
     public RedisKey RegisterScratchKey(KeyArea area, Node primary)
     {
         var key = $"{area.Prefix}:scratch:{{{GetHashTag(primary)}}}";
-        _keys.Add(key);
+        _knownKeys.Add(key);
         return key;
     }
 
     /// <summary>Closes all providers and the store, so that nothing more is written.</summary>
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_opened.Select(resource => resource.DisposeAsync().AsTask()));
-        _opened.Clear();
+        await Task.WhenAll(_resources.Select(resource => resource.DisposeAsync().AsTask()));
+        _resources.Clear();
     }
 
     private RedisVersionedStore CreateStore()
     {
-        _keys.UnionWith(GetRevisionKeys().SelectMany(revision => RevisionSuffixes.Select(suffix => revision + suffix)));
+        _knownKeys.UnionWith(GetRevisionKeys().SelectMany(revision => RevisionSuffixes.Select(suffix => revision + suffix)));
         var options = new RedisStoreOptions
         {
             ConnectionString = _options.ConnectionString,
@@ -140,7 +140,7 @@ internal sealed class Sandbox : IAsyncDisposable
     private T Track<T>(T resource)
         where T : IAsyncDisposable
     {
-        _opened.Add(resource);
+        _resources.Add(resource);
         return resource;
     }
 

@@ -7,7 +7,7 @@ namespace RedisLocking.Cli.Measuring;
 /// Measures the operations that <c>run</c> uses: lease renewals, and handoffs of a lock between two connections. It measures latency instead of throughput,
 /// so only one operation runs at a time.
 /// </summary>
-internal sealed class Bench(ILockBackend first, ILockBackend second, TimeProvider clock)
+internal sealed class Bench(ILockBackend firstBackend, ILockBackend secondBackend, TimeProvider clock)
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(1);
@@ -24,13 +24,13 @@ internal sealed class Bench(ILockBackend first, ILockBackend second, TimeProvide
 
     private async Task<List<TimeSpan>> MeasureRoundTripsAsync(TimeSpan duration, CancellationToken cancellationToken)
     {
-        var lease = await AcquireAsync(first, cancellationToken).ConfigureAwait(false);
+        var lease = await AcquireAsync(firstBackend, cancellationToken).ConfigureAwait(false);
         try
         {
             return await RepeatAsync(duration, async () =>
             {
                 var sentAt = clock.GetTimestamp();
-                var isRenewed = await first.RenewAsync(lease.Handle, cancellationToken).ConfigureAwait(false);
+                var isRenewed = await firstBackend.RenewAsync(lease.Handle, cancellationToken).ConfigureAwait(false);
                 if (!isRenewed)
                     throw CreateLostException();
                 return clock.GetElapsedTime(sentAt);
@@ -38,14 +38,14 @@ internal sealed class Bench(ILockBackend first, ILockBackend second, TimeProvide
         }
         finally
         {
-            await first.ReleaseAsync(lease.Handle, CancellationToken.None).ConfigureAwait(false);
+            await firstBackend.ReleaseAsync(lease.Handle, CancellationToken.None).ConfigureAwait(false);
         }
     }
 
     private async Task<List<TimeSpan>> MeasureHandoffsAsync(TimeSpan duration, CancellationToken cancellationToken)
     {
-        var holder = first;
-        var waiter = second;
+        var holder = firstBackend;
+        var waiter = secondBackend;
         var held = await AcquireAsync(holder, cancellationToken).ConfigureAwait(false);
         try
         {

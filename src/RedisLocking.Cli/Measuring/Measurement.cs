@@ -35,7 +35,7 @@ internal sealed record Measurement(Percentiles RoundTrip, Percentiles HandOff, d
     /// <summary>Returns the shortest common TTL that is long enough for the given round-trip time, or else the longest. Both are in seconds.</summary>
     public static double GetMinTtl(double slowRoundTrip) => CommonTtls.FirstOrDefault(ttl => ttl >= SlowRoundTrips * slowRoundTrip, CommonTtls[^1]);
 
-    private static string FormatSeconds(double seconds) => DurationText.Rounded(TimeSpan.FromSeconds(seconds));
+    private static string FormatSeconds(double seconds) => DurationText.FormatRounded(TimeSpan.FromSeconds(seconds));
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]

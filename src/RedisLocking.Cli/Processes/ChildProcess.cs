@@ -30,7 +30,7 @@ internal sealed class ChildProcess
     {
         var arguments = OriginalBytes.GetArguments(command.Arguments);
         var environment = OriginalBytes.GetVariables(CreateEnvironment(variables));
-        using var spawner = new ProcessSpawner().WithDefaultAction(Posix.Pipe);
+        using var spawner = new ProcessSpawner().WithDefaultAction(Posix.SigPipe);
         var (pid, error, exited) = spawner.Start(command.Path, arguments, environment);
 
         // Run a script without a #! line in the shell, as execvp does.

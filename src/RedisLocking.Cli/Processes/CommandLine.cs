@@ -13,7 +13,7 @@ internal sealed record CommandLine(string Path, IReadOnlyList<string> Arguments)
 
     /// <summary>Resolves the executable like a shell, so that a missing command can be reported before the lock is acquired.</summary>
     /// <exception cref="CommandException">The file does not exist (127) or is not executable (126).</exception>
-    public static CommandLine Find(IReadOnlyList<string> arguments)
+    public static CommandLine Resolve(IReadOnlyList<string> arguments)
     {
         var name = arguments[0];
         var existingFiles = GetCandidatePaths(name).Where(File.Exists).ToList();

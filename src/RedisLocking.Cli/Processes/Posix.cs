@@ -11,12 +11,12 @@ namespace RedisLocking.Cli.Processes;
 internal static partial class Posix
 {
     // The signals SIGHUP, SIGINT, SIGQUIT, SIGKILL, SIGPIPE and SIGTERM.
-    public const int Hup = 1;
-    public const int Int = 2;
-    public const int Quit = 3;
-    public const int Kill = 9;
-    public const int Pipe = 13;
-    public const int Term = 15;
+    public const int SigHup = 1;
+    public const int SigInt = 2;
+    public const int SigQuit = 3;
+    public const int SigKill = 9;
+    public const int SigPipe = 13;
+    public const int SigTerm = 15;
 
     // The errno values ENOENT, EINTR, ENOEXEC and EACCES.
     public const int NoSuchFile = 2;
@@ -32,9 +32,9 @@ internal static partial class Posix
     public const short SetSignalMask = 8;
 
     // The signals SIGUSR1, SIGUSR2 and SIGCONT, and the flag POSIX_SPAWN_SETSID, whose values depend on the operating system.
-    public static readonly int Usr1 = OperatingSystem.IsMacOS() ? 30 : 10;
-    public static readonly int Usr2 = OperatingSystem.IsMacOS() ? 31 : 12;
-    public static readonly int Continue = OperatingSystem.IsMacOS() ? 19 : 18;
+    public static readonly int SigUsr1 = OperatingSystem.IsMacOS() ? 30 : 10;
+    public static readonly int SigUsr2 = OperatingSystem.IsMacOS() ? 31 : 12;
+    public static readonly int SigCont = OperatingSystem.IsMacOS() ? 19 : 18;
     public static readonly short SetSession = OperatingSystem.IsMacOS() ? (short)0x400 : (short)0x80;
 
     [LibraryImport("libc", EntryPoint = "posix_spawn", StringMarshalling = StringMarshalling.Utf8)]

@@ -18,10 +18,10 @@ internal sealed class Signals : IDisposable
     }
 
     /// <summary>Gets the signals that terminate a program.</summary>
-    public static IReadOnlyList<int> Terminating { get; } = [Posix.Int, Posix.Term, Posix.Hup, Posix.Quit];
+    public static IReadOnlyList<int> Terminating { get; } = [Posix.SigInt, Posix.SigTerm, Posix.SigHup, Posix.SigQuit];
 
     /// <summary>Gets the terminating signals and the two user-defined signals.</summary>
-    public static IReadOnlyList<int> Forwarded { get; } = [.. Terminating, Posix.Usr1, Posix.Usr2];
+    public static IReadOnlyList<int> Forwarded { get; } = [.. Terminating, Posix.SigUsr1, Posix.SigUsr2];
 
     /// <summary>Handles signals until the result is disposed. A signal that was ignored at startup, as with <c>nohup</c>, remains ignored.</summary>
     public static Signals Listen(IEnumerable<int> signals, Action<int> received)

@@ -7,7 +7,7 @@ namespace RedisLocking.Cli.Redis;
 /// Derives events by polling the locks, because Redis sends no lock events. A lease that starts and ends between two polls is missed, and the reason why a
 /// lease ended is unknown.
 /// </summary>
-internal sealed class LockEventPoller(Func<CancellationToken, IAsyncEnumerable<LockView>> list, TimeProvider clock)
+internal sealed class LockEventPoller(Func<CancellationToken, IAsyncEnumerable<LockView>> listLocks, TimeProvider clock)
 {
     public async IAsyncEnumerable<EventView> WatchAsync(TimeSpan interval, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -38,7 +38,7 @@ internal sealed class LockEventPoller(Func<CancellationToken, IAsyncEnumerable<L
     private async Task<Dictionary<string, EventView>> PollAsync(CancellationToken cancellationToken)
     {
         var leases = new Dictionary<string, EventView>(StringComparer.Ordinal);
-        await foreach (var lockView in list(cancellationToken).ConfigureAwait(false))
+        await foreach (var lockView in listLocks(cancellationToken).ConfigureAwait(false))
         {
             foreach (var holder in lockView.Holders)
                 leases[holder.LeaseId] = new EventView("granted", lockView.Name, holder.LeaseId, holder.Owner, Token: null, Waited: null, At: default);

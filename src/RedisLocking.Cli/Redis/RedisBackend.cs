@@ -52,7 +52,7 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock)
 
     public Task<bool> RenewAsync(string handle, CancellationToken cancellationToken) => Attach(handle).RenewAsync(cancellationToken).AsTask();
 
-    public async Task<LeaseView?> FindAsync(string handle, CancellationToken cancellationToken)
+    public async Task<LeaseView?> FindLeaseAsync(string handle, CancellationToken cancellationToken)
     {
         var lease = Attach(handle);
         var remaining = await lease.CheckAsync(cancellationToken).ConfigureAwait(false);

@@ -49,7 +49,7 @@ internal sealed class CommandSignals : IDisposable
         {
             if (_child is { } child)
                 Forward(child, signal);
-            var isReloadRequest = _child is not null && signal == Posix.Hup;
+            var isReloadRequest = _child is not null && signal == Posix.SigHup;
             if (Signals.Terminating.Contains(signal) && !isReloadRequest)
                 StopSignal ??= signal;
         }
@@ -62,9 +62,9 @@ internal sealed class CommandSignals : IDisposable
 
     private void Forward(ChildProcess child, int signal)
     {
-        var isSecondInterrupt = _wasInterrupted && signal == Posix.Int;
-        child.Signal(isSecondInterrupt ? Posix.Kill : signal);
-        if (signal == Posix.Int)
+        var isSecondInterrupt = _wasInterrupted && signal == Posix.SigInt;
+        child.Signal(isSecondInterrupt ? Posix.SigKill : signal);
+        if (signal == Posix.SigInt)
             _wasInterrupted = true;
     }
 }

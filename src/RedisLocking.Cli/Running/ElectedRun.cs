@@ -36,12 +36,12 @@ internal sealed class ElectedRun(ILockBackend backend, RunRequest request, bool 
                 break;
 
             var result = await leased.RunAsync(leadership).ConfigureAwait(false);
-            if (result.Lost is null)
+            if (result.LostException is null)
                 return result.ExitCode;
             if (exitsOnFailure)
-                throw result.Lost;
+                throw result.LostException;
             if (_signals.StopSignal is null)
-                report.WriteNote($"{result.Lost.Message} redislock is a candidate again.");
+                report.WriteNote($"{result.LostException.Message} redislock is a candidate again.");
         }
 
         return ExitCodes.FromSignal(_signals.StopSignal!.Value);

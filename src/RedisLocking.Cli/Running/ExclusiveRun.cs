@@ -29,6 +29,6 @@ internal sealed class ExclusiveRun(ILockBackend backend, RunRequest request, Rep
         }
 
         var result = await leased.RunAsync(lease).ConfigureAwait(false);
-        return result.Lost is null ? result.ExitCode : throw result.Lost;
+        return result.LostException is null ? result.ExitCode : throw result.LostException;
     }
 }

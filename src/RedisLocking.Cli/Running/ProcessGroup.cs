@@ -14,16 +14,16 @@ internal static class ProcessGroup
     public static async Task<bool> TerminateAsync(ChildProcess child, TimeSpan timeLimit, TimeProvider clock)
     {
         var startedAt = clock.GetTimestamp();
-        child.Signal(Posix.Term);
+        child.Signal(Posix.SigTerm);
 
         // A suspended process handles signals only after it's resumed.
-        child.Signal(Posix.Continue);
+        child.Signal(Posix.SigCont);
         while (!child.Exited.IsCompleted || child.IsGroupAlive)
         {
             var remaining = timeLimit - clock.GetElapsedTime(startedAt);
             if (remaining <= TimeSpan.Zero)
             {
-                child.Signal(Posix.Kill);
+                child.Signal(Posix.SigKill);
                 return false;
             }
 

@@ -4,5 +4,5 @@ namespace RedisLocking.Cli.Running;
 
 /// <summary>Represents the result of a command that ran under a lease.</summary>
 /// <param name="ExitCode">The exit code of the command, or the code of the signal if one arrived before the command started.</param>
-/// <param name="Lost">The exception to report if the lease was lost, and otherwise null.</param>
-internal sealed record RunResult(int ExitCode, CommandException? Lost = null);
+/// <param name="LostException">The exception to report if the lease was lost, and otherwise null.</param>
+internal sealed record RunResult(int ExitCode, CommandException? LostException = null);

@@ -77,7 +77,7 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
 
         var attempt = new JobAttempt(backend.Jobs, lease, job.Occurrence, start.Attempt, clock);
         var result = await leased.RunAsync(lease, attempt).ConfigureAwait(false);
-        return result.Lost is null ? result.ExitCode : throw result.Lost;
+        return result.LostException is null ? result.ExitCode : throw result.LostException;
     }
 
     /// <summary>

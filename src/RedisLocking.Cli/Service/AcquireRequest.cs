@@ -9,15 +9,15 @@ namespace RedisLocking.Cli.Service;
 /// <param name="FirstSentAt">A timestamp from before the request was first sent.</param>
 internal sealed record AcquireRequest(LockRequest Lock, TimeSpan Wait, long FirstSentAt)
 {
-    private readonly string _key = Guid.NewGuid().ToString("N");
+    private readonly string _idempotencyKey = Guid.NewGuid().ToString("N");
 
     private string Path => Lock.Kind == RequestKind.Leader ? ServicePaths.Election(Lock.Name) : ServicePaths.Lock(Lock.Name);
 
     public HttpRequestMessage ToMessage() => new(HttpMethod.Post, Path)
     {
         Content = JsonContent.Create(AcquireBody.From(Lock, Wait), ServiceJson.Default.AcquireBody),
-        Headers = { { ServicePaths.IdempotencyKey, _key } },
+        Headers = { { ServicePaths.IdempotencyKey, _idempotencyKey } },
     };
 
-    public HttpRequestMessage ToWithdrawal() => new(HttpMethod.Delete, ServicePaths.Request) { Headers = { { ServicePaths.IdempotencyKey, _key } } };
+    public HttpRequestMessage ToWithdrawal() => new(HttpMethod.Delete, ServicePaths.Request) { Headers = { { ServicePaths.IdempotencyKey, _idempotencyKey } } };
 }

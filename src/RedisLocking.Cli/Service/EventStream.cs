@@ -26,7 +26,7 @@ internal sealed class EventStream(ServiceClient client, TimeSpan timeout, TimePr
             if (events.Current.Data is { } lockEvent)
                 yield return lockEvent;
         }
-        throw client.Unavailable(ServiceClient.AnyLock, "closed the event stream");
+        throw client.CreateUnavailableException(ServiceClient.AnyLock, "closed the event stream");
     }
 
     private async Task<bool> MoveNextAsync(IAsyncEnumerator<SseItem<EventView?>> events, CancellationToken cancellationToken)
@@ -37,7 +37,7 @@ internal sealed class EventStream(ServiceClient client, TimeSpan timeout, TimePr
         }
         catch (Exception error) when (IsStreamFailure(error) && !cancellationToken.IsCancellationRequested)
         {
-            throw client.Unavailable(ServiceClient.AnyLock, $"aborted the event stream ({error.Message})", error);
+            throw client.CreateUnavailableException(ServiceClient.AnyLock, $"aborted the event stream ({error.Message})", error);
         }
     }
 

@@ -78,7 +78,7 @@ internal sealed partial class NameGuard(ServiceClient client)
         Task<HttpStatusCode> ReadStatusAsync(HttpResponseMessage response, ProblemBody? problem, CancellationToken token)
         {
             if (ServiceClient.IsTransient(response.StatusCode))
-                throw client.Unexpected(name, response, problem);
+                throw client.CreateResponseException(name, response, problem);
 
             return Task.FromResult(response.StatusCode);
         }

@@ -127,7 +127,7 @@ internal sealed class ServiceAcquisition(
         }
 
         if (hasWait || inProgressFor >= timeout)
-            return new AcquireResult.Inconclusive(client.Unavailable(request.Name, "does not complete the request"));
+            return new AcquireResult.Inconclusive(client.CreateUnavailableException(request.Name, "does not complete the request"));
 
         return null;
     }
@@ -166,20 +166,20 @@ internal sealed class ServiceAcquisition(
             case (HttpStatusCode.Conflict, "request-in-progress"):
                 return new AcquireResult.InProgress();
             case (HttpStatusCode.NotFound, _) when _hasReachedServer:
-                throw client.NoRoute(request.Name);
+                throw client.CreateNoRouteException(request.Name);
             case (HttpStatusCode.Gone, "lease-gone"):
                 return CreateLostResult();
         }
 
         var isLimitLowered = limit.TryLower(acquireRequest.Wait, response.StatusCode, problem);
         if (isLimitLowered)
-            return new AcquireResult.Inconclusive(client.Unexpected(request.Name, response, problem));
+            return new AcquireResult.Inconclusive(client.CreateResponseException(request.Name, response, problem));
 
         // An older service rejects the unknown minHold property with a message that starts like this.
         var isBodyRejected = response.StatusCode == HttpStatusCode.BadRequest && problem!.Text.StartsWith("The body ", StringComparison.Ordinal);
         if (isBodyRejected && request.MinHold > TimeSpan.Zero)
             throw CommandException.Usage($"--min-hold needs a newer lock service than the one at {client.Address}, which responded: {problem!.Text}");
-        throw client.Unexpected(request.Name, response, problem);
+        throw client.CreateResponseException(request.Name, response, problem);
     }
 
     /// <summary>
@@ -217,7 +217,7 @@ internal sealed class ServiceAcquisition(
         if (response.StatusCode == HttpStatusCode.Gone)
             return CreateLostResult();
 
-        throw client.Unexpected(request.Name, response, problem);
+        throw client.CreateResponseException(request.Name, response, problem);
     }
 
     /// <summary>Records a failed request, and returns whether to retry it. The first retry after the outage has reached the timeout is reported.</summary>

@@ -27,7 +27,7 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
         return lease is not null;
     }
 
-    public Task<LeaseView?> FindAsync(string handle, CancellationToken cancellationToken) =>
+    public Task<LeaseView?> FindLeaseAsync(string handle, CancellationToken cancellationToken) =>
         SendLeaseRequestAsync(HttpMethod.Get, handle, cancellationToken);
 
     public Task<bool> ReleaseAsync(string handle, CancellationToken cancellationToken)
@@ -48,9 +48,9 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
             { IsSuccessStatusCode: true } => true,
             { StatusCode: HttpStatusCode.Gone } => false,
             { StatusCode: HttpStatusCode.BadRequest } when LeaseHandleFormat.HasMinHold(new LeaseHandle(handle)) =>
-                throw _client.Unavailable(
+                throw _client.CreateUnavailableException(
                     ServiceClient.AnyLock, "has an instance that is too old for --min-hold", new TransientResponseException(retryAfter: null)),
-            _ => throw _client.Unexpected(ServiceClient.AnyLock, response, problem),
+            _ => throw _client.CreateResponseException(ServiceClient.AnyLock, response, problem),
         };
     }
 
@@ -64,7 +64,7 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
             var page = await SendAndReadAsync(ServiceClient.AnyLock, HttpMethod.Get, query, ServiceJson.Default.LocksBody, cancellationToken)
                 .ConfigureAwait(false);
             if (page is null)
-                throw _client.Unavailable(ServiceClient.AnyLock, "does not support listing locks");
+                throw _client.CreateUnavailableException(ServiceClient.AnyLock, "does not support listing locks");
 
             foreach (var lockView in page.Locks)
                 yield return lockView;
@@ -77,7 +77,7 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
     {
         var path = $"v1/waits?prefix={Uri.EscapeDataString(prefix)}";
         var body = await SendAndReadAsync(ServiceClient.AnyLock, HttpMethod.Get, path, ServiceJson.Default.WaitsBody, cancellationToken).ConfigureAwait(false);
-        return body?.Waits ?? throw _client.Unavailable(ServiceClient.AnyLock, "does not support listing waits");
+        return body?.Waits ?? throw _client.CreateUnavailableException(ServiceClient.AnyLock, "does not support listing waits");
     }
 
     public IAsyncEnumerable<EventView> WatchAsync(string prefix, TimeSpan interval, CancellationToken cancellationToken) =>
@@ -116,7 +116,7 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
             if (isNotFound || response.StatusCode == HttpStatusCode.Gone)
                 return null;
 
-            throw _client.Unexpected(name, response, problem);
+            throw _client.CreateResponseException(name, response, problem);
         }
     }
 

@@ -36,7 +36,7 @@ internal sealed class ServiceClient : IDisposable
     /// <param name="request">The request.</param>
     /// <param name="timeout">The timeout.</param>
     /// <param name="read">
-    /// Reads the response. It can treat a problem as a normal result, and throws the exception from <see cref="Unexpected"/> for the others.
+    /// Reads the response. It can treat a problem as a normal result, and throws the exception from <see cref="CreateResponseException"/> for the others.
     /// </param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="LockUnavailableException">The service or its store didn't respond.</exception>
@@ -75,15 +75,15 @@ internal sealed class ServiceClient : IDisposable
         }
         catch (OperationCanceledException exception) when (deadline.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
-            throw Unavailable(name, $"did not respond within {Values.DurationText.Rounded(timeout)}", exception);
+            throw CreateUnavailableException(name, $"did not respond within {Values.DurationText.FormatRounded(timeout)}", exception);
         }
         catch (Exception error) when (error is HttpRequestException or IOException)
         {
-            throw Unavailable(name, $"could not be reached ({error.Message})", error);
+            throw CreateUnavailableException(name, $"could not be reached ({error.Message})", error);
         }
         catch (JsonException error)
         {
-            throw Unavailable(name, "sent a response that is not from a lock service", error);
+            throw CreateUnavailableException(name, "sent a response that is not from a lock service", error);
         }
     }
 
@@ -101,32 +101,32 @@ internal sealed class ServiceClient : IDisposable
             using (response)
             {
                 var problem = await ReadProblemAsync(response, linked.Token).ConfigureAwait(false);
-                throw Unexpected(name, response, problem);
+                throw CreateResponseException(name, response, problem);
             }
         }
         catch (OperationCanceledException exception) when (deadline.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
-            throw Unavailable(name, $"did not respond within {Values.DurationText.Rounded(timeout)}", exception);
+            throw CreateUnavailableException(name, $"did not respond within {Values.DurationText.FormatRounded(timeout)}", exception);
         }
         catch (Exception error) when (error is HttpRequestException or IOException)
         {
-            throw Unavailable(name, $"could not be reached ({error.Message})", error);
+            throw CreateUnavailableException(name, $"could not be reached ({error.Message})", error);
         }
     }
 
-    public LockUnavailableException Unavailable(LockName name, string description, Exception? innerException = null) =>
+    public LockUnavailableException CreateUnavailableException(LockName name, string description, Exception? innerException = null) =>
         new(name, $"Lock '{name}' is unavailable: the lock service at {Address} {description.TrimEnd('.')}.", innerException);
 
     /// <summary>
     /// Creates the exception for a 404 from an address that worked before. It comes from a proxy without ready backends, or from an old service instance.
     /// </summary>
-    public LockUnavailableException NoRoute(LockName name) =>
-        Unavailable(name, "returned 404", new TransientResponseException(retryAfter: null));
+    public LockUnavailableException CreateNoRouteException(LockName name) =>
+        CreateUnavailableException(name, "returned 404", new TransientResponseException(retryAfter: null));
 
     /// <summary>Creates the exception for a response that isn't a valid result.</summary>
-    public Exception Unexpected(LockName name, HttpResponseMessage response, ProblemBody? problem) => (response.StatusCode, problem) switch
+    public Exception CreateResponseException(LockName name, HttpResponseMessage response, ProblemBody? problem) => (response.StatusCode, problem) switch
     {
-        (_, null) => Unavailable(name, "sent a response that is not from a lock service"),
+        (_, null) => CreateUnavailableException(name, "sent a response that is not from a lock service"),
         (HttpStatusCode.Unauthorized, _) => new CommandException(
             ExitCodes.AccessDenied,
             "unauthorized",
@@ -138,12 +138,12 @@ internal sealed class ServiceClient : IDisposable
         (HttpStatusCode.UnprocessableEntity, { Code: "other-kind" }) => new LockUnavailableException(name, problem.Text) { IsOtherKind = true },
         (HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.UnprocessableEntity, _) =>
             CommandException.Usage($"the lock service at {Address} rejected the request: {problem.Text}"),
-        (HttpStatusCode.NotFound, { Code: not "not-found" }) => Unavailable(name, "has no such route, so it might not be a lock service"),
-        (HttpStatusCode.InsufficientStorage, _) => Unavailable(
+        (HttpStatusCode.NotFound, { Code: not "not-found" }) => CreateUnavailableException(name, "has no such route, so it might not be a lock service"),
+        (HttpStatusCode.InsufficientStorage, _) => CreateUnavailableException(
             name, $"reports that Redis is out of memory: {problem.Text}", new TransientResponseException(response.Headers.RetryAfter?.Delta)),
         var (status, _) when IsTransient(status) =>
-            Unavailable(name, $"returned {(int)status}: {problem.Text}", new TransientResponseException(response.Headers.RetryAfter?.Delta)),
-        var (status, _) => Unavailable(name, $"returned {(int)status}: {problem.Text}"),
+            CreateUnavailableException(name, $"returned {(int)status}: {problem.Text}", new TransientResponseException(response.Headers.RetryAfter?.Delta)),
+        var (status, _) => CreateUnavailableException(name, $"returned {(int)status}: {problem.Text}"),
     };
 
     public void Dispose() => _http.Dispose();

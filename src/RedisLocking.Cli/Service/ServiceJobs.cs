@@ -41,7 +41,7 @@ internal sealed class ServiceJobs(ServiceClient client, TimeSpan timeout) : IJob
                 { Outcome: "already-completed" } => JobStart.Rejected(JobOutcome.AlreadyCompleted),
                 { Outcome: "superseded" } => JobStart.Rejected(JobOutcome.Superseded),
                 { Outcome: "given-up" } => JobStart.Rejected(JobOutcome.GivenUp),
-                _ => throw client.Unexpected(lease.Name, response, problem: null),
+                _ => throw client.CreateResponseException(lease.Name, response, problem: null),
             };
         }
     }
@@ -72,16 +72,16 @@ internal sealed class ServiceJobs(ServiceClient client, TimeSpan timeout) : IJob
             if (problem is null || response.StatusCode == HttpStatusCode.Gone)
                 return read(response, token);
             if (response.StatusCode == HttpStatusCode.NotFound)
-                throw client.NoRoute(lease.Name);
+                throw client.CreateNoRouteException(lease.Name);
 
-            throw client.Unexpected(lease.Name, response, problem);
+            throw client.CreateResponseException(lease.Name, response, problem);
         }
     }
 
     private Exception CreateReadException(LockName name, HttpResponseMessage response, ProblemBody? problem)
     {
         if (response.StatusCode != HttpStatusCode.NotFound)
-            return client.Unexpected(name, response, problem);
+            return client.CreateResponseException(name, response, problem);
 
         return CommandException.Usage(
             $"--cron needs a lock service that supports jobs, and the one at {client.Address} does not. Upgrade all of its instances, or use --redis.");

@@ -54,5 +54,5 @@ internal sealed record LockRow(string Lock, string Type, string Holder, string E
     }
 
     private static string FormatExpiration(HolderView holder) =>
-        holder.ExpiresIn is { } seconds ? DurationText.Rounded(TimeSpan.FromSeconds(Math.Max(seconds, 0))) : "never";
+        holder.ExpiresIn is { } seconds ? DurationText.FormatRounded(TimeSpan.FromSeconds(Math.Max(seconds, 0))) : "never";
 }

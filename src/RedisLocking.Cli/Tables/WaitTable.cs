@@ -29,7 +29,7 @@ internal static class WaitTable
         string.Join(", ", wait.Holds.Select(Escape)),
         Escape(wait.Name),
         string.Join(", ", wait.Holders.Select(LockRow.FormatHolder)),
-        DurationText.Rounded(TimeSpan.FromSeconds(Math.Max(wait.Waited, 0))),
+        DurationText.FormatRounded(TimeSpan.FromSeconds(Math.Max(wait.Waited, 0))),
     ];
 
     private static string Escape(string name) => new LockName(name).ToString();

@@ -24,7 +24,7 @@ internal static class DurationText
     }
 
     /// <summary>Formats a duration for display, rounded to about three digits.</summary>
-    public static string Rounded(TimeSpan duration) => duration switch
+    public static string FormatRounded(TimeSpan duration) => duration switch
     {
         { TotalMilliseconds: < 10 } => string.Create(CultureInfo.InvariantCulture, $"{duration.TotalMilliseconds:0.##} ms"),
         { TotalSeconds: < 1 } => string.Create(CultureInfo.InvariantCulture, $"{duration.TotalMilliseconds:0} ms"),

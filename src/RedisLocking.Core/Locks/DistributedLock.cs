@@ -97,7 +97,7 @@ internal abstract class DistributedLock : IDistributedLock
 
     /// <summary>Acquires the locks for which <see cref="FindSharedParts"/> found no lease. This method and its callers must not be async.</summary>
     /// <remarks>An individual lock has nothing left to acquire, so the default implementation returns its shared lease.</remarks>
-    protected virtual ValueTask<ILockLease?> AcquireSharingAsync(
+    protected virtual ValueTask<ILockLease?> AcquireWithSharedPartsAsync(
         ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken) =>
         new(shared[0]);
 
@@ -147,7 +147,7 @@ internal abstract class DistributedLock : IDistributedLock
         {
             return cancellationToken.IsCancellationRequested
                 ? ValueTask.FromCanceled<ILockLease?>(cancellationToken)
-                : AcquireSharingAsync(shared, wait, onConflict, cancellationToken);
+                : AcquireWithSharedPartsAsync(shared, wait, onConflict, cancellationToken);
         }
 
         EnforceFlowRules(wait);

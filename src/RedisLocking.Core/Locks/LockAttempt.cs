@@ -41,7 +41,7 @@ internal readonly struct LockAttempt
     }
 
     /// <summary>Returns the result of <see cref="ToLease"/> as a completed task, for an attempt that didn't wait.</summary>
-    public ValueTask<ILockLease?> ToResult(LockName name, TimeSpan wait, OnConflict onConflict)
+    public ValueTask<ILockLease?> ToLeaseTask(LockName name, TimeSpan wait, OnConflict onConflict)
     {
         if (Lease is null && onConflict == OnConflict.Throw)
             return ValueTask.FromException<ILockLease?>(CreateException(name, wait));

@@ -324,11 +324,11 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
 
     /// <summary>
     /// Marks multiple leases as lost or closed, and cancels their tokens in one batch. Returns the leases that were still held. Call
-    /// <see cref="ReportEnd"/> for each of them.
+    /// <see cref="ReportInvalidation"/> for each of them.
     /// </summary>
     /// <param name="leases">The leases to invalidate.</param>
     /// <param name="lost">True to mark the leases as lost, or false to mark them as closed with their session.</param>
-    public static List<TLease> SignalAll<TLease>(IEnumerable<TLease> leases, bool lost)
+    public static List<TLease> InvalidateAll<TLease>(IEnumerable<TLease> leases, bool lost)
         where TLease : LockLease
     {
         List<TLease> ended = [];
@@ -348,9 +348,9 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     }
 
     /// <summary>
-    /// Notifies the provider that the lease was lost or closed. Call this method once for each lease that <see cref="SignalAll"/> returned.
+    /// Notifies the provider that the lease was lost or closed. Call this method once for each lease that <see cref="InvalidateAll"/> returned.
     /// </summary>
-    public void ReportEnd() => OnEnded(lost: Volatile.Read(ref _state) == StateLost);
+    public void ReportInvalidation() => OnEnded(lost: Volatile.Read(ref _state) == StateLost);
 
     /// <summary>Turns the lease into a detached lease in the store.</summary>
     /// <exception cref="LockLostException">The lease no longer had the lock.</exception>

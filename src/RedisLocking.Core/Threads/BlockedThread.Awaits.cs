@@ -53,7 +53,7 @@ internal sealed partial class BlockedThread
     }
 
     /// <summary>Makes this the current synchronization context until the result is disposed.</summary>
-    public ContextScope Capture()
+    public ContextScope EnterContext()
     {
         var scope = new ContextScope(SynchronizationContext.Current);
         SetSynchronizationContext(this);
@@ -63,7 +63,7 @@ internal sealed partial class BlockedThread
     private Task<T> RelayCore<T>(Task<T> task)
     {
         var relay = new TaskCompletionSource<T>();
-        using (Capture())
+        using (EnterContext())
             task.GetAwaiter().UnsafeOnCompleted(() => relay.SetFromTask(task));
         return relay.Task;
     }

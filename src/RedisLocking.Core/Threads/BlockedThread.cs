@@ -134,7 +134,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
         if (awaiter.IsCompleted)
             return awaiter.GetResult();
 
-        using (Capture())
+        using (EnterContext())
             awaiter.UnsafeOnCompleted(OnCompleted);
         while (TryRunNextWorkItem())
         {

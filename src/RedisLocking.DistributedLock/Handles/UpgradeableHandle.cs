@@ -42,7 +42,7 @@ internal sealed class UpgradeableHandle : SynchronizationHandle, IDistributedLoc
         ObjectDisposedException.ThrowIf(IsDisposed, this);
         var reader = Volatile.Read(ref _reader)
             ?? throw new InvalidOperationException($"The handle of lock '{_current.Name}' has already been upgraded to a write lock.");
-        return UpgradeAsync(reader, timeout, cancellationToken);
+        return TryUpgradeCoreAsync(reader, timeout, cancellationToken);
     }
 
     public ValueTask UpgradeToWriteLockAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default)
@@ -66,7 +66,7 @@ internal sealed class UpgradeableHandle : SynchronizationHandle, IDistributedLoc
         await _mutexLease.DisposeAsync().ConfigureAwait(false);
     }
 
-    private async ValueTask<bool> UpgradeAsync(IReadWriteLease reader, TimeSpan timeout, CancellationToken cancellationToken)
+    private async ValueTask<bool> TryUpgradeCoreAsync(IReadWriteLease reader, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var writer = await reader.TryUpgradeAsync(timeout, cancellationToken).ConfigureAwait(false);
         if (writer is null)

@@ -11,8 +11,8 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
 {
     private readonly ILockProvider _locks;
     private readonly LeaseOptions? _options;
-    private readonly IDistributedLock _readers;
-    private readonly IDistributedLock _writer;
+    private readonly IDistributedLock _readLock;
+    private readonly IDistributedLock _writeLock;
     private readonly TimeProvider _time;
 
     public ReaderWriterLockAdapter(ILockProvider locks, LockName name, LeaseOptions? options, TimeProvider time)
@@ -20,33 +20,33 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
         _locks = locks;
         _options = options;
         _time = time;
-        _readers = locks.ReadLock(name, options);
-        _writer = locks.WriteLock(name, options);
+        _readLock = locks.ReadLock(name, options);
+        _writeLock = locks.WriteLock(name, options);
     }
 
-    public string Name => OldNames.GetOriginalName(_readers.Name);
+    public string Name => OldNames.GetOriginalName(_readLock.Name);
 
     // In RedisLocking, any reader can request an upgrade. In DistributedLock, upgradeable readers exclude each other, so that an upgrade never
     // fails because of a competing one. This mutex provides that exclusion.
     private IDistributedLock UpgradeMutex => _locks.Mutex(OldNames.ToLockName(Name + "/upgradeable"), _options);
 
     public ValueTask<IDistributedSynchronizationHandle?> TryAcquireReadLockAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        Acquisition.TryAcquireAsync(_readers, _time, timeout, cancellationToken);
+        Acquisition.TryAcquireAsync(_readLock, _time, timeout, cancellationToken);
 
     public ValueTask<IDistributedSynchronizationHandle> AcquireReadLockAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        Acquisition.AcquireAsync(_readers, _time, timeout, cancellationToken);
+        Acquisition.AcquireAsync(_readLock, _time, timeout, cancellationToken);
 
     public ValueTask<IDistributedSynchronizationHandle?> TryAcquireWriteLockAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        Acquisition.TryAcquireAsync(_writer, _time, timeout, cancellationToken);
+        Acquisition.TryAcquireAsync(_writeLock, _time, timeout, cancellationToken);
 
     public ValueTask<IDistributedSynchronizationHandle> AcquireWriteLockAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        Acquisition.AcquireAsync(_writer, _time, timeout, cancellationToken);
+        Acquisition.AcquireAsync(_writeLock, _time, timeout, cancellationToken);
 
     public ValueTask<IDistributedLockUpgradeableHandle?> TryAcquireUpgradeableReadLockAsync(
         TimeSpan timeout = default, CancellationToken cancellationToken = default)
     {
         Acquisition.ThrowIfOutOfRange(timeout);
-        return AcquireUpgradeableAsync(new WaitBudget(_time, timeout), cancellationToken);
+        return TryAcquireUpgradeableCoreAsync(new WaitBudget(_time, timeout), cancellationToken);
     }
 
     public ValueTask<IDistributedLockUpgradeableHandle> AcquireUpgradeableReadLockAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default)
@@ -74,7 +74,7 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
         BlockedThread.Wait(() => AcquireUpgradeableReadLockAsync(timeout, cancellationToken));
 
     // Acquire the mutex first. A caller that held the read lock while waiting for the mutex would prevent the mutex holder from upgrading.
-    private async ValueTask<IDistributedLockUpgradeableHandle?> AcquireUpgradeableAsync(WaitBudget timeout, CancellationToken cancellationToken)
+    private async ValueTask<IDistributedLockUpgradeableHandle?> TryAcquireUpgradeableCoreAsync(WaitBudget timeout, CancellationToken cancellationToken)
     {
         try
         {
@@ -103,19 +103,19 @@ internal sealed class ReaderWriterLockAdapter : IDistributedUpgradeableReaderWri
 
     private async ValueTask<IReadWriteLease?> TryAcquireReaderAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
-        var reader = await _readers.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
+        var reader = await _readLock.TryAcquireAsync(wait, cancellationToken).ConfigureAwait(false);
         if (reader is null or IReadWriteLease)
             return (IReadWriteLease?)reader;
 
         await reader.DisposeAsync().ConfigureAwait(false);
         throw new NotSupportedException(
-            $"Cannot acquire an upgradeable read lock on '{_readers.Name}' because {_locks.GetType().Name} does not support upgrades.");
+            $"Cannot acquire an upgradeable read lock on '{_readLock.Name}' because {_locks.GetType().Name} does not support upgrades.");
     }
 
     private async ValueTask<IDistributedLockUpgradeableHandle> ThrowIfNotAcquiredAsync(
         ValueTask<IDistributedLockUpgradeableHandle?> acquire, TimeSpan timeout)
     {
         var handle = await acquire.ConfigureAwait(false);
-        return handle ?? throw Acquisition.CreateWaitException(_readers.Name, timeout);
+        return handle ?? throw Acquisition.CreateWaitException(_readLock.Name, timeout);
     }
 }

@@ -16,22 +16,22 @@ namespace RedisLocking.Together;
 /// </param>
 internal sealed record RedisHandleState(TimeSpan Expiry, TimeSpan Cadence, IReadOnlyCollection<Task<bool>> Calls)
 {
-    private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
+    private const BindingFlags PrivateInstance = BindingFlags.Instance | BindingFlags.NonPublic;
 
     // The type names are constants, so that the trimmer preserves the reflected members.
     private const string Namespace = "Medallion.Threading.Redis";
     private const string InnerHandleType = $"{Namespace}.RedLock.RedLockHandle, DistributedLock.Redis";
 
-    private static readonly FieldInfo?[] InnerFields =
+    private static readonly FieldInfo?[] InnerHandleFields =
     [
-        Type.GetType($"{Namespace}.RedisDistributedLockHandle, DistributedLock.Redis")?.GetField("_innerHandle", Private),
-        Type.GetType($"{Namespace}.RedisDistributedReaderWriterLockHandle, DistributedLock.Redis")?.GetField("_innerHandle", Private),
-        Type.GetType($"{Namespace}.RedisDistributedSemaphoreHandle, DistributedLock.Redis")?.GetField("_innerHandle", Private),
+        Type.GetType($"{Namespace}.RedisDistributedLockHandle, DistributedLock.Redis")?.GetField("_innerHandle", PrivateInstance),
+        Type.GetType($"{Namespace}.RedisDistributedReaderWriterLockHandle, DistributedLock.Redis")?.GetField("_innerHandle", PrivateInstance),
+        Type.GetType($"{Namespace}.RedisDistributedSemaphoreHandle, DistributedLock.Redis")?.GetField("_innerHandle", PrivateInstance),
     ];
 
-    private static readonly FieldInfo? ExpiryField = Type.GetType(InnerHandleType)?.GetField("_expiry", Private);
-    private static readonly FieldInfo? CadenceField = Type.GetType(InnerHandleType)?.GetField("_extensionCadence", Private);
-    private static readonly FieldInfo? CallsField = Type.GetType(InnerHandleType)?.GetField("_tryAcquireTasks", Private);
+    private static readonly FieldInfo? ExpiryField = Type.GetType(InnerHandleType)?.GetField("_expiry", PrivateInstance);
+    private static readonly FieldInfo? CadenceField = Type.GetType(InnerHandleType)?.GetField("_extensionCadence", PrivateInstance);
+    private static readonly FieldInfo? CallsField = Type.GetType(InnerHandleType)?.GetField("_tryAcquireTasks", PrivateInstance);
     private static readonly PropertyInfo? TimeSpanProperty =
         Type.GetType("Medallion.Threading.Internal.TimeoutValue, DistributedLock.Core")?.GetProperty("TimeSpan");
 
@@ -40,7 +40,7 @@ internal sealed record RedisHandleState(TimeSpan Expiry, TimeSpan Cadence, IRead
     /// <summary>Reads the state of the handle, or returns null if this version of the library doesn't have the expected fields.</summary>
     public static RedisHandleState? Read(IDistributedSynchronizationHandle handle)
     {
-        var inner = InnerFields
+        var inner = InnerHandleFields
             .Select(field => ReadField(field, handle))
             .FirstOrDefault(value => value is not null);
         if (ReadTime(ExpiryField, inner) is not { } expiry || ReadTime(CadenceField, inner) is not { } cadence)

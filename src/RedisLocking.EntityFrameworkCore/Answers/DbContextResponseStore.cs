@@ -70,7 +70,7 @@ internal sealed class DbContextResponseStore<TContext>(IServiceScopeFactory scop
                 return await operation(testStore).ConfigureAwait(false);
 
             var tables = LockingTables.Get(context);
-            await OpenAsync(context, name, cancellationToken).ConfigureAwait(false);
+            await OpenConnectionAsync(context, name, cancellationToken).ConfigureAwait(false);
             try
             {
                 return await operation(tables.CreateResponseStore(context.Database.GetDbConnection())).ConfigureAwait(false);
@@ -83,7 +83,7 @@ internal sealed class DbContextResponseStore<TContext>(IServiceScopeFactory scop
     }
 
     /// <exception cref="LockUnavailableException">The database is unavailable.</exception>
-    private static Task OpenAsync(DbContext context, LockName name, CancellationToken cancellationToken) =>
+    private static Task OpenConnectionAsync(DbContext context, LockName name, CancellationToken cancellationToken) =>
         new NoRetryExecutionStrategy(context).ExecuteAsync(async () =>
         {
             try

@@ -18,8 +18,8 @@ internal static class PendingResponseRecord
     /// <exception cref="InvalidOperationException">The record doesn't exist in the transaction's database.</exception>
     public static async Task WriteAsync(TransactionWatch watch, AnswerToKeep response, CancellationToken cancellationToken)
     {
-        const string Write = $"UPDATE {{table}} SET answer = @response WHERE {MatchesRequest};\nSELECT token FROM {{table}} WHERE name = @name";
-        var row = await SendAsync(watch, Write, response, cancellationToken).ConfigureAwait(false);
+        const string Statements = $"UPDATE {{table}} SET answer = @response WHERE {MatchesRequest};\nSELECT token FROM {{table}} WHERE name = @name";
+        var row = await SendAsync(watch, Statements, response, cancellationToken).ConfigureAwait(false);
         var storedToken = (long?)row?[0];
         if (storedToken > response.Token.Value)
         {
@@ -42,8 +42,8 @@ internal static class PendingResponseRecord
 
     private static Task<object[]?> SendAsync(TransactionWatch watch, string statements, AnswerToKeep response, CancellationToken cancellationToken)
     {
-        var table = watch.Tables.Responses;
-        var session = new SqlSession(watch.Connection, watch.Local) { CommandTimeout = watch.Context.Database.GetCommandTimeout() };
+        var table = watch.Tables.ResponseTable;
+        var session = new SqlSession(watch.Connection, watch.DriverTransaction) { CommandTimeout = watch.Context.Database.GetCommandTimeout() };
         SqlValue[] values = [new("@name", table.GetKey(response.Name)), new("@token", response.Token.Value), new("@response", response.Answer.ToArray())];
         return table.UseAsync(session, () => session.FindAsync(table.Fill(statements), values, cancellationToken), cancellationToken);
     }

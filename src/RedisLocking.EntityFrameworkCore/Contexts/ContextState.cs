@@ -22,7 +22,7 @@ internal sealed class ContextState
 
     private readonly IRelationalConnection _connection;
     private readonly DbContextFencingOptions? _options;
-    private readonly bool _hasManager;
+    private readonly bool _hasFencingTransactionManager;
 
     // Requests are registered when they use the context. Resolving the context from the container instead could create it before its tenant is selected.
     private readonly HashSet<RunningRequest> _requests = [];
@@ -39,9 +39,9 @@ internal sealed class ContextState
     {
         _connection = context.GetService<IRelationalConnection>();
         _options = context.GetInfrastructure().GetService<DbContextFencingOptions>();
-        _hasManager = context.GetService<IDbContextTransactionManager>() is FencingTransactionManager;
+        _hasFencingTransactionManager = context.GetService<IDbContextTransactionManager>() is FencingTransactionManager;
         var interceptors = context.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>()?.Interceptors ?? [];
-        Fence = _hasManager && _options!.GuardOwnTransactions
+        Fence = _hasFencingTransactionManager && _options!.GuardOwnTransactions
             ? new ContextFence(_connection, _options.IdleLimit, context.GetService<ConnectionOpenTracker>(), [.. interceptors])
             : null;
     }
@@ -61,13 +61,13 @@ internal sealed class ContextState
             if (_watch is not { } watch)
                 return null;
 
-            var hasEnded = watch.EndIfOver();
+            var hasEnded = watch.EndIfTransactionCompleted();
             return hasEnded ? null : watch;
         }
     }
 
     /// <summary>Gets the current database transaction, or null if there is none or the context doesn't have <c>UseFencing</c>.</summary>
-    public OuterTransaction? Outer => _hasManager && _connection.CurrentTransaction is { } current ? Wrap(current) : null;
+    public OuterTransaction? Outer => _hasFencingTransactionManager && _connection.CurrentTransaction is { } current ? Wrap(current) : null;
 
     /// <summary>Gets the transaction that the application sees. Inside a <c>[Fenced]</c> handler, it can be a savepoint.</summary>
     public IDbContextTransaction? Transaction => _watch?.Savepoints is [.., var innermost] ? innermost : Outer;
@@ -75,7 +75,7 @@ internal sealed class ContextState
     /// <summary>
     /// Gets the most recent transaction, which might have completed. This doesn't access the context, so it's safe while another thread uses the context.
     /// </summary>
-    public OuterTransaction? Latest => _outer;
+    public OuterTransaction? LatestTransaction => _outer;
 
     /// <inheritdoc cref="OuterTransaction.IsExposed"/>
     public bool IsExposed => _outer is { IsExposed: true } && _outer.Inner == _connection.CurrentTransaction;
@@ -89,7 +89,7 @@ internal sealed class ContextState
         get
         {
             if (_history is not { IsCurrent: true })
-                _history = new TrackingHistory(Context, observesCommands: KeepsHistory);
+                _history = new TrackingHistory(Context, observesCommands: RecordsHistory);
             return _history;
         }
     }
@@ -97,7 +97,7 @@ internal sealed class ContextState
     // Tracking how entities were loaded is expensive, and only the reload of a guard needs it. An assembly that uses a guard can be loaded at any time,
     // but a history that has missed a query would treat its results as attached entities. Once a command has been missed, commands therefore stay
     // unobserved until the context is reset.
-    private bool KeepsHistory => MayUseGuard && !_hasUnobservedCommands;
+    private bool RecordsHistory => MayUseGuard && !_hasUnobservedCommands;
 
     private bool MayUseGuard => _options is { GuardUsage: null or { IsPossible: true } };
 
@@ -120,7 +120,7 @@ internal sealed class ContextState
     }
 
     /// <summary>Returns the watch of the current transaction or <c>TransactionScope</c>, and starts one if there is none.</summary>
-    public TransactionWatch StartWatch()
+    public TransactionWatch GetOrStartWatch()
     {
         if (Watch is { } current)
             return current;
@@ -128,27 +128,27 @@ internal sealed class ContextState
         _watch = new TransactionWatch(_connection, History)
         {
             IdleLimit = _options?.IdleLimit,
-            RemoveAtEnd = Outer is { } outer ? outer.RemoveAtEnd : null,
+            ScheduleIdleLimitRemoval = Outer is { } outer ? outer.ScheduleIdleLimitRemoval : null,
         };
         return _watch;
     }
 
     /// <summary>Adds a command to the entity history, which starts with the first command because entities can be loaded before any guard runs.</summary>
-    public void AddToHistory(Guid command, CommandSource source, string sql, bool ignoresFilters)
+    public void AddToHistory(Guid commandId, CommandSource source, string sql, bool ignoresFilters)
     {
-        if (KeepsHistory)
-            History.OnCommand(command, source, sql, ignoresFilters);
+        if (RecordsHistory)
+            History.OnCommand(commandId, source, sql, ignoresFilters);
         else
             _hasUnobservedCommands = true;
     }
 
     /// <summary>Notifies the entity history that the results of a command have been read. The context might already be disposed.</summary>
-    public void OnResultsRead(Guid command) => _history?.OnResultsRead(command);
+    public void OnResultsRead(Guid commandId) => _history?.OnResultsRead(commandId);
 
     /// <summary>Registers the context with the locked requests of the current async flow. Each request calls back once when it completes.</summary>
     public void RegisterUse()
     {
-        if (!_hasManager || RunningRequest.Innermost is null)
+        if (!_hasFencingTransactionManager || RunningRequest.Innermost is null)
             return;
 
         SubscribeToCurrentRequests();
@@ -167,7 +167,7 @@ internal sealed class ContextState
     public async Task RecordTokensAsync(CancellationToken cancellationToken)
     {
         var fence = Fence!;
-        if (fence.NeedsWriteLock && ScopeContexts.FindOtherWriter(Context) is { } writer)
+        if (fence.NeedsDatabaseWriteLock && ScopeContexts.FindOtherWriter(Context) is { } writer)
         {
             // Recording the tokens here would wait for that context's transaction, so make its commit depend on the locks instead.
             writer.RegisterUse();
@@ -200,7 +200,7 @@ internal sealed class ContextState
     {
         Fence?.OnSaved();
         _wasSavedWhileLent = _pendingSave is { DeferredLeases.IsLent: true };
-        return _wasSavedWhileLent ? Task.CompletedTask : ReleaseSavedAsync();
+        return _wasSavedWhileLent ? Task.CompletedTask : ReleaseSavedLeasesAsync();
     }
 
     /// <summary>Ties the locks of a request that starts inside the open transaction to that transaction.</summary>
@@ -252,7 +252,7 @@ internal sealed class ContextState
     }
 
     /// <summary>Releases the leases that were waiting for a save, or passes them to the open transaction or <c>TransactionScope</c>.</summary>
-    private Task ReleaseSavedAsync()
+    private Task ReleaseSavedLeasesAsync()
     {
         var pendingSave = Interlocked.Exchange(ref _pendingSave, null);
         if (pendingSave is null)
@@ -311,7 +311,7 @@ internal sealed class ContextState
         if (hasUnsaved && request.Failure is null)
             DeferReleaseUntilSave(request, scope!, transactionLeases);
         else if (wasSavedWhileLent)
-            _ = ReleaseSavedAsync();
+            _ = ReleaseSavedLeasesAsync();
     }
 
     private void DeferReleaseUntilSave(RunningRequest request, ScopeContexts scope, DeferredLeaseSet? transactionLeases)

@@ -49,7 +49,7 @@ public static class DbContextGuardExtensions
                 + $"A TransactionScope needs {nameof(TransactionScopeAsyncFlowOption)}.{nameof(TransactionScopeAsyncFlowOption.Enabled)}.");
         }
 
-        var watch = state.StartWatch();
+        var watch = state.GetOrStartWatch();
         return ContextGuard.RunAsync(watch, lease, cancellationToken);
     }
 }

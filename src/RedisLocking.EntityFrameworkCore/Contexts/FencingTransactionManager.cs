@@ -94,7 +94,7 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
 
     public void ResetState()
     {
-        ExistingState?.Latest?.Dispose();
+        ExistingState?.LatestTransaction?.Dispose();
         ExistingState?.Watch?.End();
         ExistingState?.Reset();
         connection.ResetState();
@@ -102,7 +102,7 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
 
     public async Task ResetStateAsync(CancellationToken cancellationToken = default)
     {
-        if (ExistingState?.Latest is { } latest)
+        if (ExistingState?.LatestTransaction is { } latest)
             await latest.DisposeAsync().ConfigureAwait(false);
         ExistingState?.Watch?.End();
         ExistingState?.Reset();
@@ -142,7 +142,7 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
         // Outside of a guarded transaction, EF Core is about to open the connection for the new transaction.
         State.Fence?.OpenTracker.ExpectsOpenByEF = watch is null;
         watch?.ThrowIfFailed();
-        if (watch is not { HasHandler: true, Local: { } local })
+        if (watch is not { HasHandler: true, DriverTransaction: { } local })
             return null;
         if (level > local.IsolationLevel)
         {

@@ -6,15 +6,15 @@ namespace RedisLocking.EntityFrameworkCore.Contexts;
 /// <summary>Describes how a context type with <c>GuardOwnTransactions</c> is registered. Create it only after all services are registered.</summary>
 internal sealed class GuardedContextType
 {
-    public GuardedContextType(Type context, Type options, IServiceCollection services)
+    public GuardedContextType(Type contextType, Type optionsType, IServiceCollection services)
     {
-        Type = context;
-        if (FindRegistration(services, context) is not { Lifetime: ServiceLifetime.Scoped } registration)
+        Type = contextType;
+        if (FindRegistration(services, contextType) is not { Lifetime: ServiceLifetime.Scoped } registration)
             return;
 
         IsScoped = true;
-        HasScopedOptions = FindRegistration(services, options)?.Lifetime == ServiceLifetime.Scoped;
-        IsIndependentOfScope = !HasScopedOptions && DependsOnlyOnOptions(registration, options);
+        HasScopedOptions = FindRegistration(services, optionsType)?.Lifetime == ServiceLifetime.Scoped;
+        IsIndependentOfScope = !HasScopedOptions && DependsOnlyOnOptions(registration, optionsType);
     }
 
     public Type Type { get; }

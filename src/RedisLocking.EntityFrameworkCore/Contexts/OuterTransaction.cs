@@ -59,7 +59,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     public void MarkAsOwner() => Owners.AddOrUpdate(Inner.GetDbTransaction(), new WeakReference<OuterTransaction>(this));
 
     /// <summary>Keeps the connection open after the transaction ends, so that the idle limit can then be removed from it.</summary>
-    public void RemoveAtEnd(IAsyncDisposable idleLimit)
+    public void ScheduleIdleLimitRemoval(IAsyncDisposable idleLimit)
     {
         if (_idleLimits.Count == 0)
             connection.Open();
@@ -84,7 +84,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     public override void Rollback()
     {
         ThrowIfJoinedToHandler();
-        var hasFailed = EndWatch();
+        var hasFailed = EndOrFailWatch();
         if (!hasFailed && state.Fence is not { WasRejected: true })
             Inner.Rollback();
         Dispose();
@@ -93,7 +93,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     public override async Task RollbackAsync(CancellationToken cancellationToken = default)
     {
         ThrowIfJoinedToHandler();
-        var hasFailed = EndWatch();
+        var hasFailed = EndOrFailWatch();
         if (!hasFailed && state.Fence is not { WasRejected: true })
             await Inner.RollbackAsync(cancellationToken).ConfigureAwait(false);
         await DisposeAsync().ConfigureAwait(false);
@@ -101,7 +101,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
 
     public override void Dispose()
     {
-        EndWatch();
+        EndOrFailWatch();
         try
         {
             Inner.Dispose();
@@ -116,7 +116,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
 
     public override async ValueTask DisposeAsync()
     {
-        EndWatch();
+        EndOrFailWatch();
         try
         {
             await Inner.DisposeAsync().ConfigureAwait(false);
@@ -150,7 +150,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         if (FencedHandlers.FindJoined(connection.Context, Inner.GetDbTransaction()) is not { } fenced)
             return;
 
-        fenced.Fail(CreateEndedByHandlerException());
+        fenced.SetFailure(CreateEndedByHandlerException());
         fenced.ThrowIfFailed();
     }
 
@@ -160,7 +160,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         if (Watch is not { } watch)
             return;
         if (watch.HasHandler)
-            watch.Fail(CreateEndedByHandlerException());
+            watch.SetFailure(CreateEndedByHandlerException());
         watch.ThrowIfFailed();
 
         // Interceptors of the application may use the context after the commit.
@@ -168,13 +168,13 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     }
 
     /// <summary>Ends the watch, or fails it if a <c>[Fenced]</c> handler is running. Returns whether the transaction has failed.</summary>
-    private bool EndWatch()
+    private bool EndOrFailWatch()
     {
         if (Watch is not { } watch)
             return false;
 
         if (watch.HasHandler)
-            watch.Fail(CreateEndedByHandlerException());
+            watch.SetFailure(CreateEndedByHandlerException());
         else
             watch.End();
         return watch.HasFailed;

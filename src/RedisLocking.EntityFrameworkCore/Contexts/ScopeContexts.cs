@@ -16,21 +16,21 @@ namespace RedisLocking.EntityFrameworkCore.Contexts;
 internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedContextType> types, TimeProvider? time = null)
     : ApplicationTransactions(time ?? TimeProvider.System)
 {
-    private readonly ConcurrentQueue<Type> _created = [];
+    private readonly ConcurrentQueue<Type> _createdTypes = [];
     private readonly Dictionary<LockName, List<HeldLock>> _uncommittedLeases = [];
 
     // The transactions that requests have used, including those of contexts that the scope hasn't created.
-    private ImmutableList<(ContextState State, OuterTransaction Transaction)> _used = [];
+    private ImmutableList<(ContextState State, OuterTransaction Transaction)> _usedTransactions = [];
     private EarlyTokenRecorder? _recorder;
 
-    public override bool IsAnyOpen => GetExistingContexts().Any(state => state.Latest is { IsOpen: true });
+    public override bool IsAnyOpen => GetExistingContexts().Any(state => state.LatestTransaction is { IsOpen: true });
 
     /// <summary>Marks a context type as created, because a scope builds scoped options only when it creates that context.</summary>
     public static void OnOptionsBuilt(IServiceProvider services, Type context)
     {
         var hasScopedOptions = services.GetServices<GuardedContextType>().Any(type => type.Type == context && type.HasScopedOptions);
         if (hasScopedOptions && From(services) is ScopeContexts contexts)
-            contexts._created.Enqueue(context);
+            contexts._createdTypes.Enqueue(context);
     }
 
     /// <summary>Returns another context of the request or its scope that has an open transaction in the same database, or null.</summary>
@@ -39,12 +39,12 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
         if (RunningRequest.Innermost?.Transactions is not ScopeContexts contexts)
             return null;
 
-        var usedByRequests = contexts._used.Where(used => used.Transaction.IsOpen).Select(used => used.State);
+        var usedByRequests = contexts._usedTransactions.Where(used => used.Transaction.IsOpen).Select(used => used.State);
         var candidates = contexts.GetExistingContexts().Concat(usedByRequests);
         return candidates.FirstOrDefault(IsOtherWriter);
 
         bool IsOtherWriter(ContextState other) =>
-            other.Latest is { IsOpen: true }
+            other.LatestTransaction is { IsOpen: true }
             && !ReferenceEquals(other.Context, reader)
             && other.Connection.ConnectionString == reader.Database.GetConnectionString();
     }
@@ -71,11 +71,11 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
     public void TrackTransaction(ContextState state, OuterTransaction transaction)
     {
         var entry = (state, transaction);
-        if (_used.Contains(entry))
+        if (_usedTransactions.Contains(entry))
             return;
 
         // Also remove the completed transactions, so that a long-lived scope doesn't retain them.
-        ImmutableInterlocked.Update(ref _used, static (current, added) => current.RemoveAll(other => !other.Transaction.IsOpen).Add(added), entry);
+        ImmutableInterlocked.Update(ref _usedTransactions, static (current, added) => current.RemoveAll(other => !other.Transaction.IsOpen).Add(added), entry);
     }
 
     /// <summary>
@@ -106,7 +106,7 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
 
         foreach (var state in GetExistingContexts())
         {
-            if (state.Latest is { IsOpen: true })
+            if (state.LatestTransaction is { IsOpen: true })
                 state.OnRequestStarted(request);
             else
                 state.Fence!.WarnOfOpenConnection(request);
@@ -134,11 +134,11 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
 
     private EarlyTokenRecorder GetRecorder() => LazyInitializer.EnsureInitialized(ref _recorder, () => new EarlyTokenRecorder(scope, types));
 
-    private bool CanResolve(GuardedContextType type) => type.IsIndependentOfScope || _created.Contains(type.Type);
+    private bool CanResolve(GuardedContextType type) => type.IsIndependentOfScope || _createdTypes.Contains(type.Type);
 
     private IEnumerable<ContextState> GetExistingContexts() => types
         .Where(CanResolve)
-        .Select(type => ContextState.Find(Find(scope, type.Type) as DbContext))
+        .Select(type => ContextState.Find(FindService(scope, type.Type) as DbContext))
         .OfType<ContextState>()
         .Where(state => state.Fence is not null);
 }

@@ -27,7 +27,7 @@ internal static partial class FencingLog
         "{Request} sends raw SQL through a second {Context}, outside of its fenced transaction. If that SQL writes, the fence does not cover it. "
         + "Use the context of the request's scope",
         EventName = "RawSqlBeside")]
-    public static partial void RawSqlBeside(ILogger logger, string request, string context);
+    public static partial void RawSqlOutsideTransaction(ILogger logger, string request, string context);
 
     [LoggerMessage(104, LogLevel.Warning,
         "{Request} saves a {Entity} that was loaded before its lock, so it might overwrite a change made by a previous lock holder. Load it under "
@@ -44,7 +44,7 @@ internal static partial class FencingLog
         "{Request} writes with {Context} under a read lock or a semaphore permit. Such a write is not fenced, because concurrent holders would "
         + "reject each other's fencing tokens. Use a mutex or a write lock",
         EventName = "ManyHolders")]
-    public static partial void ManyHolders(ILogger logger, string request, string context);
+    public static partial void WriteUnderSharedLock(ILogger logger, string request, string context);
 
     [LoggerMessage(107, LogLevel.Warning,
         "Fencing has replaced the transaction manager {Manager} of {Context}, because a context can have only one. Remove that library's "
@@ -62,7 +62,7 @@ internal static partial class FencingLog
         + "The read used a read-only connection, was in a transaction that was rolled back, or followed SQL that changed the schema without EF Core. "
         + "Read the data that you change through the context that writes it, after its tenant is selected",
         EventName = "ReadUnclaimed")]
-    public static partial void ReadUnclaimed(ILogger logger, string request, string context);
+    public static partial void ReadWithoutRecordedToken(ILogger logger, string request, string context);
 
     [LoggerMessage(111, LogLevel.Warning,
         "{Request} has opened the connection of {Context} itself, as Dapper does. A write that bypasses EF Core is not fenced, nor is a read in "
@@ -73,7 +73,7 @@ internal static partial class FencingLog
     [LoggerMessage(112, LogLevel.Warning,
         "{Request} sends SQL through {Context} to a database without the fence table, so that SQL is not fenced. Add a migration, and apply it",
         EventName = "NoFenceTable")]
-    public static partial void NoFenceTable(ILogger logger, string request, string context);
+    public static partial void SqlWithoutFenceTable(ILogger logger, string request, string context);
 
     [LoggerMessage(113, LogLevel.Warning,
         "{Request} completed before a {Context} that it had used was saved, so that save is not fenced. Only the context of the request's scope "

@@ -15,17 +15,17 @@ internal static class ContextGuard
         watch.ThrowIfFailed();
         try
         {
-            var isFirst = watch.Leases.IsEmpty;
+            var isFirstGuard = watch.Leases.IsEmpty;
             await CheckTokenAsync(watch, lease, cancellationToken).ConfigureAwait(false);
             watch.History.IsGuarded = true;
             await SavePendingChangesAsync(watch, $"the guard of lock '{lease.Name}'", cancellationToken).ConfigureAwait(false);
             watch.Leases.Add(lease);
-            await TrackedEntities.RefreshAsync(watch.History, watch.Saves.Saved, isFirst, cancellationToken).ConfigureAwait(false);
+            await TrackedEntities.ReloadForGuardAsync(watch.History, watch.Saves.Saved, isFirstGuard, cancellationToken).ConfigureAwait(false);
             await watch.Joined.RefreshAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
-            watch.Reject(failure);
+            watch.ReplaceFailure(failure);
             watch.Scope?.Rollback();
             throw;
         }
@@ -70,7 +70,7 @@ internal static class ContextGuard
         }
         catch (Exception failure)
         {
-            watch.Reject(failure);
+            watch.ReplaceFailure(failure);
             throw;
         }
     }
@@ -94,26 +94,26 @@ internal static class ContextGuard
     {
         // Don't set an idle limit that can't be removed, because it would terminate the connection for its next user in the pool.
         var staysOnConnection = watch.Tables.Provider.HasSessionIdleLimit;
-        var canSetLimit = !staysOnConnection || watch.RemoveAtEnd is not null;
+        var canSetLimit = !staysOnConnection || watch.ScheduleIdleLimitRemoval is not null;
         var idleLimit = canSetLimit ? DbContextFencingOptions.GetIdleLimit(lease, watch.IdleLimit) : null;
 
         // In a TransactionScope, EF Core closes the connection between commands, so open it. The driver retains the physical connection for the scope.
         var database = watch.Context.Database;
-        if (watch.Local is null)
+        if (watch.DriverTransaction is null)
             await database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            FencedTransaction transaction = watch.Local is null
+            FencedTransaction transaction = watch.DriverTransaction is null
                 ? ScopeTransaction.Join(watch.Connection, lease.Name)
-                : SqlFence.RequireOpen(watch.Local, lease.Name);
+                : SqlFence.RequireOpen(watch.DriverTransaction, lease.Name);
             transaction.CommandTimeout = database.GetCommandTimeout();
             var limitRemover = await watch.Tables.Fence.GuardCoreAsync(transaction, lease, idleLimit, cancellationToken).ConfigureAwait(false);
             if (staysOnConnection && idleLimit is not null)
-                watch.RemoveAtEnd!(limitRemover);
+                watch.ScheduleIdleLimitRemoval!(limitRemover);
         }
         finally
         {
-            if (watch.Local is null)
+            if (watch.DriverTransaction is null)
                 await database.CloseConnectionAsync().ConfigureAwait(false);
         }
     }

@@ -12,7 +12,7 @@ internal static class FencedHandlers
 
     /// <summary>Returns the fenced transaction that the context has joined with <c>UseTransaction</c>, or null.</summary>
     public static TransactionWatch? FindJoined(DbContext? context, DbTransaction? transaction) =>
-        transaction is null ? null : Find(watch => !ReferenceEquals(watch.Context, context) && watch.Local == transaction);
+        transaction is null ? null : Find(watch => !ReferenceEquals(watch.Context, context) && watch.DriverTransaction == transaction);
 
     /// <summary>
     /// Returns whether a <c>[Fenced]</c> handler is running in the context's database. If so, the context can write only in that handler's transaction.
@@ -35,12 +35,12 @@ internal static class FencedHandlers
         if (context is null || FindInOtherContext(context) is not { } other)
             return;
 
-        var fenced = other.Context.GetType().Name;
-        var name = context.GetType().Name;
-        var subject = name == fenced ? $"A second {name}" : name;
+        var fencedContextName = other.Context.GetType().Name;
+        var contextName = context.GetType().Name;
+        var subject = contextName == fencedContextName ? $"A second {contextName}" : contextName;
         throw new InvalidOperationException(
-            $"{subject} cannot write or begin a transaction inside a handler that is fenced with {fenced}, because the fence would not cover it. "
-            + $"Use the {fenced} of the request's scope, or join its transaction with SetDbConnection and UseTransaction.");
+            $"{subject} cannot write or begin a transaction inside a handler that is fenced with {fencedContextName}, because the fence would not cover it. "
+            + $"Use the {fencedContextName} of the request's scope, or join its transaction with SetDbConnection and UseTransaction.");
     }
 
     private static TransactionWatch? Find(Func<TransactionWatch, bool> matches)

@@ -9,7 +9,7 @@ internal sealed class GuardedLeases
 {
     private readonly List<ILockLease> _leases = [];
     private readonly HashSet<ILockLease> _released = [];
-    private readonly Dictionary<string, int> _savepoints = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, int> _leaseCountsBySavepoint = new(StringComparer.OrdinalIgnoreCase);
 
     public bool IsEmpty => _leases.Count == 0;
 
@@ -28,20 +28,20 @@ internal sealed class GuardedLeases
         _released.Remove(lease);
     }
 
-    public void OnSavepointCreated(string name) => _savepoints[name] = _leases.Count;
+    public void OnSavepointCreated(string name) => _leaseCountsBySavepoint[name] = _leases.Count;
 
     /// <summary>Marks the leases that were guarded after the savepoint as released. Their handler has completed, so no code relies on them anymore.</summary>
-    public void MarkReleased(string savepoint) => _released.UnionWith(_leases[CountAt(savepoint)..]);
+    public void MarkReleased(string savepoint) => _released.UnionWith(_leases[CountLeasesBefore(savepoint)..]);
 
     /// <summary>Removes the leases that were guarded after a savepoint, and returns those that are still in use.</summary>
     public List<ILockLease> RemoveAfter(string savepoint)
     {
-        var remainingCount = CountAt(savepoint);
+        var remainingCount = CountLeasesBefore(savepoint);
         var undone = _leases[remainingCount..];
         _leases.RemoveRange(remainingCount, undone.Count);
         return undone.FindAll(lease => !_released.Contains(lease));
     }
 
     // Returns the number of leases that were guarded before the savepoint. An unknown savepoint was created before the first guard, so its count is zero.
-    private int CountAt(string savepoint) => Math.Min(_savepoints.GetValueOrDefault(savepoint), _leases.Count);
+    private int CountLeasesBefore(string savepoint) => Math.Min(_leaseCountsBySavepoint.GetValueOrDefault(savepoint), _leases.Count);
 }

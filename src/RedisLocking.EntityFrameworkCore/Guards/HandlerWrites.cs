@@ -14,7 +14,7 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     private bool _hasSentRawSql;
 
     // True if BeforeSave has just checked the transaction, so that the first command of the save doesn't repeat the check.
-    private bool _isProbed;
+    private bool _isCheckedForSave;
 
     /// <summary>Gets whether the handler has written through EF Core.</summary>
     public bool HasWritten { get; private set; }
@@ -34,34 +34,34 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     public void BeforeSave()
     {
         ThrowIfEndedAsync().GetAwaiter().GetResult();
-        _isProbed = true;
+        _isCheckedForSave = true;
     }
 
     /// <summary>Throws before a command that might write if the transaction isn't open. It blocks, because its calling interceptor is synchronous.</summary>
     public void BeforeCommand(CommandSource source, string sql)
     {
         var isSave = source == CommandSource.SaveChanges;
-        var isAlreadyChecked = isSave && (_isSaveInProgress || _isProbed);
+        var isAlreadyChecked = isSave && (_isSaveInProgress || _isCheckedForSave);
         if (!isAlreadyChecked)
             ThrowIfEndedAsync().GetAwaiter().GetResult();
 
-        _isProbed = false;
+        _isCheckedForSave = false;
         _isSaveInProgress |= isSave;
         _hasSentRawSql |= source is CommandSource.ExecuteSqlRaw or CommandSource.FromSqlQuery;
 
         // OnSaved detects whether a save has written anything.
         if (!isSave)
         {
-            var effect = RawSql.GetEffect(sql, watch.Tables.Fences.Database!);
+            var effect = RawSql.GetEffect(sql, watch.Tables.FenceTable.Database!);
             HasWritten |= effect is SqlEffect.RawWrite or SqlEffect.Standalone;
         }
     }
 
-    public void OnSaved(int entities)
+    public void OnSaved(int savedEntityCount)
     {
         _isSaveInProgress = false;
-        _isProbed = false;
-        HasWritten |= entities > 0;
+        _isCheckedForSave = false;
+        HasWritten |= savedEntityCount > 0;
     }
 
     /// <summary>Marks the current save as undone, after EF Core has rolled it back to its savepoint.</summary>
@@ -72,7 +72,7 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     {
         var mayBePartial = _isSaveInProgress && _isBegunForHandler && watch.HasHandler && watch.Savepoints.Count == 0;
         _isSaveInProgress = false;
-        _isProbed = false;
+        _isCheckedForSave = false;
         if (!mayBePartial)
             return;
 
@@ -80,7 +80,7 @@ internal sealed class HandlerWrites(TransactionWatch watch)
         var rowCount = TrackedEntities.GetUnsaved(watch.Context).Sum(entry => entry.Metadata.GetTableMappings().Count());
         if (rowCount > 1)
         {
-            watch.Fail(new InvalidOperationException(
+            watch.SetFailure(new InvalidOperationException(
                 $"A save of multiple rows in {watch.Context.GetType().Name} was interrupted, and EF Core has not undone its first part, so nothing is "
                 + "committed. EF Core does not undo a save that is canceled, or any save with AutoSavepointsEnabled = false or MultipleActiveResultSets=true. "
                 + "Let the exception leave the handler."));
@@ -93,10 +93,10 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     {
         var provider = watch.Tables.Provider;
         if (provider.EndsTransactionsUnnoticed)
-            await watch.ProbeAsync().ConfigureAwait(false);
-        if (!_hasSentRawSql || provider.InverseProbe is not { } inverseProbe)
+            await watch.ThrowIfEndedInDatabaseAsync().ConfigureAwait(false);
+        if (!_hasSentRawSql || provider.InverseTransactionProbe is not { } inverseProbe)
             return;
-        if (watch.Local is null || LocalTransaction.Find(watch.Local) is not { } session)
+        if (watch.DriverTransaction is null || LocalTransaction.Find(watch.DriverTransaction) is not { } session)
             return;
 
         // The inverse probe is a statement that fails inside a transaction, so its success shows that the raw SQL has committed or rolled back.
@@ -104,7 +104,7 @@ internal sealed class HandlerWrites(TransactionWatch watch)
         var error = await session.ExecuteExpectingErrorAsync(inverseProbe).ConfigureAwait(false);
         if (error is null)
         {
-            watch.Fail(watch.CreateEndedEarlyException(cause: null));
+            watch.SetFailure(watch.CreateEndedEarlyException(cause: null));
             watch.ThrowIfFailed();
         }
     }

@@ -10,13 +10,13 @@ namespace RedisLocking.EntityFrameworkCore.Guards;
 /// </summary>
 internal sealed class JoinedContexts(TransactionWatch watch)
 {
-    private readonly HashSet<TrackingHistory> _contexts = [];
+    private readonly HashSet<TrackingHistory> _histories = [];
 
     /// <summary>Adds a context and reloads its entities, unless it has already joined.</summary>
     public Task JoinAsync(TrackingHistory joined, CancellationToken cancellationToken)
     {
         watch.ThrowIfFailed();
-        if (!_contexts.Add(joined))
+        if (!_histories.Add(joined))
             return Task.CompletedTask;
 
         return RefreshAsync(joined, isFirstGuard: true, cancellationToken);
@@ -25,8 +25,8 @@ internal sealed class JoinedContexts(TransactionWatch watch)
     /// <summary>Reloads the entities of the joined contexts. Call this after the guard of an additional lock.</summary>
     public async Task RefreshAsync(CancellationToken cancellationToken)
     {
-        _contexts.RemoveWhere(HasLeft);
-        foreach (var joined in _contexts)
+        _histories.RemoveWhere(HasLeft);
+        foreach (var joined in _histories)
             await RefreshAsync(joined, isFirstGuard: false, cancellationToken).ConfigureAwait(false);
     }
 
@@ -34,8 +34,8 @@ internal sealed class JoinedContexts(TransactionWatch watch)
     // only the application may save them. Its entities must therefore already be current.
     private static async Task<List<string>> FindStaleAsync(TrackingHistory joined, List<EntityEntry> unsaved, CancellationToken cancellationToken)
     {
-        var overwriting = new StaleChanges(joined, unsaved, new SavedMembers());
-        var stale = await overwriting.FindAsync(cancellationToken).ConfigureAwait(false);
+        var staleChanges = new StaleChanges(joined, unsaved, new SavedMembers());
+        var stale = await staleChanges.FindAsync(cancellationToken).ConfigureAwait(false);
         var outdated = await TrackedEntities.FindOutdatedAsync(joined, cancellationToken).ConfigureAwait(false);
         return [.. stale.Concat(outdated).Select(entry => entry.Metadata.ShortName()).Distinct(StringComparer.Ordinal)];
     }
@@ -45,11 +45,11 @@ internal sealed class JoinedContexts(TransactionWatch watch)
         try
         {
             joined.IsGuarded = true;
-            joined.OnRejection = watch.Fail;
+            joined.OnRejection = watch.SetFailure;
             var unsaved = TrackedEntities.GetUnsaved(joined.Context);
             if (unsaved.Count == 0)
             {
-                await TrackedEntities.RefreshAsync(joined, new SavedMembers(), isFirstGuard, cancellationToken).ConfigureAwait(false);
+                await TrackedEntities.ReloadForGuardAsync(joined, new SavedMembers(), isFirstGuard, cancellationToken).ConfigureAwait(false);
                 return;
             }
 
@@ -64,7 +64,7 @@ internal sealed class JoinedContexts(TransactionWatch watch)
         }
         catch (Exception failure)
         {
-            watch.Fail(failure);
+            watch.SetFailure(failure);
             throw;
         }
     }
@@ -77,7 +77,7 @@ internal sealed class JoinedContexts(TransactionWatch watch)
                 return true; // The context was returned to its pool.
 
             var transaction = joined.Context.GetService<IRelationalConnection>().CurrentTransaction;
-            return transaction?.GetDbTransaction() != watch.Local;
+            return transaction?.GetDbTransaction() != watch.DriverTransaction;
         }
         catch (ObjectDisposedException)
         {

@@ -65,7 +65,7 @@ internal sealed class SavepointTransaction(IDbContextTransaction inner, Transact
         }
         catch (Exception failure)
         {
-            watch.Fail(failure);
+            watch.SetFailure(failure);
         }
     }
 
@@ -78,7 +78,7 @@ internal sealed class SavepointTransaction(IDbContextTransaction inner, Transact
         }
         catch (Exception failure)
         {
-            watch.Fail(failure);
+            watch.SetFailure(failure);
         }
     }
 

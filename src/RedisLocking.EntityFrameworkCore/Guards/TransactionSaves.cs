@@ -14,7 +14,7 @@ internal sealed class TransactionSaves(DbContext context)
     private readonly Dictionary<string, Savepoint> _savepoints = new(StringComparer.OrdinalIgnoreCase);
 
     // A stack, because an interceptor can save during a save. EF Core raises no event for a canceled save, so its entry remains below the later ones.
-    private readonly Stack<SavedMembers> _running = [];
+    private readonly Stack<SavedMembers> _runningSaves = [];
 
     /// <summary>Gets the members that the transaction has saved and not rolled back.</summary>
     public SavedMembers Saved { get; private set; } = new();
@@ -54,18 +54,18 @@ internal sealed class TransactionSaves(DbContext context)
     public void OnSaving(List<EntityEntry> unsaved)
     {
         Abandoned.Clear();
-        _running.Push(SavedMembers.From(unsaved));
+        _runningSaves.Push(SavedMembers.From(unsaved));
     }
 
     public void OnSaveFailed()
     {
-        _running.TryPop(out _);
+        _runningSaves.TryPop(out _);
         AbandonChanges();
     }
 
     public void OnSaved()
     {
-        if (_running.TryPop(out var written))
+        if (_runningSaves.TryPop(out var written))
             Saved.Add(written);
         foreach (var savepoint in _savepoints.Values)
             savepoint.Unsaved.Clear();

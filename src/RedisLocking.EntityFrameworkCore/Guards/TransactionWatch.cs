@@ -18,8 +18,8 @@ namespace RedisLocking.EntityFrameworkCore.Guards;
 /// </remarks>
 internal sealed class TransactionWatch
 {
-    private readonly IRelationalConnection _relational;
-    private readonly IDbContextTransaction? _local;
+    private readonly IRelationalConnection _contextConnection;
+    private readonly IDbContextTransaction? _contextTransaction;
     private readonly string? _connectionString;
     private ExceptionDispatchInfo? _failure;
     private bool _hasLostConnection;
@@ -27,20 +27,20 @@ internal sealed class TransactionWatch
     private bool _hasEnded;
 
     /// <summary>Initializes a watch for the context's current transaction or <c>TransactionScope</c>.</summary>
-    public TransactionWatch(IRelationalConnection relational, TrackingHistory history)
+    public TransactionWatch(IRelationalConnection contextConnection, TrackingHistory history)
     {
-        _relational = relational;
-        _local = relational.CurrentTransaction;
-        _connectionString = relational.ConnectionString;
+        _contextConnection = contextConnection;
+        _contextTransaction = contextConnection.CurrentTransaction;
+        _connectionString = contextConnection.ConnectionString;
         Context = history.Context;
         History = history;
         Tables = LockingTables.Get(history.Context);
-        Connection = relational.DbConnection;
+        Connection = contextConnection.DbConnection;
         Saves = new TransactionSaves(Context);
         Writes = new HandlerWrites(this);
-        Local = _local?.GetDbTransaction();
-        Scope = _local is null ? Transaction.Current : null;
-        history.OnRejection = Fail;
+        DriverTransaction = _contextTransaction?.GetDbTransaction();
+        Scope = _contextTransaction is null ? Transaction.Current : null;
+        history.OnRejection = SetFailure;
         Context.SavingChanges += OnSaving;
         Context.SavedChanges += OnSaved;
         Context.SaveChangesFailed += OnSaveFailed;
@@ -56,9 +56,9 @@ internal sealed class TransactionWatch
     public DbConnection Connection { get; }
 
     /// <summary>Gets the underlying transaction, or null if the transaction is a <see cref="Scope"/>.</summary>
-    public DbTransaction? Local { get; }
+    public DbTransaction? DriverTransaction { get; }
 
-    /// <summary>Gets the transaction of the <c>TransactionScope</c>, or null if the transaction is <see cref="Local"/>.</summary>
+    /// <summary>Gets the transaction of the <c>TransactionScope</c>, or null if the transaction is <see cref="DriverTransaction"/>.</summary>
     public Transaction? Scope { get; }
 
     /// <summary>Gets or sets the idle limit that was passed to <c>AddFence</c>, <c>AddFencing</c> or <c>UseFencing</c>.</summary>
@@ -67,7 +67,7 @@ internal sealed class TransactionWatch
     /// <summary>
     /// Gets a callback that schedules the removal of an idle limit after the transaction. It's null if the end of the transaction can't be observed.
     /// </summary>
-    public Action<IAsyncDisposable>? RemoveAtEnd { get; init; }
+    public Action<IAsyncDisposable>? ScheduleIdleLimitRemoval { get; init; }
 
     /// <summary>Gets the leases whose guards have succeeded in the transaction.</summary>
     public GuardedLeases Leases { get; } = new();
@@ -79,7 +79,7 @@ internal sealed class TransactionWatch
 
     public bool HasFailed => _failure is not null;
 
-    public bool IsDisconnected => _hasLostConnection || (Local is not null && Connection.State != ConnectionState.Open);
+    public bool IsDisconnected => _hasLostConnection || (DriverTransaction is not null && Connection.State != ConnectionState.Open);
 
     public TransactionSaves Saves { get; }
 
@@ -90,23 +90,23 @@ internal sealed class TransactionWatch
 
     public JoinedContexts Joined => field ??= new JoinedContexts(this);
 
-    private string Name => Context.GetType().Name;
+    private string ContextName => Context.GetType().Name;
 
-    private bool IsCurrent => _local is null ? IsInScope() : _relational.CurrentTransaction == _local;
+    private bool IsCurrent => _contextTransaction is null ? IsInScope() : _contextConnection.CurrentTransaction == _contextTransaction;
 
     // EF Core clears its current transaction both when the connection is lost and when the owner completes it. After a lost connection, only a call to End
     // shows that the owner has completed it.
-    private bool IsOver => !HasHandler && (_hasLostConnection ? IsDisposedOrReturnedToPool() : !IsCurrent);
+    private bool IsTransactionCompleted => !HasHandler && (_hasLostConnection ? IsDisposedOrReturnedToPool() : !IsCurrent);
 
     /// <summary>Stops the watch if its transaction has completed, and returns whether the watch is stopped.</summary>
-    public bool EndIfOver()
+    public bool EndIfTransactionCompleted()
     {
-        if (!_hasEnded && IsOver)
+        if (!_hasEnded && IsTransactionCompleted)
             End();
         return _hasEnded;
     }
 
-    public bool IsWatching(IDbContextTransaction transaction) => transaction == _local;
+    public bool IsWatching(IDbContextTransaction transaction) => transaction == _contextTransaction;
 
     /// <summary>Determines whether another context is assumed to use the same database, because it has the same type or connection string.</summary>
     public bool IsInDatabaseOf(DbContext other) =>
@@ -124,12 +124,12 @@ internal sealed class TransactionWatch
     }
 
     /// <summary>Sets the failure that every later use throws, unless the transaction has already failed.</summary>
-    public void Fail(Exception failure) => _failure ??= ExceptionDispatchInfo.Capture(failure);
+    public void SetFailure(Exception failure) => _failure ??= ExceptionDispatchInfo.Capture(failure);
 
     /// <summary>
     /// Sets the failure, replacing any previous one. If the fence has closed the connection after a rejection, the rejection is the real cause.
     /// </summary>
-    public void Reject(Exception rejection) => _failure = ExceptionDispatchInfo.Capture(rejection);
+    public void ReplaceFailure(Exception rejection) => _failure = ExceptionDispatchInfo.Capture(rejection);
 
     /// <summary>Makes the next use check that the transaction still exists, because the database might have rolled it back after the error.</summary>
     public void OnError() => _hasSeenError = true;
@@ -138,11 +138,11 @@ internal sealed class TransactionWatch
     public void ThrowIfFailed()
     {
         if (_failure is null && IsDisconnected)
-            LoseConnection();
+            OnConnectionLost();
         if (_failure is null && !IsStillInUse())
         {
-            Fail(new InvalidOperationException(
-                $"The guarded transaction of {Name} was ended or left before its work was done. "
+            SetFailure(new InvalidOperationException(
+                $"The guarded transaction of {ContextName} was ended or left before its work was done. "
                 + "Let its owner commit it, and do not create a TransactionScope inside it."));
         }
 
@@ -150,11 +150,11 @@ internal sealed class TransactionWatch
 
         // The interceptor methods that call this are synchronous. It blocks only once after each error.
         if (_hasSeenError)
-            ProbeAsync().GetAwaiter().GetResult();
+            ThrowIfEndedInDatabaseAsync().GetAwaiter().GetResult();
     }
 
     public InvalidOperationException CreateEndedEarlyException(DbException? cause) => new(
-        $"The guarded transaction of {Name} completed prematurely and accepts no more writes. Either the database rolled it back after an error "
+        $"The guarded transaction of {ContextName} completed prematurely and accepts no more writes. Either the database rolled it back after an error "
         + "that the application caught, or the handler's SQL committed it, for example in a stored procedure or with TRUNCATE.",
         cause);
 
@@ -163,16 +163,16 @@ internal sealed class TransactionWatch
     /// otherwise autocommit each later statement.
     /// </summary>
     [SuppressMessage("Security", "CA2100", Justification = "The probe is a constant.")]
-    public async Task ProbeAsync()
+    public async Task ThrowIfEndedInDatabaseAsync()
     {
         _hasSeenError = false;
-        if (Tables.Provider.Probe is not { } probe || Connection.State != ConnectionState.Open)
+        if (Tables.Provider.TransactionProbe is not { } probe || Connection.State != ConnectionState.Open)
             return;
 
         var command = Connection.CreateCommand();
         await using (command.ConfigureAwait(false))
         {
-            command.Transaction = Local;
+            command.Transaction = DriverTransaction;
             command.CommandText = probe;
             try
             {
@@ -180,7 +180,7 @@ internal sealed class TransactionWatch
             }
             catch (DbException failure)
             {
-                Fail(CreateEndedEarlyException(failure));
+                SetFailure(CreateEndedEarlyException(failure));
                 _failure!.Throw();
             }
         }
@@ -188,7 +188,7 @@ internal sealed class TransactionWatch
 
     private bool IsStillInUse() => IsCurrent && IsOpenForDriver() && Transaction.Current == Scope;
 
-    private bool IsOpenForDriver() => Local is null || LocalTransaction.Find(Local) is not null;
+    private bool IsOpenForDriver() => DriverTransaction is null || LocalTransaction.Find(DriverTransaction) is not null;
 
     private bool IsInScope()
     {
@@ -215,15 +215,15 @@ internal sealed class TransactionWatch
         }
     }
 
-    private void LoseConnection()
+    private void OnConnectionLost()
     {
         _hasLostConnection = true;
-        Fail(new ConnectionLostException(Name));
+        SetFailure(new ConnectionLostException(ContextName));
     }
 
     private void OnSaving(object? sender, SavingChangesEventArgs args)
     {
-        if (EndIfOver())
+        if (EndIfTransactionCompleted())
             return;
 
         ThrowIfFailed();
@@ -250,13 +250,13 @@ internal sealed class TransactionWatch
     private void OnStateChange(object? sender, StateChangeEventArgs change)
     {
         var isClosed = change.CurrentState is ConnectionState.Closed or ConnectionState.Broken;
-        if (IsOver)
+        if (IsTransactionCompleted)
         {
             End();
         }
-        else if (Local is not null && isClosed)
+        else if (DriverTransaction is not null && isClosed)
         {
-            LoseConnection();
+            OnConnectionLost();
         }
         else if (change.CurrentState == ConnectionState.Open && HasFailed)
         {

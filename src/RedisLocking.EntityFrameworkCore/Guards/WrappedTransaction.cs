@@ -72,13 +72,13 @@ internal abstract class WrappedTransaction(IDbContextTransaction inner) : IDbCon
             return Task.CompletedTask;
 
         watch.Saves.AbandonChanges();
-        var lost = watch.Saves.RollBackTo(savepoint);
-        if (lost is null)
+        var lostChanges = watch.Saves.RollBackTo(savepoint);
+        if (lostChanges is null)
             return ContextGuard.RestoreGuardsAsync(watch, savepoint, cancellationToken);
 
         // The exception is thrown on the next use, because here it would hide the reason for the rollback.
-        watch.Fail(new InvalidOperationException(
-            $"A rollback has undone changes of {watch.Context.GetType().Name} from before the savepoint: {lost}. "
+        watch.SetFailure(new InvalidOperationException(
+            $"A rollback has undone changes of {watch.Context.GetType().Name} from before the savepoint: {lostChanges}. "
             + "The guard of a nested lock had saved them after it, so nothing is committed. "
             + "Call SaveChangesAsync before BeginTransaction or CreateSavepoint, or make the changes after it."));
         return Task.CompletedTask;

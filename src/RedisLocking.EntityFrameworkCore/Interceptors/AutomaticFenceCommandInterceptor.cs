@@ -20,25 +20,25 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
     }
 
     public InterceptionResult<DbDataReader> ReaderExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result) =>
-        Wait(BeforeAsync(command, eventData, default), result);
+        Wait(BeforeCommandAsync(command, eventData, default), result);
 
     public ValueTask<InterceptionResult<DbDataReader>> ReaderExecutingAsync(
         DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result, CancellationToken cancellationToken = default) =>
-        WaitAsync(BeforeAsync(command, eventData, cancellationToken), result);
+        WaitAsync(BeforeCommandAsync(command, eventData, cancellationToken), result);
 
     public InterceptionResult<int> NonQueryExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<int> result) =>
-        Wait(BeforeAsync(command, eventData, default), result);
+        Wait(BeforeCommandAsync(command, eventData, default), result);
 
     public ValueTask<InterceptionResult<int>> NonQueryExecutingAsync(
         DbCommand command, CommandEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken = default) =>
-        WaitAsync(BeforeAsync(command, eventData, cancellationToken), result);
+        WaitAsync(BeforeCommandAsync(command, eventData, cancellationToken), result);
 
     public InterceptionResult<object> ScalarExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<object> result) =>
-        Wait(BeforeAsync(command, eventData, default), result);
+        Wait(BeforeCommandAsync(command, eventData, default), result);
 
     public ValueTask<InterceptionResult<object>> ScalarExecutingAsync(
         DbCommand command, CommandEventData eventData, InterceptionResult<object> result, CancellationToken cancellationToken = default) =>
-        WaitAsync(BeforeAsync(command, eventData, cancellationToken), result);
+        WaitAsync(BeforeCommandAsync(command, eventData, cancellationToken), result);
 
     public DbDataReader ReaderExecuted(DbCommand command, CommandExecutedEventData eventData, DbDataReader result)
     {
@@ -51,31 +51,31 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
         new(ReaderExecuted(command, eventData, result));
 
     public int NonQueryExecuted(DbCommand command, CommandExecutedEventData eventData, int result) =>
-        Wait(AfterAsync(command, eventData.Context), result);
+        Wait(AfterCommandAsync(command, eventData.Context), result);
 
     public ValueTask<int> NonQueryExecutedAsync(
         DbCommand command, CommandExecutedEventData eventData, int result, CancellationToken cancellationToken = default) =>
-        WaitAsync(AfterAsync(command, eventData.Context), result);
+        WaitAsync(AfterCommandAsync(command, eventData.Context), result);
 
     public object? ScalarExecuted(DbCommand command, CommandExecutedEventData eventData, object? result) =>
-        Wait(AfterAsync(command, eventData.Context), result);
+        Wait(AfterCommandAsync(command, eventData.Context), result);
 
     public ValueTask<object?> ScalarExecutedAsync(
         DbCommand command, CommandExecutedEventData eventData, object? result, CancellationToken cancellationToken = default) =>
-        WaitAsync(AfterAsync(command, eventData.Context), result);
+        WaitAsync(AfterCommandAsync(command, eventData.Context), result);
 
     public InterceptionResult DataReaderClosing(DbCommand command, DataReaderClosingEventData eventData, InterceptionResult result) =>
-        Wait(AfterReaderAsync(command, eventData), result);
+        Wait(CloseReaderAndCommitAsync(command, eventData), result);
 
     public ValueTask<InterceptionResult> DataReaderClosingAsync(DbCommand command, DataReaderClosingEventData eventData, InterceptionResult result) =>
-        WaitAsync(AfterReaderAsync(command, eventData), result);
+        WaitAsync(CloseReaderAndCommitAsync(command, eventData), result);
 
     public void CommandFailed(DbCommand command, CommandErrorEventData eventData) => CommandFailedAsync(command, eventData).GetAwaiter().GetResult();
 
     public async Task CommandFailedAsync(DbCommand command, CommandErrorEventData eventData, CancellationToken cancellationToken = default)
     {
         var rejection = FindFence(eventData.Context)?.FindRejection(command, eventData.Exception);
-        await AfterAsync(command, eventData.Context, hasFailed: true).ConfigureAwait(false);
+        await AfterCommandAsync(command, eventData.Context, hasFailed: true).ConfigureAwait(false);
         if (rejection is not null)
             throw rejection;
     }
@@ -83,9 +83,9 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
     public void CommandCanceled(DbCommand command, CommandEndEventData eventData) => CommandCanceledAsync(command, eventData).GetAwaiter().GetResult();
 
     public Task CommandCanceledAsync(DbCommand command, CommandEndEventData eventData, CancellationToken cancellationToken = default) =>
-        AfterAsync(command, eventData.Context, hasFailed: true);
+        AfterCommandAsync(command, eventData.Context, hasFailed: true);
 
-    private static async Task BeforeAsync(DbCommand command, CommandEventData eventData, CancellationToken cancellationToken)
+    private static async Task BeforeCommandAsync(DbCommand command, CommandEventData eventData, CancellationToken cancellationToken)
     {
         if (eventData.Context is not { } context)
             return;
@@ -104,10 +104,10 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
         var context = state.Context;
         var fence = state.Fence!;
         var initialFacts = new CommandFacts(eventData.CommandSource, state.HasRawSql);
-        var (facts, locks) = await fence.DescribeAsync(command, initialFacts, state.IsExposed).ConfigureAwait(false);
+        var (facts, locks) = await fence.PrepareCommandAsync(command, initialFacts, state.IsExposed).ConfigureAwait(false);
 
         // If the database allows only one writer and another context has a transaction open, that transaction records the tokens instead.
-        var writer = facts.HasLocks && fence.NeedsWriteLock ? ScopeContexts.FindOtherWriter(context) : null;
+        var writer = facts.HasLocks && fence.NeedsDatabaseWriteLock ? ScopeContexts.FindOtherWriter(context) : null;
         var steps = CommandRules.Decide(facts with { HasOtherWriter = writer is not null });
         if (steps.HasFlag(FenceSteps.DeferToOtherWriter))
             writer!.RegisterUse();
@@ -136,16 +136,16 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
         }
     }
 
-    private static Task AfterAsync(DbCommand command, DbContext? context, bool hasFailed = false)
+    private static Task AfterCommandAsync(DbCommand command, DbContext? context, bool hasFailed = false)
     {
         if (FindFence(context) is not { } fence || !fence.HasHiddenTransaction(command))
             return Task.CompletedTask;
 
-        return fence.EndCommandAsync(hasFailed);
+        return fence.EndHiddenTransactionAsync(hasFailed);
     }
 
     // The reader must be closed before the commit. EF Core closes it again, which has no effect.
-    private static async Task AfterReaderAsync(DbCommand command, DataReaderClosingEventData eventData)
+    private static async Task CloseReaderAndCommitAsync(DbCommand command, DataReaderClosingEventData eventData)
     {
         if (command.Transaction is null || FindFence(eventData.Context) is not { } fence || !fence.HasHiddenTransaction(command))
             return;
@@ -158,7 +158,7 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
         }
         finally
         {
-            await fence.EndCommandAsync(hasFailed).ConfigureAwait(false);
+            await fence.EndHiddenTransactionAsync(hasFailed).ConfigureAwait(false);
         }
     }
 }

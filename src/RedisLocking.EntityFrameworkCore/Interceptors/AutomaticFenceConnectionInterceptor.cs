@@ -126,7 +126,7 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
     }
 
     private static bool MustRecordBeforeScope(ContextFence fence) =>
-        RunningRequest.Innermost is not null && ApplicationTransactions.Ambient is { } scope && fence.CanRecordBefore(scope);
+        RunningRequest.Innermost is not null && ApplicationTransactions.Ambient is { } scope && fence.CanRecordBeforeScope(scope);
 
     private static async Task AfterOpenAsync(ContextState state, CancellationToken cancellationToken)
     {
@@ -142,7 +142,7 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
             state.RegisterUse();
 
             // If recording the tokens would wait for another context's transaction, make that transaction's commit depend on the locks instead.
-            if (fence.NeedsWriteLock && ScopeContexts.FindOtherWriter(state.Context) is { } writer)
+            if (fence.NeedsDatabaseWriteLock && ScopeContexts.FindOtherWriter(state.Context) is { } writer)
                 writer.RegisterUse();
             else
                 await fence.RecordForApplicationAsync(cancellationToken).ConfigureAwait(false);

@@ -78,7 +78,7 @@ internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, I
             return;
 
         fence.OpenTracker.ExpectsOpenByEF = false;
-        await fence.EndFinishedCommandAsync().ConfigureAwait(false);
+        await fence.CommitIfReaderClosedAsync().ConfigureAwait(false);
         await fence.RecordBeforeTransactionAsync(cancellationToken).ConfigureAwait(false);
         fence.OnTransactionStarting();
     }

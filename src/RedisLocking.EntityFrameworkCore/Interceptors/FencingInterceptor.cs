@@ -117,7 +117,7 @@ internal sealed class FencingInterceptor : IDbCommandInterceptor, IDbTransaction
         if (steps.HasFlag(FenceSteps.RejectOutsideFencedTransaction))
             FencedHandlers.ThrowIfOutsideFencedTransaction(context, command.Transaction);
         if (steps.HasFlag(FenceSteps.WarnOfSqlOutsideFencedTransaction))
-            RunningRequest.Innermost?.WarnOnce(FencingLog.RawSqlBeside, context.GetType().Name);
+            RunningRequest.Innermost?.WarnOnce(FencingLog.RawSqlOutsideTransaction, context.GetType().Name);
         if (steps.HasFlag(FenceSteps.CheckWrite))
             watch!.Writes.BeforeCommand(facts.Source, command.CommandText);
     }

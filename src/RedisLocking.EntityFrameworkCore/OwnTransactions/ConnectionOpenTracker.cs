@@ -19,7 +19,7 @@ internal sealed class ConnectionOpenTracker(IServiceProvider services, IDbContex
 
     private readonly IConcurrencyDetector _detector = (IConcurrencyDetector)ActivatorUtilities.CreateInstance(services, DefaultDetectorType);
     private readonly bool _detectsOperations = options.FindExtension<CoreOptionsExtension>()?.ThreadSafetyChecksEnabled ?? true;
-    private int _operations;
+    private int _runningOperationCount;
 
     /// <summary>Gets or sets whether EF Core is about to open the connection for a transaction, or for a command that isn't a query or a save.</summary>
     public bool ExpectsOpenByEF { get; set; }
@@ -31,7 +31,7 @@ internal sealed class ConnectionOpenTracker(IServiceProvider services, IDbContex
     public bool IsOpenedByApplication { get; set; }
 
     // Without thread safety checks, EF Core doesn't report its operations, so every open through EF Core is assumed to be for one of them.
-    private bool IsOpeningForEF => IsOpeningThroughEF && (ExpectsOpenByEF || _operations > 0 || !_detectsOperations);
+    private bool IsOpeningForEFOperation => IsOpeningThroughEF && (ExpectsOpenByEF || _runningOperationCount > 0 || !_detectsOperations);
 
     /// <summary>Marks the next open of a connection as EF Core's. A HiLo value generator creates its command without a reference to the context.</summary>
     public static void ExpectWithoutContext(DbConnection connection) => ExpectedWithoutContext.AddOrUpdate(connection, null);
@@ -40,20 +40,20 @@ internal sealed class ConnectionOpenTracker(IServiceProvider services, IDbContex
     public void OnOpened(DbConnection connection)
     {
         var wasExpected = ExpectedWithoutContext.Remove(connection);
-        IsOpenedByApplication = !IsOpeningForEF && !wasExpected;
+        IsOpenedByApplication = !IsOpeningForEFOperation && !wasExpected;
     }
 
     public ConcurrencyDetectorCriticalSectionDisposer EnterCriticalSection()
     {
         // Return a disposer for this instance instead of the inner detector's, so that the exit is also counted.
         _ = _detector.EnterCriticalSection();
-        _operations++;
+        _runningOperationCount++;
         return new(this);
     }
 
     public void ExitCriticalSection()
     {
-        _operations--;
+        _runningOperationCount--;
         _detector.ExitCriticalSection();
     }
 

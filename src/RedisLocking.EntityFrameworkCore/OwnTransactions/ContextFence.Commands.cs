@@ -10,7 +10,7 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 internal sealed partial class ContextFence
 {
     /// <summary>Gets a value indicating whether there is no locked request, no transaction, and no unsaved change that was made under a lock.</summary>
-    private bool IsIdle => RunningRequest.Innermost is null && _hidden is null && !_tracked.HasUnsaved && GetCurrentTransaction() is null;
+    private bool IsIdle => RunningRequest.Innermost is null && _hiddenTransaction is null && !_entityTracker.HasUnsaved && GetCurrentTransaction() is null;
 
     /// <summary>Handles a command that can't need the fence, without allocating. Returns false for any other command.</summary>
     public bool TrySkipCommand(CommandSource source)
@@ -32,20 +32,20 @@ internal sealed partial class ContextFence
     /// <param name="command">The command that is about to run.</param>
     /// <param name="facts">The facts that were known when EF Core created the command.</param>
     /// <param name="isExposed">Whether the application has the underlying <c>DbTransaction</c> of the current transaction.</param>
-    public async ValueTask<(CommandFacts Facts, List<HeldLock> Locks)> DescribeAsync(DbCommand command, CommandFacts facts, bool isExposed)
+    public async ValueTask<(CommandFacts Facts, List<HeldLock> Locks)> PrepareCommandAsync(DbCommand command, CommandFacts facts, bool isExposed)
     {
         var locks = HeldLock.FromCurrentFlow();
         var transaction = GetCurrentTransaction();
         OnCommand(locks, facts.Source);
         if (facts.Source == CommandSource.SaveChanges)
-            locks.AddRange(_tracked.GetLocksOfUnsavedChanges());
+            locks.AddRange(_entityTracker.GetLocksOfUnsavedChanges());
 
-        await EndFinishedCommandAsync().ConfigureAwait(false);
-        if (_hidden is not null)
+        await CommitIfReaderClosedAsync().ConfigureAwait(false);
+        if (_hiddenTransaction is not null)
         {
             // The results of a previous command are still being read, so this command must use that command's transaction.
-            transaction = _hidden.Guarded;
-            command.Transaction = transaction.Local;
+            transaction = _hiddenTransaction.Guarded;
+            command.Transaction = transaction.DriverTransaction;
         }
 
         facts = facts with
@@ -65,7 +65,7 @@ internal sealed partial class ContextFence
 
         facts = facts with
         {
-            Transaction = GetKind(transaction, isExposed),
+            Transaction = GetTransactionKind(transaction, isExposed),
             IsInFencedDatabase = FencedHandlers.IsRunningInDatabaseOf(Context),
             Effect = GetEffect(command, facts),
         };
@@ -80,7 +80,7 @@ internal sealed partial class ContextFence
         var effect = facts.Effect;
         GuardedTransaction? transaction = null;
         if (steps.HasFlag(FenceSteps.DependOnLocks))
-            transaction = _hidden?.Guarded ?? _transaction;
+            transaction = _hiddenTransaction?.Guarded ?? _transaction;
         if (transaction is not null)
             DependOn(transaction, locks);
 
@@ -98,7 +98,7 @@ internal sealed partial class ContextFence
 
     private void WarnBeforeCommand(FenceSteps steps, List<HeldLock> locks, GuardedTransaction? transaction)
     {
-        if (steps.HasFlag(FenceSteps.WarnOfOldEntities) && _tracked.FindModifiedOldEntity() is { } entityTypeName)
+        if (steps.HasFlag(FenceSteps.WarnOfOldEntities) && _entityTracker.FindModifiedOldEntityType() is { } entityTypeName)
             FenceWarnings.OnSaveOfOldEntity(entityTypeName);
         if (steps.HasFlag(FenceSteps.TrackRead))
             Warnings.BeforeUnfencedRead(_transaction);
@@ -112,22 +112,22 @@ internal sealed partial class ContextFence
         if (steps.HasFlag(FenceSteps.RecheckToken))
             await RecheckAsync(locks, effect, cancellationToken).ConfigureAwait(false);
         if (steps.HasFlag(FenceSteps.RestartTransaction))
-            await ReopenIfEndedAsync(transaction!, cancellationToken).ConfigureAwait(false);
+            await RestartTransactionIfEndedAsync(transaction!, cancellationToken).ConfigureAwait(false);
 
         // Beginning a hidden transaction also records the tokens.
         if (steps.HasFlag(FenceSteps.BeginTransaction))
             transaction = await BeginHiddenTransactionAsync(command, effect, steps, locks, cancellationToken).ConfigureAwait(false);
         else if (steps.HasFlag(FenceSteps.RecordToken))
-            await _checker.CheckAsync(locks, RowCheck.Record(transaction, effect), cancellationToken).ConfigureAwait(false);
+            await _checker.EnsureRowStateAsync(locks, RowCheck.Record(transaction, effect), cancellationToken).ConfigureAwait(false);
 
         if (steps.HasFlag(FenceSteps.LockRow))
-            await _checker.CheckAsync(transaction!.Locks, RowCheck.Lock(transaction, effect), cancellationToken).ConfigureAwait(false);
+            await _checker.EnsureRowStateAsync(transaction!.Locks, RowCheck.Lock(transaction, effect), cancellationToken).ConfigureAwait(false);
         return transaction;
     }
 
     private void OnCommand(IReadOnlyList<HeldLock> locks, CommandSource source)
     {
-        var completedRequest = _tracked.OnCommand(locks, source);
+        var completedRequest = _entityTracker.OnCommand(locks, source);
         if (completedRequest is not null)
             Warnings.OnWriteAfterRequest(completedRequest);
 
@@ -158,7 +158,7 @@ internal sealed partial class ContextFence
                 held.HasWritten = true;
         }
 
-        _hiddenTransactionOfSave = facts.Source == CommandSource.SaveChanges ? _hidden?.Guarded : null;
+        _hiddenTransactionOfSave = facts.Source == CommandSource.SaveChanges ? _hiddenTransaction?.Guarded : null;
         if (_transaction is { } transaction)
             TrackEffectOnTransaction(transaction, facts);
     }
@@ -178,11 +178,11 @@ internal sealed partial class ContextFence
             transaction.HasSnapshot = _checker.Rows.UsesSnapshots(transaction);
     }
 
-    private TransactionKind GetKind(GuardedTransaction? transaction, bool isExposed)
+    private TransactionKind GetTransactionKind(GuardedTransaction? transaction, bool isExposed)
     {
         if (transaction?.FindSession(connection.DbConnection) is null)
             return TransactionKind.None;
-        if (transaction.Local is null)
+        if (transaction.DriverTransaction is null)
             return TransactionKind.OfScope;
         return isExposed ? TransactionKind.Exposed : TransactionKind.OfContext;
     }
@@ -200,14 +200,14 @@ internal sealed partial class ContextFence
     private Task<CheckResult> RecheckAsync(List<HeldLock> locks, SqlEffect effect, CancellationToken cancellationToken)
     {
         _checker.KnownRows.Clear();
-        return _checker.CheckAsync(locks, RowCheck.Record(transaction: null, effect), cancellationToken);
+        return _checker.EnsureRowStateAsync(locks, RowCheck.Record(transaction: null, effect), cancellationToken);
     }
 
     // After a deadlock or an implicit commit, MySQL autocommits each later write, which bypasses the check before the commit. A new transaction prevents that.
-    private async Task ReopenIfEndedAsync(GuardedTransaction transaction, CancellationToken cancellationToken)
+    private async Task RestartTransactionIfEndedAsync(GuardedTransaction transaction, CancellationToken cancellationToken)
     {
         var session = transaction.FindSession(connection.DbConnection)!;
-        var isFenced = transaction is { Local: not null, Locks.Count: > 0, Rejection: null };
+        var isFenced = transaction is { DriverTransaction: not null, Locks.Count: > 0, Rejection: null };
         if (!isFenced)
             return;
 

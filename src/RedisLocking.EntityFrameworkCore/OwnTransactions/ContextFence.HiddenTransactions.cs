@@ -7,35 +7,35 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 // This part begins and commits the hidden transaction of a write that would otherwise autocommit. See CommandTransaction.
 internal sealed partial class ContextFence
 {
-    private CommandTransaction? _hidden;
+    private CommandTransaction? _hiddenTransaction;
 
     // The hidden transaction of the latest command if that command is a save. It outlives the command, because the save can still fail afterward.
     private GuardedTransaction? _hiddenTransactionOfSave;
 
     public void OnReaderOpened(DbCommand command, DbDataReader reader)
     {
-        if (_hidden?.Command == command)
-            _hidden.Reader = reader;
+        if (_hiddenTransaction?.Command == command)
+            _hiddenTransaction.Reader = reader;
     }
 
-    public bool HasHiddenTransaction(DbCommand command) => _hidden?.Command == command;
+    public bool HasHiddenTransaction(DbCommand command) => _hiddenTransaction?.Command == command;
 
     /// <summary>Returns the exception to throw if a command has failed because it wrote in a transaction that the fence has made read-only.</summary>
     public LockLostException? FindRejection(DbCommand command, Exception failure)
     {
         var isReadOnlyError = failure is DbException { SqlState: FenceRows.ReadOnlyTransaction };
-        return isReadOnlyError && HasHiddenTransaction(command) ? _hidden!.WriteRejection : null;
+        return isReadOnlyError && HasHiddenTransaction(command) ? _hiddenTransaction!.WriteRejection : null;
     }
 
     /// <summary>Commits the hidden transaction of the previous command if its reader is already closed.</summary>
     /// <remarks>With a retrying strategy, EF Core buffers all rows, but reports the end of the reader only after the application has used them.</remarks>
-    public Task EndFinishedCommandAsync() =>
-        _hidden?.Reader is { IsClosed: true } ? EndCommandAsync(hasFailed: false) : Task.CompletedTask;
+    public Task CommitIfReaderClosedAsync() =>
+        _hiddenTransaction?.Reader is { IsClosed: true } ? EndHiddenTransactionAsync(hasFailed: false) : Task.CompletedTask;
 
     /// <inheritdoc cref="CommandTransaction.EndAsync"/>
-    public async Task EndCommandAsync(bool hasFailed)
+    public async Task EndHiddenTransactionAsync(bool hasFailed)
     {
-        var hidden = Interlocked.Exchange(ref _hidden, null);
+        var hidden = Interlocked.Exchange(ref _hiddenTransaction, null);
         if (hidden is null)
             return;
 
@@ -62,7 +62,7 @@ internal sealed partial class ContextFence
     {
         // Record the tokens before the transaction begins, so that they remain recorded if the command fails.
         var unrecorded = locks.FindAll(held => !_checker.Rows.GetLeaseState(held).IsRecorded);
-        await _checker.CheckAsync(unrecorded, RowCheck.Record(transaction: null, effect), cancellationToken).ConfigureAwait(false);
+        await _checker.EnsureRowStateAsync(unrecorded, RowCheck.Record(transaction: null, effect), cancellationToken).ConfigureAwait(false);
 
         var hidden = await CommandTransaction.BeginAsync(command, cancellationToken).ConfigureAwait(false);
         if (hidden is null)
@@ -84,7 +84,7 @@ internal sealed partial class ContextFence
         if (includesCommit)
             hidden.AppendCommit();
         hidden.MayBeEndedByCommand = steps.HasFlag(FenceSteps.WatchForCommit) && !includesCommit;
-        _hidden = hidden;
+        _hiddenTransaction = hidden;
         return hidden.Guarded;
     }
 
@@ -109,7 +109,7 @@ internal sealed partial class ContextFence
         try
         {
             var locks = hidden.Guarded.Locks;
-            var result = await _checker.CheckAsync(locks, check, cancellationToken).ConfigureAwait(false);
+            var result = await _checker.EnsureRowStateAsync(locks, check, cancellationToken).ConfigureAwait(false);
             if (result == CheckResult.Superseded)
             {
                 // A raw query can call a function that writes. In a read-only transaction, the database rejects that.

@@ -34,9 +34,9 @@ internal sealed partial class ContextFence
         var isStillGuarded = request.IsFenced && FencedHandlers.IsRunningInDatabaseOf(Context);
         var hasUnsaved = false;
         if (belongsToScope && locks.Count > 0 && !isStillGuarded)
-            hasUnsaved = _tracked.TrackUnsavedChanges(locks);
+            hasUnsaved = _entityTracker.TrackUnsavedChanges(locks);
 
-        var isInOpenTransactionScope = _transaction is { Local: null, IsOpen: true };
+        var isInOpenTransactionScope = _transaction is { DriverTransaction: null, IsOpen: true };
         if (hasUnsaved || hasTransaction || isInOpenTransactionScope)
         {
             foreach (var held in locks)
@@ -45,19 +45,19 @@ internal sealed partial class ContextFence
         }
 
         if (!belongsToScope && locks.Count > 0)
-            _tracked.WatchForLateSave(request);
+            _entityTracker.WatchForLateSave(request);
         if (request.Enclosing is null)
-            _tracked.OnOutermostRequestCompleted();
+            _entityTracker.OnOutermostRequestCompleted();
         return false;
     }
 
     /// <inheritdoc cref="LockedEntityTracker.OnAttached"/>
-    public void OnAttached(object entity) => _tracked.OnAttached(entity);
+    public void OnAttached(object entity) => _entityTracker.OnAttached(entity);
 
     public void OnSaved()
     {
         _hiddenTransactionOfSave = null;
-        _tracked.ForgetSaved();
+        _entityTracker.ForgetSaved();
     }
 
     /// <summary>Marks the hidden transaction of a save as failed. Some errors occur only while the results are read, after the command has succeeded.</summary>

@@ -42,7 +42,7 @@ internal sealed partial class ContextFence(
         HasInterceptors = Array.Exists(interceptors, static interceptor => interceptor is IDbCommandInterceptor or IDbTransactionInterceptor),
     };
 
-    private readonly LockedEntityTracker _tracked = new(connection.Context);
+    private readonly LockedEntityTracker _entityTracker = new(connection.Context);
     private GuardedTransaction? _transaction;
 
     // True if the database session might have a setting that selects another schema. Such a setting is lost when the connection is reopened.
@@ -57,7 +57,7 @@ internal sealed partial class ContextFence(
     /// Gets a value indicating whether a token must still be recorded in a database that allows only one writer, such as SQLite. Recording it would wait
     /// for any other transaction that writes.
     /// </summary>
-    public bool NeedsWriteLock => FindUnrecorded().Count > 0 && _checker.Rows.Provider.HasOneWriter;
+    public bool NeedsDatabaseWriteLock => GetUnrecordedLocks().Count > 0 && _checker.Rows.Provider.HasOneWriter;
 
     private DbContext Context => connection.Context;
 
@@ -68,10 +68,10 @@ internal sealed partial class ContextFence(
     /// That needs a connection that isn't enlisted. If the scope is older than a lock, or the database was already used under a lock, the scope might have
     /// the last connection of the pool. Opening another one could then wait until it times out, so this method returns false.
     /// </remarks>
-    public bool CanRecordBefore(System.Transactions.Transaction scope)
+    public bool CanRecordBeforeScope(System.Transactions.Transaction scope)
     {
         var isEnlisted = scope.Equals(_transaction?.Identity);
-        if (isEnlisted || FindUnrecorded().Count == 0)
+        if (isEnlisted || GetUnrecordedLocks().Count == 0)
             return false;
 
         return HeldLock.FromCurrentFlow().TrueForAll(held => held.Request.AmbientAtStart != scope && !held.HasRead && !held.WasRecorded);
@@ -81,7 +81,7 @@ internal sealed partial class ContextFence(
     /// <exception cref="LockLostException">A newer holder has recorded its token.</exception>
     public async Task RecordBeforeHandlerAsync(CancellationToken cancellationToken)
     {
-        var locks = FindUnrecorded();
+        var locks = GetUnrecordedLocks();
         var transaction = GetCurrentTransaction();
         if (transaction is not null)
             DependOn(transaction, locks);
@@ -89,7 +89,7 @@ internal sealed partial class ContextFence(
         // From now on, the handler can read through connections that the fence doesn't see.
         foreach (var held in locks)
             held.HasRead = true;
-        await _checker.CheckAsync(locks, RowCheck.Record(transaction, SqlEffect.Read), cancellationToken).ConfigureAwait(false);
+        await _checker.EnsureRowStateAsync(locks, RowCheck.Record(transaction, SqlEffect.Read), cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Records the tokens before a transaction begins, so that its snapshot is created afterward and its rollback can't undo them.</summary>
@@ -98,13 +98,13 @@ internal sealed partial class ContextFence(
         if (connection.DbConnection.State != ConnectionState.Open)
             return;
 
-        var locks = FindUnrecorded();
+        var locks = GetUnrecordedLocks();
         if (locks.Count == 0 || GetCurrentTransaction() is not null)
             return;
 
         try
         {
-            await _checker.CheckAsync(locks, RowCheck.Record(transaction: null, SqlEffect.Read), cancellationToken).ConfigureAwait(false);
+            await _checker.EnsureRowStateAsync(locks, RowCheck.Record(transaction: null, SqlEffect.Read), cancellationToken).ConfigureAwait(false);
         }
         catch (LockLostException)
         {
@@ -139,7 +139,7 @@ internal sealed partial class ContextFence(
         if (isExposed)
             _checker.KnownRows.Clear();
         var check = CreateCommitCheck(transaction, transaction.Effect);
-        await _checker.CheckAsync(transaction.Locks, check, cancellationToken).ConfigureAwait(false);
+        await _checker.EnsureRowStateAsync(transaction.Locks, check, cancellationToken).ConfigureAwait(false);
         if (transaction.Effect.Writes())
             Warnings.OnWriteChecked(transaction.Locks);
     }
@@ -163,7 +163,7 @@ internal sealed partial class ContextFence(
         // Skip the rows that are already locked. The application might request the transaction again while a reader is open, when no statement can be sent.
         var unlocked = transaction.Locks.Where(held => !transaction.HasLockedRow(held));
         var check = RowCheck.Lock(transaction, SqlEffect.RawQuery) with { IsSynchronous = true };
-        await _checker.CheckAsync(unlocked, check, CancellationToken.None).ConfigureAwait(false);
+        await _checker.EnsureRowStateAsync(unlocked, check, CancellationToken.None).ConfigureAwait(false);
         OnConnectionExposed(transaction.Locks);
 
         // The fence won't see the application's writes, so assume that it makes some.
@@ -185,7 +185,7 @@ internal sealed partial class ContextFence(
 
         // The transaction can still write, so specify an effect that counts as a write. Standalone does, and unlike Write, it tolerates a missing table.
         var check = RowCheck.Lock(transaction, SqlEffect.Standalone);
-        return _checker.CheckAsync(locks, check, CancellationToken.None);
+        return _checker.EnsureRowStateAsync(locks, check, CancellationToken.None);
     }
 
     /// <summary>Stores the outcome of an EF Core transaction, and removes its idle limit. The connection must still be open.</summary>
@@ -230,16 +230,16 @@ internal sealed partial class ContextFence(
     {
         _transaction?.End();
         _transaction = null;
-        _hidden = null;
+        _hiddenTransaction = null;
         _hiddenTransactionOfSave = null;
         OpenTracker.ExpectsOpenByEF = false;
         _checker.KnownRows.Clear();
-        _tracked.Clear();
+        _entityTracker.Clear();
     }
 
     private Task RecordAfterOpenAsync(CancellationToken cancellationToken)
     {
-        var locks = FindUnrecorded();
+        var locks = GetUnrecordedLocks();
         if (locks.Count == 0)
             return Task.CompletedTask;
         if (OpenTracker.IsOpeningThroughEF)
@@ -247,7 +247,7 @@ internal sealed partial class ContextFence(
 
         // The caller is the driver's StateChange event, which is synchronous.
         var check = RowCheck.Record(transaction: null, SqlEffect.Read) with { IsSynchronous = true };
-        return _checker.CheckAsync(locks, check, CancellationToken.None);
+        return _checker.EnsureRowStateAsync(locks, check, CancellationToken.None);
     }
 
     private RowCheck CreateCommitCheck(GuardedTransaction transaction, SqlEffect effect)
@@ -301,7 +301,7 @@ internal sealed partial class ContextFence(
     /// <summary>
     /// Returns the current locks whose tokens this context hasn't committed. The list is empty in a <c>[Fenced]</c> handler, which records the tokens itself.
     /// </summary>
-    private List<HeldLock> FindUnrecorded()
+    private List<HeldLock> GetUnrecordedLocks()
     {
         var locks = HeldLock.FromCurrentFlow();
         if (locks.Count == 0 || FencedHandlers.IsRunningInDatabaseOf(Context))

@@ -47,30 +47,30 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
 
     /// <summary>Brings the fence rows of the locks into the state that <paramref name="check"/> requires.</summary>
     /// <exception cref="LockLostException">A row has a newer token. If the check has a transaction, that transaction can commit nothing.</exception>
-    public async Task<CheckResult> CheckAsync(IEnumerable<HeldLock> locks, RowCheck check, CancellationToken cancellationToken)
+    public async Task<CheckResult> EnsureRowStateAsync(IEnumerable<HeldLock> locks, RowCheck check, CancellationToken cancellationToken)
     {
         if (check.Transaction?.Rejection is { } previous)
             throw new LockLostException(previous.Name, previous.Message, previous);
 
-        var transaction = check.Transaction?.FindSession(connection.DbConnection);
+        var transactionSession = check.Transaction?.FindSession(connection.DbConnection);
 
         // A completed transaction can commit nothing more, so there is nothing to protect.
-        var hasTransactionEnded = check.Transaction is not null && transaction is null;
+        var hasTransactionEnded = check.Transaction is not null && transactionSession is null;
         if (hasTransactionEnded)
             return CheckResult.Passed;
 
-        var session = transaction ?? new SqlSession(connection.DbConnection, check.EndedTransaction);
+        var session = transactionSession ?? new SqlSession(connection.DbConnection, check.EndedTransaction);
         session.CommandTimeout = connection.CommandTimeout;
         session.IsSynchronous = check.IsSynchronous;
         HashSet<HeldLock> attempted = [];
         try
         {
-            return await CheckPendingAsync(locks, attempted, session, check, cancellationToken).ConfigureAwait(false);
+            return await CheckInBatchesAsync(locks, attempted, session, check, cancellationToken).ConfigureAwait(false);
         }
         catch (DbException failure) when (FenceRows.CannotWrite(failure) && !BecameReadOnlyAfterWrite(check, failure))
         {
             // Skipping is safe, because if the application's command writes, it fails with the same error.
-            return Skip(attempted, check, SkipReason.ReadOnly);
+            return MarkSkipped(attempted, check, SkipReason.ReadOnly);
         }
         catch (DbException failure)
         {
@@ -79,20 +79,20 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
         }
         catch (InvalidOperationException failure) when (!check.RequiresTable && Rows.IsMissingTable(failure))
         {
-            return Skip(attempted, check, SkipReason.MissingTable);
+            return MarkSkipped(attempted, check, SkipReason.MissingTable);
         }
-        catch (ArgumentException failure) when (transaction is not null && Rows.HasEndedUnnoticed(failure))
+        catch (ArgumentException failure) when (transactionSession is not null && Rows.IsImplicitCommit(failure))
         {
             // There is no transaction in which the rows could be locked, so only check the tokens.
-            var withoutTransaction = RowCheck.Record(transaction: null, check.Effect) with { EndedTransaction = transaction.Transaction };
-            return await CheckAsync(locks, withoutTransaction, cancellationToken).ConfigureAwait(false);
+            var withoutTransaction = RowCheck.Record(transaction: null, check.Effect) with { EndedTransaction = transactionSession.Transaction };
+            return await EnsureRowStateAsync(locks, withoutTransaction, cancellationToken).ConfigureAwait(false);
         }
-        catch (LockLostException rejection) when (transaction is not null)
+        catch (LockLostException rejection) when (transactionSession is not null)
         {
             // Abort the transaction, because the application might catch the exception and commit anyway.
             check.Transaction!.Rejection = rejection;
             await check.Transaction.RemoveIdleLimitAsync().ConfigureAwait(false);
-            await Rows.AbortAsync(transaction).ConfigureAwait(false);
+            await Rows.AbortAsync(transactionSession).ConfigureAwait(false);
             throw;
         }
     }
@@ -106,7 +106,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
     }
 
     /// <summary>Checks the locks in batches. Each batch is first added to <paramref name="attempted"/>, so that the caller can attribute a failure.</summary>
-    private async Task<CheckResult> CheckPendingAsync(
+    private async Task<CheckResult> CheckInBatchesAsync(
         IEnumerable<HeldLock> locks, HashSet<HeldLock> attempted, SqlSession session, RowCheck check, CancellationToken cancellationToken)
     {
         var comparison = new TokenComparison(this, session, check);
@@ -115,7 +115,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
             attempted.UnionWith(batch);
             var reason = await FindSkipReasonAsync(session, check, cancellationToken).ConfigureAwait(false);
             if (reason != SkipReason.None)
-                return Skip(attempted, check, reason);
+                return MarkSkipped(attempted, check, reason);
 
             await comparison.RunAsync(batch, cancellationToken).ConfigureAwait(false);
         }
@@ -133,7 +133,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
             .Select(held => Rows.GetLatestSuccessor(held))
             .Where(held => !attempted.Contains(held))
             .Where(held => check.Transaction is null || !check.Transaction.HasLockedRowForNewerLease(held))
-            .Where(held => KnownRows.GetState(held, check.Transaction) < check.Required)
+            .Where(held => KnownRows.GetState(held, check.Transaction) < check.RequiredState)
             .DistinctBy(held => held.Entry.Name),
     ];
 
@@ -147,7 +147,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
         {
             // It's harmless if a hidden transaction is aborted, because the command then runs without it.
             transaction.CanUseFenceTable = true;
-            if (Rows.Provider.BeginWithDefaults is { } begin)
+            if (Rows.Provider.BeginWithDefaultsStatement is { } begin)
                 session.PrependToNext(begin);
             return SkipReason.None;
         }
@@ -168,7 +168,7 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
     }
 
     /// <summary>Records that the check of the locks was skipped, and returns <see cref="CheckResult.Skipped"/>.</summary>
-    private CheckResult Skip(HashSet<HeldLock> locks, RowCheck check, SkipReason reason)
+    private CheckResult MarkSkipped(HashSet<HeldLock> locks, RowCheck check, SkipReason reason)
     {
         _hasSkippedCheck = true;
         foreach (var held in locks)

@@ -25,7 +25,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
 
     private DbConnection Connection => connection.DbConnection;
 
-    private SqlTable Table => _tables.Fences;
+    private SqlTable Table => _tables.FenceTable;
 
     private SqlDatabase Database => Table.Database!;
 
@@ -41,7 +41,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
     public bool IsMissingTable(InvalidOperationException failure) => _tables.IsMissingTable(failure);
 
     /// <summary>Returns whether an error means that a statement of the application has committed implicitly, as a schema change does on MySQL.</summary>
-    public bool HasEndedUnnoticed(ArgumentException failure) => failure.InnerException is DbException cause && Database.IsOutsideOfTransaction(cause);
+    public bool IsImplicitCommit(ArgumentException failure) => failure.InnerException is DbException cause && Database.IsOutsideOfTransaction(cause);
 
     public LeaseFenceState GetLeaseState(HeldLock held) => LeaseFenceState.GetOrCreate(held.Lease, Connection, Table);
 
@@ -84,7 +84,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
         if (!transaction.IsOpen)
             return false;
 
-        var hasDefaultLevel = transaction.Local is null && IgnoresLevelOfScope();
+        var hasDefaultLevel = transaction.DriverTransaction is null && IgnoresScopeIsolationLevel();
         var level = hasDefaultLevel ? IsolationLevel.Unspecified : transaction.IsolationLevel;
         return Provider.SnapshotLevels.Contains(level);
     }
@@ -112,7 +112,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
             RowState.Locked => Database.LockMatchingRow,
             _ => SqlDatabase.FindMatchingRow,
         };
-        return FindMissingAsync(session, statements, locks, cancellationToken);
+        return FindLocksWithoutResultAsync(session, statements, locks, cancellationToken);
     }
 
     /// <summary>Records the tokens, which locks the rows in a transaction. Returns the first lock whose row has a newer token, or null.</summary>
@@ -124,7 +124,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
             return await RecordWithAutocommitAsync(session, locks, cancellationToken).ConfigureAwait(false);
 
         FenceEntry[] entries = [.. locks.Select(held => held.Entry)];
-        var rejected = await _tables.Fence.FindRejectedAsync(transaction, entries, cancellationToken).ConfigureAwait(false);
+        var rejected = await _tables.Fence.RecordOrFindRejectedAsync(transaction, entries, cancellationToken).ConfigureAwait(false);
         return locks.Find(held => held.Entry == rejected);
     }
 
@@ -149,7 +149,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
         try
         {
             // The probe is a statement that fails outside of a transaction.
-            await session.ExecuteAsync(Provider.Probe!, [], cancellationToken).ConfigureAwait(false);
+            await session.ExecuteAsync(Provider.TransactionProbe!, [], cancellationToken).ConfigureAwait(false);
             return true;
         }
         catch (DbException failure) when (Database.IsOutsideOfTransaction(failure))
@@ -172,10 +172,10 @@ internal sealed class FenceRows(IRelationalConnection connection)
     public Task AbortAsync(FencedTransaction session) => session.AbortAsync(Table.Dialect);
 
     public Task MakeReadOnlyAsync(SqlSession session, CancellationToken cancellationToken) =>
-        session.ExecuteAsync(Provider.MakeReadOnly!, [], cancellationToken);
+        session.ExecuteAsync(Provider.MakeReadOnlyStatement!, [], cancellationToken);
 
     // By default, MySqlConnector joins a TransactionScope with an XA transaction, which has the server's isolation level.
-    private bool IgnoresLevelOfScope()
+    private bool IgnoresScopeIsolationLevel()
     {
         if (Connection.GetType().Namespace != "MySqlConnector")
             return false;
@@ -194,7 +194,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
             {
                 // The guard statements record a token, and return no row if the fence row has a newer one.
                 var statements = Database.WithAutocommit(Database.Guard);
-                var superseded = await FindMissingAsync(session, statements, locks, cancellationToken).ConfigureAwait(false);
+                var superseded = await FindLocksWithoutResultAsync(session, statements, locks, cancellationToken).ConfigureAwait(false);
                 return superseded.FirstOrDefault();
             }
             catch (DbException failure) when (attempt < MaxRecordAttempts && Database.IsConflict(failure))
@@ -221,12 +221,12 @@ internal sealed class FenceRows(IRelationalConnection connection)
 
     private async Task<bool> HasResultAsync(SqlSession session, string query, HeldLock held, CancellationToken cancellationToken)
     {
-        var missing = await FindMissingAsync(session, query, [held], cancellationToken).ConfigureAwait(false);
+        var missing = await FindLocksWithoutResultAsync(session, query, [held], cancellationToken).ConfigureAwait(false);
         return missing.Count == 0;
     }
 
     /// <summary>Runs the statements for each lock, and returns the locks for which they returned no row.</summary>
-    private async Task<List<HeldLock>> FindMissingAsync(
+    private async Task<List<HeldLock>> FindLocksWithoutResultAsync(
         SqlSession session, string statements, List<HeldLock> locks, CancellationToken cancellationToken)
     {
         if (locks.Count == 0)

@@ -40,7 +40,7 @@ internal sealed class FenceWarnings(DbContext context)
     public void BeforeCommand(List<HeldLock> locks, GuardedTransaction? transaction, FenceSteps steps)
     {
         if (steps.HasFlag(FenceSteps.WarnOfSharedLock))
-            RunningRequest.Innermost?.WarnOnce(FencingLog.ManyHolders, ContextName);
+            RunningRequest.Innermost?.WarnOnce(FencingLog.WriteUnderSharedLock, ContextName);
         if (steps.HasFlag(FenceSteps.WarnOfUnguardedSql))
             OnUnguardedSql();
         if (!steps.HasFlag(FenceSteps.TrackWrite))
@@ -69,7 +69,7 @@ internal sealed class FenceWarnings(DbContext context)
     public void OnWriteChecked(IEnumerable<HeldLock> locks)
     {
         var unprotected = locks.FirstOrDefault(held => held.HasUnprotectedRead);
-        unprotected?.Request.WarnOnce(FencingLog.ReadUnclaimed, ContextName);
+        unprotected?.Request.WarnOnce(FencingLog.ReadWithoutRecordedToken, ContextName);
     }
 
     /// <summary>Reports that the snapshot of a transaction can miss a commit of the previous lock holder.</summary>
@@ -93,7 +93,7 @@ internal sealed class FenceWarnings(DbContext context)
     public void OnMissingTable(HeldLock held, SqlEffect effect)
     {
         if (effect is SqlEffect.RawQuery or SqlEffect.RawWrite)
-            held.Request.WarnOnce(FencingLog.NoFenceTable, ContextName);
+            held.Request.WarnOnce(FencingLog.SqlWithoutFenceTable, ContextName);
     }
 
     private static bool HasCommittedInOtherTransaction(HeldLock held, GuardedTransaction? current) =>

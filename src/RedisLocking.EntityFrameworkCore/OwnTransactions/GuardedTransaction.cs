@@ -23,7 +23,7 @@ internal sealed class GuardedTransaction(object identity)
     public object Identity => identity;
 
     /// <summary>Gets the underlying transaction, or null in a <c>TransactionScope</c>.</summary>
-    public DbTransaction? Local { get; } = identity as DbTransaction ?? (identity as IDbContextTransaction)?.GetDbTransaction();
+    public DbTransaction? DriverTransaction { get; } = identity as DbTransaction ?? (identity as IDbContextTransaction)?.GetDbTransaction();
 
     /// <summary>Gets the locks whose tokens must pass the check before the transaction can commit.</summary>
     public HashSet<HeldLock> Locks { get; } = [];
@@ -61,17 +61,17 @@ internal sealed class GuardedTransaction(object identity)
     /// <summary>Gets or sets an object that removes the idle limit from the connection when it's disposed.</summary>
     public IAsyncDisposable? IdleLimit { get; set; }
 
-    public bool IsOpen => Local is null
+    public bool IsOpen => DriverTransaction is null
         ? ScopeTransaction.GetStatus(Scope) == TransactionStatus.Active
-        : !_hasEnded && LocalTransaction.Find(Local) is not null;
+        : !_hasEnded && LocalTransaction.Find(DriverTransaction) is not null;
 
     /// <summary>Gets the isolation level. Read it only while the transaction is open, because SqlClient otherwise throws on the next rollback.</summary>
-    public IsolationLevel IsolationLevel => Local?.IsolationLevel ?? ScopeIsolationLevel;
+    public IsolationLevel IsolationLevel => DriverTransaction?.IsolationLevel ?? ScopeIsolationLevel;
 
     /// <summary>Gets whether the level is at least <c>REPEATABLE READ</c>. Read it only while the transaction is open.</summary>
     public bool HasRepeatableReads => IsolationLevel >= IsolationLevel.RepeatableRead;
 
-    /// <summary>Gets the transaction of the <c>TransactionScope</c>. Use it only if <see cref="Local"/> is null.</summary>
+    /// <summary>Gets the transaction of the <c>TransactionScope</c>. Use it only if <see cref="DriverTransaction"/> is null.</summary>
     private Transaction Scope => (Transaction)identity;
 
     private IsolationLevel ScopeIsolationLevel => Scope.IsolationLevel switch
@@ -114,7 +114,7 @@ internal sealed class GuardedTransaction(object identity)
 
     /// <summary>Determines whether both objects represent one database transaction, which multiple contexts can share.</summary>
     public bool IsSameAs(GuardedTransaction other) =>
-        Local is null ? identity.Equals(other.Identity) : Local == other.Local;
+        DriverTransaction is null ? identity.Equals(other.Identity) : DriverTransaction == other.DriverTransaction;
 
     /// <summary>Makes the commit depend on each of the <see cref="InnerLocks"/> whose token any context has recorded.</summary>
     public void DependOnRecordedInnerLocks() => DependOn(InnerLocks.Where(held => held.WasRecorded));
@@ -172,5 +172,5 @@ internal sealed class GuardedTransaction(object identity)
 
     /// <summary>Returns a session that runs statements in the transaction, or null if the driver knows that the transaction has completed.</summary>
     public FencedTransaction? FindSession(DbConnection connection) =>
-        Local is null ? ScopeTransaction.FromEnlisted(connection, Scope) : LocalTransaction.Find(Local);
+        DriverTransaction is null ? ScopeTransaction.FromEnlisted(connection, Scope) : LocalTransaction.Find(DriverTransaction);
 }

@@ -87,11 +87,11 @@ internal sealed class HeldLock
             return [];
 
         return lease.Flatten()
-            .Select(single => ByLease.GetOrAdd(single, static (single, request) => new HeldLock(single, request), request));
+            .Select(singleLease => ByLease.GetOrAdd(singleLease, static (singleLease, request) => new HeldLock(singleLease, request), request));
     }
 
     /// <summary>Returns the instance for a lease that a request has already worked under.</summary>
-    public static HeldLock From(ILockLease single) => ByLease.TryGetValue(single, out var held) ? held : throw new UnreachableException();
+    public static HeldLock From(ILockLease singleLease) => ByLease.TryGetValue(singleLease, out var held) ? held : throw new UnreachableException();
 
     /// <summary>Returns the exclusive locks of all requests in the current async flow.</summary>
     public static List<HeldLock> FromCurrentFlow() => [.. RunningRequest.InCurrentFlow().SelectMany(From)];

@@ -12,10 +12,10 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 internal sealed class LockedEntityTracker(DbContext context)
 {
     private readonly List<(HeldLock Lock, HashSet<object> Entities)> _unsaved = [];
-    private HashSet<object>? _loadedBefore;
+    private HashSet<object>? _loadedBeforeLock;
     private HashSet<object>? _attachedAfterRead;
     private bool _hasReadWithoutLock;
-    private CompletedRequest? _completed;
+    private CompletedRequest? _watchedRequest;
 
     public bool HasUnsaved => _unsaved.Count > 0;
 
@@ -43,10 +43,10 @@ internal sealed class LockedEntityTracker(DbContext context)
     public void Clear()
     {
         _unsaved.Clear();
-        _loadedBefore = null;
+        _loadedBeforeLock = null;
         _attachedAfterRead = null;
         _hasReadWithoutLock = false;
-        _completed = null;
+        _watchedRequest = null;
     }
 
     /// <summary>Tracks which entities were loaded before the lock. Call this before each command.</summary>
@@ -56,12 +56,12 @@ internal sealed class LockedEntityTracker(DbContext context)
         UpdateLoadedBeforeLock(isUnderLock: locks.Count > 0, source);
 
         // Stop watching at a command under a new lock, because it belongs to a later request. A command under the enclosing locks doesn't.
-        if (_completed is { } watched && !locks.All(watched.EnclosingLocks.Contains))
-            _completed = null;
+        if (_watchedRequest is { } watched && !locks.All(watched.EnclosingLocks.Contains))
+            _watchedRequest = null;
         if (source != CommandSource.SaveChanges)
             return null;
 
-        var completed = Interlocked.Exchange(ref _completed, null);
+        var completed = Interlocked.Exchange(ref _watchedRequest, null);
         return completed?.Request;
     }
 
@@ -84,12 +84,12 @@ internal sealed class LockedEntityTracker(DbContext context)
     /// Attributes the next save to a request that has completed. This replaces <see cref="TrackUnsavedChanges"/> for a context that might be in use on
     /// another thread, because its change tracker can't be read safely.
     /// </summary>
-    public void WatchForLateSave(RunningRequest request) => _completed = new CompletedRequest(request, HeldLock.FromCurrentFlow());
+    public void WatchForLateSave(RunningRequest request) => _watchedRequest = new CompletedRequest(request, HeldLock.FromCurrentFlow());
 
     /// <summary>Returns the type name of a modified entity that was loaded before the lock, or null if there is none.</summary>
-    public string? FindModifiedOldEntity()
+    public string? FindModifiedOldEntityType()
     {
-        if (_loadedBefore is not { Count: > 0 } loadedBefore)
+        if (_loadedBeforeLock is not { Count: > 0 } loadedBefore)
             return null;
 
         var modified = GetEntriesWithoutDetection().Find(entry => entry.State == EntityState.Modified && loadedBefore.Contains(entry.Entity));
@@ -123,13 +123,13 @@ internal sealed class LockedEntityTracker(DbContext context)
     {
         if (!isUnderLock)
         {
-            _loadedBefore = null;
+            _loadedBeforeLock = null;
             _hasReadWithoutLock |= source is CommandSource.LinqQuery or CommandSource.FromSqlQuery;
         }
         else if (_hasReadWithoutLock)
         {
-            _loadedBefore = TrackedEntities.ToEntitySet(GetEntriesWithoutDetection().Where(CanOverwrite));
-            _loadedBefore.ExceptWith(_attachedAfterRead ?? []);
+            _loadedBeforeLock = TrackedEntities.ToEntitySet(GetEntriesWithoutDetection().Where(CanOverwrite));
+            _loadedBeforeLock.ExceptWith(_attachedAfterRead ?? []);
             _hasReadWithoutLock = false;
         }
 

@@ -32,10 +32,10 @@ internal enum CheckResult
 }
 
 /// <summary>Represents a request to bring the fence rows of some locks into a state.</summary>
-/// <param name="Required">The state that the rows must reach.</param>
+/// <param name="RequiredState">The state that the rows must reach.</param>
 /// <param name="Transaction">The transaction to check in, or null to autocommit.</param>
 /// <param name="Effect">What the command or commit that follows the check does.</param>
-internal sealed record RowCheck(RowState Required, GuardedTransaction? Transaction, SqlEffect Effect)
+internal sealed record RowCheck(RowState RequiredState, GuardedTransaction? Transaction, SqlEffect Effect)
 {
     /// <summary>
     /// Gets whether the commit follows before the handler continues. The default idle limit applies only then, so that it can't terminate a slow handler.
@@ -48,7 +48,7 @@ internal sealed record RowCheck(RowState Required, GuardedTransaction? Transacti
     /// <summary>Gets a transaction that the database has already completed, but that the driver still requires on each command.</summary>
     public DbTransaction? EndedTransaction { get; init; }
 
-    public bool LocksRows => Required >= RowState.Locked;
+    public bool LocksRows => RequiredState >= RowState.Locked;
 
     /// <summary>Gets whether a missing fence table is an error. Only writes that EF Core generates require it, because raw SQL can be a migration.</summary>
     public bool RequiresTable => Effect == SqlEffect.Write;

@@ -24,7 +24,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
     /// <exception cref="LockLostException">A row has a newer token.</exception>
     public async Task RunAsync(List<HeldLock> locks, CancellationToken cancellationToken)
     {
-        var pending = await ExcludeLockedByOtherTransactionAsync(locks, cancellationToken).ConfigureAwait(false);
+        var pending = await ExcludeWrittenByOtherTransactionAsync(locks, cancellationToken).ConfigureAwait(false);
 
         // SQLite allows only one writer. If another transaction of this async flow has written a fence row, recording any token would wait for it, so
         // the command runs without recording them.
@@ -42,7 +42,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
 
         if (session is FencedTransaction transaction && pending.Count > 0)
         {
-            var state = check.LocksRows ? check.Required : RowState.Locked;
+            var state = check.LocksRows ? check.RequiredState : RowState.Locked;
             await LimitIdleTimeAsync(transaction, pending[0], cancellationToken).ConfigureAwait(false);
             pending = await VerifyAsync(pending, state, cancellationToken).ConfigureAwait(false);
         }
@@ -53,7 +53,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
 
     // Excludes the locks whose rows another transaction of the same lease has written. That transaction already blocks the next holder, and waiting for it
     // would deadlock the request.
-    private async Task<List<HeldLock>> ExcludeLockedByOtherTransactionAsync(List<HeldLock> locks, CancellationToken cancellationToken)
+    private async Task<List<HeldLock>> ExcludeWrittenByOtherTransactionAsync(List<HeldLock> locks, CancellationToken cancellationToken)
     {
         var writtenByOther = await Rows.FindWrittenByOtherAsync(session, locks, cancellationToken).ConfigureAwait(false);
         if (check.LocksRows || check.Effect.Writes())

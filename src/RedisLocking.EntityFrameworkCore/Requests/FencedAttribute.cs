@@ -46,7 +46,7 @@ namespace RedisLocking;
 public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
     where TContext : DbContext
 {
-    private static readonly string Name = typeof(TContext).Name;
+    private static readonly string ContextName = typeof(TContext).Name;
 
     void IFencedWork.CheckSetUp(IServiceProvider services)
     {
@@ -61,9 +61,9 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
         if (answers is not DbContextResponseStore<TContext>)
         {
             throw new InvalidOperationException(
-                $"An [Idempotent] endpoint that is [Fenced<{Name}>] commits its response in the database of {Name}, "
+                $"An [Idempotent] endpoint that is [Fenced<{ContextName}>] commits its response in the database of {ContextName}, "
                 + $"but duplicate requests read another {nameof(IAnswerStore)}. "
-                + $"Call AddFence<{Name}>(options => options.StoreAnswers = true). "
+                + $"Call AddFence<{ContextName}>(options => options.StoreAnswers = true). "
                 + $"Remove your own registration of the store, and leave {nameof(DbContextFencingOptions.StoreAnswers)} on only for this context.");
         }
     }
@@ -92,7 +92,7 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
         if (registration is null && !TestHost.IsTestWithoutHost(services))
         {
             throw new InvalidOperationException(
-                $"[Fenced<{Name}>] needs a registration: call builder.AddFence<{Name}>() or services.AddFencing<{Name}>().");
+                $"[Fenced<{ContextName}>] needs a registration: call builder.AddFence<{ContextName}>() or services.AddFencing<{ContextName}>().");
         }
 
         return registration;

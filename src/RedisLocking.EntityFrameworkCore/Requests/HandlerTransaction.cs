@@ -17,9 +17,9 @@ namespace RedisLocking.EntityFrameworkCore.Requests;
 /// That transaction can commit after the lock is released, because the locked fence row blocks the next holder.
 /// </summary>
 /// <param name="watch">The watch of the transaction.</param>
-/// <param name="begun">The transaction, if the library began it for the handler.</param>
+/// <param name="ownedTransaction">The transaction, if the library began it for the handler.</param>
 /// <param name="outer">The transaction of the context, or null in a <c>TransactionScope</c>.</param>
-internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTransaction? begun, OuterTransaction? outer)
+internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTransaction? ownedTransaction, OuterTransaction? outer)
     : IFencedTransaction, IUnknownOutcomeMarker, IJoinsTransactions
 {
     // In a joined transaction, this savepoint lets a failed handler be rolled back. In a new one, releasing it proves that the transaction is still open.
@@ -29,7 +29,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
     private const string FailedTransaction = "25P02";
 
     // The application's transaction, after the handler's savepoint has been created in it.
-    private IDbContextTransaction? _joined;
+    private IDbContextTransaction? _joinedTransaction;
 
     // The "outcome unknown" response in the pending idempotency record. Duplicate requests receive it if the handler commits the transaction prematurely.
     private AnswerToKeep? _unknownOutcome;
@@ -39,28 +39,28 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
     public bool HasCommitted { get; private set; }
 
     /// <summary>Gets whether the handler runs in a transaction or <c>TransactionScope</c> that the application has started.</summary>
-    public bool IsJoined => begun is null;
+    public bool IsJoined => ownedTransaction is null;
 
     private DbContext Context => watch.Context;
 
-    private string Name => Context.GetType().Name;
+    private string ContextName => Context.GetType().Name;
 
-    private bool IsVerifiedBySavepoint => begun is not null && watch.Tables.Provider.ReleasesSavepoints;
+    private bool IsVerifiedBySavepoint => ownedTransaction is not null && watch.Tables.Provider.ReleasesSavepoints;
 
     public async Task BeginAsync(CancellationToken cancellationToken)
     {
         watch.ThrowIfFailed();
-        watch.Writes.Begin(isBegunForHandler: begun is not null);
+        watch.Writes.Begin(isBegunForHandler: ownedTransaction is not null);
         if (IsVerifiedBySavepoint)
             await SetSavepointAsync(cancellationToken).ConfigureAwait(false);
-        if (begun is not null || outer is null)
+        if (ownedTransaction is not null || outer is null)
             return;
 
         // Save pending changes first. The guard would save them after the savepoint, where a failure of the handler would undo them.
         if (!watch.Leases.IsEmpty)
             await ContextGuard.SavePendingChangesAsync(watch, "the guard of a fenced request", cancellationToken).ConfigureAwait(false);
         await outer.CreateSavepointAsync(Savepoint, cancellationToken).ConfigureAwait(false);
-        _joined = outer.Inner;
+        _joinedTransaction = outer.Inner;
     }
 
     public Task GuardAsync(ILockLease lease, CancellationToken cancellationToken = default)
@@ -71,13 +71,13 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         return ContextGuard.RunAsync(watch, lease, cancellationToken);
     }
 
-    public Task MarkOutcomeUnknownAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken) => RunOrFailAsync(async () =>
+    public Task MarkOutcomeUnknownAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken) => RunAndRecordFailureAsync(async () =>
     {
         await WriteRecordAsync(outcomeUnknown, cancellationToken).ConfigureAwait(false);
         _unknownOutcome = outcomeUnknown;
     });
 
-    public Task KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default) => RunOrFailAsync(async () =>
+    public Task KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default) => RunAndRecordFailureAsync(async () =>
     {
         await VerifyStillOpenAsync().ConfigureAwait(false);
 
@@ -86,11 +86,11 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
             await WriteRecordAsync(answer, cancellationToken).ConfigureAwait(false);
 
         var responseStore = watch.Tables.CreateResponseStore(watch.Connection);
-        await responseStore.KeepAsync(watch.Local!, answer, cancellationToken).ConfigureAwait(false);
+        await responseStore.KeepAsync(watch.DriverTransaction!, answer, cancellationToken).ConfigureAwait(false);
         _unknownOutcome = null;
     });
 
-    public Task CommitAsync() => RunOrFailAsync(async () =>
+    public Task CommitAsync() => RunAndRecordFailureAsync(async () =>
     {
         ThrowIfUnfinished();
         var unsaved = TrackedEntities.GetUnsaved(Context).FindAll(entry => !watch.Saves.Abandoned.Contains(entry.Entity));
@@ -110,26 +110,26 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
     {
         watch.HasHandler = false;
         watch.Savepoints.Clear();
-        if (begun is not null)
-            await DisposeAsync(begun).ConfigureAwait(false);
+        if (ownedTransaction is not null)
+            await DisposeTransactionAsync(ownedTransaction).ConfigureAwait(false);
         else if (HasCommitted)
             watch.Leases.MarkReleased(Savepoint);
         else
-            await LeaveJoinedAsync().ConfigureAwait(false);
+            await RollBackJoinedAsync().ConfigureAwait(false);
     }
 
     private async Task CommitOrReleaseSavepointAsync()
     {
         try
         {
-            if (begun is not null)
-                await begun.CommitAsync(CancellationToken.None).ConfigureAwait(false);
-            else if (_joined is not null)
-                await _joined.ReleaseSavepointAsync(Savepoint, CancellationToken.None).ConfigureAwait(false);
+            if (ownedTransaction is not null)
+                await ownedTransaction.CommitAsync(CancellationToken.None).ConfigureAwait(false);
+            else if (_joinedTransaction is not null)
+                await _joinedTransaction.ReleaseSavepointAsync(Savepoint, CancellationToken.None).ConfigureAwait(false);
         }
         catch (DbException failure) when (IsUnclassifiedDisconnect(failure))
         {
-            throw new CommitInterruptedException(Name, failure);
+            throw new CommitInterruptedException(ContextName, failure);
         }
     }
 
@@ -137,7 +137,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
     private bool IsUnclassifiedDisconnect(DbException failure) =>
         failure is { IsTransient: false, SqlState: not FailedTransaction } && watch.Connection.State != ConnectionState.Open;
 
-    private async Task DisposeAsync(IDbContextTransaction transaction)
+    private async Task DisposeTransactionAsync(IDbContextTransaction transaction)
     {
         try
         {
@@ -152,7 +152,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         }
     }
 
-    private async Task LeaveJoinedAsync()
+    private async Task RollBackJoinedAsync()
     {
         // The rollback undoes the handler's guards and saves. The results aren't needed, because those guards aren't restored, and changes from before the
         // handler were saved before the savepoint.
@@ -165,12 +165,12 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
             // Roll back, because the owner might still commit through the driver. Don't do so after a rejected guard, because on PostgreSQL, that would make
             // the failed transaction usable again.
             var mayRollBack = watch.Failure is null or InvalidOperationException;
-            if (_joined is not null && mayRollBack)
-                await _joined.RollbackToSavepointAsync(Savepoint).ConfigureAwait(false);
+            if (_joinedTransaction is not null && mayRollBack)
+                await _joinedTransaction.RollbackToSavepointAsync(Savepoint).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
-            watch.Fail(failure);
+            watch.SetFailure(failure);
         }
     }
 
@@ -179,11 +179,11 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         if (watch.Savepoints.Count > 0)
         {
             throw new InvalidOperationException(
-                $"A fenced handler has returned without ending a transaction that it began on {Name}. Commit it, or dispose it.");
+                $"A fenced handler has returned without ending a transaction that it began on {ContextName}. Commit it, or dispose it.");
         }
 
         if (!watch.Saves.HasUndoneWrites && watch.History.Lost.FindChange() is { } lost)
-            throw new InvalidOperationException($"A fenced handler has returned with a change that {Name} cannot save. {lost}");
+            throw new InvalidOperationException($"A fenced handler has returned with a change that {ContextName} cannot save. {lost}");
     }
 
     private Task WriteRecordAsync(AnswerToKeep response, CancellationToken cancellationToken)
@@ -191,7 +191,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         if (IsJoined)
         {
             throw new InvalidOperationException(
-                $"An [Idempotent] endpoint that is [Fenced<{Name}>] must commit before it responds, but a transaction was begun before it. "
+                $"An [Idempotent] endpoint that is [Fenced<{ContextName}>] must commit before it responds, but a transaction was begun before it. "
                 + "Remove that transaction, or begin it inside the handler.");
         }
 
@@ -208,8 +208,8 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         _isVerified = true;
         if (!IsVerifiedBySavepoint)
         {
-            if (watch.Tables.Provider.Probe is not null)
-                await watch.ProbeAsync().ConfigureAwait(false);
+            if (watch.Tables.Provider.TransactionProbe is not null)
+                await watch.ThrowIfEndedInDatabaseAsync().ConfigureAwait(false);
             return;
         }
 
@@ -224,16 +224,16 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
     }
 
     // Prefer the driver's methods, because Npgsql sends its savepoint with the next command. MySql.Data has no such methods, so it needs SQL.
-    private Task SetSavepointAsync(CancellationToken cancellationToken) => watch.Local!.SupportsSavepoints
-        ? watch.Local.SaveAsync(Savepoint, cancellationToken)
-        : new SqlSession(watch.Connection, watch.Local).ExecuteAsync($"SAVEPOINT {Savepoint}", [], cancellationToken);
+    private Task SetSavepointAsync(CancellationToken cancellationToken) => watch.DriverTransaction!.SupportsSavepoints
+        ? watch.DriverTransaction.SaveAsync(Savepoint, cancellationToken)
+        : new SqlSession(watch.Connection, watch.DriverTransaction).ExecuteAsync($"SAVEPOINT {Savepoint}", [], cancellationToken);
 
-    private Task ReleaseSavepointAsync() => watch.Local!.SupportsSavepoints
-        ? watch.Local.ReleaseAsync(Savepoint, CancellationToken.None)
-        : new SqlSession(watch.Connection, watch.Local).ExecuteAsync($"RELEASE SAVEPOINT {Savepoint}", [], CancellationToken.None);
+    private Task ReleaseSavepointAsync() => watch.DriverTransaction!.SupportsSavepoints
+        ? watch.DriverTransaction.ReleaseAsync(Savepoint, CancellationToken.None)
+        : new SqlSession(watch.Connection, watch.DriverTransaction).ExecuteAsync($"RELEASE SAVEPOINT {Savepoint}", [], CancellationToken.None);
 
     /// <summary>Runs the action unless the transaction has failed. If the action throws, that failure is also rethrown on every later use.</summary>
-    private async Task RunOrFailAsync(Func<Task> action)
+    private async Task RunAndRecordFailureAsync(Func<Task> action)
     {
         watch.ThrowIfFailed();
         try
@@ -243,12 +243,12 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         catch (DbException failure) when (failure.SqlState == FailedTransaction)
         {
             var rolledBack = watch.CreateEndedEarlyException(failure);
-            watch.Reject(rolledBack);
+            watch.ReplaceFailure(rolledBack);
             throw rolledBack;
         }
         catch (Exception failure)
         {
-            watch.Reject(failure);
+            watch.ReplaceFailure(failure);
             throw;
         }
     }

@@ -34,12 +34,12 @@ internal static class TransactionRunner
         }
 
         var trackedBefore = TrackedEntities.ToEntitySet(context.ChangeTracker.Entries());
-        IDbContextTransaction? begun = null;
+        IDbContextTransaction? ownedTransaction = null;
         if (state.Transaction is null && Transaction.Current is null)
-            begun = await BeginAsync(context, tables, cancellationToken).ConfigureAwait(false);
+            ownedTransaction = await BeginAsync(context, tables, cancellationToken).ConfigureAwait(false);
 
-        var watch = state.StartWatch();
-        var transaction = new HandlerTransaction(watch, begun, state.Outer);
+        var watch = state.GetOrStartWatch();
+        var transaction = new HandlerTransaction(watch, ownedTransaction, state.Outer);
         watch.HasHandler = true;
         watch.Saves.HasUndoneWrites = false;
         watch.IdleLimit = idleLimit ?? watch.IdleLimit;
@@ -65,9 +65,9 @@ internal static class TransactionRunner
             request.DatabaseState = null;
             await transaction.EndAsync().ConfigureAwait(false);
             if (!transaction.HasCommitted)
-                await RestoreAsync(watch.History, entitiesToKeep: trackedBefore).ConfigureAwait(false);
+                await RestoreEntitiesAsync(watch.History, entitiesToKeep: trackedBefore).ConfigureAwait(false);
             else if (watch.Saves.HasUndoneWrites)
-                await RestoreAsync(watch.History, entitiesToKeep: null).ConfigureAwait(false);
+                await RestoreEntitiesAsync(watch.History, entitiesToKeep: null).ConfigureAwait(false);
         }
 
         async Task<TResult> RunWorkAsync()
@@ -102,7 +102,7 @@ internal static class TransactionRunner
     /// <param name="entitiesToKeep">
     /// The entities that remain tracked because the caller might still reference them, or null for all entities. The others are detached.
     /// </param>
-    private static async Task RestoreAsync(TrackingHistory history, HashSet<object>? entitiesToKeep)
+    private static async Task RestoreEntitiesAsync(TrackingHistory history, HashSet<object>? entitiesToKeep)
     {
         var context = history.Context;
         try

@@ -124,7 +124,7 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
         return new FencedContextInfo(registration, context.GetType())
         {
             Dialect = provider.Dialect,
-            FenceTable = tables.Fences.Identity,
+            FenceTable = tables.FenceTable.Identity,
             Database = DatabaseIdentity.From(context.GetService<IDbContextOptions>()),
         };
     }
@@ -132,11 +132,11 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
     private void ReportUnfencedContexts(FencedContextInfo fenced)
     {
         // [Fenced] rejects the writes of any other context that has a registration. Without [Fenced], that context needs its own automatic fence.
-        var covering = fenced.Options.GuardOwnTransactions ? AutomaticFences : registrations;
+        var fencedRegistrations = fenced.Options.GuardOwnTransactions ? AutomaticFences : registrations;
         foreach (var type in RegisteredContexts.FindTypes(fenced.Registration.Services))
         {
             // A context can also be registered under its base class.
-            var isFenced = fenced.Type.IsAssignableTo(type) || covering.Any(registration => registration.ContextType.IsAssignableTo(type));
+            var isFenced = fenced.Type.IsAssignableTo(type) || fencedRegistrations.Any(registration => registration.ContextType.IsAssignableTo(type));
             if (isFenced || IsSuppressed(type))
                 continue;
 

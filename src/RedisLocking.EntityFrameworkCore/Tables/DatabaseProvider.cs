@@ -16,9 +16,9 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
         })
     {
         TableAccessQuery = "SELECT current_setting('transaction_read_only') = 'on', to_regclass('{table}') IS NULL, pg_backend_pid()::bigint",
-        BeginWithDefaults = "COMMIT; BEGIN",
+        BeginWithDefaultsStatement = "COMMIT; BEGIN",
         CommitsInCommand = true,
-        MakeReadOnly = "SET TRANSACTION READ ONLY",
+        MakeReadOnlyStatement = "SET TRANSACTION READ ONLY",
         SnapshotLevels = [IsolationLevel.RepeatableRead, IsolationLevel.Serializable, IsolationLevel.Snapshot],
     };
 
@@ -26,10 +26,10 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
         SqlFenceDialect.MySql,
         new(Key: "varbinary(2048)", Token: "bigint", LeaseId: "blob", Time: "datetime(6)", Request: "blob", Response: "longblob") { HasBinaryNames = true })
     {
-        Probe = "SAVEPOINT fenced_probe; RELEASE SAVEPOINT fenced_probe",
+        TransactionProbe = "SAVEPOINT fenced_probe; RELEASE SAVEPOINT fenced_probe",
         HasSessionIdleLimit = true,
         EndsTransactionsUnnoticed = true,
-        MakeReadOnly = "ROLLBACK; START TRANSACTION READ ONLY",
+        MakeReadOnlyStatement = "ROLLBACK; START TRANSACTION READ ONLY",
         SnapshotLevels = [IsolationLevel.Unspecified, IsolationLevel.RepeatableRead, IsolationLevel.Snapshot],
         LocksRowsWithoutSnapshot = true,
     };
@@ -41,7 +41,7 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
         IsolationLevel = IsolationLevel.Serializable,
         JoinsScopes = false,
         HasOneWriter = true,
-        InverseProbe = "BEGIN",
+        InverseTransactionProbe = "BEGIN",
     };
 
     private static readonly DatabaseProvider SqlServer = new(
@@ -52,7 +52,7 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
             LeaseIdCollation = "Latin1_General_100_BIN2",
         })
     {
-        Probe = "SAVE TRANSACTION fenced_probe",
+        TransactionProbe = "SAVE TRANSACTION fenced_probe",
         ReleasesSavepoints = false,
         SnapshotLevels = [IsolationLevel.Snapshot],
     };
@@ -66,12 +66,12 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     /// <summary>
     /// Gets a statement that fails outside of a transaction. It's null if the database or its driver rejects all statements after an automatic rollback.
     /// </summary>
-    public string? Probe { get; init; }
+    public string? TransactionProbe { get; init; }
 
     /// <summary>
-    /// Gets a statement that fails inside a transaction. It's used if there is no <see cref="Probe"/> and the driver doesn't detect a commit in raw SQL.
+    /// Gets a statement that fails inside a transaction. It's used if there is no <see cref="TransactionProbe"/> and the driver doesn't detect a commit in raw SQL.
     /// </summary>
-    public string? InverseProbe { get; init; }
+    public string? InverseTransactionProbe { get; init; }
 
     /// <summary>Gets whether the idle limit remains on the connection after the transaction.</summary>
     public bool HasSessionIdleLimit { get; init; }
@@ -83,10 +83,10 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     public string? TableAccessQuery { get; init; }
 
     /// <summary>Gets statements that restart a new transaction with the database server's default isolation level, which the driver has overridden.</summary>
-    public string? BeginWithDefaults { get; init; }
+    public string? BeginWithDefaultsStatement { get; init; }
 
     /// <summary>Gets statements that make a transaction read-only before it has written. It's null if a query can't write in this database.</summary>
-    public string? MakeReadOnly { get; init; }
+    public string? MakeReadOnlyStatement { get; init; }
 
     /// <summary>Gets the isolation levels at which a transaction doesn't see what others have committed since its first read.</summary>
     public IReadOnlyList<IsolationLevel> SnapshotLevels { get; init; } = [];

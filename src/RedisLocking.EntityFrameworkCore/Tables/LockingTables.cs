@@ -22,18 +22,18 @@ internal sealed class LockingTables
         Provider = DatabaseProvider.Get(context.Database.ProviderName);
         var remedy = $"Add a migration to {context.GetType().Name} and apply it. If it is empty, call modelBuilder.AddLockingTables() in OnModelCreating. "
             + "EnsureCreated adds no table to a database that has any. Without migrations, run the SQL scripts in the package RedisLocking.Fencing.";
-        Fences = SqlTable.ForFences(GetTableName(context, FenceEntity), Provider.Dialect, remedy);
-        Fence = new SqlFence(Fences);
-        Responses = SqlTable.ForResponses(GetTableName(context, ResponseEntity), Provider.Dialect, remedy);
+        FenceTable = SqlTable.ForFences(ValidateAndGetTableName(context, FenceEntity), Provider.Dialect, remedy);
+        Fence = new SqlFence(FenceTable);
+        ResponseTable = SqlTable.ForResponses(ValidateAndGetTableName(context, ResponseEntity), Provider.Dialect, remedy);
     }
 
     public DatabaseProvider Provider { get; }
 
     public SqlFence Fence { get; }
 
-    public SqlTable Fences { get; }
+    public SqlTable FenceTable { get; }
 
-    public SqlTable Responses { get; }
+    public SqlTable ResponseTable { get; }
 
     /// <summary>Returns the tables of a context's model.</summary>
     /// <exception cref="InvalidOperationException">The provider is not supported, or the model lacks the tables.</exception>
@@ -41,11 +41,11 @@ internal sealed class LockingTables
 
     public static bool AreInModel(DbContext context) => context.Model.FindEntityType(FenceEntity) is not null;
 
-    public SqlAnswerStore CreateResponseStore(DbConnection openConnection) => new(openConnection, Responses);
+    public SqlAnswerStore CreateResponseStore(DbConnection openConnection) => new(openConnection, ResponseTable);
 
     /// <summary>Determines whether a statement has failed because its table is missing or has other columns.</summary>
     public bool IsMissingTable(InvalidOperationException failure) =>
-        failure.InnerException is DbException cause && Fences.Database!.IsMissingOrInvalidTable(cause);
+        failure.InnerException is DbException cause && FenceTable.Database!.IsMissingOrInvalidTable(cause);
 
     /// <summary>Queries the fence table. Returns an error message with its remedy, or null if the table is usable.</summary>
     public async Task<string?> FindFenceTableErrorAsync(IRelationalConnection connection, CancellationToken cancellationToken)
@@ -54,8 +54,8 @@ internal sealed class LockingTables
         try
         {
             var session = new SqlSession(connection.DbConnection);
-            var query = Fences.Fill("SELECT resource, token, lease_id, guarded_at FROM {table} WHERE 1 = 0");
-            await Fences.UseAsync(session, () => session.FindAsync(query, [], cancellationToken), cancellationToken).ConfigureAwait(false);
+            var query = FenceTable.Fill("SELECT resource, token, lease_id, guarded_at FROM {table} WHERE 1 = 0");
+            await FenceTable.UseAsync(session, () => session.FindAsync(query, [], cancellationToken), cancellationToken).ConfigureAwait(false);
             return null;
         }
         catch (InvalidOperationException failure) when (IsMissingTable(failure))
@@ -73,7 +73,7 @@ internal sealed class LockingTables
         property is { IsNullable: false, ValueGenerated: ValueGenerated.Never }
         && property.Name is not ("resource" or "name" or "token" or "lease_id" or "guarded_at" or "request" or "ends_at");
 
-    private static TableName GetTableName(DbContext context, string entity)
+    private static TableName ValidateAndGetTableName(DbContext context, string entity)
     {
         var type = context.Model.FindEntityType(entity)
             ?? throw new FencingSetUpException(

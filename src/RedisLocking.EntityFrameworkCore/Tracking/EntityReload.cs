@@ -13,7 +13,7 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 /// The state of the guard that requests the reload. A guard checks a lock's fencing token in a transaction, and its reload preserves the changes that EF Core
 /// hasn't detected. Null if no guard requests the reload, in which case those changes are discarded.
 /// </param>
-internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? guard)
+internal sealed class EntityReload(TrackingHistory history, EntityReload.GuardState? guard)
 {
     private readonly DbContext _context = history.Context;
     private readonly StoredRows _rows = new(history.Context);
@@ -49,8 +49,8 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
 
         roots.RemoveAll(root => root.Entry.State == EntityState.Detached);
         await LoadNewOwnedObjectsAsync(roots, cancellationToken).ConfigureAwait(false);
-        foreach (var root in roots.Where(root => root.Differences.Owners.Count > 0))
-            JsonArrays.Restore(root.Entry, _rows.Find(root.Entry)!.Entity);
+        foreach (var root in roots.Where(root => root.Differences.ChangedOwners.Count > 0))
+            JsonArrays.RestoreOrder(root.Entry, _rows.Find(root.Entry)!.Entity);
         await navigations.LoadAsync(history.Sources, cancellationToken).ConfigureAwait(false);
         UpdateHistory(entries);
     }
@@ -85,7 +85,7 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
         foreach (var keys in keysByType)
         {
             var entityType = keys.Key;
-            var query = new RowQuery(_context, entityType) { Tracks = true, IgnoresFilters = true };
+            var query = new RowQuery(_context, entityType) { TracksResults = true, IgnoresFilters = true };
             await query.ReadAsync(entityType.FindPrimaryKey()!.Properties, keys, additionalValues: [], cancellationToken).ConfigureAwait(false);
         }
     }
@@ -117,7 +117,7 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
         return roots.ConvertAll(entry =>
         {
             var differences = new RowDifferences(_rows, loadedValues, loadedOwned);
-            differences.Find(entry, _rows.Find(entry));
+            differences.Collect(entry, _rows.Find(entry));
 
             // The database might have rounded or reordered a value that this transaction saved. That difference must not discard a later change to the value.
             differences.Values.RemoveAll(value => IsSaved(value.Entry, value.Member) && IsChangedInPlace(value.Entry, value.Member));
@@ -163,7 +163,7 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
             .ToList();
         if (MayHaveUndetectedChanges)
         {
-            DetectChanges(roots);
+            DetectChangesInReloadedEntries(roots);
             var unsaved = TrackedEntities.GetUnsaved(_context);
             if (unsaved.Count > 0)
                 lost.Add(TrackedEntities.Describe(unsaved));
@@ -190,7 +190,7 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
         }
 
         if (MayHaveUndetectedChanges)
-            DetectChanges(roots);
+            DetectChangesInReloadedEntries(roots);
         else
             _context.ChangeTracker.DetectChanges();
         _context.ChangeTracker.AcceptAllChanges();
@@ -225,7 +225,7 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
         && property.GetValueComparer().Equals(entry.Property(property).OriginalValue, entry.Property(property).CurrentValue);
 
     // Only the reloaded entries are examined, so that undetected changes in other entries remain undetected.
-    private static void DetectChanges(List<Root> roots)
+    private static void DetectChangesInReloadedEntries(List<Root> roots)
     {
         foreach (var (root, differences, isHidden) in roots)
         {
@@ -233,7 +233,7 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
                 .Where(value => !CanReplaceIndependently(value.Entry, value.Member))
                 .Select(value => value.Entry)
                 .Concat(differences.Deleted)
-                .Concat(differences.Owners)
+                .Concat(differences.ChangedOwners)
                 .Concat(isHidden ? [root] : []);
             foreach (var entry in entries.Where(entry => entry.State != EntityState.Detached))
                 entry.DetectChanges();
@@ -265,7 +265,7 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.Guard? 
     /// <param name="Saved">The members that the transaction has saved.</param>
     /// <param name="IsFirst">Whether this is the first guard of the transaction.</param>
     /// <param name="DetectsChanges">The application's <see cref="ChangeTracker.AutoDetectChangesEnabled"/>.</param>
-    public sealed record Guard(SavedMembers Saved, bool IsFirst, bool DetectsChanges);
+    public sealed record GuardState(SavedMembers Saved, bool IsFirst, bool DetectsChanges);
 
     /// <summary>Represents an entity that isn't owned, its differences from the database, and whether a query filter now hides it.</summary>
     private sealed record Root(EntityEntry Entry, RowDifferences Differences, bool IsHidden);

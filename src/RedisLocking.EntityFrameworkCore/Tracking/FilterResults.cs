@@ -10,8 +10,8 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 /// </summary>
 internal sealed class FilterResults(IModel model)
 {
-    private readonly Dictionary<IEntityType, string[]> _tables = FilterTables.Find(model);
-    private readonly Dictionary<IEntityType, int> _writes = [];
+    private readonly Dictionary<IEntityType, string[]> _filterTablesByType = FilterTables.Find(model);
+    private readonly Dictionary<IEntityType, int> _writeCountsByType = [];
     private readonly ConditionalWeakTable<object, Result> _results = [];
 
     /// <summary>
@@ -20,17 +20,17 @@ internal sealed class FilterResults(IModel model)
     /// </summary>
     public void RecordWrite(string sql)
     {
-        foreach (var (type, tables) in _tables)
+        foreach (var (type, tables) in _filterTablesByType)
         {
             if (Array.Exists(tables, table => sql.Contains(table, StringComparison.OrdinalIgnoreCase)))
-                _writes[type] = _writes.GetValueOrDefault(type) + 1;
+                _writeCountsByType[type] = _writeCountsByType.GetValueOrDefault(type) + 1;
         }
     }
 
     public void RecordResult(EntityEntry entry, bool passes)
     {
         // A passing result is needed only if the filters read other rows. Otherwise, a reload recognizes a newly hidden row by its changed values.
-        if (!passes || _tables.ContainsKey(entry.Metadata.GetRootType()))
+        if (!passes || _filterTablesByType.ContainsKey(entry.Metadata.GetRootType()))
             _results.AddOrUpdate(entry.Entity, new(passes, GetWriteCount(entry)));
         else
             Forget(entry);
@@ -52,9 +52,9 @@ internal sealed class FilterResults(IModel model)
     /// filters.
     /// </summary>
     public bool ShouldStillPass(EntityEntry entry) =>
-        _results.TryGetValue(entry.Entity, out var result) && result.Passes && result.Writes == GetWriteCount(entry);
+        _results.TryGetValue(entry.Entity, out var result) && result.Passes && result.WriteCount == GetWriteCount(entry);
 
-    private int GetWriteCount(EntityEntry entry) => _writes.GetValueOrDefault(entry.Metadata.GetRootType());
+    private int GetWriteCount(EntityEntry entry) => _writeCountsByType.GetValueOrDefault(entry.Metadata.GetRootType());
 
-    private sealed record Result(bool Passes, int Writes);
+    private sealed record Result(bool Passes, int WriteCount);
 }

@@ -19,7 +19,7 @@ internal static class JsonArrays
 
     /// <summary>Sorts the elements of each array, because a query adds missing elements in an arbitrary order.</summary>
     /// <exception cref="InvalidOperationException">An array differs from that of the stored copy.</exception>
-    public static void Restore(EntityEntry owner, object storedOwner)
+    public static void RestoreOrder(EntityEntry owner, object storedOwner)
     {
         foreach (var navigation in owner.GetOwnedNavigations().Where(navigation => navigation.TargetEntityType.IsMappedToJson()))
         {
@@ -37,7 +37,7 @@ internal static class JsonArrays
             if (navigation.IsCollection)
                 Sort(navigation, owner, tracked);
             foreach (var (element, copy) in tracked.Zip(stored))
-                Restore(element, copy);
+                RestoreOrder(element, copy);
         }
     }
 
@@ -48,11 +48,11 @@ internal static class JsonArrays
             return;
 
         elements.Sort((left, right) => GetIndex(left) - GetIndex(right));
-        var array = navigation.GetCollectionAccessor()!;
+        var accessor = navigation.GetCollectionAccessor()!;
         foreach (var element in elements)
         {
-            array.Remove(owner.Entity, element.Entity);
-            array.Add(owner.Entity, element.Entity, forMaterialization: true);
+            accessor.Remove(owner.Entity, element.Entity);
+            accessor.Add(owner.Entity, element.Entity, forMaterialization: true);
         }
     }
 }

@@ -47,5 +47,5 @@ internal sealed class LoadedNavigations(DbContext context, List<EntityEntry> ent
         return CreateQuery(navigation.TargetEntityType).ReadAsync(targetProperties, ownerKeys, additionalValues: [], cancellationToken);
     }
 
-    private RowQuery CreateQuery(IEntityType type) => new(context, type) { Tracks = true, HasAutoIncludes = true };
+    private RowQuery CreateQuery(IEntityType type) => new(context, type) { TracksResults = true, HasAutoIncludes = true };
 }

@@ -15,22 +15,22 @@ internal sealed class LoadedValues
 
     private readonly ConditionalWeakTable<object, ValueSnapshot> _snapshotsByValue = [];
     private readonly ConditionalWeakTable<object, Dictionary<IProperty, object?>> _originalsByEntity = [];
-    private List<(object Value, ValueSnapshot Snapshot)> _saving = [];
+    private List<(object Value, ValueSnapshot Snapshot)> _snapshotsBeingSaved = [];
 
     /// <summary>Determines whether an entity type has a value whose in-place changes EF Core might not detect.</summary>
-    public static bool CanHideChanges(IEntityType type) => GetMembers(type).Length > 0;
+    public static bool CanHideChanges(IEntityType type) => GetMembersThatHideChanges(type).Length > 0;
 
     /// <summary>Takes a snapshot of each value whose in-place changes EF Core wouldn't detect.</summary>
     /// <param name="entry">The entry whose values are read.</param>
-    /// <param name="replaces">Whether an existing snapshot of a value is replaced, so that any previous in-place change is forgotten.</param>
-    public void RememberContents(EntityEntry entry, bool replaces)
+    /// <param name="overwrite">Whether an existing snapshot of a value is replaced, so that any previous in-place change is forgotten.</param>
+    public void RememberSnapshots(EntityEntry entry, bool overwrite)
     {
         if (!CanHideChanges(entry.Metadata))
             return;
 
-        foreach (var (value, snapshot) in GetContents(entry, GetMembers(entry.Metadata)))
+        foreach (var (value, snapshot) in SnapshotContents(entry, GetMembersThatHideChanges(entry.Metadata)))
         {
-            if (replaces)
+            if (overwrite)
                 _snapshotsByValue.AddOrUpdate(value, snapshot);
             else
                 _snapshotsByValue.TryAdd(value, snapshot);
@@ -45,13 +45,13 @@ internal sealed class LoadedValues
     }
 
     /// <summary>Takes snapshots of the values that a save will write. An in-place change remains unsaved if the save writes only other columns.</summary>
-    public void OnSaving(IEnumerable<EntityEntry> unsaved) => _saving = [.. unsaved.SelectMany(entry => GetContents(entry, GetWrittenMembers(entry)))];
+    public void OnSaving(IEnumerable<EntityEntry> unsaved) => _snapshotsBeingSaved = [.. unsaved.SelectMany(entry => SnapshotContents(entry, GetWrittenMembers(entry)))];
 
     public void OnSaved()
     {
-        foreach (var (value, snapshot) in _saving)
+        foreach (var (value, snapshot) in _snapshotsBeingSaved)
             _snapshotsByValue.AddOrUpdate(value, snapshot);
-        _saving = [];
+        _snapshotsBeingSaved = [];
     }
 
     public bool WasLoadedAs(PropertyEntry property, object? value) => WasLoadedAs(property.Metadata, GetOriginalValue(property), value);
@@ -59,27 +59,27 @@ internal sealed class LoadedValues
     /// <summary>Returns whether a value equals what the loaded value was before any in-place change.</summary>
     public bool WasLoadedAs(IProperty property, object? loaded, object? value)
     {
-        var snapshot = Find(property, loaded);
+        var snapshot = FindSnapshot(property, loaded);
         return snapshot is null ? ValueSnapshot.AreEqual(property, loaded, value) : snapshot.Matches(value);
     }
 
-    public bool IsChangedInPlace(IProperty property, object? value) => Find(property, value) is { } snapshot && !snapshot.Matches(value);
+    public bool IsChangedInPlace(IProperty property, object? value) => FindSnapshot(property, value) is { } snapshot && !snapshot.Matches(value);
 
     private static bool LacksOriginals(EntityEntry entry) =>
         entry.Metadata.GetChangeTrackingStrategy() == ChangeTrackingStrategy.ChangingAndChangedNotifications;
 
     private static IEnumerable<IPropertyBase> GetWrittenMembers(EntityEntry entry) =>
-        GetMembers(entry.Metadata).Where(member => entry.State == EntityState.Added || entry.Member(member).IsModified);
+        GetMembersThatHideChanges(entry.Metadata).Where(member => entry.State == EntityState.Added || entry.Member(member).IsModified);
 
     private static object? CreateSnapshot(PropertyEntry property) => property.Metadata.GetValueComparer().Snapshot(property.CurrentValue);
 
-    private static IPropertyBase[] GetMembers(IEntityType type) =>
+    private static IPropertyBase[] GetMembersThatHideChanges(IEntityType type) =>
         MembersThatHideChanges.GetValue(type, static type => [.. type.GetValueMembers().Where(CanHideChanges)]);
 
     private static bool CanHideChanges(IPropertyBase member) =>
         member is IComplexProperty complex ? complex.ComplexType.GetValueMembers().Any(CanHideChanges) : ValueSnapshot.CanHideChanges((IProperty)member);
 
-    private static IEnumerable<(object Value, ValueSnapshot Snapshot)> GetContents(EntityEntry entry, IEnumerable<IPropertyBase> members)
+    private static IEnumerable<(object Value, ValueSnapshot Snapshot)> SnapshotContents(EntityEntry entry, IEnumerable<IPropertyBase> members)
     {
         foreach (var (property, value) in members.SelectMany(member => member.GetScalars(entry.Member(member).CurrentValue)))
         {
@@ -101,7 +101,7 @@ internal sealed class LoadedValues
         return _originalsByEntity.TryGetValue(property.EntityEntry.Entity, out var originals) ? originals[property.Metadata] : property.CurrentValue;
     }
 
-    private ValueSnapshot? Find(IProperty property, object? value)
+    private ValueSnapshot? FindSnapshot(IProperty property, object? value)
     {
         if (value is null || !_snapshotsByValue.TryGetValue(value, out var snapshot))
             return null;

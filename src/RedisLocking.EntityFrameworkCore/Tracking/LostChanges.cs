@@ -82,13 +82,13 @@ internal sealed class LostChanges(LoadedValues values)
     {
         // Forget the values of entities that the application itself has stopped tracking.
         _replaced.RemoveAll(replaced => !tracked.ContainsKey(replaced.Entity) && !_detached.ContainsKey(replaced.Entity));
-        var marked = _replaced
+        var markedAsModified = _replaced
             .Where(replaced => tracked.TryGetValue(replaced.Entity, out var owner) && owner.Member(replaced.Stored.Member).IsModified)
             .ToHashSet();
-        _replaced.RemoveAll(marked.Contains);
+        _replaced.RemoveAll(markedAsModified.Contains);
 
         List<string> descriptions = [];
-        foreach (var replaced in marked)
+        foreach (var replaced in markedAsModified)
         {
             var entry = tracked[replaced.Entity];
             var stillHasReloadedValue = replaced.Stored.Matches(replaced.Entity);

@@ -22,7 +22,7 @@ internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILoo
     public List<EntityEntry> Deleted { get; } = [];
 
     /// <summary>Gets the owners whose owned objects differ from the database, or are in a different order.</summary>
-    public List<EntityEntry> Owners { get; } = [];
+    public List<EntityEntry> ChangedOwners { get; } = [];
 
     /// <summary>Gets whether the database has owned objects that the context doesn't track.</summary>
     public bool HasNewObjects { get; private set; }
@@ -52,7 +52,7 @@ internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILoo
         });
 
     /// <summary>Collects the differences between an entry, including its owned objects, and its row. The row is null if it was deleted.</summary>
-    public void Find(EntityEntry entry, StoredRow? row)
+    public void Collect(EntityEntry entry, StoredRow? row)
     {
         if (row is null)
         {
@@ -60,28 +60,28 @@ internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILoo
             return;
         }
 
-        var hasOriginals = loadedOwned is not null && entry.Metadata.GetChangeTrackingStrategy() == ChangeTrackingStrategy.Snapshot;
+        var comparesOriginals = loadedOwned is not null && entry.Metadata.GetChangeTrackingStrategy() == ChangeTrackingStrategy.Snapshot;
         foreach (var property in entry.Properties.Where(property => !property.Metadata.IsPrimaryKey() && row.Has(property.Metadata)))
         {
             var stored = row.GetValue(property.Metadata);
-            var loaded = hasOriginals ? property.OriginalValue : property.CurrentValue;
+            var loaded = comparesOriginals ? property.OriginalValue : property.CurrentValue;
             if (!AreEqual((property.Metadata, loaded), stored))
                 Values.Add(new(entry, property.Metadata, stored));
         }
 
         foreach (var complex in entry.Metadata.GetComplexProperties())
         {
-            var loadedEntity = hasOriginals ? entry.OriginalValues.ToObject() : entry.Entity;
-            Compare(entry, complex, complex.GetMemberValue(loadedEntity), complex.GetMemberValue(row.Entity));
+            var loadedEntity = comparesOriginals ? entry.OriginalValues.ToObject() : entry.Entity;
+            CollectFromComplexProperty(entry, complex, complex.GetMemberValue(loadedEntity), complex.GetMemberValue(row.Entity));
         }
 
         foreach (var navigation in entry.GetOwnedNavigations())
-            FindInOwned(entry, navigation, navigation.GetObjects(row.Entity));
+            CollectFromOwned(entry, navigation, navigation.GetObjects(row.Entity));
     }
 
     private static StoredRow? FindCopy(List<object> stored, int index) => stored.ElementAtOrDefault(index) is { } copy ? new StoredRow(copy) : null;
 
-    private void Compare(EntityEntry entry, IComplexProperty member, object? loaded, object? stored)
+    private void CollectFromComplexProperty(EntityEntry entry, IComplexProperty member, object? loaded, object? stored)
     {
         var loadedScalars = member.GetScalars(loaded).ToList();
         var storedScalars = member.GetScalars(stored).ToList();
@@ -105,25 +105,25 @@ internal sealed class RowDifferences(StoredRows rows, LoadedValues? values, ILoo
         return [.. loadedOwned[(navigation.TargetEntityType, ownerKey)]];
     }
 
-    private void FindInOwned(EntityEntry owner, INavigation navigation, List<object> stored)
+    private void CollectFromOwned(EntityEntry owner, INavigation navigation, List<object> stored)
     {
         var objects = GetOwnedEntries(owner, navigation);
         var isJsonArray = JsonArrays.IsJsonArray(navigation);
-        var found = 0;
+        var matchedCount = 0;
         var isInOrder = true;
         foreach (var (index, owned) in objects.Index())
         {
             var position = isJsonArray ? JsonArrays.GetIndex(owned) : 0;
             var row = HasSeparateRow(owned.Metadata) ? rows.Find(owned) : FindCopy(stored, position);
-            Find(owned, row);
+            Collect(owned, row);
             if (row is not null)
-                found++;
+                matchedCount++;
             if (isJsonArray && loadedOwned is null && position != index)
                 isInOrder = false;
         }
 
-        HasNewObjects |= found < stored.Count;
-        if (found != stored.Count || found != objects.Count || !isInOrder)
-            Owners.Add(owner);
+        HasNewObjects |= matchedCount < stored.Count;
+        if (matchedCount != stored.Count || matchedCount != objects.Count || !isInOrder)
+            ChangedOwners.Add(owner);
     }
 }

@@ -18,7 +18,7 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
 
     private static readonly MethodInfo SetMethod = typeof(RowQuery).GetMethod(nameof(GetSet), BindingFlags.Instance | BindingFlags.NonPublic)!;
 
-    public bool Tracks { get; init; }
+    public bool TracksResults { get; init; }
 
     public bool IgnoresFilters { get; init; }
 
@@ -28,7 +28,7 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
     public ParameterExpression Row { get; } = Expression.Parameter(type.ClrType);
 
     /// <summary>Returns an expression that reads a property as nullable, because an owned object might be missing.</summary>
-    public Expression Read(IProperty property)
+    public Expression CreateNullableAccess(IProperty property)
     {
         var isNullable = !property.ClrType.IsValueType || Nullable.GetUnderlyingType(property.ClrType) is not null;
         var nullableType = isNullable ? property.ClrType : typeof(Nullable<>).MakeGenericType(property.ClrType);
@@ -170,7 +170,7 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
         where TEntity : class
     {
         IQueryable<TEntity> set = entityType.HasSharedClrType ? context.Set<TEntity>(entityType.Name) : context.Set<TEntity>();
-        set = Tracks ? set.AsTracking() : set.AsNoTracking();
+        set = TracksResults ? set.AsTracking() : set.AsNoTracking();
         set = HasAutoIncludes ? set : set.IgnoreAutoIncludes();
         return IgnoresFilters ? set.IgnoreQueryFilters() : set;
     }

@@ -11,24 +11,24 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 /// </summary>
 internal sealed class RowSources(DbContext context)
 {
-    private readonly HashSet<IEntityType> _fromSql = [];
-    private readonly HashSet<IEntityType> _found = [];
+    private readonly HashSet<IEntityType> _typesLoadedFromSql = [];
+    private readonly HashSet<IEntityType> _typesWithSource = [];
 
-    public void MarkLoadedFromSql(IEntityType type) => _fromSql.Add(type);
+    public void MarkLoadedFromSql(IEntityType type) => _typesLoadedFromSql.Add(type);
 
     /// <summary>Determines whether the entity type has a table, view, function or query from which its rows can be read.</summary>
     public async ValueTask<bool> ExistsAsync(IEntityType type, CancellationToken cancellationToken)
     {
-        if (_found.Contains(type))
+        if (_typesWithSource.Contains(type))
             return true;
 
-        var exists = await FindAsync(type, cancellationToken).ConfigureAwait(false);
+        var exists = await ExistsCoreAsync(type, cancellationToken).ConfigureAwait(false);
         if (exists)
-            _found.Add(type);
+            _typesWithSource.Add(type);
         return exists;
     }
 
-    private async Task<bool> FindAsync(IEntityType type, CancellationToken cancellationToken)
+    private async Task<bool> ExistsCoreAsync(IEntityType type, CancellationToken cancellationToken)
     {
         if (type.GetSqlQuery() is not null || type.GetFunctionName() is not null)
             return true;
@@ -37,7 +37,7 @@ internal sealed class RowSources(DbContext context)
         if (type.GetTableName() is { } table)
         {
             // Assume that the table exists, unless raw SQL has returned entities of this type.
-            if (!_fromSql.Contains(type))
+            if (!_typesLoadedFromSql.Contains(type))
                 return true;
 
             return await IsInCatalogAsync(table, type.GetSchema(), cancellationToken).ConfigureAwait(false);

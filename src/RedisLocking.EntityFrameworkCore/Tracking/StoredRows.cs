@@ -93,7 +93,7 @@ internal sealed class StoredRows(DbContext context)
         var keyProperties = type.FindOwnership()?.Properties ?? type.FindPrimaryKey()!.Properties;
         var shadows = type.GetProperties().Where(property => property.IsShadowProperty()).ToList();
         var keys = entries.Select(entry => RowKey.From(entry, keyProperties));
-        var rows = await query.ReadAsync(keyProperties, keys, shadows.Select(query.Read), cancellationToken).ConfigureAwait(false);
+        var rows = await query.ReadAsync(keyProperties, keys, shadows.Select(query.CreateNullableAccess), cancellationToken).ConfigureAwait(false);
 
         // Each row has the entity, followed by its shadow values. The entity is null for a missing owned object.
         var storedRows = rows

@@ -30,10 +30,10 @@ internal static class TrackedEntities
     /// detached.
     /// </summary>
     /// <param name="history">The history of the context.</param>
-    /// <param name="only">The entities that remain tracked, or null for all of them.</param>
+    /// <param name="entitiesToKeep">The entities that remain tracked, or null for all of them.</param>
     /// <param name="cancellationToken">Cancels the queries.</param>
-    public static Task ReloadAsync(TrackingHistory history, HashSet<object>? only, CancellationToken cancellationToken) =>
-        ReloadAsync(history, only, guard: null, cancellationToken);
+    public static Task ReloadAsync(TrackingHistory history, HashSet<object>? entitiesToKeep, CancellationToken cancellationToken) =>
+        ReloadAsync(history, entitiesToKeep, guard: null, cancellationToken);
 
     /// <summary>
     /// Reloads the entities for a guard, after the detected changes have been saved or rejected. Changes that EF Core hasn't detected are preserved.
@@ -43,10 +43,10 @@ internal static class TrackedEntities
     /// <param name="isFirstGuard">Whether this is the first guard of the transaction.</param>
     /// <param name="cancellationToken">Cancels the queries.</param>
     /// <exception cref="InvalidOperationException">The database has also changed a value that has an undetected change.</exception>
-    public static Task RefreshAsync(TrackingHistory history, SavedMembers saved, bool isFirstGuard, CancellationToken cancellationToken)
+    public static Task ReloadForGuardAsync(TrackingHistory history, SavedMembers saved, bool isFirstGuard, CancellationToken cancellationToken)
     {
-        var guard = new EntityReload.Guard(saved, isFirstGuard, DetectsChanges: history.Context.ChangeTracker.AutoDetectChangesEnabled);
-        return ReloadAsync(history, only: null, guard, cancellationToken);
+        var guard = new EntityReload.GuardState(saved, isFirstGuard, DetectsChanges: history.Context.ChangeTracker.AutoDetectChangesEnabled);
+        return ReloadAsync(history, entitiesToKeep: null, guard, cancellationToken);
     }
 
     /// <summary>Returns the loaded, unchanged entities that a reload would update or detach, without modifying them.</summary>
@@ -55,12 +55,12 @@ internal static class TrackedEntities
         using var pause = new DetectionPause(history.Context.ChangeTracker);
 
         // Compare the entities as the first guard of a transaction would, before anything is saved.
-        var guard = new EntityReload.Guard(new SavedMembers(), IsFirst: true, DetectsChanges: true);
+        var guard = new EntityReload.GuardState(new SavedMembers(), IsFirst: true, DetectsChanges: true);
         var reload = new EntityReload(history, guard);
         return await reload.FindOutdatedAsync(history.Context.ChangeTracker.Entries(), cancellationToken).ConfigureAwait(false);
     }
 
-    private static async Task ReloadAsync(TrackingHistory history, HashSet<object>? only, EntityReload.Guard? guard, CancellationToken cancellationToken)
+    private static async Task ReloadAsync(TrackingHistory history, HashSet<object>? entitiesToKeep, EntityReload.GuardState? guard, CancellationToken cancellationToken)
     {
         var tracker = history.Context.ChangeTracker;
         var cascadeDeleteTiming = tracker.CascadeDeleteTiming;
@@ -78,7 +78,7 @@ internal static class TrackedEntities
             List<EntityEntry> entries = [.. tracker.Entries()];
             foreach (var entry in entries)
             {
-                var isExcluded = only is not null && !only.Contains(entry.Entity);
+                var isExcluded = entitiesToKeep is not null && !entitiesToKeep.Contains(entry.Entity);
                 if (isExcluded || entry.State is EntityState.Added or EntityState.Deleted)
                     EntityReload.Detach(entry);
             }

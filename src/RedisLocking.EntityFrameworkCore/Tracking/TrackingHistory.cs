@@ -90,7 +90,7 @@ internal sealed class TrackingHistory
     {
         if (WasNeverLoaded(entry))
             _origins.Remove(entry.Entity);
-        Values.RememberContents(entry, replaces: !keepsChanges);
+        Values.RememberSnapshots(entry, overwrite: !keepsChanges);
         Values.RememberOriginals(entry);
     }
 
@@ -127,7 +127,7 @@ internal sealed class TrackingHistory
         if (LoadedValues.CanHideChanges(entry.Metadata))
         {
             _canHideChanges = true;
-            Values.RememberContents(entry, replaces: true);
+            Values.RememberSnapshots(entry, overwrite: true);
         }
     }
 
@@ -155,7 +155,7 @@ internal sealed class TrackingHistory
 
     private void OnSaving(object? sender, SavingChangesEventArgs args)
     {
-        LeftUnsaved.ThrowIfSaved(Context);
+        LeftUnsaved.ThrowIfSaveIncludesChanges(Context);
         if (!_canHideChanges && Lost.IsEmpty)
             return;
 

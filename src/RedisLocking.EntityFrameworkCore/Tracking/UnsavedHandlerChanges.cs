@@ -10,7 +10,7 @@ namespace RedisLocking.EntityFrameworkCore.Tracking;
 internal sealed class UnsavedHandlerChanges
 {
     private HashSet<object>? _entities;
-    private string? _discarded;
+    private string? _discardedChangesDescription;
 
     /// <summary>Starts tracking the changes that a handler has left.</summary>
     /// <param name="unsaved">The entries with changes when the handler returned.</param>
@@ -21,7 +21,7 @@ internal sealed class UnsavedHandlerChanges
             return;
 
         if (areDiscarded)
-            _discarded = TrackedEntities.Describe(unsaved);
+            _discardedChangesDescription = TrackedEntities.Describe(unsaved);
         else
             _entities = TrackedEntities.ToEntitySet(unsaved);
     }
@@ -31,10 +31,10 @@ internal sealed class UnsavedHandlerChanges
 
     /// <summary>Rejects a save that would write the tracked changes outside of the handler's transaction.</summary>
     /// <exception cref="InvalidOperationException">The save includes such a change, or would have included it.</exception>
-    public void ThrowIfSaved(DbContext context)
+    public void ThrowIfSaveIncludesChanges(DbContext context)
     {
         // After a reload, it's unknown whether a save was meant to include the discarded changes. Only the first one is rejected.
-        var discarded = Interlocked.Exchange(ref _discarded, null);
+        var discarded = Interlocked.Exchange(ref _discardedChangesDescription, null);
         if (discarded is not null)
             throw CreateRejection(context, discarded);
         if (_entities is not { Count: > 0 } entities)

@@ -51,21 +51,21 @@ internal sealed class ValueSnapshot
         if (!HasStoredForm(property))
             return false;
 
-        return GetFingerprint(property, left) is { } fingerprint && AreSame(fingerprint, GetFingerprint(property, right));
+        return GetFingerprint(property, left) is { } fingerprint && AreFingerprintsEqual(fingerprint, GetFingerprint(property, right));
     }
 
     /// <summary>
     /// Returns whether the value has a stable fingerprint. An encrypting converter can return a different result each time, so two reads might always differ.
     /// </summary>
     public static bool IsComparable(IProperty property, object? value) =>
-        !CanHideChanges(property) || AreSame(GetFingerprint(property, value), GetFingerprint(property, value));
+        !CanHideChanges(property) || AreFingerprintsEqual(GetFingerprint(property, value), GetFingerprint(property, value));
 
     /// <summary>Determines whether a value equals the one that this snapshot was taken of, as it was at that time.</summary>
     public bool Matches(object? value)
     {
         if (_fingerprint is null)
             return AreEqual(Property, _copy, value);
-        if (AreSame(_fingerprint, GetFingerprint(Property, value)))
+        if (AreFingerprintsEqual(_fingerprint, GetFingerprint(Property, value)))
             return true;
 
         // Different fingerprints prove a change only if the fingerprint is stable. Otherwise, fall back to EF Core's comparer.
@@ -77,7 +77,7 @@ internal sealed class ValueSnapshot
     private static bool HasStoredForm(IProperty property) => property.ClrType == typeof(byte[])
         || property.FindRelationalTypeMapping() is { Converter: not null } or { StoreType: "json" or "jsonb" };
 
-    private static bool AreSame(object? left, object? right) => StructuralComparisons.StructuralEqualityComparer.Equals(left, right);
+    private static bool AreFingerprintsEqual(object? left, object? right) => StructuralComparisons.StructuralEqualityComparer.Equals(left, right);
 
     private static object? GetFingerprint(IProperty property, object? value)
     {

@@ -36,7 +36,7 @@ public sealed class FencingTokenHandler : DelegatingHandler
     {
         try
         {
-            AddToken(request);
+            CheckLeaseAndSetHeaders(request);
         }
         catch (LockLostException lost)
         {
@@ -49,11 +49,11 @@ public sealed class FencingTokenHandler : DelegatingHandler
     /// <inheritdoc cref="SendAsync"/>
     protected override HttpResponseMessage Send(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        AddToken(request);
+        CheckLeaseAndSetHeaders(request);
         return base.Send(request, cancellationToken);
     }
 
-    private void AddToken(HttpRequestMessage request)
+    private void CheckLeaseAndSetHeaders(HttpRequestMessage request)
     {
         ArgumentNullException.ThrowIfNull(request);
         var held = request.Options.TryGetValue(RequestLease.Key, out var lease) ? lease : _leases.Lease;

@@ -12,7 +12,7 @@ internal sealed class IdleLimit(DbConnection connection, DbTransaction? transact
     private static readonly TimeSpan Min = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Max = TimeSpan.FromHours(24);
 
-    private string? _undo;
+    private string? _undoStatement;
 
     public static TimeSpan Validate(TimeSpan idleLimit) =>
         idleLimit >= Min && idleLimit <= Max
@@ -25,13 +25,13 @@ internal sealed class IdleLimit(DbConnection connection, DbTransaction? transact
 
         // This call isn't cancelable, because the setting could otherwise be applied without a way to undo it. It doesn't wait for any lock.
         if ((SqlDatabase.Find(connection) ?? table.Database) is { } database)
-            _undo = await database.LimitIdleTimeAsync(session, limit, CancellationToken.None).ConfigureAwait(false);
+            _undoStatement = await database.LimitIdleTimeAsync(session, limit, CancellationToken.None).ConfigureAwait(false);
     }
 
     public async ValueTask DisposeAsync()
     {
-        var undo = Interlocked.Exchange(ref _undo, null);
-        if (undo is null || connection.State != ConnectionState.Open)
+        var undoStatement = Interlocked.Exchange(ref _undoStatement, null);
+        if (undoStatement is null || connection.State != ConnectionState.Open)
             return;
 
         try
@@ -40,10 +40,10 @@ internal sealed class IdleLimit(DbConnection connection, DbTransaction? transact
             var session = openTransaction ?? new SqlSession(connection);
 
             // Run outside of the caller's async flow, because MySql.Data rejects commands after the enclosing TransactionScope is completed.
-            Task undone;
+            Task undoTask;
             using (ExecutionContext.SuppressFlow())
-                undone = Task.Run(() => session.ExecuteAsync(undo, [], CancellationToken.None));
-            await undone.ConfigureAwait(false);
+                undoTask = Task.Run(() => session.ExecuteAsync(undoStatement, [], CancellationToken.None));
+            await undoTask.ConfigureAwait(false);
         }
         catch (Exception failure) when (SqlSession.IsConnectionFailure(failure))
         {

@@ -28,7 +28,7 @@ public sealed class SqlAnswerStore : IAnswerStore
 
     // Exactly one of these two fields is set, depending on the constructor.
     private readonly DbDataSource? _source;
-    private readonly DbConnection? _borrowed;
+    private readonly DbConnection? _borrowedConnection;
 
     private readonly SqlDatabase _database;
     private readonly SqlTable _table;
@@ -61,7 +61,7 @@ public sealed class SqlAnswerStore : IAnswerStore
     /// <summary>Initializes a store on an open connection, which it doesn't dispose.</summary>
     internal SqlAnswerStore(DbConnection openConnection, SqlTable table)
     {
-        _borrowed = openConnection;
+        _borrowedConnection = openConnection;
         _table = table;
         _database = table.Database!;
     }
@@ -111,7 +111,7 @@ public sealed class SqlAnswerStore : IAnswerStore
     public ValueTask<bool> KeepAsync(AnswerToKeep answer, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(answer);
-        return ExecuteAsync(answer.Name, async session =>
+        return ExecuteWithRetriesAsync(answer.Name, async session =>
         {
             var row = await FindRowAsync(session, _database.Responses.Store, GetParameters(answer), cancellationToken).ConfigureAwait(false);
             return row is not null;
@@ -122,7 +122,7 @@ public sealed class SqlAnswerStore : IAnswerStore
     public ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return ExecuteAsync(name, session => FindCoreAsync(session, name, cancellationToken), cancellationToken);
+        return ExecuteWithRetriesAsync(name, session => FindCoreAsync(session, name, cancellationToken), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -130,7 +130,7 @@ public sealed class SqlAnswerStore : IAnswerStore
         LockName name, FencingToken token, ReadOnlyMemory<byte> request, TimeSpan keepFor, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return ExecuteAsync(name, async session =>
+        return ExecuteWithRetriesAsync(name, async session =>
         {
             while (true)
             {
@@ -199,7 +199,7 @@ public sealed class SqlAnswerStore : IAnswerStore
 
     /// <summary>Runs an operation outside of a transaction, and retries it after a conflict with a concurrent statement.</summary>
     /// <exception cref="LockUnavailableException">The database didn't respond, or returned an error that isn't retried.</exception>
-    private async ValueTask<T> ExecuteAsync<T>(LockName name, Func<SqlSession, Task<T>> operation, CancellationToken cancellationToken)
+    private async ValueTask<T> ExecuteWithRetriesAsync<T>(LockName name, Func<SqlSession, Task<T>> operation, CancellationToken cancellationToken)
     {
         for (var attempt = 1; ; attempt++)
         {
@@ -223,7 +223,7 @@ public sealed class SqlAnswerStore : IAnswerStore
     private async Task<T> WithConnectionAsync<T>(Func<DbConnection, Task<T>> use, CancellationToken cancellationToken)
     {
         if (_source is null)
-            return await use(_borrowed!).ConfigureAwait(false);
+            return await use(_borrowedConnection!).ConfigureAwait(false);
 
         // The record must be committed immediately. In a TransactionScope around the request, that commit would also commit the application's writes.
         using var suppressed = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);

@@ -29,7 +29,7 @@ internal abstract class SqlDatabase
     public abstract string Guard { get; }
 
     /// <inheritdoc cref="SqlFenceDialect.Doom"/>
-    public abstract string? Abort { get; }
+    public abstract string? AbortStatement { get; }
 
     /// <summary>
     /// Gets a query like <see cref="FindMatchingRow"/> that also locks the row, so that the next holder waits for the transaction. The lock is shared, because

@@ -156,7 +156,7 @@ public sealed class SqlFence
         return openTransaction.RunOrAbortAsync(
             _table,
             idleLimit: null,
-            () => FindRejectedAsync(openTransaction, [new(name, token, RaisedLeaseId)], cancellationToken),
+            () => RecordOrFindRejectedAsync(openTransaction, [new(name, token, RaisedLeaseId)], cancellationToken),
             cancellationToken);
     }
 
@@ -209,7 +209,7 @@ public sealed class SqlFence
 
         if (toRecord.Count > 0)
         {
-            var rejected = await FindRejectedAsync(transaction, [.. toRecord], cancellationToken).ConfigureAwait(false);
+            var rejected = await RecordOrFindRejectedAsync(transaction, [.. toRecord], cancellationToken).ConfigureAwait(false);
             if (rejected is not null)
                 throw rejected.CreateRejection(_table);
         }
@@ -246,7 +246,7 @@ public sealed class SqlFence
     }
 
     /// <summary>Records the tokens in the transaction. Returns the first one that is rejected, or null.</summary>
-    internal Task<FenceEntry?> FindRejectedAsync(FencedTransaction transaction, FenceEntry[] entries, CancellationToken cancellationToken) =>
+    internal Task<FenceEntry?> RecordOrFindRejectedAsync(FencedTransaction transaction, FenceEntry[] entries, CancellationToken cancellationToken) =>
         _table.UseAsync(transaction, () => RunGuardStatementsAsync(transaction, entries, cancellationToken), cancellationToken);
 
     private Task<FenceEntry?> RunGuardStatementsAsync(FencedTransaction transaction, FenceEntry[] entries, CancellationToken cancellationToken)

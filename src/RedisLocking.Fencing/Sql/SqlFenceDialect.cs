@@ -55,7 +55,7 @@ public sealed record SqlFenceDialect
     {
         Guard = database.Guard,
         CreateTable = database.ReadScript(SqlFence.DefaultTable),
-        Doom = database.Abort,
+        Doom = database.AbortStatement,
         IsNoFenceTable = database.IsMissingOrInvalidTable,
     };
 }

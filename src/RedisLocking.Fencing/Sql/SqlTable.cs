@@ -6,7 +6,7 @@ namespace RedisLocking.Sql;
 /// <summary>Represents a fence table or a response table: its name, its key values, and the translation of configuration errors.</summary>
 internal sealed class SqlTable
 {
-    private readonly ConcurrentDictionary<(string Server, string Database), bool> _checked = [];
+    private readonly ConcurrentDictionary<(string Server, string Database), bool> _verifiedDatabases = [];
     private readonly TableName _name;
     private readonly string _kind;
     private readonly string _remedy;
@@ -72,7 +72,7 @@ internal sealed class SqlTable
         {
             return await new SqlSession(connection).ExecuteAsync(script, [], cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception failure) when (FindOtherDatabase(connection, failure) is { } actual)
+        catch (Exception failure) when (FindMismatchedDatabase(connection, failure) is { } actual)
         {
             throw new InvalidOperationException(DescribeDialectMismatch(actual), failure);
         }
@@ -84,7 +84,7 @@ internal sealed class SqlTable
         try
         {
             var result = await use().ConfigureAwait(false);
-            await CheckOnceAsync(session, cancellationToken).ConfigureAwait(false);
+            await VerifyStructureOnceAsync(session, cancellationToken).ConfigureAwait(false);
             return result;
         }
         catch (DbException failure) when (cancellationToken.IsCancellationRequested)
@@ -92,7 +92,7 @@ internal sealed class SqlTable
             // MySql.Data and SqlClient report a cancellation as a database error.
             throw new OperationCanceledException($"The statement on '{Name}' was canceled.", failure, cancellationToken);
         }
-        catch (Exception failure) when (FindOtherDatabase(session.Connection, failure) is { } actual)
+        catch (Exception failure) when (FindMismatchedDatabase(session.Connection, failure) is { } actual)
         {
             throw new InvalidOperationException(DescribeDialectMismatch(actual), failure);
         }
@@ -113,7 +113,7 @@ internal sealed class SqlTable
 
     // Returns the connection's database if it differs from the dialect's. This is checked only after a failure, because a dialect can work on a database that
     // it wasn't written for.
-    private SqlDatabase? FindOtherDatabase(DbConnection connection, Exception failure)
+    private SqlDatabase? FindMismatchedDatabase(DbConnection connection, Exception failure)
     {
         if (failure is OperationCanceledException || Database is null)
             return null;
@@ -126,12 +126,12 @@ internal sealed class SqlTable
         $"The dialect for '{Name}' is {Database!.Name}, which does not fit the connection. Pass 'dialect: {nameof(SqlFenceDialect)}.{actual.Name}'.";
 
     // Throws if the table has the wrong structure. After the check has passed for a database, it isn't repeated.
-    private async Task CheckOnceAsync(SqlSession session, CancellationToken cancellationToken)
+    private async Task VerifyStructureOnceAsync(SqlSession session, CancellationToken cancellationToken)
     {
         if (Database?.TableCheck is not { } check)
             return;
         var location = (session.Connection.DataSource, session.Connection.Database);
-        if (_checked.ContainsKey(location))
+        if (_verifiedDatabases.ContainsKey(location))
             return;
 
         SqlValue[] values = [new("@schema", _name.Schema), new("@table", _name.Table), new("@key", KeyColumn)];
@@ -142,6 +142,6 @@ internal sealed class SqlTable
                 $"'{Name}' is not a {_kind}: it needs the engine InnoDB, and '{KeyColumn} varbinary(2048)' as its primary key. Drop it. {_remedy}");
         }
 
-        _checked[location] = true;
+        _verifiedDatabases[location] = true;
     }
 }

@@ -22,7 +22,7 @@ internal sealed class JobMetrics : IDisposable
     }
 
     /// <summary>Sets the time of a job's last success. Null leaves a known time unchanged, because the store might have lost the record.</summary>
-    public void Report(LockName job, DateTimeOffset? lastSuccess)
+    public void RecordLastSuccess(LockName job, DateTimeOffset? lastSuccess)
     {
         var unixSeconds = lastSuccess?.ToUnixTimeSeconds() ?? _lastSuccess.GetValueOrDefault(job);
         _lastSuccess[job] = unixSeconds;

@@ -38,7 +38,7 @@ internal sealed class LeaderElectedHost(
 
     protected override Task CheckAsync()
     {
-        election.Check();
+        election.ValidateAtStartup();
         return Task.CompletedTask;
     }
 
@@ -98,7 +98,7 @@ internal sealed class LeaderElectedHost(
                 return;
             }
 
-            _backoff.ReportLeadership(Time.GetElapsedTime(startedAt));
+            _backoff.ResetIfLeadershipWasStable(Time.GetElapsedTime(startedAt));
             var stoppedBecauseOfLoss = leadership.Lost.IsCancellationRequested && failure is (null or OperationCanceledException or LockLostException);
             if (stoppedBecauseOfLoss)
             {

@@ -13,7 +13,7 @@ internal static class ClockChanges
     /// Returns the first transition after <paramref name="from"/> and no later than <paramref name="to"/>, or null if there is none. Both times
     /// must be whole seconds.
     /// </summary>
-    public static DateTimeOffset? FindChange(this TimeZoneInfo zone, DateTimeOffset from, DateTimeOffset to)
+    public static DateTimeOffset? FindTransition(this TimeZoneInfo zone, DateTimeOffset from, DateTimeOffset to)
     {
         var offset = zone.GetUtcOffset(from);
         for (var before = from; before < to; before += Day)

@@ -31,7 +31,7 @@ internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, TimeProv
             logger.JobStartsLate(job.Name, run.Occurrence, TruncateToSeconds(Now - run.Occurrence));
         try
         {
-            await WorkAsync(run, cancellationToken).ConfigureAwait(false);
+            await RunWorkAsync(run, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
         {
@@ -51,7 +51,7 @@ internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, TimeProv
     private static TimeSpan TruncateToSeconds(TimeSpan span) => TimeSpan.FromSeconds((long)span.TotalSeconds);
 
     // Work that hangs and ignores its cancellation token must not block the schedule permanently.
-    private async Task WorkAsync(JobRun run, CancellationToken cancellationToken)
+    private async Task RunWorkAsync(JobRun run, CancellationToken cancellationToken)
     {
         using var hangTimer = WatchForHang(run.Occurrence);
         using var slowStopWarning = new SlowStopWarning(

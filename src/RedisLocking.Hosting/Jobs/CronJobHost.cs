@@ -37,8 +37,8 @@ internal sealed class CronJobHost(
 
     protected override async Task CheckAsync()
     {
-        distributedJob.Check();
-        if (job.Schedule.NumberedWeekday is { } weekday)
+        distributedJob.ValidateAtStartup();
+        if (job.Schedule.QuartzNumberedWeekday is { } weekday)
             logger.JobMayHaveQuartzWeekday(job.Name, weekday);
         if (job.Schedule.AwsEquivalent is { } equivalent)
             logger.JobMayHaveAwsExpression(job.Name, equivalent);
@@ -49,7 +49,7 @@ internal sealed class CronJobHost(
 
     protected override void LogSlowStartup(TimeSpan waited)
     {
-        metrics.Report(job.Name, lastSuccess: null);
+        metrics.RecordLastSuccess(job.Name, lastSuccess: null);
         logger.WaitsForStart($"Job '{job.Name}'", waited);
     }
 
@@ -104,7 +104,7 @@ internal sealed class CronJobHost(
         catch (Exception failure)
         {
             // Create the metric series, so that an alert can detect a job that never reaches its store.
-            metrics.Report(job.Name, lastSuccess: null);
+            metrics.RecordLastSuccess(job.Name, lastSuccess: null);
             var delay = _backoff.GetNextDelay();
             logger.JobCannotRun(job.Name, failure.Message, delay);
             return delay;
@@ -119,12 +119,12 @@ internal sealed class CronJobHost(
         if (isLastRunInFuture)
         {
             // The store's clock is or was wrong, so the recorded success time might be too. Report the job as never having succeeded.
-            metrics.Report(job.Name, DateTimeOffset.UnixEpoch);
+            metrics.RecordLastSuccess(job.Name, DateTimeOffset.UnixEpoch);
             logger.JobIsAhead(job.Name, status.LastStarted.GetValueOrDefault(), status.Now);
             return MaxSleep;
         }
 
-        metrics.Report(job.Name, status.LastSuccess);
+        metrics.RecordLastSuccess(job.Name, status.LastSuccess);
         var reconciliation = _reconciler.Update(status, Time.GetElapsedTime(_createdAt));
         _conflictLogger.Report(reconciliation);
         if (reconciliation.MustRecord)

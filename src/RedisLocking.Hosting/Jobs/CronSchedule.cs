@@ -35,7 +35,7 @@ internal sealed class CronSchedule
     /// Gets the weekday field if the expression appears to be in the Quartz format and the field contains a number, or else null. In Quartz,
     /// 1 is Sunday, but in cron, it's Monday.
     /// </summary>
-    public string? NumberedWeekday => _fields is [_, _, _, "?", _, var weekday] && HasNumberedDay(weekday) ? weekday : null;
+    public string? QuartzNumberedWeekday => _fields is [_, _, _, "?", _, var weekday] && HasNumberedDay(weekday) ? weekday : null;
 
     /// <summary>Gets the equivalent five-field expression if this one is in the AWS format, or null if it isn't.</summary>
     public string? AwsEquivalent => IsAwsFormat(_fields) ? string.Join(' ', _fields[..5]).Replace('?', '*') : null;
@@ -90,7 +90,7 @@ internal sealed class CronSchedule
         var offset = _zone.GetUtcOffset(searchStart);
         while (FindNextAtOffset(searchStart, offset) is { } candidate)
         {
-            if (_zone.FindChange(offsetValidAt, candidate) is { } transition)
+            if (_zone.FindTransition(offsetValidAt, candidate) is { } transition)
             {
                 var offsetChange = _zone.GetUtcOffset(transition) - offset;
                 var isSkippedLocalTime = candidate < transition + offsetChange;
@@ -135,11 +135,11 @@ internal sealed class CronSchedule
     /// </summary>
     private DateTimeOffset? FindNextAtOffset(DateTimeOffset time, TimeSpan offset)
     {
-        var wall = time.UtcDateTime + offset;
-        return _expression.GetNextOccurrence(wall) switch
+        var wallClockTime = time.UtcDateTime + offset;
+        return _expression.GetNextOccurrence(wallClockTime) switch
         {
             null => null,
-            { } next when next > wall => new DateTimeOffset(next - offset),
+            { } next when next > wallClockTime => new DateTimeOffset(next - offset),
             _ => throw new InvalidOperationException(
                 $"The schedule {Text} has no next time that is later than {time.ToString("u", CultureInfo.InvariantCulture)}."),
         };

@@ -37,10 +37,10 @@ internal sealed record Reconciliation(DateTimeOffset Since, bool MustRecord)
 internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule schedule)
 {
     /// <summary>The placeholder for the schedule of a process that writes version 1 of the record, which doesn't include the schedule.</summary>
-    private const string Unknown = "unknown";
+    private const string UnknownSchedule = "unknown";
 
     /// <summary>The maximum number of occurrences to compare between two schedules. A frequent job has many after a long downtime.</summary>
-    private const int MaxCompared = 1_000;
+    private const int MaxComparedOccurrences = 1_000;
 
     // The last started occurrence as of the previous update, which is used to detect a new run.
     private DateTimeOffset? _lastStarted;
@@ -75,13 +75,13 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
         return status.LastStarted ?? status.Registered;
     }
 
-    private Reconciliation ReconcileFirst(JobStatus status, DateTimeOffset start)
+    private Reconciliation ReconcileFirst(JobStatus status, DateTimeOffset instanceStart)
     {
         var scheduledStarter = status.StartedBy is { Schedule: not null } starter ? starter : null;
         var previous = status.Scheduler ?? scheduledStarter;
         var result = FindUnknownRun(status) is { } unknownRun
-            ? ReconcileWithUnknownRun(status, unknownRun, start)
-            : ReconcileWithRecordedSchedule(previous?.Schedule, status, start);
+            ? ReconcileWithUnknownRun(status, unknownRun, instanceStart)
+            : ReconcileWithRecordedSchedule(previous?.Schedule, status, instanceStart);
         if (previous is null || previous.IsSameApplication(scheduler))
             return result;
 
@@ -90,25 +90,25 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
     }
 
     /// <summary>Reconciles with the last run of an older process that has an unknown schedule. No missed occurrence is due.</summary>
-    private Reconciliation ReconcileWithUnknownRun(JobStatus status, DateTimeOffset unknownRun, DateTimeOffset start)
+    private Reconciliation ReconcileWithUnknownRun(JobStatus status, DateTimeOffset unknownRun, DateTimeOffset instanceStart)
     {
-        var result = CreateResult(status, Max(start, unknownRun)) with { PreviousSchedule = Unknown };
+        var result = CreateResult(status, Max(instanceStart, unknownRun)) with { PreviousSchedule = UnknownSchedule };
         if (unknownRun == status.LastCompleted)
-            return result with { DroppedOccurrence = FindFirstBetween(unknownRun, start) };
-        return result with { DroppedOccurrence = unknownRun <= start ? unknownRun : null };
+            return result with { DroppedOccurrence = FindFirstBetween(unknownRun, instanceStart) };
+        return result with { DroppedOccurrence = unknownRun <= instanceStart ? unknownRun : null };
     }
 
-    private Reconciliation ReconcileWithRecordedSchedule(string? previousSchedule, JobStatus status, DateTimeOffset start)
+    private Reconciliation ReconcileWithRecordedSchedule(string? previousSchedule, JobStatus status, DateTimeOffset instanceStart)
     {
-        var recordedStart = WholeSeconds.Floor(GetRecordedStart(status) ?? start);
-        var earliestSince = Min(recordedStart, start);
+        var recordedStart = WholeSeconds.Floor(GetRecordedStart(status) ?? instanceStart);
+        var earliestSince = Min(recordedStart, instanceStart);
         if (previousSchedule is null || schedule.IsSameAs(previousSchedule))
-            return CreateResult(status, earliestSince) with { UncertainOccurrence = FindUncertainOccurrence(status, earliestSince, start) };
+            return CreateResult(status, earliestSince) with { UncertainOccurrence = FindUncertainOccurrence(status, earliestSince, instanceStart) };
 
         // The schedule has changed. If the previous one can't be parsed, no missed occurrence is known to belong to both.
         var previous = CronSchedule.TryParseText(previousSchedule);
-        var since = previous is null ? start : FindCommonStart(previous, earliestSince, start);
-        var missedOccurrences = previous?.GetOccurrences(Max(earliestSince, status.LastStarted), start) ?? [];
+        var since = previous is null ? instanceStart : FindCommonStart(previous, earliestSince, instanceStart);
+        var missedOccurrences = previous?.GetOccurrences(Max(earliestSince, status.LastStarted), instanceStart) ?? [];
         var dropped = FindFirstNotDue(missedOccurrences, since) ?? FindDroppedOccurrence(status, since);
         return CreateResult(status, since) with { PreviousSchedule = previousSchedule, DroppedOccurrence = dropped };
     }
@@ -116,7 +116,7 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
     /// <summary>Returns the first of a previous schedule's occurrences that isn't due under this schedule, or null if there is none.</summary>
     private DateTimeOffset? FindFirstNotDue(IEnumerable<DateTimeOffset> occurrences, DateTimeOffset since)
     {
-        foreach (var occurrence in occurrences.Take(MaxCompared))
+        foreach (var occurrence in occurrences.Take(MaxComparedOccurrences))
         {
             if (occurrence <= since || !schedule.Contains(occurrence))
                 return occurrence;
@@ -129,13 +129,13 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
     /// Returns the first missed occurrence if the last run belonged to a different schedule. A rollback is indistinguishable from downtime until
     /// the rolled-back instances write the record, and instances that write version 1 do so only when they run the job.
     /// </summary>
-    private DateTimeOffset? FindUncertainOccurrence(JobStatus status, DateTimeOffset since, DateTimeOffset start)
+    private DateTimeOffset? FindUncertainOccurrence(JobStatus status, DateTimeOffset since, DateTimeOffset instanceStart)
     {
         var wasManualRun = status.StartedBy is { Schedule: null };
         if (status.LastStarted is not { } lastRun || wasManualRun || schedule.Contains(lastRun))
             return null;
 
-        return FindFirstBetween(Max(since, lastRun), start);
+        return FindFirstBetween(Max(since, lastRun), instanceStart);
     }
 
     /// <summary>
@@ -160,13 +160,13 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
     }
 
     /// <summary>
-    /// Returns the time after which every occurrence of the new schedule, up to <paramref name="start"/>, is also an occurrence of the previous
+    /// Returns the time after which every occurrence of the new schedule, up to <paramref name="instanceStart"/>, is also an occurrence of the previous
     /// schedule. Those occurrences remain due.
     /// </summary>
-    private DateTimeOffset FindCommonStart(CronSchedule previous, DateTimeOffset from, DateTimeOffset start)
+    private DateTimeOffset FindCommonStart(CronSchedule previous, DateTimeOffset from, DateTimeOffset instanceStart)
     {
-        var latest = schedule.GetLatest(start);
-        for (var compared = 0; compared < MaxCompared && latest > from && previous.Contains(latest); compared++)
+        var latest = schedule.GetLatest(instanceStart);
+        for (var compared = 0; compared < MaxComparedOccurrences && latest > from && previous.Contains(latest); compared++)
             latest = schedule.GetLatest(latest.AddSeconds(-1));
         return Max(from, latest);
     }
@@ -196,7 +196,7 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
 
         var otherSchedule = Array.Find(schedulers, other => other.Schedule is { } text && !schedule.IsSameAs(text))?.Schedule;
         if (otherSchedule is null && isNewRun && hasUnknownRun)
-            otherSchedule = Unknown;
+            otherSchedule = UnknownSchedule;
 
         return result with { OtherSchedule = otherSchedule };
     }

@@ -14,7 +14,7 @@ internal sealed class Backoff
 
     private TimeSpan _nextLimit = InitialDelay;
 
-    public void ReportLeadership(TimeSpan duration)
+    public void ResetIfLeadershipWasStable(TimeSpan duration)
     {
         if (duration >= MaxDelay)
             _nextLimit = InitialDelay;

@@ -41,5 +41,5 @@ internal sealed class ProviderDependent<T>(IServiceProvider services, object? ke
     public T Value => _value ??= create();
 
     /// <summary>Throws at startup if the provider isn't registered or an option is invalid, but not if Redis is unavailable.</summary>
-    public void Check() => ProviderCreation.RunIfReady(services, () => _ = Value, key);
+    public void ValidateAtStartup() => ProviderCreation.RunIfReady(services, () => _ = Value, key);
 }

@@ -39,7 +39,7 @@ internal sealed class HeldLock(LockKind kind)
     };
 
     /// <summary>Removes the reader's pending upgrade from the queue and returns it, or returns null if there is none.</summary>
-    public LockWaiter? RemoveUpgrader(IHolder reader)
+    public LockWaiter? RemoveUpgrader_NeedsGate(IHolder reader)
     {
         if (Upgrader is not { } upgrader || upgrader.LeaseToUpgrade != reader)
             return null;

@@ -23,11 +23,11 @@ internal sealed class InMemoryLock(LockName name, LockRequest request, LeaseTerm
         try
         {
             if (wait == TimeSpan.Zero)
-                return table.TryAcquire(Name, request, terms).ToResult(Name, wait, onConflict);
+                return table.TryAcquire(Name, request, terms).ToLeaseTask(Name, wait, onConflict);
 
             var attempt = table.AcquireOrEnqueue(Name, request, terms, out var waiter);
             if (attempt is { } acquired)
-                return acquired.ToResult(Name, wait, onConflict);
+                return acquired.ToLeaseTask(Name, wait, onConflict);
             return table.WaitAsync(waiter!, wait, onConflict, cancellationToken);
         }
         catch (LockUnavailableException lockTypeMismatch)

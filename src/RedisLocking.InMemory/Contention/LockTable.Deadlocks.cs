@@ -140,7 +140,7 @@ internal sealed partial class LockTable
     private Dictionary<WaitRecord, LongWait> DescribeLongWaits_NeedsGate() => _longWaits.Values
         .Where(wait => wait.Waiter.IsQueued_NeedsGate())
         .Select(wait => (Record: Describe_NeedsGate(wait), Wait: wait))
-        .Where(described => described.Record.Holds.Count > 0)
+        .Where(described => described.Record.HeldLeases.Count > 0)
         .ToDictionary();
 
     private WaitRecord Describe_NeedsGate(LongWait wait) => new()
@@ -149,7 +149,7 @@ internal sealed partial class LockTable
         Name = wait.Waiter.Name,
         Permits = _held[wait.Waiter.Name].Permits,
         IsUpgrade = wait.Waiter.LeaseToUpgrade is not null,
-        Holds = WaitRecord.GetHeldLocks(wait.HeldLeases, wait.Waiter.Name, wait.Waiter.LeaseToUpgrade?.LeaseId),
+        HeldLeases = WaitRecord.GetHeldLocks(wait.HeldLeases, wait.Waiter.Name, wait.Waiter.LeaseToUpgrade?.LeaseId),
         Since = wait.Since,
         Confirmed = TimeSpan.MaxValue, // All waits are read under the gate, so none is outdated.
         Rule = Rules.HasQuickVictims ? VictimRule.Quick : VictimRule.Late,

@@ -140,7 +140,7 @@ internal sealed partial class LockTable
             holders.Remove(lease.Node);
             _detached.Add(holder.LeaseId, holder);
             DetachLeader_NeedsGate(held, holder);
-            upgrader = held.RemoveUpgrader(lease);
+            upgrader = held.RemoveUpgrader_NeedsGate(lease);
             GrantToWaiters_NeedsGate(held, now, ref grants);
         }
 
@@ -187,7 +187,7 @@ internal sealed partial class LockTable
         }
 
         if (isExpired)
-            holder.StopAlarm();
+            holder.StopAlarmAndRunEndCallbacks();
         else
             holder.StartAlarm(() => RemoveIfExpired(holder));
         grants.Notify();

@@ -108,7 +108,7 @@ internal sealed partial class LockTable : ILeaseTable
         foreach (var holder in holders)
             holder.OnProviderDisposed();
         foreach (var detached in detachedHolders)
-            detached.StopAlarm();
+            detached.StopAlarmAndRunEndCallbacks();
         foreach (var placeholder in placeholders)
             placeholder.StopAlarm();
         foreach (var notifySession in sessionCallbacks)
@@ -247,7 +247,7 @@ internal sealed partial class LockTable : ILeaseTable
         var held = _held[holder.Name];
         held.Holders.Remove(holder.Node);
         ClearLeader_NeedsGate(held);
-        var upgrader = held.RemoveUpgrader(holder);
+        var upgrader = held.RemoveUpgrader_NeedsGate(holder);
         GrantToWaiters_NeedsGate(held, now, ref grants);
         if (held.Holders.Count == 0)
             _held.Remove(holder.Name);

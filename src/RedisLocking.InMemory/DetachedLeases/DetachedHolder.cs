@@ -68,7 +68,7 @@ internal sealed class DetachedHolder : IHolder, ILifetimeOwner
     public void StartAlarm(Action callback) => _alarm.Start(Volatile.Read(ref _renewedAt), Grant.Ttl, callback);
 
     /// <summary>Stops the alarm and runs the registered actions when the lease is removed or its provider is disposed.</summary>
-    public void StopAlarm()
+    public void StopAlarmAndRunEndCallbacks()
     {
         _alarm.Stop();
         _endCallbacks?.Invoke();
@@ -76,7 +76,7 @@ internal sealed class DetachedHolder : IHolder, ILifetimeOwner
 
     public void Revoke(string reason)
     {
-        StopAlarm();
+        StopAlarmAndRunEndCallbacks();
         foreach (var lease in Attached) // No lease can attach after the detached lease is removed.
             lease.Revoke(reason);
     }

@@ -105,7 +105,7 @@ internal sealed class MemoryHistory(
     }
 
     /// <summary>Records the states that a transaction is about to change. The caller must hold the gate.</summary>
-    public void Record(IEnumerable<string> changed, long revision)
+    public void Record_NeedsGate(IEnumerable<string> changed, long revision)
     {
         if (_states is null)
             return;

@@ -51,7 +51,7 @@ internal sealed class MemoryTransaction(
         var changedKeys = _changedEntries
             .Where(item => item.Value is not null || committed.Entries.ContainsKey(item.Key))
             .Select(item => item.Key);
-        history.Record(changedKeys, _revision);
+        history.Record_NeedsGate(changedKeys, _revision);
         foreach (var (key, entry) in _changedEntries)
         {
             SetOrRemove(committed.Entries, key, entry);

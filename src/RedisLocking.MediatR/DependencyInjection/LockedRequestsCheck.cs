@@ -61,7 +61,7 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
 
     private InvalidOperationException? FindError(Type type, LockPolicies policies, Func<Type, bool> isRegistered)
     {
-        var settingsError = RegisteredRequest.Validate(type, policies, isRegistered, ValidateSetup);
+        var settingsError = RegisteredRequest.FindValidationError(type, policies, isRegistered, ValidateSetup);
         if (settingsError is not null)
             return settingsError;
 

@@ -40,7 +40,7 @@ internal sealed class FailureObserver<TRequest, TResponse>(StrongBox<bool> hasHa
         }
         catch (Exception failure) when (hasHandlerStarted.Value)
         {
-            RunningRequest.CurrentTransaction?.Fail(failure);
+            RunningRequest.CurrentTransaction?.PreventCommit(failure);
             throw;
         }
     }

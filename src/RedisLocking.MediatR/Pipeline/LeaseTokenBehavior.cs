@@ -28,11 +28,11 @@ internal sealed class LeaseTokenBehavior<TRequest, TResponse> : IPipelineBehavio
 
     private static async Task<TResponse> HandleAsync(RequestHandlerDelegate<TResponse> next, RunningMessage locked, CancellationToken cancellationToken)
     {
-        var handlerToken = locked.Token;
+        var handlerToken = locked.HandlerCancellationToken;
         using var linkedSource = cancellationToken == handlerToken ? null : CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, handlerToken);
         var token = linkedSource?.Token ?? cancellationToken;
         if (locked.IsFenced && RunningRequest.CurrentTransaction is { } transaction)
-            return await transaction.JoinAsync(() => next(token)).ConfigureAwait(false);
+            return await transaction.RunOrPreventCommitAsync(() => next(token)).ConfigureAwait(false);
 
         return await next(token).ConfigureAwait(false);
     }

@@ -22,7 +22,7 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
     /// <typeparam name="TBehavior">The service type of the behaviors in the request's pipeline.</typeparam>
     /// <typeparam name="TLocking">The type of the locking behavior for that pipeline.</typeparam>
     /// <exception cref="InvalidOperationException">No behavior acquires the lock.</exception>
-    public TLocking? Find<TBehavior, TLocking>(IServiceProvider scope)
+    public TLocking? GetOrCreate<TBehavior, TLocking>(IServiceProvider scope)
         where TLocking : class, TBehavior
     {
         var behavior = _createdBehaviors.GetOrAdd(

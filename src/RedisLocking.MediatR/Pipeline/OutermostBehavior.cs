@@ -30,7 +30,7 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
     private Task<TResponse> HandleLockedAsync(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
     {
         var missingBehaviors = scope.GetRequiredService<MissingBehaviors>();
-        var lockingBehavior = missingBehaviors.Find<IPipelineBehavior<TRequest, TResponse>, LockingBehavior<TRequest, TResponse>>(scope);
+        var lockingBehavior = missingBehaviors.GetOrCreate<IPipelineBehavior<TRequest, TResponse>, LockingBehavior<TRequest, TResponse>>(scope);
         if (lockingBehavior is null && !IsFenced)
             return next(cancellationToken);
 

@@ -34,7 +34,7 @@ internal sealed class OutermostStreamBehavior<TRequest, TResponse>(IServiceProvi
     private IAsyncEnumerable<TResponse> HandleLocked(TRequest request, StreamHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
     {
         var missingBehaviors = scope.GetRequiredService<MissingBehaviors>();
-        var lockingBehavior = missingBehaviors.Find<IStreamPipelineBehavior<TRequest, TResponse>, LockingStreamBehavior<TRequest, TResponse>>(scope);
+        var lockingBehavior = missingBehaviors.GetOrCreate<IStreamPipelineBehavior<TRequest, TResponse>, LockingStreamBehavior<TRequest, TResponse>>(scope);
         return lockingBehavior is null ? next() : lockingBehavior.Handle(request, next, cancellationToken);
     }
 }

@@ -14,7 +14,7 @@ internal static class RegisteredRequest
     /// <param name="isRegistered">A function that returns whether a service type is registered.</param>
     /// <param name="validateSetup">A callback that throws if the application hasn't registered the services that the request needs.</param>
     /// <returns>The error, or null if the settings are valid or the type has no lock or no handler.</returns>
-    public static InvalidOperationException? Validate(
+    public static InvalidOperationException? FindValidationError(
         Type type, LockPolicies policies, Func<Type, bool> isRegistered, Action<LockedMessage> validateSetup) =>
         IsHandledUnderLock(type, isRegistered) ? FindSettingsError(type, policies, validateSetup) : null;
 

@@ -13,7 +13,7 @@ internal sealed class TokenCollection
     private const int MaxNameLength = 100;
 
     // Most writes complete sooner. A write that takes longer is probably waiting for a transaction.
-    private static readonly TimeSpan BlockedAfter = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan BlockedWriteThreshold = TimeSpan.FromMilliseconds(500);
 
     private static readonly FindOneAndUpdateOptions<BsonDocument> Upsert = new() { IsUpsert = true, ReturnDocument = ReturnDocument.After };
 
@@ -70,7 +70,7 @@ internal sealed class TokenCollection
         while (true)
         {
             // The cast is needed because Task<T> doesn't support SuppressThrowing.
-            var completionOrTimeout = ((Task)writeTask).WaitAsync(BlockedAfter, TimeProvider.System, CancellationToken.None);
+            var completionOrTimeout = ((Task)writeTask).WaitAsync(BlockedWriteThreshold, TimeProvider.System, CancellationToken.None);
             await completionOrTimeout.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (writeTask.IsCompleted)
                 return await writeTask.ConfigureAwait(false);

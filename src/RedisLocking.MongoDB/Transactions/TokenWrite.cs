@@ -15,7 +15,7 @@ internal sealed record TokenWrite(LockName Name, FencingToken Token, BsonDocumen
 {
     public UpdateDefinition<BsonDocument> ToUpdate()
     {
-        var next = new BsonDocument
+        var replacement = new BsonDocument
         {
             { "_id", "$_id" },
             { "token", Token.Value },
@@ -24,7 +24,7 @@ internal sealed record TokenWrite(LockName Name, FencingToken Token, BsonDocumen
             // MongoDB skips an update that changes nothing, and a transaction then wouldn't lock the document.
             { "writes", Expressions.Call("$add", Expressions.Call("$ifNull", "$writes", 0L), 1L) },
         };
-        next.AddRange(Fields);
-        return Expressions.CreatePipelineUpdate("$replaceWith", Expressions.Call("$cond", Condition, next, "$$ROOT"));
+        replacement.AddRange(Fields);
+        return Expressions.CreatePipelineUpdate("$replaceWith", Expressions.Call("$cond", Condition, replacement, "$$ROOT"));
     }
 }

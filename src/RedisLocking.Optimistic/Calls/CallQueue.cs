@@ -85,7 +85,7 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
             var reply = replies[index];
             if (call.IsCompleted)
                 continue;
-            if (reply.Error is { } error && batch.Script.NeedsFlag(error))
+            if (reply.Error is { } error && batch.Script.NeedsUndeclaredKeysFlag(error))
             {
                 // The server rejected an undeclared key, so resend the call with the script that has the flag to allow such keys. Continue
                 // to use that script, because most later calls need the same undeclared keys, such as the index keys.

@@ -25,7 +25,7 @@ internal sealed class StoreMetrics : IDisposable
         }
 
         _callDuration = meter.CreateHistogram(
-            "redislocking.store.call.duration", "s", "The duration of a store call, by operation and result.", advice: LockMetrics.Durations);
+            "redislocking.store.call.duration", "s", "The duration of a store call, by operation and result.", advice: LockMetrics.DurationBuckets);
         _watches = meter.CreateUpDownCounter<long>("redislocking.store.watches", "{watch}", "Watches that are open now.");
         _changes = meter.CreateCounter<long>("redislocking.store.watch.changes", "{change}", "Changes that watches have returned.");
         _historyMisses = meter.CreateCounter<long>(

@@ -34,11 +34,11 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         _wheel = new(() => new TimingWheel(clock));
         _reader = new WatchReader(query => ScanAsync(query, CancellationToken.None), CreateChangeSignal);
 
-        LeaderChangeSignal CreateChangeSignal()
+        ChangeSignal CreateChangeSignal()
         {
             var wheel = _wheel.Value;
             StoreKey? slotKey = connection.Cluster.IsKnownToBeCluster ? keys.GetRangeKey(KeyRange.All) : null;
-            return new LeaderChangeSignal(connection, wheel, clock, keys.GetChangeChannel(slotKey));
+            return new ChangeSignal(connection, wheel, clock, keys.GetChangeChannel(slotKey));
         }
     }
 

@@ -10,13 +10,13 @@ namespace RedisLocking.Optimistic.History;
 internal sealed class Watch(KeyRange range, ChangePosition after)
 {
     /// <summary>The maximum number of pages that are queued for a consumer.</summary>
-    public const int MaxPages = 256;
+    public const int MaxQueuedPages = 256;
 
     /// <summary>
     /// The number of additional bytes that the reader can read before a queued page is dropped. Watches share their changes, so this limits
     /// the total memory of all watches.
     /// </summary>
-    public const long MaxBytes = 4 * StoreLimits.MaxValueBytes;
+    public const long MaxBacklogBytes = 4 * StoreLimits.MaxValueBytes;
 
     private readonly Queue<QueuedPage> _pages = new();
     private TaskCompletionSource<ChangePage?>? _waitingConsumer;
@@ -100,7 +100,7 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
         if (!_pages.TryPeek(out var oldest))
             return;
 
-        var isTooSlow = _pages.Count > MaxPages || bytesRead - oldest.BytesRead > MaxBytes;
+        var isTooSlow = _pages.Count > MaxQueuedPages || bytesRead - oldest.BytesRead > MaxBacklogBytes;
         if (isTooSlow)
             Rewind(oldest.CursorBefore, WatchStage.Paused);
     }

@@ -9,7 +9,7 @@ namespace RedisLocking.Optimistic.History;
 /// </summary>
 /// <param name="scan">A delegate that reads a page of changes.</param>
 /// <param name="createSignal">A delegate that creates the signal for new changes. Its channel is known only after the first reply from Redis.</param>
-internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func<LeaderChangeSignal> createSignal) : IDisposable
+internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func<ChangeSignal> createSignal) : IDisposable
 {
     private const int PageSize = 100;
 
@@ -85,7 +85,7 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
 
     private async Task RunAsync()
     {
-        LeaderChangeSignal? signal = null;
+        ChangeSignal? signal = null;
         try
         {
             // Completes when the history might have changed. It's null until a read has succeeded, because the signal doesn't exist before.

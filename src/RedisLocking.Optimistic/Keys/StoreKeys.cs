@@ -38,11 +38,11 @@ internal sealed class StoreKeys(string prefix, string? partition, ClusterDetecti
     /// <summary>Returns the key that stores the progress of a scan that builds the index of a range (see <c>Listing/build.lua</c>).</summary>
     public StoreKey GetBuildProgressKey(StoreKey range, string scan) => range with { Text = $"{prefix}:build:{{{range.Tag}}}:{scan}" };
 
-    /// <summary>Wraps a key that matched <see cref="Pattern"/>. The key might belong to another client, in which case it might have no tag.</summary>
+    /// <summary>Wraps a key that matched <see cref="ScanPattern"/>. The key might belong to another client, in which case it might have no tag.</summary>
     public static StoreKey FromScannedKey(string key) => new(key, key, HashSlot.ExtractTag(key));
 
     /// <summary>Gets the SCAN pattern that matches the keys of all entries.</summary>
-    public string Pattern => EscapeGlob(partition is null ? $"{prefix}:{{" : $"{prefix}:{{{partition}}}:") + "*";
+    public string ScanPattern => EscapeGlob(partition is null ? $"{prefix}:{{" : $"{prefix}:{{{partition}}}:") + "*";
 
     /// <summary>Gets the prefix of every key.</summary>
     public string Prefix => prefix;

@@ -62,7 +62,7 @@ internal sealed class IndexBuilder(StoreCallDispatcher calls, KeyScan scan, Stor
     {
         try
         {
-            return await scan.GetPageAsync(keys.Pattern, cursor, ILockAdministration.MaxPageSize).ConfigureAwait(false);
+            return await scan.GetPageAsync(keys.ScanPattern, cursor, ILockAdministration.MaxPageSize).ConfigureAwait(false);
         }
         catch (StoreFailure failure)
         {

@@ -52,7 +52,7 @@ internal sealed class EncodedTransaction
     public IReadOnlyList<StoreKey> Keys => _keys;
 
     /// <summary>Gets the positions of the entries that are compared with a string by a greater-than or less-than comparison.</summary>
-    public IReadOnlySet<int> OrderedAsText => _orderedAsText;
+    public IReadOnlySet<int> TextOrderedPositions => _orderedAsText;
 
     /// <summary>Gets the leases that entries are bound to.</summary>
     public IReadOnlyCollection<RedisLease> LifetimeLeases => _lifetimeLeases;

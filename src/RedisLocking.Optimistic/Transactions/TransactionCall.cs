@@ -63,5 +63,5 @@ internal sealed class TransactionCall(TransactionRequest request, EncodedTransac
         _ => 0,
     };
 
-    private ComparisonTarget GetTarget(int position) => encoded.OrderedAsText.Contains(position) ? ComparisonTarget.Text : ComparisonTarget.Number;
+    private ComparisonTarget GetTarget(int position) => encoded.TextOrderedPositions.Contains(position) ? ComparisonTarget.Text : ComparisonTarget.Number;
 }

@@ -9,7 +9,7 @@ internal sealed class AcquiredRedLock(IDistributedLock mutex, ILockLease firstLe
 {
     private readonly RecoveringLease _lease = new(mutex, firstLease, time);
     private readonly long _acquiredAt = time.GetTimestamp();
-    private int _extensions;
+    private int _extendCount;
     private int _isDisposed;
 
     public string Resource => OldNames.GetOriginalName(firstLease.Name);
@@ -52,8 +52,8 @@ internal sealed class AcquiredRedLock(IDistributedLock mutex, ILockLease firstLe
     private int UpdateExtendCount()
     {
         var dueRenewals = (int)(time.GetElapsedTime(_acquiredAt) / _lease.RenewalInterval);
-        if (dueRenewals > _extensions && IsAcquired)
-            _extensions = dueRenewals;
-        return _extensions;
+        if (dueRenewals > _extendCount && IsAcquired)
+            _extendCount = dueRenewals;
+        return _extendCount;
     }
 }

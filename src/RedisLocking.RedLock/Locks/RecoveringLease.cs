@@ -27,7 +27,7 @@ internal sealed class RecoveringLease : IAsyncDisposable
         _time = time;
         _current = lease;
         RenewalInterval = (lease.Ttl ?? LeaseOptions.DefaultTtl) / RenewalsPerTtl;
-        Watch(lease);
+        RecoverWhenLost(lease);
     }
 
     /// <summary>Gets the time between two renewals, which is also the time between two attempts to reacquire the lock.</summary>
@@ -65,7 +65,7 @@ internal sealed class RecoveringLease : IAsyncDisposable
     }
 
     // With TogetherWith, only the RedisLocking lease is watched. If just the old lock is lost, releasing both would let a waiter enter.
-    private void Watch(ILockLease lease)
+    private void RecoverWhenLost(ILockLease lease)
     {
         if (lease.FindProviderLease() is not { } providerLease)
             return;
@@ -108,7 +108,7 @@ internal sealed class RecoveringLease : IAsyncDisposable
             return;
         }
 
-        Watch(lease);
+        RecoverWhenLost(lease);
         lease.FindProviderLease()?.Rules.Logger.LockReacquired(lease.Name);
     }
 

@@ -16,7 +16,7 @@ internal sealed class OldLock(IDistributedLockFactory factory, LockName name, Ti
         var requestedAt = time.GetTimestamp();
         IRedLock redLock;
         if (BlockedThread.MayBlock)
-            redLock = Create(waitTime, cancellationToken);
+            redLock = AcquireSynchronously(waitTime, cancellationToken);
         else
             redLock = await factory.CreateLockAsync(OldNames.GetOriginalName(name), expiry, waitTime, RetryTime, cancellationToken).ConfigureAwait(false);
 
@@ -30,7 +30,7 @@ internal sealed class OldLock(IDistributedLockFactory factory, LockName name, Ti
             : throw new LockUnavailableException(name, $"RedLock.net failed to acquire lock '{name}': its status is {status}.");
     }
 
-    private IRedLock Create(TimeSpan wait, CancellationToken cancellationToken)
+    private IRedLock AcquireSynchronously(TimeSpan wait, CancellationToken cancellationToken)
     {
         try
         {

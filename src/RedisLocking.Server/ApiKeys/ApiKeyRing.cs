@@ -10,15 +10,15 @@ internal sealed class ApiKeyRing
 {
     private readonly AccessOptions _options;
     private string? _fileText;
-    private volatile IReadOnlyList<ApiKeyOptions> _accepted;
+    private volatile IReadOnlyList<ApiKeyOptions> _keyOptions;
     private volatile ApiKey[] _keys;
     private volatile string? _error;
 
     public ApiKeyRing(IOptions<AccessOptions> options, IHostEnvironment environment)
     {
         _options = options.Value;
-        _accepted = _options.ApiKeys;
-        _keys = [.. _accepted.Select(key => new ApiKey(key))];
+        _keyOptions = _options.ApiKeys;
+        _keys = [.. _keyOptions.Select(key => new ApiKey(key))];
         if (_options.ApiKeysFile is { Length: > 0 } file)
             _ = TryReplace(KeysFile.Read(file)); // A failure is available in Error.
 
@@ -36,7 +36,7 @@ internal sealed class ApiKeyRing
     public string? Error => _error;
 
     /// <summary>Gets warnings for key settings that are valid but probably unintended.</summary>
-    public IEnumerable<string> Warnings => ApiKey.FindWarnings(_accepted);
+    public IEnumerable<string> Warnings => ApiKey.FindWarnings(_keyOptions);
 
     /// <summary>Replaces the keys from the file if the file has changed and the new keys are valid. Updates <see cref="Error"/>.</summary>
     /// <returns><see langword="true"/> if the keys were replaced.</returns>
@@ -48,7 +48,7 @@ internal sealed class ApiKeyRing
         if (_error is not null || file.Text == _fileText)
             return false;
         _fileText = file.Text;
-        _accepted = newKeys;
+        _keyOptions = newKeys;
         _keys = [.. newKeys.Select(key => new ApiKey(key))];
         return true;
     }

@@ -25,7 +25,7 @@ internal sealed class MemoryBudget : IDisposable
     private static readonly TimeSpan RejectionCheckInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan SlowClientCheckInterval = TimeSpan.FromSeconds(1);
 
-    private readonly int _units;
+    private readonly int _totalUnits;
     private readonly ConcurrencyLimiter _limiter;
     private readonly TimeProvider _time;
     private readonly SlowClients _slowClients;
@@ -42,12 +42,12 @@ internal sealed class MemoryBudget : IDisposable
     /// <param name="slowClients">Disconnects slow clients.</param>
     public MemoryBudget(long bytes, long queueBytes, TimeProvider time, SlowClients slowClients)
     {
-        _units = (int)(bytes / BytesPerUnit);
+        _totalUnits = (int)(bytes / BytesPerUnit);
         _time = time;
         _slowClients = slowClients;
         _limiter = new ConcurrencyLimiter(new ConcurrencyLimiterOptions
         {
-            PermitLimit = _units,
+            PermitLimit = _totalUnits,
             QueueLimit = (int)Math.Min(queueBytes / BytesPerUnit, int.MaxValue),
             QueueProcessingOrder = QueueProcessingOrder.OldestFirst,
         });
@@ -64,7 +64,7 @@ internal sealed class MemoryBudget : IDisposable
             throw CreateExhaustedException();
         var calls = CallMeter.Current;
         calls?.HasLargeCalls = true;
-        var reservation = Track(context, lease, calls);
+        var reservation = CreateReservation(context, lease, calls);
         context.Response.RegisterForDispose(reservation);
         context.Response.OnStarting(() =>
         {
@@ -78,7 +78,7 @@ internal sealed class MemoryBudget : IDisposable
     public async ValueTask<MemoryReservation> ReserveForStreamAsync(HttpContext context, long bytes, CancellationToken cancellationToken)
     {
         var lease = await AcquireAsync(bytes, cancellationToken);
-        return Track(context, lease, calls: null);
+        return CreateReservation(context, lease, calls: null);
     }
 
     public void Dispose()
@@ -94,7 +94,7 @@ internal sealed class MemoryBudget : IDisposable
     /// <summary>Acquires the memory without a time limit. The result isn't acquired if the queue is full.</summary>
     private async Task<RateLimitLease> AcquireAsync(long bytes, CancellationToken cancellationToken)
     {
-        var units = (int)Math.Clamp(bytes / BytesPerUnit, 1, _units);
+        var units = (int)Math.Clamp(bytes / BytesPerUnit, 1, _totalUnits);
         var acquisition = _limiter.AcquireAsync(units, cancellationToken);
         if (acquisition.IsCompleted)
             return await acquisition;
@@ -144,7 +144,7 @@ internal sealed class MemoryBudget : IDisposable
         return _time.GetElapsedTime(queuedAt) >= MaxQueueTime ? CreateExhaustedException() : null;
     }
 
-    private MemoryReservation Track(HttpContext context, RateLimitLease lease, CallMeter? calls)
+    private MemoryReservation CreateReservation(HttpContext context, RateLimitLease lease, CallMeter? calls)
     {
         var reservation = new MemoryReservation(_time, _slowClients.CreateDisconnectCallback(context), Release);
         _reservations[reservation] = true;

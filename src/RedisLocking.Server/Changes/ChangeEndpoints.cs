@@ -21,8 +21,8 @@ internal static class ChangeEndpoints
 
     public static void MapChanges(this IEndpointRouteBuilder api)
     {
-        var routes = api.MapGroup("").WithTags("Values").WithMetadata(HistoryProblems.ConflictText, HistoryProblems.GoneText);
-        routes.MapGet("/changes", FindAsync).WithName("followChanges").RequireAuthorization(Scopes.StoreRead)
+        var routes = api.MapGroup("").WithTags("Values").WithMetadata(HistoryProblems.ConflictDescription, HistoryProblems.GoneDescription);
+        routes.MapGet("/changes", ListOrStreamAsync).WithName("followChanges").RequireAuthorization(Scopes.StoreRead)
             .WithMetadata(new QueryNames("prefix", "group", "key", "after", "last", "size"))
             .WithSummary("Lists the changes of values. With Accept: text/event-stream, sends each change as a put or delete server-sent event.")
             .WithDescription(
@@ -43,7 +43,7 @@ internal static class ChangeEndpoints
             .ProducesProblems(StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict);
     }
 
-    private static async Task<IResult> FindAsync(
+    private static async Task<IResult> ListOrStreamAsync(
         HttpContext context, [AsParameters] KeyRangeQuery values, IVersionedStore store, ChangeStream stream, BodyMemory memory, string? after = null,
         long? last = null, int size = 100)
     {

@@ -13,16 +13,16 @@ namespace RedisLocking.Server.Changes;
 /// Streams the changes of a key range to a client, exactly once and in order. The ID of each event is the position of its change, which the client sends
 /// when it reconnects.
 /// </summary>
-internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, WaiterLimit waiting, TimeProvider time, ILogger<ChangeStream> logger)
+internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, WaiterLimit waiterLimit, TimeProvider time, ILogger<ChangeStream> logger)
 {
     public async Task<IResult> ServeAsync(HttpContext context, KeyRange range, ChangePosition? after)
     {
-        using var admission = waiting.TryEnter(context);
+        using var admission = waiterLimit.TryEnter(context);
         if (admission is null)
-            return waiting.Reject(context);
+            return waiterLimit.Reject(context);
         try
         {
-            using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiting.Closing);
+            using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiterLimit.Closing);
             var history = (IRangeHistory)store.History;
             if (after is not { } start)
                 start = await GetCurrentPositionAsync(cancellation.Token);

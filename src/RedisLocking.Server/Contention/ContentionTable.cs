@@ -47,8 +47,8 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
         {
             Rotate_NeedsGate();
             var locks = SumPeriods_NeedsGate(includes)
-                .Where(pair => pair.Value.Waited > 0 || pair.Value.Rejections > 0)
-                .OrderByDescending(pair => pair.Value.Waited)
+                .Where(pair => pair.Value.TotalWaitSeconds > 0 || pair.Value.Rejections > 0)
+                .OrderByDescending(pair => pair.Value.TotalWaitSeconds)
                 .ThenByDescending(pair => pair.Value.Rejections)
                 .ThenBy(pair => pair.Key, StringComparer.Ordinal)
                 .Take(maxCount)
@@ -94,7 +94,7 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
         public int Rejections { get; private set; }
 
         /// <summary>Gets the total wait of all requests, in seconds.</summary>
-        public double Waited { get; private set; }
+        public double TotalWaitSeconds { get; private set; }
 
         public WaitHistogram Waits { get; } = new();
 
@@ -104,7 +104,7 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
                 Acquisitions++;
             else
                 Rejections++;
-            Waited += waited;
+            TotalWaitSeconds += waited;
             Waits.Add(waited);
         }
 
@@ -112,7 +112,7 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
         {
             Acquisitions += other.Acquisitions;
             Rejections += other.Rejections;
-            Waited += other.Waited;
+            TotalWaitSeconds += other.TotalWaitSeconds;
             Waits.Add(other.Waits);
         }
 

@@ -34,7 +34,7 @@ internal static class ElectionEndpoints
             .ProducesProblems(
                 StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge,
                 StatusCodes.Status415UnsupportedMediaType, StatusCodes.Status422UnprocessableEntity);
-        routes.MapGet("/elections/{**name}", FindAsync).WithName("getLeader").RequireAuthorization(Scopes.Read)
+        routes.MapGet("/elections/{**name}", GetOrStreamLeaderAsync).WithName("getLeader").RequireAuthorization(Scopes.Read)
             .WithSummary("Returns the leader. With Accept: text/event-stream, also sends each change as a `leader` or `nobody` server-sent event.")
             .Produces<LeaderAnswer>(StatusCodes.Status200OK, "application/json", ServerSentEvents.ContentType)
             .ProducesProblems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound);
@@ -55,7 +55,7 @@ internal static class ElectionEndpoints
         return await acquiring.ServeAsync(context, requested.Name, request.ToAcquireParameters(options.Value.MaxWait));
     }
 
-    private static async Task<IResult> FindAsync(HttpContext context, RequestedLock requested, ILockProvider locks, LeaderStream stream, BodyMemory memory)
+    private static async Task<IResult> GetOrStreamLeaderAsync(HttpContext context, RequestedLock requested, ILockProvider locks, LeaderStream stream, BodyMemory memory)
     {
         if (!context.User.CanAccess(requested.Name.Value))
             return ServiceProblems.NameNotAllowed();
@@ -71,7 +71,7 @@ internal static class ElectionEndpoints
 
     private static async Task<IResult> ProclaimAsync(HttpContext context, string lease, ILockProvider locks, LockEvents events)
     {
-        var detachedLease = LeaseEndpoints.Find(locks, lease);
+        var detachedLease = LeaseEndpoints.Attach(locks, lease);
         if (!context.User.CanAccess(detachedLease.Name.Value))
             return ServiceProblems.NameNotAllowed();
         if (detachedLease is not IDetachedLeadership leadership)

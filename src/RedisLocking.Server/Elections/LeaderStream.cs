@@ -11,26 +11,26 @@ namespace RedisLocking.Server.Elections;
 /// Streams the current leader and each change to a client. A slow client can miss intermediate states, but always receives the latest one. The clients of
 /// an election share their store reads. Each stream counts toward the <see cref="WaiterLimit"/>.
 /// </summary>
-internal sealed class LeaderStream(ILockProvider locks, WaiterLimit waiting, BodyMemory memory, TimeProvider time, ILogger<LeaderStream> logger)
+internal sealed class LeaderStream(ILockProvider locks, WaiterLimit waiterLimit, BodyMemory memory, TimeProvider time, ILogger<LeaderStream> logger)
 {
     // A stream retains the leader's value as a UTF-16 string and, while it's being sent, as an event and in the response buffer.
     private const int BytesPerCharacter = 4;
 
     public async Task<IResult> ServeAsync(HttpContext context, LockName name)
     {
-        using var admission = waiting.TryEnter(context);
+        using var admission = waiterLimit.TryEnter(context);
         if (admission is null)
-            return waiting.Reject(context);
+            return waiterLimit.Reject(context);
         try
         {
-            using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiting.Closing);
+            using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiterLimit.Closing);
             var election = locks.Election(name);
 
             // Read the leader before the response starts, so that a store failure or a lock type mismatch can still be returned as a status code.
-            var retainedBytes = await MeasureLeaderAsync(context, election, cancellation.Token);
+            var retainedBytes = await ReadLeaderSizeAsync(context, election, cancellation.Token);
             var fits = admission.TryResize(retainedBytes);
             if (!fits)
-                return waiting.Reject(context);
+                return waiterLimit.Reject(context);
             await ServerSentEvents.SendAsync(context.Response, ObserveAsync(election, admission, cancellation.Token), time, cancellation.Token);
         }
         catch (LockUnavailableException exception) when (context.Response.HasStarted)
@@ -61,7 +61,7 @@ internal sealed class LeaderStream(ILockProvider locks, WaiterLimit waiting, Bod
         }
     }
 
-    private async Task<long> MeasureLeaderAsync(HttpContext context, IElection election, CancellationToken cancellationToken)
+    private async Task<long> ReadLeaderSizeAsync(HttpContext context, IElection election, CancellationToken cancellationToken)
     {
         using var reservation = await memory.ReserveLeaderAsync(context);
         var leader = await election.GetLeaderAsync(cancellationToken);

@@ -14,7 +14,7 @@ internal sealed class EventFeed : ILockObserver
 
     // The dictionary is used as a concurrent set, so its values have no meaning.
     private readonly ConcurrentDictionary<Channel<LockEvent>, byte> _listeners = new();
-    private int _count;
+    private int _listenerCount;
 
     public bool HasListeners => !_listeners.IsEmpty;
 
@@ -31,10 +31,10 @@ internal sealed class EventFeed : ILockObserver
     /// <summary>Adds a subscriber until the result is disposed. Returns null if the limit is reached.</summary>
     public Subscription? TrySubscribe()
     {
-        var count = Interlocked.Increment(ref _count);
+        var count = Interlocked.Increment(ref _listenerCount);
         if (count > MaxListeners)
         {
-            Interlocked.Decrement(ref _count);
+            Interlocked.Decrement(ref _listenerCount);
             return null;
         }
 
@@ -43,7 +43,7 @@ internal sealed class EventFeed : ILockObserver
         return new Subscription(events.Reader, () =>
         {
             if (_listeners.TryRemove(events, out _))
-                Interlocked.Decrement(ref _count);
+                Interlocked.Decrement(ref _listenerCount);
         });
     }
 

@@ -12,7 +12,7 @@ internal sealed class EventHistory : ILockObserver
     private readonly Lock _gate = new();
     private readonly Dictionary<string, LinkedListNode<LockHistory>> _byName = new(StringComparer.Ordinal);
     private readonly LinkedList<LockHistory> _byAge = new();
-    private int _count;
+    private int _eventCount;
 
     public void Observe(LockEvent lockEvent)
     {
@@ -26,8 +26,8 @@ internal sealed class EventHistory : ILockObserver
             if (history.Events.Count > MaxEventsPerLock)
                 history.Events.Dequeue();
             else
-                _count++;
-            if (_count > MaxEvents)
+                _eventCount++;
+            if (_eventCount > MaxEvents)
                 EvictLeastRecent_NeedsGate();
         }
     }
@@ -59,7 +59,7 @@ internal sealed class EventHistory : ILockObserver
     private void EvictLeastRecent_NeedsGate()
     {
         var leastRecent = _byAge.First!.Value;
-        _count -= leastRecent.Events.Count;
+        _eventCount -= leastRecent.Events.Count;
         _byName.Remove(leastRecent.Name);
         _byAge.RemoveFirst();
     }

@@ -19,13 +19,13 @@ internal sealed class KnownLease(string id, LockEvent acquisition)
     public DateTimeOffset DiscoveredAt { get; } = acquisition.At;
 
     /// <summary>Gets or sets the expiration time according to the acquisition or the last poll. Later renewals aren't reflected.</summary>
-    public DateTimeOffset? Expires { get; set; }
+    public DateTimeOffset? ExpiresAt { get; set; }
 
     /// <summary>Gets a value indicating whether the lease was acquired through the service, so that an instance will report its release.</summary>
     public bool IsFromService { get; init; } = acquisition.Token is not null;
 
     /// <summary>
-    /// Determines whether the lease might have expired. <see cref="Expires"/> is late by the latency of the store's reply, so the check allows a margin.
+    /// Determines whether the lease might have expired. <see cref="ExpiresAt"/> is late by the latency of the store's reply, so the check allows a margin.
     /// </summary>
-    public bool MayHaveExpiredAt(DateTimeOffset now) => Expires - LeaseEventMerger.MaxMessageDelay <= now;
+    public bool MayHaveExpiredAt(DateTimeOffset now) => ExpiresAt - LeaseEventMerger.MaxMessageDelay <= now;
 }

@@ -16,7 +16,7 @@ namespace RedisLocking.Server.Events;
 /// </item>
 /// </list>
 /// </remarks>
-internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector lost, Action<LockEvent> publish)
+internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector lossDetector, Action<LockEvent> publish)
 {
     /// <summary>The time that is allowed for the delivery of a message.</summary>
     public static readonly TimeSpan MaxMessageDelay = TimeSpan.FromSeconds(1);
@@ -37,7 +37,7 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector lost
     {
         lock (_gate)
         {
-            Rotate(lockEvent.At);
+            RotateCaches(lockEvent.At);
             switch (lockEvent.Type)
             {
                 case LockEventType.Granted or LockEventType.HandedOff when lockEvent.LeaseId is { } id:
@@ -73,7 +73,7 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector lost
     {
         lock (_gate)
         {
-            Rotate(now);
+            RotateCaches(now);
             var listedHolders = locks
                 .SelectMany(info => info.Holders.Select(holder => (info, holder)))
                 .DistinctBy(pair => pair.holder.LeaseId, StringComparer.Ordinal)
@@ -119,7 +119,7 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector lost
     {
         if (leases.Find(holder.LeaseId) is { } known)
         {
-            known.Expires = now + holder.ExpiresIn;
+            known.ExpiresAt = now + holder.ExpiresIn;
             return;
         }
 
@@ -136,20 +136,20 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector lost
         {
             // The first poll can find leases that service instances acquired before a deployment. Treat every lease that it finds as such a lease,
             // so that a crash of its holder still counts as a loss.
-            Track(new KnownLease(holder.LeaseId, acquisition) { Expires = now + holder.ExpiresIn, IsFromService = true });
+            Track(new KnownLease(holder.LeaseId, acquisition) { ExpiresAt = now + holder.ExpiresIn, IsFromService = true });
         }
     }
 
     private void StartLease(LockEvent acquisition, string id, DateTimeOffset? expires)
     {
-        var lease = new KnownLease(id, acquisition) { Expires = expires };
+        var lease = new KnownLease(id, acquisition) { ExpiresAt = expires };
         var previousLeases = acquisition.IsExclusive ? leases.GetByName(acquisition.Name) : [];
 
         // Messages can arrive out of order. If a newer lease is already known, this lease is the outdated one.
         if (Array.Exists(previousLeases, other => other.Token > acquisition.Token))
         {
             publish(acquisition);
-            lost.RecordMissing(lease);
+            lossDetector.RecordMissing(lease);
             return;
         }
 
@@ -180,8 +180,8 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector lost
     private void EndUnreported(KnownLease known, DateTimeOffset now)
     {
         MarkEnded(known.Id, known.Name, now);
-        lost.RecordMissing(known);
-        var type = known.Expires <= now ? LockEventType.Expired : LockEventType.Released;
+        lossDetector.RecordMissing(known);
+        var type = known.ExpiresAt <= now ? LockEventType.Expired : LockEventType.Released;
         publish(new LockEvent(type, known.Name, now, known.Form, known.Id, known.Owner, known.Token));
     }
 
@@ -195,7 +195,7 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector lost
             if (isAcquiredLater)
                 continue;
             MarkEnded(known.Id, known.Name, forced.At);
-            lost.RecordMissing(known);
+            lossDetector.RecordMissing(known);
         }
 
         _lastEndTimesByName.Set(forced.Name, forced.At);
@@ -214,7 +214,7 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector lost
         _hasPolled = false;
     }
 
-    private void Rotate(DateTimeOffset now)
+    private void RotateCaches(DateTimeOffset now)
     {
         _endTimesByLeaseId.Rotate(now);
         _lastEndTimesByName.Rotate(now);

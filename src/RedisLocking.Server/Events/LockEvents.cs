@@ -5,21 +5,21 @@ namespace RedisLocking.Server.Events;
 /// <summary>Collects the events from this service instance, other instances and polls, and passes them to the observers and lease metrics.</summary>
 internal sealed class LockEvents
 {
-    private readonly LeaseEventMerger _leases;
+    private readonly LeaseEventMerger _merger;
     private readonly IReplicas _replicas;
-    private readonly LossDetector _lost;
+    private readonly LossDetector _lossDetector;
     private readonly HoldTimeRecorder _holdTimes;
 
-    public LockEvents(IReplicas replicas, IEnumerable<ILockObserver> observers, LossDetector lost, LockMetrics metrics)
+    public LockEvents(IReplicas replicas, IEnumerable<ILockObserver> observers, LossDetector lossDetector, LockMetrics metrics)
     {
         ILockObserver[] observerArray = [.. observers];
-        _leases = new LeaseEventMerger(new KnownLeaseIndex(metrics), lost, lockEvent =>
+        _merger = new LeaseEventMerger(new KnownLeaseIndex(metrics), lossDetector, lockEvent =>
         {
             foreach (var observer in observerArray)
                 observer.Observe(lockEvent);
         });
         _replicas = replicas;
-        _lost = lost;
+        _lossDetector = lossDetector;
         _holdTimes = new HoldTimeRecorder(metrics);
         replicas.OnReceived = Apply;
     }
@@ -36,32 +36,32 @@ internal sealed class LockEvents
     /// <summary>Reports the release of a lease, unless an instance has already reported it.</summary>
     public void ReportReleased(IDetachedLease lease, DateTimeOffset at)
     {
-        if (!_lost.IsReleased(lease.LeaseId))
+        if (!_lossDetector.IsReleased(lease.LeaseId))
             Report(new LockEvent(LockEventType.Released, lease.Name.Value, at, LeaseId: lease.LeaseId, Owner: lease.Owner, Token: lease.FencingToken));
     }
 
     /// <summary>Reports that a client used a lease that is no longer valid. It counts as lost unless it was released.</summary>
-    public void ReportGone(IDetachedLease lease) => _lost.RecordGone(lease, _leases.Find(lease.LeaseId));
+    public void ReportGone(IDetachedLease lease) => _lossDetector.RecordGone(lease, _merger.Find(lease.LeaseId));
 
     /// <inheritdoc cref="LeaseEventMerger.ApplyPoll"/>
-    public void ApplyPoll(IReadOnlyList<LockInfo> locks, DateTimeOffset startedAt, DateTimeOffset now) => _leases.ApplyPoll(locks, startedAt, now);
+    public void ApplyPoll(IReadOnlyList<LockInfo> locks, DateTimeOffset startedAt, DateTimeOffset now) => _merger.ApplyPoll(locks, startedAt, now);
 
     /// <inheritdoc cref="LeaseEventMerger.StopPolling"/>
-    public void StopPolling(IReadOnlyList<LockInfo> polledLocks) => _leases.StopPolling(polledLocks);
+    public void StopPolling(IReadOnlyList<LockInfo> polledLocks) => _merger.StopPolling(polledLocks);
 
     // The metrics need every message, even one that the observers don't receive because the end of the lease was already reported.
     private void Apply(LockEvent lockEvent)
     {
         if (lockEvent is { Type: LockEventType.Released, LeaseId: { } id })
         {
-            _lost.RecordRelease(id);
+            _lossDetector.RecordRelease(id);
             _holdTimes.RecordRelease(id, lockEvent.At);
         }
         else if (lockEvent.Type == LockEventType.Forced)
         {
-            _lost.RecordForcedRelease(lockEvent.Name);
+            _lossDetector.RecordForcedRelease(lockEvent.Name);
         }
 
-        _leases.Apply(lockEvent);
+        _merger.Apply(lockEvent);
     }
 }

@@ -25,7 +25,7 @@ internal sealed class LossDetector(TimeProvider time)
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Suspect> _suspects = new(StringComparer.Ordinal);
     private readonly RecentLeaseCache<LeaseOutcome> _outcomes = new();
-    private readonly RecentTimeCache _forced = new(GracePeriod * 3);
+    private readonly RecentTimeCache _forcedTimesByName = new(GracePeriod * 3);
 
     private enum LeaseOutcome
     {
@@ -55,7 +55,7 @@ internal sealed class LossDetector(TimeProvider time)
     public void RecordForcedRelease(string name)
     {
         lock (_gate)
-            _forced.Set(name, time.GetUtcNow());
+            _forcedTimesByName.Set(name, time.GetUtcNow());
     }
 
     /// <summary>Records that a poll, another acquisition or a forced release has shown that a lease no longer exists.</summary>
@@ -65,7 +65,7 @@ internal sealed class LossDetector(TimeProvider time)
             return;
         var now = time.GetUtcNow();
         var isEarly = !lease.MayHaveExpiredAt(now);
-        Add(lease.Id, new Suspect(lease.Name, lease.Owner, now, isEarly, IsLostUnlessReleased: lease.IsFromService && !isEarly));
+        AddSuspect(lease.Id, new Suspect(lease.Name, lease.Owner, now, isEarly, IsLostUnlessReleased: lease.IsFromService && !isEarly));
     }
 
     /// <summary>Records that a client used a lease that is no longer valid.</summary>
@@ -75,7 +75,7 @@ internal sealed class LossDetector(TimeProvider time)
     {
         var now = time.GetUtcNow();
         var isEarly = known is not null && !known.MayHaveExpiredAt(now);
-        Add(lease.LeaseId, new Suspect(lease.Name.Value, lease.Owner, now, isEarly, IsLostUnlessReleased: true));
+        AddSuspect(lease.LeaseId, new Suspect(lease.Name.Value, lease.Owner, now, isEarly, IsLostUnlessReleased: true));
     }
 
     /// <summary>Resolves the suspects whose grace period has elapsed. Each lost lease is returned once.</summary>
@@ -89,7 +89,7 @@ internal sealed class LossDetector(TimeProvider time)
             foreach (var (id, suspect) in dueSuspects)
             {
                 _suspects.Remove(id);
-                var isForced = _forced.TryFind(suspect.Name, out var forcedAt) && forcedAt >= suspect.Since - GracePeriod;
+                var isForced = _forcedTimesByName.TryFind(suspect.Name, out var forcedAt) && forcedAt >= suspect.Since - GracePeriod;
                 if (isForced || suspect.IsLostUnlessReleased)
                 {
                     _outcomes.Set(id, LeaseOutcome.Lost);
@@ -101,7 +101,7 @@ internal sealed class LossDetector(TimeProvider time)
                 }
             }
 
-            _forced.Rotate(now);
+            _forcedTimesByName.Rotate(now);
         }
 
         return lost;
@@ -115,7 +115,7 @@ internal sealed class LossDetector(TimeProvider time)
     }
 
     /// <summary>Starts the grace period of a missing lease, or updates its existing suspect. Ignores a lease whose outcome is final.</summary>
-    private void Add(string id, Suspect suspect)
+    private void AddSuspect(string id, Suspect suspect)
     {
         lock (_gate)
         {

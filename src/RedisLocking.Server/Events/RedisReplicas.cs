@@ -70,7 +70,7 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
             try
             {
                 await _connection.OpenAsync(stoppingToken);
-                await SendAsync(stoppingToken);
+                await SendBatchesAsync(stoppingToken);
                 return;
             }
             catch (Exception failure) when (StoreConnection.IsUnavailable(failure) || failure is ObjectDisposedException)
@@ -96,7 +96,7 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
     }
 
     /// <summary>Sends batches until the queue is completed. A message is the <see cref="ReplicaId"/> followed by a JSON array of events.</summary>
-    private async Task SendAsync(CancellationToken stoppingToken)
+    private async Task SendBatchesAsync(CancellationToken stoppingToken)
     {
         var batch = new List<LockEvent>();
         while (await _unsent.Reader.WaitToReadAsync(stoppingToken))

@@ -18,7 +18,7 @@ internal interface IIdempotencyRecords
     Task RemoveAsync(RecordEntry entry);
 
     /// <summary>Removes the record unless its outcome has been written. A write of the outcome that arrives later is ignored.</summary>
-    Task CloseAsync(RecordEntry entry);
+    Task RemoveIfUnfinishedAsync(RecordEntry entry);
 
     /// <summary>Reduces the TTL of the record with this outcome to at most <paramref name="ttl"/>.</summary>
     Task ShortenAsync(StoredOutcome outcome, TimeSpan ttl, CancellationToken cancellationToken);

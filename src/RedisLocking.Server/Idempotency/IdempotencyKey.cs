@@ -15,13 +15,13 @@ internal sealed class IdempotencyKey
 
     private const string TwoQuotes = "\"\"";
 
-    private readonly RecordKey _record;
+    private readonly RecordKey _recordKey;
 
     // Keys are scoped to the caller. The length prefix ensures that two different pairs never produce the same string.
-    private IdempotencyKey(string caller, string key) => _record = new RecordKey($"{caller.Length}:{caller}{key}");
+    private IdempotencyKey(string caller, string key) => _recordKey = new RecordKey($"{caller.Length}:{caller}{key}");
 
     /// <summary>Gets the key of the record in the store.</summary>
-    public string StorageKey => _record.RecordName;
+    public string StorageKey => _recordKey.RecordName;
 
     /// <summary>Returns the idempotency key of the request, or null if it has none.</summary>
     /// <exception cref="ProblemException">The header is invalid.</exception>
@@ -29,7 +29,7 @@ internal sealed class IdempotencyKey
     {
         if (!context.Request.Headers.ContainsKey(Header))
             return null;
-        return Find(context) is { } key
+        return FindHeaderValue(context) is { } key
             ? new IdempotencyKey(GetCallerName(context), key)
             : throw ProblemException.BadRequest($"{Header} must be one value of 1 to {MaxLength} visible ASCII characters, for example a UUID.");
     }
@@ -40,7 +40,7 @@ internal sealed class IdempotencyKey
     /// </summary>
     public static IdempotencyKey? FromRequest(HttpContext context, string action)
     {
-        if (Find(context) is not { } key)
+        if (FindHeaderValue(context) is not { } key)
             return null;
 
         // A key can't contain a line break, which therefore separates it from the action.
@@ -53,10 +53,10 @@ internal sealed class IdempotencyKey
     private static string GetCallerName(HttpContext context) => context.User.Identity?.Name ?? "";
 
     // Returns null if the header is missing or invalid. The header value "" is treated as a key of two characters, not as an empty quoted string.
-    private static string? Find(HttpContext context) => context.Request.Headers[Header] == TwoQuotes ? TwoQuotes : KeyHeader.Find(context.Request);
+    private static string? FindHeaderValue(HttpContext context) => context.Request.Headers[Header] == TwoQuotes ? TwoQuotes : KeyHeader.Find(context.Request);
 
-    public byte[] Encrypt(ReadOnlySpan<byte> plaintext) => _record.Encrypt(plaintext);
+    public byte[] Encrypt(ReadOnlySpan<byte> plaintext) => _recordKey.Encrypt(plaintext);
 
     /// <exception cref="CryptographicException">The record wasn't encrypted with this key.</exception>
-    public byte[] Decrypt(ReadOnlySpan<byte> ciphertext) => _record.Decrypt(ciphertext);
+    public byte[] Decrypt(ReadOnlySpan<byte> ciphertext) => _recordKey.Decrypt(ciphertext);
 }

@@ -55,7 +55,7 @@ internal sealed class InMemoryIdempotencyRecords(TimeProvider time) : IIdempoten
     }
 
     // This store never fails, so an outcome that was sent has always been written.
-    public Task CloseAsync(RecordEntry entry) => entry.Outcome is null ? RemoveAsync(entry) : Task.CompletedTask;
+    public Task RemoveIfUnfinishedAsync(RecordEntry entry) => entry.Outcome is null ? RemoveAsync(entry) : Task.CompletedTask;
 
     public Task ShortenAsync(StoredOutcome outcome, TimeSpan ttl, CancellationToken cancellationToken)
     {

@@ -54,7 +54,7 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
 
     public Task RemoveAsync(RecordEntry entry) => WithdrawAsync(entry, entry.Outcome ?? entry.StartValue);
 
-    public Task CloseAsync(RecordEntry entry) => WithdrawAsync(entry, entry.StartValue);
+    public Task RemoveIfUnfinishedAsync(RecordEntry entry) => WithdrawAsync(entry, entry.StartValue);
 
     public Task ShortenAsync(StoredOutcome outcome, TimeSpan ttl, CancellationToken cancellationToken) =>
         RunAsync(ShortenScript, [GetRecordKey(outcome.Key)], [outcome.Prefix, ToMilliseconds(ttl)], cancellationToken);

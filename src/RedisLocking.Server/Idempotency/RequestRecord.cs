@@ -26,8 +26,8 @@ internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey 
         JsonTypeInfo<T> json, TimeSpan ttl, string ifUnavailable, CancellationToken cancellationToken)
         where T : class
     {
-        var stored = await RequireAsync(records.BeginAsync(_entry, ttl, cancellationToken), ifUnavailable);
-        return stored is null ? (false, null) : (true, Read(stored, json));
+        var stored = await ThrowIfUnavailableAsync(records.BeginAsync(_entry, ttl, cancellationToken), ifUnavailable);
+        return stored is null ? (false, null) : (true, DecodeOrNull(stored, json));
     }
 
     /// <summary>Reads the record.</summary>
@@ -35,29 +35,29 @@ internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey 
     public async Task<T?> FindAsync<T>(JsonTypeInfo<T> json, string ifUnavailable, CancellationToken cancellationToken)
         where T : class
     {
-        var stored = await RequireAsync(records.FindAsync(key.StorageKey, cancellationToken), ifUnavailable);
-        return stored is null ? null : Read(stored, json);
+        var stored = await ThrowIfUnavailableAsync(records.FindAsync(key.StorageKey, cancellationToken), ifUnavailable);
+        return stored is null ? null : DecodeOrNull(stored, json);
     }
 
     public Task<bool> IsMarkedAsync(string ifUnavailable, CancellationToken cancellationToken) =>
-        RequireAsync(records.IsMarkedAsync(key.StorageKey, cancellationToken), ifUnavailable);
+        ThrowIfUnavailableAsync(records.IsMarkedAsync(key.StorageKey, cancellationToken), ifUnavailable);
 
     /// <summary>Marks the request as finished. Returns the exception if the store is unavailable.</summary>
     public Task<Exception?> TryMarkAsync(CancellationToken cancellationToken) =>
-        TryAsync(records.MarkAsync(key.StorageKey, RecordTimes.Retention, cancellationToken));
+        CatchUnavailableAsync(records.MarkAsync(key.StorageKey, RecordTimes.Retention, cancellationToken));
 
     public async Task<bool> ExistsAsync(string ifUnavailable, CancellationToken cancellationToken)
     {
-        var stored = await RequireAsync(records.FindAsync(key.StorageKey, cancellationToken), ifUnavailable);
+        var stored = await ThrowIfUnavailableAsync(records.FindAsync(key.StorageKey, cancellationToken), ifUnavailable);
         return stored is not null;
     }
 
-    public Task<Exception?> TryBeginAsync(TimeSpan ttl, CancellationToken cancellationToken) => TryAsync(records.BeginAsync(_entry, ttl, cancellationToken));
+    public Task<Exception?> TryBeginAsync(TimeSpan ttl, CancellationToken cancellationToken) => CatchUnavailableAsync(records.BeginAsync(_entry, ttl, cancellationToken));
 
     public Task<Exception?> TryFinishAsync<T>(T outcome, JsonTypeInfo<T> json, TimeSpan ttl)
     {
         var encrypted = key.Encrypt(JsonSerializer.SerializeToUtf8Bytes(outcome, json));
-        return TryAsync(records.FinishAsync(_entry, encrypted, ttl));
+        return CatchUnavailableAsync(records.FinishAsync(_entry, encrypted, ttl));
     }
 
     /// <summary>
@@ -71,12 +71,12 @@ internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey 
     /// <summary>Determines conclusively whether a failed <see cref="TryFinishAsync"/> wrote the outcome. If it didn't, the record is removed.</summary>
     public async Task<bool> ConfirmOutcomeAsync()
     {
-        await records.CloseAsync(_entry);
+        await records.RemoveIfUnfinishedAsync(_entry);
         var stored = await records.FindAsync(key.StorageKey, CancellationToken.None);
         return stored is not null && stored.AsSpan().SequenceEqual(_entry.Outcome);
     }
 
-    private T? Read<T>(byte[] stored, JsonTypeInfo<T> json)
+    private T? DecodeOrNull<T>(byte[] stored, JsonTypeInfo<T> json)
         where T : class
     {
         try
@@ -90,15 +90,15 @@ internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey 
         }
     }
 
-    private async Task<T> RequireAsync<T>(Task<T> call, string ifUnavailable)
+    private async Task<T> ThrowIfUnavailableAsync<T>(Task<T> call, string ifUnavailable)
     {
-        var failure = await TryAsync(call);
+        var failure = await CatchUnavailableAsync(call);
         if (failure is not null)
             throw new LockUnavailableException(name, ifUnavailable, failure);
         return await call;
     }
 
-    private static async Task<Exception?> TryAsync(Task call)
+    private static async Task<Exception?> CatchUnavailableAsync(Task call)
     {
         try
         {

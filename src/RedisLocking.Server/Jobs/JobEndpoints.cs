@@ -16,12 +16,12 @@ namespace RedisLocking.Server.Jobs;
 internal static class JobEndpoints
 {
     /// <summary>The policy for reading a job. It accepts the lock scope, because a host reads the job before it waits for the lock.</summary>
-    public const string LockOrRead = $"{Scopes.Lock} or {Scopes.Read}";
+    public const string LockOrReadPolicy = $"{Scopes.Lock} or {Scopes.Read}";
 
     public static void MapJobs(this IEndpointRouteBuilder api)
     {
         var routes = api.MapGroup("").WithTags("Jobs");
-        routes.MapGet("/jobs/{**name}", FindAsync).WithName("getJob").RequireAuthorization(LockOrRead)
+        routes.MapGet("/jobs/{**name}", GetStatusAsync).WithName("getJob").RequireAuthorization(LockOrReadPolicy)
             .WithSummary("Returns the progress of a job, even if it has never run.").Produces<JobAnswer>().ProducesProblems(StatusCodes.Status400BadRequest);
 
         var leaseRoutes = routes.MapGroup("/leases/{lease}/job").RequireAuthorization(Scopes.Lock)
@@ -40,7 +40,7 @@ internal static class JobEndpoints
             .Accepts<CancelJobBody>("application/json").Produces(StatusCodes.Status204NoContent);
     }
 
-    private static async Task<IResult> FindAsync(HttpContext context, RequestedLock requested, ILockProvider locks)
+    private static async Task<IResult> GetStatusAsync(HttpContext context, RequestedLock requested, ILockProvider locks)
     {
         if (!context.User.CanAccess(requested.Name.Value))
             return ServiceProblems.NameNotAllowed();
@@ -52,7 +52,7 @@ internal static class JobEndpoints
     private static async Task<IResult> BeginAsync(
         HttpContext context, string lease, string? application, string? schedule, ILockProvider locks, LockEvents events)
     {
-        var detachedLease = FindMutex(context, locks, lease);
+        var detachedLease = AttachMutexLease(context, locks, lease);
         var scheduler = ReadScheduler(application, schedule);
         const string expectedBody = $"a JSON object with occurrence, {OccurrenceBody.ExpectedFormat}, and optionally maxAttempts, an integer";
         var body = await JsonRequestBody.ReadRequiredAsync(context, JobsJson.Default.BeginJobBody, expectedBody);
@@ -73,7 +73,7 @@ internal static class JobEndpoints
 
     private static async Task<IResult> CompleteAsync(HttpContext context, string lease, ILockProvider locks, LockEvents events)
     {
-        var detachedLease = FindMutex(context, locks, lease);
+        var detachedLease = AttachMutexLease(context, locks, lease);
         const string expectedBody = $"a JSON object with occurrence, {OccurrenceBody.ExpectedFormat}";
         var body = await JsonRequestBody.ReadRequiredAsync(context, JobsJson.Default.OccurrenceBody, expectedBody);
         var occurrence = body.ReadOccurrence();
@@ -86,7 +86,7 @@ internal static class JobEndpoints
 
     private static async Task<IResult> CancelAsync(HttpContext context, string lease, ILockProvider locks)
     {
-        var detachedLease = FindMutex(context, locks, lease);
+        var detachedLease = AttachMutexLease(context, locks, lease);
         var body = await JsonRequestBody.ReadRequiredAsync(context, JobsJson.Default.CancelJobBody, "a JSON object with attempt, an integer");
         var attempt = RequirePositive("attempt", body.Attempt);
         await JobRecords.From(locks).CancelAsync(JobLease.From(detachedLease), attempt, CancellationToken.None);
@@ -126,9 +126,9 @@ internal static class JobEndpoints
 
     /// <summary>Returns the lease that a handle refers to.</summary>
     /// <exception cref="ProblemException">The handle is invalid, the caller can't access the lock, or the lock isn't a single mutex.</exception>
-    private static IDetachedLease FindMutex(HttpContext context, ILockProvider locks, string lease)
+    private static IDetachedLease AttachMutexLease(HttpContext context, ILockProvider locks, string lease)
     {
-        var detachedLease = LeaseEndpoints.Find(locks, lease, "The path does not contain the handle of a lease.");
+        var detachedLease = LeaseEndpoints.Attach(locks, lease, "The path does not contain the handle of a lease.");
         if (!context.User.CanAccess(detachedLease.Name.Value))
             throw ProblemException.NameNotAllowed();
 

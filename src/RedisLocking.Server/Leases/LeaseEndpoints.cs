@@ -20,7 +20,7 @@ internal static class LeaseEndpoints
 
     private static async Task<IResult> CheckAsync(HttpContext context, string lease, ILockProvider locks, LockEvents events)
     {
-        var detachedLease = Find(locks, lease);
+        var detachedLease = Attach(locks, lease);
         if (!context.User.CanAccess(detachedLease.Name.Value))
             return ServiceProblems.NameNotAllowed();
         var remaining = await detachedLease.CheckAsync(context.RequestAborted);
@@ -29,7 +29,7 @@ internal static class LeaseEndpoints
 
     private static async Task<IResult> RenewAsync(HttpContext context, string lease, ILockProvider locks, LockEvents events)
     {
-        var detachedLease = Find(locks, lease);
+        var detachedLease = Attach(locks, lease);
         if (!context.User.CanAccess(detachedLease.Name.Value))
             return ServiceProblems.NameNotAllowed();
         var isRenewed = await detachedLease.RenewAsync(context.RequestAborted);
@@ -39,7 +39,7 @@ internal static class LeaseEndpoints
     private static async Task<IResult> ReleaseAsync(
         HttpContext context, string lease, ILockProvider locks, IdempotentRelease release, LockEvents events, TimeProvider time)
     {
-        var detachedLease = Find(locks, lease);
+        var detachedLease = Attach(locks, lease);
         if (!context.User.CanAccess(detachedLease.Name.Value))
             return ServiceProblems.NameNotAllowed();
         var wasHeld = await release.ReleaseAsync(context, new LeaseHandle(lease), detachedLease);
@@ -54,7 +54,7 @@ internal static class LeaseEndpoints
     /// <param name="lease">The handle.</param>
     /// <param name="errorMessage">The error message for an invalid handle, which specifies where the request contains the handle.</param>
     /// <exception cref="ProblemException">The handle is invalid.</exception>
-    public static IDetachedLease Find(ILockProvider locks, string lease, string errorMessage = "The path does not end with the handle of a lease.")
+    public static IDetachedLease Attach(ILockProvider locks, string lease, string errorMessage = "The path does not end with the handle of a lease.")
     {
         try
         {

@@ -12,7 +12,7 @@ namespace RedisLocking.Server.Leases;
 /// Counts and logs lost client leases. Every service instance can detect the same loss, so only the first one to record it in the store counts it.
 /// </summary>
 internal sealed class LossCounter(
-    LossDetector lost, IIdempotencyRecords records, LockMetrics metrics, TimeProvider time, ILogger<LossCounter> logger) : BackgroundService
+    LossDetector lossDetector, IIdempotencyRecords records, LockMetrics metrics, TimeProvider time, ILogger<LossCounter> logger) : BackgroundService
 {
     private const int MaxConcurrentCalls = 100;
     private const int KeyHashSizeInBytes = 16;
@@ -24,7 +24,7 @@ internal sealed class LossCounter(
         using var timer = new PeriodicTimer(Interval, time);
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
-            foreach (var leases in lost.CollectLost().Chunk(MaxConcurrentCalls))
+            foreach (var leases in lossDetector.CollectLost().Chunk(MaxConcurrentCalls))
                 await Task.WhenAll(leases.Select(lease => CountAsync(lease, stoppingToken)));
         }
     }

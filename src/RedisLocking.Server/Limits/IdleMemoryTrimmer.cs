@@ -19,15 +19,15 @@ internal sealed class IdleMemoryTrimmer(TimeProvider time) : BackgroundService
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var allocated = GC.GetTotalAllocatedBytes();
+        var previousTotalAllocated = GC.GetTotalAllocatedBytes();
         var allocatedSinceCollection = 0L;
         var remainingCollections = 0;
         using var timer = new PeriodicTimer(Interval, time);
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
             var totalAllocated = GC.GetTotalAllocatedBytes();
-            var allocatedInInterval = totalAllocated - allocated;
-            allocated = totalAllocated;
+            var allocatedInInterval = totalAllocated - previousTotalAllocated;
+            previousTotalAllocated = totalAllocated;
             allocatedSinceCollection += allocatedInInterval;
             if (allocatedSinceCollection >= BurstThresholdBytes)
                 remainingCollections = CollectionsAfterBurst;

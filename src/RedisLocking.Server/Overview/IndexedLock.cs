@@ -34,7 +34,7 @@ internal sealed record IndexedLock(string Name, string HolderText, DateTimeOffse
 
 /// <summary>Represents the locks whose names have the same prefix.</summary>
 /// <param name="Prefix">The prefix, up to and including its <c>:</c> or <c>/</c>.</param>
-/// <param name="Locks">The number of held locks.</param>
+/// <param name="LockCount">The number of held locks.</param>
 /// <param name="Waiters">The number of waiters for these locks.</param>
 [StructLayout(LayoutKind.Auto)]
-internal readonly record struct LockGroup(string Prefix, int Locks, int Waiters);
+internal readonly record struct LockGroup(string Prefix, int LockCount, int Waiters);

@@ -36,8 +36,8 @@ internal sealed class LockGroups(int segmentStart)
     {
         if (left.Waiters != right.Waiters)
             return right.Waiters.CompareTo(left.Waiters);
-        if (left.Locks != right.Locks)
-            return right.Locks.CompareTo(left.Locks);
+        if (left.LockCount != right.LockCount)
+            return right.LockCount.CompareTo(left.LockCount);
         return NameOrder.Compare(left.Prefix, right.Prefix);
     }
 }

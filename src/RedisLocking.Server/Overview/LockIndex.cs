@@ -165,6 +165,6 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
 /// <summary>Represents the result of a search.</summary>
 /// <param name="Count">The number of locks.</param>
 /// <param name="Waiters">The number of waiters for these locks.</param>
-/// <param name="First">The first locks in the order of the search.</param>
+/// <param name="FirstLocks">The first locks in the order of the search.</param>
 /// <param name="Groups">The top groups, ordered by the number of waiters and then by the number of locks.</param>
-internal sealed record LockSearchResult(int Count, int Waiters, IReadOnlyList<IndexedLock> First, IReadOnlyList<LockGroup> Groups);
+internal sealed record LockSearchResult(int Count, int Waiters, IReadOnlyList<IndexedLock> FirstLocks, IReadOnlyList<LockGroup> Groups);

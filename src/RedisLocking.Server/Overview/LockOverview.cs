@@ -15,8 +15,8 @@ internal sealed class LockOverview(ILockAdministration administration, LockSurve
         for (var attempt = 1; ; attempt++)
         {
             var found = index.Find(filter, order, maxCount);
-            var locks = await ReadCurrentAsync(found.First, cancellationToken);
-            var areAllStillHeld = locks.Count == found.First.Count;
+            var locks = await ReadCurrentAsync(found.FirstLocks, cancellationToken);
+            var areAllStillHeld = locks.Count == found.FirstLocks.Count;
             if (areAllStillHeld || attempt == MaxAttempts)
             {
                 // Sort again, because the current state can differ from the index.

@@ -13,7 +13,7 @@ internal sealed class LockSurvey : IDisposable
     private static readonly TimeSpan MinWaiterPollInterval = TimeSpan.FromMilliseconds(400);
 
     /// <summary>How long a request waits for a poll before it continues with a partial result.</summary>
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MaxPollWait = TimeSpan.FromMilliseconds(250);
 
     private readonly ILockAdministration _administration;
     private readonly LockIndex _index;
@@ -55,7 +55,7 @@ internal sealed class LockSurvey : IDisposable
         await _waiterPoll.EnsureFreshAsync().WaitAsync(cancellationToken);
         try
         {
-            await poll.WaitAsync(WaitTimeout, _time, cancellationToken);
+            await poll.WaitAsync(MaxPollWait, _time, cancellationToken);
         }
         catch (TimeoutException)
         {

@@ -12,7 +12,7 @@ internal static class HealthCommand
 {
     private const string DefaultAddress = "http://*:8080";
 
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(4);
 
     /// <summary>Checks the service at the address in its environment variables.</summary>
     /// <returns>0 if the service is alive, and otherwise 1.</returns>
@@ -47,7 +47,7 @@ internal static class HealthCommand
             UseProxy = false,
             SslOptions = new SslClientAuthenticationOptions { RemoteCertificateValidationCallback = (_, _, _, _) => true },
         };
-        using var http = new HttpClient(handler) { Timeout = WaitTimeout };
+        using var http = new HttpClient(handler) { Timeout = RequestTimeout };
         try
         {
             using var response = await http.GetAsync(healthUri);

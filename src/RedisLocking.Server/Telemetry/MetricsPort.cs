@@ -57,7 +57,7 @@ internal static class MetricsPort
     public static void UseMetrics(this WebApplication app, int port)
     {
         app.MapWhen(context => context.Connection.LocalPort == port, metrics => metrics.Run(HandleScrapeAsync));
-        if (IsWiderThanService(app.Configuration, port))
+        if (ListensMoreWidelyThanService(app.Configuration, port))
             app.Logger.MetricsOnAllAddresses(port);
 
         // Create the listener now, so that it collects measurements from startup instead of from the first scrape.
@@ -65,7 +65,7 @@ internal static class MetricsPort
     }
 
     /// <summary>Determines whether the metrics port listens on all addresses by default, although the service listens only on specific ones.</summary>
-    public static bool IsWiderThanService(IConfiguration configuration, int port) =>
+    public static bool ListensMoreWidelyThanService(IConfiguration configuration, int port) =>
         FindHost(configuration) is null
         && ListenAddresses.Read(configuration)
             .Select(BindingAddress.Parse)

@@ -24,7 +24,7 @@ internal static class TransactionEndpoint
             .WithMetadata(new RequestSizeLimitAttribute(MaxBodySize))
             .WithSummary("Atomically compares, reads, writes and deletes values, and takes numbers from sequences.")
             .WithDescription("If all comparisons are true, `then` is executed, otherwise `else`.")
-            .WithMetadata(HistoryProblems.ConflictText, HistoryProblems.GoneText, NotComparable)
+            .WithMetadata(HistoryProblems.ConflictDescription, HistoryProblems.GoneDescription, NotComparable)
             .Accepts<TransactionBody>("application/json").Produces<TransactionAnswer>()
             .ProducesProblems(
                 StatusCodes.Status400BadRequest, StatusCodes.Status409Conflict, StatusCodes.Status410Gone, StatusCodes.Status413PayloadTooLarge,

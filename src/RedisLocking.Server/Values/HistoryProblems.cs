@@ -6,9 +6,9 @@ namespace RedisLocking.Server.Values;
 /// <summary>Converts the exceptions of history operations to problem details responses.</summary>
 internal static class HistoryProblems
 {
-    public static readonly ProblemDescription ConflictText = new(StatusCodes.Status409Conflict, "`no-history`: the history isn't enabled.");
+    public static readonly ProblemDescription ConflictDescription = new(StatusCodes.Status409Conflict, "`no-history`: the history isn't enabled.");
 
-    public static readonly ProblemDescription GoneText = new(
+    public static readonly ProblemDescription GoneDescription = new(
         StatusCodes.Status410Gone,
         "`compacted`: the revision is no longer in the history, which starts at `oldestRevision`. "
         + "`lease-gone`: the lease is no longer valid, and nothing was written.");

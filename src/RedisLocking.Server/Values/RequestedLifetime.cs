@@ -75,7 +75,7 @@ internal static class RequestedLifetime
     {
         var locks = context.RequestServices.GetRequiredService<ILockProvider>();
         var source = location.Length == 0 ? $"The header {LeaseHeader}" : $"{location}lease";
-        var lease = LeaseEndpoints.Find(locks, handle, $"{source} must be the handle of a lease.");
+        var lease = LeaseEndpoints.Attach(locks, handle, $"{source} must be the handle of a lease.");
         if (!context.User.CanAccess(lease.Name.Value))
             throw ProblemException.NameNotAllowed();
         return Lifetime.Of(lease);

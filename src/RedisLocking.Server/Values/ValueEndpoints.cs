@@ -22,7 +22,7 @@ internal static class ValueEndpoints
 
     public static void MapValues(this IEndpointRouteBuilder api)
     {
-        var routes = api.MapGroup("").WithTags("Values").WithMetadata(HistoryProblems.ConflictText, HistoryProblems.GoneText);
+        var routes = api.MapGroup("").WithTags("Values").WithMetadata(HistoryProblems.ConflictDescription, HistoryProblems.GoneDescription);
         routes.MapGet("/kv/{**key}", FindAsync).WithName("getValue").RequireAuthorization(Scopes.StoreRead).WithMetadata(new QueryNames("revision"))
             .WithSummary("Reads the current value, or the value at a revision.")
             .WithDescription("The `ETag` header contains the version. Send it in `If-Match` to change the value.")

@@ -44,13 +44,13 @@ internal sealed class TestAdministration(TestStore store) : ILockAdministration
             return null;
 
         // A lease with a greater fencing token was acquired after the forced release, so it remains valid.
-        store.Lose(lease => lease.Name == name && lease.FencingToken < forced.FencingToken, "an administrator force-released the lock");
+        store.RevokeWhere(lease => lease.Name == name && lease.FencingToken < forced.FencingToken, "an administrator force-released the lock");
         return forced;
     }
 
     private ValueTask SimulateCallAsync(LockName name, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return store.SimulateCallAndRecordOutageAsync([name], token: null, cancellationToken);
+        return store.SimulateCallAndRecordOutageAsync([name], fencingToken: null, cancellationToken);
     }
 }

@@ -22,7 +22,7 @@ internal sealed class TestElection(LockName name, Func<IElection> createInner, T
     public override async ValueTask<LeaderInfo?> GetLeaderAsync(CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        await store.SimulateCallAndRecordOutageAsync([Name], token: null, cancellationToken).ConfigureAwait(false);
+        await store.SimulateCallAndRecordOutageAsync([Name], fencingToken: null, cancellationToken).ConfigureAwait(false);
         await ElectSimulatedHolderAsync().ConfigureAwait(false);
         return await createInner().GetLeaderAsync(cancellationToken).ConfigureAwait(false);
     }

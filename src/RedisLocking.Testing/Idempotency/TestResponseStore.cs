@@ -21,7 +21,7 @@ internal sealed class TestResponseStore(TestStore store) : IAnswerStore
     public async ValueTask<AnswerRecord?> FindAsync(LockName name, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        await store.SimulateCallAndRecordOutageAsync([name], token: null, cancellationToken).ConfigureAwait(false);
+        await store.SimulateCallAndRecordOutageAsync([name], fencingToken: null, cancellationToken).ConfigureAwait(false);
         return await Inner.FindAsync(name, cancellationToken).ConfigureAwait(false);
     }
 

@@ -13,19 +13,19 @@ internal sealed class TestJobRecords(TestStore store) : IJobRecords
 
     public async ValueTask<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken)
     {
-        await store.SimulateCallAndRecordOutageAsync([name], token: null, cancellationToken).ConfigureAwait(false);
+        await store.SimulateCallAndRecordOutageAsync([name], fencingToken: null, cancellationToken).ConfigureAwait(false);
         return await Inner.ReadAsync(name, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask<JobStatus> RegisterAsync(LockName name, CancellationToken cancellationToken)
     {
-        await store.SimulateCallAndRecordOutageAsync([name], token: null, cancellationToken).ConfigureAwait(false);
+        await store.SimulateCallAndRecordOutageAsync([name], fencingToken: null, cancellationToken).ConfigureAwait(false);
         return await Inner.RegisterAsync(name, cancellationToken).ConfigureAwait(false);
     }
 
     public async ValueTask RecordSchedulerAsync(LockName name, JobScheduler scheduler, DateTimeOffset since, CancellationToken cancellationToken)
     {
-        await store.SimulateCallAndRecordOutageAsync([name], token: null, cancellationToken).ConfigureAwait(false);
+        await store.SimulateCallAndRecordOutageAsync([name], fencingToken: null, cancellationToken).ConfigureAwait(false);
         await Inner.RecordSchedulerAsync(name, scheduler, since, cancellationToken).ConfigureAwait(false);
     }
 

@@ -14,7 +14,7 @@ internal sealed class TestDetachedLeadership(DetachedGrant grant, TestStore stor
         await SimulateCallAsync(cancellationToken).ConfigureAwait(false);
         var proclaimed = await ((IDetachedLeadership)Inner).ProclaimAsync(value, cancellationToken).ConfigureAwait(false);
         if (!proclaimed)
-            _store.EndDetached(LeaseId, LockEventKind.Lost);
+            _store.RecordDetachedLeaseEnd(LeaseId, LockEventKind.Lost);
         return proclaimed;
     }
 }

@@ -22,7 +22,7 @@ internal class TestDetachedLease(DetachedGrant grant, TestStore store) : IDetach
         await SimulateCallAsync(cancellationToken).ConfigureAwait(false);
         var remaining = await Inner.CheckAsync(cancellationToken).ConfigureAwait(false);
         if (remaining is null)
-            store.EndDetached(LeaseId, LockEventKind.Lost);
+            store.RecordDetachedLeaseEnd(LeaseId, LockEventKind.Lost);
         return remaining;
     }
 
@@ -31,7 +31,7 @@ internal class TestDetachedLease(DetachedGrant grant, TestStore store) : IDetach
         await SimulateCallAsync(cancellationToken).ConfigureAwait(false);
         var renewed = await Inner.RenewAsync(cancellationToken).ConfigureAwait(false);
         if (!renewed)
-            store.EndDetached(LeaseId, LockEventKind.Lost);
+            store.RecordDetachedLeaseEnd(LeaseId, LockEventKind.Lost);
         return renewed;
     }
 
@@ -39,9 +39,9 @@ internal class TestDetachedLease(DetachedGrant grant, TestStore store) : IDetach
     {
         await SimulateCallAsync(cancellationToken).ConfigureAwait(false);
         var wasHeld = await Inner.ReleaseAsync(cancellationToken).ConfigureAwait(false);
-        store.EndDetached(LeaseId, wasHeld ? LockEventKind.Released : LockEventKind.Lost);
+        store.RecordDetachedLeaseEnd(LeaseId, wasHeld ? LockEventKind.Released : LockEventKind.Lost);
         if (wasHeld)
-            store.LoseOthersAttached(LeaseId, except: null);
+            store.OnDetachedLeaseReleased(LeaseId, except: null);
         return wasHeld;
     }
 
@@ -51,11 +51,11 @@ internal class TestDetachedLease(DetachedGrant grant, TestStore store) : IDetach
         try
         {
             var attached = await Inner.HoldAsync(cancellationToken).ConfigureAwait(false);
-            return store.Attach(attached);
+            return store.WrapAttachedLease(attached);
         }
         catch (LockLostException)
         {
-            store.EndDetached(LeaseId, LockEventKind.Lost);
+            store.RecordDetachedLeaseEnd(LeaseId, LockEventKind.Lost);
             throw;
         }
     }

@@ -7,7 +7,7 @@ namespace RedisLocking.Testing.Leases;
 
 /// <summary>Wraps a lease of the in-memory provider, so that a test can revoke it, or delay or fail its release.</summary>
 /// <remarks>The inner lease has no MaxHold. This class enforces it instead, so that a lease can be lost in only one place.</remarks>
-internal class TestLease : LockLease, ITestHold
+internal class TestLease : LockLease, IHeldLease
 {
     private readonly ILockLease _inner;
     private readonly TestStore _store;
@@ -71,7 +71,7 @@ internal class TestLease : LockLease, ITestHold
     /// Marks the lease as lost because its provider is disposed. The lock remains held until the holder releases it, because the holder's code
     /// might still be running.
     /// </summary>
-    public void LoseWithProvider()
+    public void OnProviderDisposed()
     {
         _isLostWithProvider = IsHeld;
         Revoke("its provider was disposed");
@@ -161,6 +161,6 @@ internal class TestLease : LockLease, ITestHold
         // Multiple callers can attach to the same detached lease. A release by one of them revokes the leases of the others.
         var isAttachedThroughHandle = LeaseId.StartsWith(LeaseIdText.DetachedPrefix, StringComparison.Ordinal);
         if (isAttachedThroughHandle)
-            _store.LoseOthersAttached(LeaseId, except: this);
+            _store.OnDetachedLeaseReleased(LeaseId, except: this);
     }
 }

@@ -10,7 +10,7 @@ namespace RedisLocking.Testing.Leases;
 internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, ILoggerFactory loggers) : IDisposable
 {
     private readonly Lock _gate = new();
-    private readonly List<ITestHold> _held = [];
+    private readonly List<IHeldLease> _held = [];
     private volatile bool _isDisposed;
 
     /// <summary>Gets the provider that manages the locks and detects deadlocks. It's unaware of the simulated faults.</summary>
@@ -28,7 +28,7 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
     public LockHistory History { get; } = new(time);
 
     /// <summary>Gets the held leases in acquisition order.</summary>
-    public IReadOnlyList<ITestHold> Held
+    public IReadOnlyList<IHeldLease> Held
     {
         get
         {
@@ -74,13 +74,13 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
     /// </summary>
     /// <exception cref="LockUnavailableException">The store does not respond.</exception>
     public async ValueTask SimulateCallAndRecordOutageAsync(
-        IReadOnlyList<LockName> names, FencingToken? token, CancellationToken cancellationToken)
+        IReadOnlyList<LockName> names, FencingToken? fencingToken, CancellationToken cancellationToken)
     {
         var callResult = await SimulateCallAsync(names, cancellationToken).ConfigureAwait(false);
         if (callResult is not { } failure)
             return;
 
-        History.Add(LockEventKind.Unavailable, failure.Name, token);
+        History.Add(LockEventKind.Unavailable, failure.Name, fencingToken);
         throw CreateUnavailableException(failure.Name);
     }
 
@@ -101,7 +101,7 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
     }
 
     /// <summary>Wraps a detached lease that the code under test has attached to, and records it as held.</summary>
-    public TestLease Attach(ILockLease attached)
+    public TestLease WrapAttachedLease(ILockLease attached)
     {
         var lease = new TestLease(attached, maxHold: null, this);
         Track(lease, LockEventKind.Attached);
@@ -112,17 +112,17 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
     public void AddDetached(DetachedGrant grant)
     {
         History.Add(LockEventKind.Detached, grant.Name, grant.Token);
-        var hold = new TestDetachedHold(grant, this);
+        var heldLease = new HeldDetachedLease(grant, this);
         lock (_gate)
         {
-            if (!_held.Exists(other => other is TestDetachedHold && other.LeaseId == hold.LeaseId))
-                _held.Add(hold);
+            if (!_held.Exists(other => other is HeldDetachedLease && other.LeaseId == heldLease.LeaseId))
+                _held.Add(heldLease);
         }
     }
 
     /// <summary>Records that a detached lease was released or lost, unless that was already recorded.</summary>
     /// <returns><see langword="false"/> if it was already recorded; otherwise, <see langword="true"/>.</returns>
-    public bool EndDetached(string leaseId, LockEventKind eventKind)
+    public bool RecordDetachedLeaseEnd(string leaseId, LockEventKind eventKind)
     {
         var ended = RemoveDetached(leaseId);
         if (ended is null)
@@ -135,21 +135,21 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
     /// <summary>Stops tracking a detached lease that was released, and marks the leases that are attached to it as lost.</summary>
     /// <param name="leaseId">The ID of the detached lease.</param>
     /// <param name="except">The attached lease that performed the release, or null if it was released through its handle.</param>
-    public void LoseOthersAttached(string leaseId, TestLease? except)
+    public void OnDetachedLeaseReleased(string leaseId, TestLease? except)
     {
         RemoveDetached(leaseId);
-        Lose(hold => hold != except && hold.LeaseId == leaseId, "another caller released the detached lease");
+        RevokeWhere(heldLease => heldLease != except && heldLease.LeaseId == leaseId, "another caller released the detached lease");
     }
 
     /// <summary>Marks all matching leases as lost. Returns false if there were none.</summary>
-    public bool Lose(Func<ITestHold, bool> matches, string reason)
+    public bool RevokeWhere(Func<IHeldLease, bool> matches, string reason)
     {
         var anyLost = false;
 
         // Process an attached lease before its handle, so that the loss is recorded for the attached lease.
-        var attachedFirst = Held.Where(matches).OrderBy(hold => hold is TestDetachedHold);
-        foreach (var hold in attachedFirst)
-            anyLost |= hold.Revoke(reason);
+        var attachedFirst = Held.Where(matches).OrderBy(heldLease => heldLease is HeldDetachedLease);
+        foreach (var heldLease in attachedFirst)
+            anyLost |= heldLease.Revoke(reason);
         return anyLost;
     }
 
@@ -160,11 +160,11 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
             time,
             loggers);
 
-    private TestDetachedHold? RemoveDetached(string leaseId)
+    private HeldDetachedLease? RemoveDetached(string leaseId)
     {
         lock (_gate)
         {
-            var ended = _held.OfType<TestDetachedHold>().FirstOrDefault(hold => hold.LeaseId == leaseId);
+            var ended = _held.OfType<HeldDetachedLease>().FirstOrDefault(heldLease => heldLease.LeaseId == leaseId);
             if (ended is not null)
                 _held.Remove(ended);
             return ended;
@@ -179,7 +179,7 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
         History.Add(eventKind, lease.Name, lease.FencingToken);
         lease.StartMaxHold();
         if (_isDisposed)
-            lease.LoseWithProvider();
+            lease.OnProviderDisposed();
         else if (Faults.Find<LossFault>(lease.Name) is not null)
             lease.Revoke("the test called LoseWhenGranted for this lock");
     }
@@ -192,7 +192,7 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
 
     public void Dispose()
     {
-        ITestHold[] held;
+        IHeldLease[] held;
         lock (_gate)
         {
             if (_isDisposed)
@@ -200,11 +200,11 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
 
             _isDisposed = true;
             held = [.. _held];
-            _held.RemoveAll(hold => hold is TestDetachedHold);
+            _held.RemoveAll(heldLease => heldLease is HeldDetachedLease);
         }
 
         Inner.Dispose();
         foreach (var lease in held.OfType<TestLease>())
-            lease.LoseWithProvider();
+            lease.OnProviderDisposed();
     }
 }

@@ -42,7 +42,7 @@ internal sealed partial class ScannedServer
             return new ScannedServer(runner, database, node: null, deadline);
 
         // The client's slot map can be stale, so find the node through a call with a key, which Redis redirects to the slot's owner.
-        var keyInSlot = runner.Keys.GetSlotCounter(slot, cluster: true);
+        var keyInSlot = runner.Keys.GetSlotCounter(slot, isCluster: true);
         var endPoint = await runner.WaitForReplyAsync(database.IdentifyEndpointAsync(keyInSlot, ScriptRunner.OnPrimary), deadline).ConfigureAwait(false);
         return new ScannedServer(runner, database, client.GetServer(endPoint!), deadline);
     }
@@ -52,7 +52,7 @@ internal sealed partial class ScannedServer
     public async Task<ServerState> ReadStateAsync(Func<ServerRun> identifyByConnection)
     {
         var runId = await ReadRunIdAsync().ConfigureAwait(false);
-        var run = runId is null ? identifyByConnection() : new ServerRun(ServerRun.Server, runId);
+        var run = runId is null ? identifyByConnection() : new ServerRun(ServerRun.RunIdSource, runId);
         if (_node is { } node)
         {
             try

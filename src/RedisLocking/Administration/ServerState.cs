@@ -76,12 +76,12 @@ internal sealed record ServerState(string Node, SlotSet Slots, ServerRun Run)
 
 /// <summary>Identifies a server process.</summary>
 /// <param name="Source">
-/// The source of the ID: <see cref="Server"/> for the server's run ID, or a random string for a client that counts its connection changes.
+/// The source of the ID: <see cref="RunIdSource"/> for the server's run ID, or a random string for a client that counts its connection changes.
 /// </param>
 /// <param name="Id">The ID.</param>
 internal readonly record struct ServerRun(string Source, string Id)
 {
-    public const string Server = "run";
+    public const string RunIdSource = "run";
 
     /// <summary>Gets a value without a source, which <see cref="MayBeSameAs"/> matches with any process.</summary>
     public static ServerRun Unknown { get; } = new("", "");

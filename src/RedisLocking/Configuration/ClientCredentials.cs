@@ -18,7 +18,7 @@ internal readonly record struct ClientCredentials(
     public bool AreFromConnectionString => PasswordFile is null && ConfigureClient is null;
 
     /// <summary>Gets the source of the password, for use in messages.</summary>
-    public string Source => this switch
+    public string PasswordSource => this switch
     {
         { ConfigureClient: not null } => nameof(ConfigureClient),
         { PasswordFile: not null } => $"{nameof(PasswordFile)} '{PasswordFile}'",
@@ -28,7 +28,7 @@ internal readonly record struct ClientCredentials(
     private string? OriginalConnectionString { get; init; }
 
     /// <summary>Selects the connection string whose reloaded login applies. Each server in a quorum has its own.</summary>
-    public ClientCredentials For(string connectionString) => this with { OriginalConnectionString = connectionString };
+    public ClientCredentials ForServer(string connectionString) => this with { OriginalConnectionString = connectionString };
 
     /// <summary>Returns the login that replaces the one in the connection string, or null if a reload has never changed it.</summary>
     public RedisLogin? GetReloadedLogin() => OriginalConnectionString is null ? null : FindReloadedLogin?.Invoke(OriginalConnectionString);

@@ -23,7 +23,7 @@ internal static partial class ConnectionString
 
     /// <summary>Parses a connection string like <see cref="Parse"/>, and returns only the options for the client.</summary>
     /// <exception cref="FormatException">The string is invalid or ambiguous.</exception>
-    public static ConfigurationOptions Read(string text) => Parse(text).Options;
+    public static ConfigurationOptions ParseOptions(string text) => Parse(text).Options;
 
     /// <summary>Parses a connection string. Surrounding quotes and a byte order mark are ignored.</summary>
     /// <exception cref="FormatException">

@@ -31,7 +31,7 @@ internal sealed class ReloadedLogins
     /// <summary>Records the login of a reloaded connection string, and returns whether it differs from the previous login.</summary>
     public bool Update(string originalConnectionString, ConfigurationOptions reloaded)
     {
-        var previous = Find(originalConnectionString) ?? new RedisLogin(ConnectionString.Read(originalConnectionString));
+        var previous = Find(originalConnectionString) ?? new RedisLogin(ConnectionString.ParseOptions(originalConnectionString));
         if (previous.Matches(reloaded))
             return false;
 

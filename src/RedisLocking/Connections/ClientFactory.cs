@@ -32,7 +32,7 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
                 return failure;
 
             var isSetupPending = Volatile.Read(ref _setup) is { IsCompleted: false };
-            return isSetupPending ? $"{credentials.Source} has not completed yet" : null;
+            return isSetupPending ? $"{credentials.PasswordSource} has not completed yet" : null;
         }
     }
 

@@ -170,9 +170,9 @@ internal sealed class ClientMonitor : IAsyncDisposable
         if (!_trySwitchTo(candidate))
             return false;
         if (reason is null && _logger.IsEnabled(LogLevel.Warning))
-            _logger.ClientReplaced(ClientTopology.FormatEndPoints(candidate));
+            _logger.UnresponsiveClientReplaced(ClientTopology.FormatEndPoints(candidate));
         else if (reason is not null && _logger.IsEnabled(LogLevel.Information))
-            _logger.ClientRenewed(ClientTopology.FormatEndPoints(candidate), reason);
+            _logger.ClientRecreated(ClientTopology.FormatEndPoints(candidate), reason);
 
         if (_closingPrevious.IsCompleted)
             _closingPrevious = ClosePreviousAsync(previous, closing);

@@ -21,7 +21,7 @@ internal static class ClientOptions
     // A client that isn't allowed to subscribe doesn't open a pub/sub connection.
     private static readonly CommandMap WithoutPubSub = CommandMap.Create(["SUBSCRIBE"], available: false);
 
-    public static ConfigurationOptions Parse(string connectionString) => ApplyRequiredSettings(ConnectionString.Read(connectionString));
+    public static ConfigurationOptions Parse(string connectionString) => ApplyRequiredSettings(ConnectionString.ParseOptions(connectionString));
 
     /// <summary>Sets the options that the engine depends on, overriding the application's values.</summary>
     public static ConfigurationOptions ApplyRequiredSettings(ConfigurationOptions options)
@@ -43,7 +43,7 @@ internal static class ClientOptions
     }
 
     /// <summary>Returns the channel prefix in the connection string. Library-managed clients don't use it.</summary>
-    public static string GetChannelPrefix(string connectionString) => (string?)ConnectionString.Read(connectionString).ChannelPrefix ?? "";
+    public static string GetChannelPrefix(string connectionString) => (string?)ConnectionString.ParseOptions(connectionString).ChannelPrefix ?? "";
 
     /// <summary>Creates the options for a connection to one Sentinel, with the same password and TLS settings as the servers.</summary>
     public static ConfigurationOptions ForSentinel(ConfigurationOptions options, EndPoint sentinel)

@@ -27,7 +27,7 @@ internal static class ClientSetup
         {
             applying.IgnoreFailure();
             throw new ClientSetupException(
-                $"{credentials.Source} did not complete within {timeout.TotalSeconds:0.###} s, the connectTimeout of the connection string");
+                $"{credentials.PasswordSource} did not complete within {timeout.TotalSeconds:0.###} s, the connectTimeout of the connection string");
         }
     }
 

@@ -92,7 +92,7 @@ internal sealed class EvictionCheck : IAsyncDisposable
         }
 
         if (unlogged.Count > 0 && _logger.IsEnabled(LogLevel.Warning))
-            _logger.MayEvict(Describe(unlogged));
+            _logger.KeysMayBeEvicted(Describe(unlogged));
     }
 
     private async Task<(string Server, string? Info)> QueryMemoryInfoAsync(IServer server, CancellationToken closing)

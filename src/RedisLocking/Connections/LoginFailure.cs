@@ -51,7 +51,7 @@ internal static class LoginFailure
         null => null,
         AuthenticationException => $"the TLS handshake with Redis failed ({failure.Message.TrimEnd('.')})",
         _ when failure.Message.Contains("NOAUTH", StringComparison.Ordinal) =>
-            $"Redis rejected the login, because the user or the password from {credentials.Source} is missing, wrong or expired"
+            $"Redis rejected the login, because the user or the password from {credentials.PasswordSource} is missing, wrong or expired"
             + GetAdvice(credentials, password),
         _ when failure.Message.Contains("NOPERM", StringComparison.Ordinal) => HandshakeRejected,
         _ => Explain(failure.InnerException, credentials, password),

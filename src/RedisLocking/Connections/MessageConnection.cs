@@ -58,7 +58,7 @@ internal static class MessageConnection
         var hasSameEndPoints = settings.EndPoints.ToHashSet().SetEquals(client.GetEndPoints(configuredOnly: true));
         if (!hasSameEndPoints)
         {
-            logger.MessagesUnheard(prefix);
+            logger.ChannelPrefixBlocksMessages(prefix);
             return null;
         }
 

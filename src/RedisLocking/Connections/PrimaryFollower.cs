@@ -50,7 +50,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
     }
 
     /// <summary>Gets or sets the callback that receives the client of the next primary. It returns false if the connection was closed.</summary>
-    public Func<IConnectionMultiplexer, bool> OnMoved { get; set; } = static _ => false;
+    public Func<IConnectionMultiplexer, bool> TrySwitchClient { get; set; } = static _ => false;
 
     /// <summary>Gets the reason why a new client for the primary or a Sentinel couldn't be configured or authenticated, or null.</summary>
     public string? FailureReason => _candidate?.Factory.FailureReason ?? _sentinels.FailureReason;
@@ -151,13 +151,13 @@ internal sealed class PrimaryFollower : IAsyncDisposable
     {
         using var critical = TimeCritical.Enter();
         var previous = _primary!;
-        if (!OnMoved(next.Multiplexer))
+        if (!TrySwitchClient(next.Multiplexer))
             return;
         _primary = next;
         _candidate = null;
         _unresponsiveSince = null;
         if (next.EndPoint.Equals(previous.EndPoint))
-            _logger.ClientReplaced(EndPointFormatter.Format(next.EndPoint));
+            _logger.UnresponsiveClientReplaced(EndPointFormatter.Format(next.EndPoint));
         else if (_logger.IsEnabled(LogLevel.Information))
             _logger.PrimaryMoved(_sentinels.Service, EndPointFormatter.Format(previous.EndPoint), EndPointFormatter.Format(next.EndPoint));
         _closingPrevious = Task.WhenAll(_closingPrevious, ClosePreviousAsync(previous));

@@ -40,7 +40,7 @@ internal sealed partial class RedisConnection
     private ClientMonitor? HealthMonitor { get; init; }
 
     /// <summary>Gets the object that detects a demoted primary, or null if <see cref="HealthMonitor"/> is null.</summary>
-    private RoleCheck? Role { get; init; }
+    private RoleCheck? RoleCheck { get; init; }
 
     /// <summary>Gets a function that returns the reason why a new client couldn't be configured or authenticated.</summary>
     private Func<string?> GetFailureReason { get; init; } = static () => null;
@@ -52,7 +52,7 @@ internal sealed partial class RedisConnection
             logger.InvalidSetting($"{nameof(RedisLockOptions.ConnectionString)} {ParsedConnectionString.MalformedPartWarning}");
 
         var options = ClientOptions.ApplyRequiredSettings(parsed.Options);
-        var factory = new ClientFactory(options, credentials.For(connectionString), clock);
+        var factory = new ClientFactory(options, credentials.ForServer(connectionString), clock);
         return Create(factory, clock, logger);
     }
 
@@ -60,7 +60,7 @@ internal sealed partial class RedisConnection
     {
         var hasSentinels = !string.IsNullOrEmpty(factory.Options.ServiceName) && factory.Options.EndPoints.Count > 0;
         var connection = hasSentinels ? CreateWithSentinels(factory, clock, logger) : CreateMonitored(factory, clock, logger);
-        connection.WhenOpened(connection.Spare!.Follow);
+        connection.WhenOpened(connection.Spare!.OnMainOpened);
         connection.WhenRestored(connection.Spare.RequestCheck);
         return connection;
     }
@@ -83,7 +83,7 @@ internal sealed partial class RedisConnection
     public void CheckRole()
     {
         if (Current is { } multiplexer)
-            Role?.OnUsed(multiplexer);
+            RoleCheck?.OnUsed(multiplexer);
     }
 
     private static RedisConnection CreateWithSentinels(ClientFactory factory, MonotonicClock clock, ILogger logger)
@@ -95,7 +95,7 @@ internal sealed partial class RedisConnection
             Spare = new SpareClient(factory, clock),
             GetFailureReason = () => follower.FailureReason,
         };
-        follower.OnMoved = connection.TrySwitchTo;
+        follower.TrySwitchClient = connection.TrySwitchTo;
         return connection;
     }
 
@@ -106,7 +106,7 @@ internal sealed partial class RedisConnection
         connection = new RedisConnection(() => factory.ConnectAsync(), () => factory.Options.DefaultDatabase ?? 0, ownsClient: true, clock, logger)
         {
             HealthMonitor = new ClientMonitor(factory, () => connection.Current, multiplexer => connection.TrySwitchTo(multiplexer), clock, logger),
-            Role = new RoleCheck(() => connection.SearchForPrimary(), clock),
+            RoleCheck = new RoleCheck(() => connection.SearchForPrimary(), clock),
             Spare = new SpareClient(factory, clock),
             GetFailureReason = () => factory.FailureReason,
         };

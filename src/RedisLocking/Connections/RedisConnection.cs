@@ -61,7 +61,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
         var opening = Volatile.Read(ref _opening);
         if (opening is { IsCompletedSuccessfully: true } && !_disposed)
         {
-            Role?.OnUsed(opening.Result);
+            RoleCheck?.OnUsed(opening.Result);
             return opening;
         }
 

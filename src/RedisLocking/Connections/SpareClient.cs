@@ -76,7 +76,7 @@ internal sealed class SpareClient : IAsyncDisposable
     }
 
     /// <summary>Connects a new client to the servers of <paramref name="main"/>.</summary>
-    public void Follow(IConnectionMultiplexer main)
+    public void OnMainOpened(IConnectionMultiplexer main)
     {
         lock (_gate)
         {

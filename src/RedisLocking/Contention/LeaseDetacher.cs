@@ -82,7 +82,7 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
     /// <summary>Detaches the entry and waits for any required replicas. Returns the fencing token, or 0 if Redis no longer has the entry.</summary>
     private async Task<long> DetachAndAcknowledgeAsync(ScriptedKind kind, LockEntry entry, string idBeforeToken, TimeSpan ttl, TimeSpan deadline)
     {
-        var token = await kind.Scripts.DetachAsync(entry.Keys, entry.Id, idBeforeToken, kind.DetachedSuffix, ttl, deadline).ConfigureAwait(false);
+        var token = await kind.ScriptStore.DetachAsync(entry.Keys, entry.Id, idBeforeToken, kind.DetachedSuffix, ttl, deadline).ConfigureAwait(false);
         if (token != 0 && acks is not null)
             await acks.WaitAsync(entry.Keys.Lock, GetDetachedId(kind, idBeforeToken, token)).ConfigureAwait(false);
         return token;
@@ -94,7 +94,7 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
         return LostReplyRecovery.FindTokenAsync(QueryAsync, host.Clock, call.Deadline);
 
         // No lease has the incomplete ID, so this call detaches nothing. It only reports the outcome of the first call.
-        Task<long> QueryAsync() => kind.Scripts.DetachAsync(call.Keys, leaseId: call.Id, idBeforeToken: call.Id, kind.DetachedSuffix, ttl, call.Deadline);
+        Task<long> QueryAsync() => kind.ScriptStore.DetachAsync(call.Keys, leaseId: call.Id, idBeforeToken: call.Id, kind.DetachedSuffix, ttl, call.Deadline);
     }
 
     /// <summary>
@@ -104,7 +104,7 @@ internal sealed class LeaseDetacher(LeaseHost host, Sweeper sweeper, ReplicaAcks
     private async Task<bool> DeleteAsync(ScriptedKind kind, LockKeys keys, string leaseId, string idBeforeToken, TimeSpan ttl)
     {
         var deadline = host.Clock.Now + kind.Store.OperationDeadline;
-        var token = await kind.Scripts.DetachAsync(keys, leaseId, idBeforeToken, kind.DetachedSuffix, ttl, deadline).ConfigureAwait(false);
+        var token = await kind.ScriptStore.DetachAsync(keys, leaseId, idBeforeToken, kind.DetachedSuffix, ttl, deadline).ConfigureAwait(false);
         if (token == 0)
             return false;
         return await kind.Store.LeaveAsync(keys, GetDetachedId(kind, idBeforeToken, token)).ConfigureAwait(false);

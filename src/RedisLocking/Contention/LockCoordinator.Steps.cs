@@ -135,7 +135,7 @@ internal partial class LockCoordinator
                 DeliverLease(step);
                 break;
             case Step.StepAction.Release:
-                step.Entry!.End();
+                step.Entry!.TryEnd();
                 new ReleaseCall(this, step.Entry, step.ReleaseResult).Send(_kind);
                 break;
         }

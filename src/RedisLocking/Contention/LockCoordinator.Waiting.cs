@@ -51,7 +51,7 @@ internal partial class LockCoordinator : IWakeable
     protected Step JoinQueue_NeedsGate(bool inFront = false)
     {
         _terms = Waiters.First!.Terms;
-        _id = _kind.NextId(_terms.Owner);
+        _id = _kind.CreateLeaseId(_terms.Owner);
         CreateQueueEntry_NeedsGate(inFront);
         return IsShared || inFront ? Step.Poll(_id, joinsQueue: true) : Step.JoinInBatch(_id);
     }

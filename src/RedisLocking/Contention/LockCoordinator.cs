@@ -63,7 +63,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         _kind = kind;
         _stripe = stripe;
         _terms = terms;
-        _id = kind.NextId(terms.Owner);
+        _id = kind.CreateLeaseId(terms.Owner);
         Keys = keys;
     }
 
@@ -183,10 +183,10 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
     public override void ChangeId()
     {
         lock (_stripe.Gate)
-            _id = _kind.NextId(_terms.Owner);
+            _id = _kind.CreateLeaseId(_terms.Owner);
     }
 
-    public override void OnFewerTokens(int tokens) => _reservedTokenCount = (ushort)tokens;
+    public override void OnFewerTokens(int tokenCount) => _reservedTokenCount = (ushort)tokenCount;
 
     protected override void OnReply(AcquireReply reply)
     {
@@ -334,7 +334,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
 
         MoveTo_NeedsGate(Stage.Attempting);
         _terms = next.Terms;
-        _id = _kind.NextId(_terms.Owner);
+        _id = _kind.CreateLeaseId(_terms.Owner);
         return Step.Attempt();
     }
 

@@ -96,7 +96,7 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     /// <param name="outage">The time since the first call failed.</param>
     public bool CanWaitOut(StoreFailure failure, TimeSpan outage) => !failure.IsPermanent && store.WasConnected && outage < services.MaxOutage;
 
-    public string NextId(string? owner) => services.Ids.Next(idSuffix, owner);
+    public string CreateLeaseId(string? owner) => services.Ids.Next(idSuffix, owner);
 
     /// <summary>Creates a lease. <paramref name="pass"/> is its zero-based index among the consecutive leases that share the lock entry.</summary>
     public virtual RedisLease CreateLease(LockEntry entry, FencingToken token, int pass) => new(entry, token, pass);

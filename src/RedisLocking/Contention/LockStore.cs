@@ -38,7 +38,7 @@ internal sealed class LockStore : ILockStore
     {
         _runner = runner;
         _scripts = scripts;
-        _wakeChannelPrefix = runner.Keys.WakeChannels;
+        _wakeChannelPrefix = runner.Keys.WakeChannelPrefix;
         _providerStartedAt = host.StartedAt.ToUnixTimeMilliseconds();
         _sessionKeys = session is { } key ? [key] : [];
         OperationDeadline = operationDeadline;
@@ -48,8 +48,8 @@ internal sealed class LockStore : ILockStore
         {
             Session = session,
         };
-        var release = new BatchedScript(scripts.Release, TakesToken: true, TakesQueue: true, CommonCount: 2, FillRelease, TakesLeader: scripts.TakesLeader);
-        var keepAlive = new BatchedScript(scripts.KeepAlive, TakesToken: true, TakesQueue: true, CommonCount: 2, FillKeepAlive, InBackground: true)
+        var release = new BatchedScript(scripts.Release, TakesToken: true, TakesQueue: true, CommonArgumentCount: 2, FillRelease, TakesLeader: scripts.TakesLeader);
+        var keepAlive = new BatchedScript(scripts.KeepAlive, TakesToken: true, TakesQueue: true, CommonArgumentCount: 2, FillKeepAlive, RunsInBackground: true)
         {
             Session = session,
         };
@@ -68,7 +68,7 @@ internal sealed class LockStore : ILockStore
     public bool CanRecoverLostReplies => !_runner.Identity.IsReadByClient;
 
     /// <summary>Gets the prefix of all wake channel names.</summary>
-    public RedisValue Channels => _wakeChannelPrefix;
+    public RedisValue WakeChannelPrefix => _wakeChannelPrefix;
 
     public ICallQueue Acquires { get; }
 
@@ -123,9 +123,9 @@ internal sealed class LockStore : ILockStore
     /// Converts a lease to a detached lease. Returns its fencing token, or 0 if Redis no longer has the lease. The call is idempotent: a retry
     /// reports the outcome of the first run.
     /// </summary>
-    public async Task<long> DetachAsync(LockKeys keys, string leaseId, string idBeforeToken, string kind, TimeSpan ttl, TimeSpan deadline)
+    public async Task<long> DetachAsync(LockKeys keys, string leaseId, string idBeforeToken, string idSuffix, TimeSpan ttl, TimeSpan deadline)
     {
-        RedisValue[] arguments = [leaseId, idBeforeToken, kind, LeaseClock.ToMilliseconds(ttl), _wakeChannelPrefix];
+        RedisValue[] arguments = [leaseId, idBeforeToken, idSuffix, LeaseClock.ToMilliseconds(ttl), _wakeChannelPrefix];
         var reply = await RunAsync(_scripts.Detach, GetScriptKeys, arguments, deadline).ConfigureAwait(false);
         return (long)reply;
 

@@ -38,14 +38,14 @@ internal sealed partial class LockTable
             coordinator = FindOrThrowIfOtherKind_NeedsGate(stripe, kind, keys.Name);
             var isLastAttempt = wait == TimeSpan.Zero;
             if (isLastAttempt && coordinator is not null && coordinator.IsKnownToBeHeld_NeedsGate(now, out var expiresIn))
-                return LockAttempt.Conflict(expiresIn).ToResult(keys.Name, wait, onConflict);
+                return LockAttempt.Conflict(expiresIn).ToLeaseTask(keys.Name, wait, onConflict);
             caller = new Caller(wait, onConflict, cancellationToken);
             step = Join_NeedsGate(stripe, kind, keys, terms, caller, isLastAttempt, ref coordinator);
             if (step.Action == Step.StepAction.Attempt)
                 coordinator.FirstAttempt = firstAttempt;
         }
 
-        caller.Entry = addToFlow?.Rules.AddEntry(addToFlow, wait);
+        caller.FlowEntry = addToFlow?.Rules.AddEntry(addToFlow, wait);
         caller.Arm(now);
         coordinator.Execute(step);
         return caller.Task;

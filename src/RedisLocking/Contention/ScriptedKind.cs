@@ -10,7 +10,7 @@ internal abstract class ScriptedKind(string name, string idSuffix, LockStore sto
     : LockKind(name, idSuffix, store, services)
 {
     /// <summary>Gets the store, including the operations that a quorum doesn't support.</summary>
-    public LockStore Scripts => store;
+    public LockStore ScriptStore => store;
 
     /// <inheritdoc cref="LeaseDetacher.AcquireAsync"/>
     public Task<Detachment?> AcquireDetachedAsync(LockKeys keys, LeaseTerms terms) => Services.Detacher!.AcquireAsync(this, keys, terms);

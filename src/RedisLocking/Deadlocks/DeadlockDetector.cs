@@ -15,11 +15,11 @@ namespace RedisLocking.Deadlocks;
 /// The servers that store the reports. All providers must list them in the same order, and they use the first one that responds.
 /// </param>
 /// <param name="host">The provider's clock, rules and logger.</param>
-/// <param name="provider">The random part of the provider's lease IDs.</param>
-internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseHost host, string provider) : IDeadlockSearch
+/// <param name="providerId">The random part of the provider's lease IDs.</param>
+internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseHost host, string providerId) : IDeadlockSearch
 {
     /// <summary>Limits the size of a report, measured in the locks that its waiters hold. The oldest waits are included first.</summary>
-    private const int MaxHoldsPerReport = 10_000;
+    private const int MaxHeldLocksPerReport = 10_000;
 
     /// <summary>Limits the combined traffic of all providers, so that a buildup of waits slows down the detection instead of Redis.</summary>
     private const double MaxBytesPerSecond = 8_000_000;
@@ -44,14 +44,14 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
     private bool _isRunning;
 
     // These fields are accessed only by RunAsync.
-    private ClockReading? _clock;
+    private ClockReading? _clockReading;
     private TimeSpan _refreshAt;
     private TimeSpan _watchAt;
     private TimeSpan _interval = MinInterval;
     private int _storeIndex;
     private TimeSpan _fallbackUntil;
     private bool _hasReport;
-    private bool _hasFailed;
+    private bool _isFailureLogged;
 
     public RecentDeadlocks Recent { get; } = new();
 
@@ -73,7 +73,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         lock (_gate)
         {
             _lastWaitNumber++;
-            _waits.Add(new LongWait(waiter, held, (provider, _lastWaitNumber)));
+            _waits.Add(new LongWait(waiter, held, (providerId, _lastWaitNumber)));
             _hasNewWaits = true;
             if (_isRunning)
                 return;
@@ -100,7 +100,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
 
     private async Task RunAsync()
     {
-        _clock = null;
+        _clockReading = null;
         _refreshAt = TimeSpan.Zero;
         while (true)
         {
@@ -146,25 +146,25 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         if (isFallbackOver)
         {
             _storeIndex = 0;
-            _clock = null;
+            _clockReading = null;
         }
 
         try
         {
             await SearchAsync(stores[_storeIndex], waits).ConfigureAwait(false);
-            _hasFailed = false;
+            _isFailureLogged = false;
         }
         catch (StoreFailure failure)
         {
             foreach (var wait in waits)
                 wait.ClearVictim();
             _hasReport = false; // The report expires by its TTL.
-            _clock = null;
+            _clockReading = null;
             _storeIndex = (_storeIndex + 1) % stores.Count;
             _fallbackUntil = host.Clock.Now + FallbackTime;
-            if (_hasFailed || host.IsClosing || waits.Length == 0)
+            if (_isFailureLogged || host.IsClosing || waits.Length == 0)
                 return;
-            _hasFailed = true;
+            _isFailureLogged = true;
             host.Logger.DeadlockSearchFailed(failure.Message);
         }
     }
@@ -174,23 +174,23 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         Dictionary<WaitRecord, LongWait> localWaits = [];
         if (_hasReport || Array.Exists(waits, wait => wait.HasLeases))
         {
-            if (_clock is null)
+            if (_clockReading is null)
             {
                 var firstReply = await store.ReadAsync().ConfigureAwait(false);
-                _clock = firstReply.Clock;
+                _clockReading = firstReply.Clock;
             }
 
-            localWaits = CreateRecords(waits, _clock.Value);
+            localWaits = CreateRecords(waits, _clockReading.Value);
         }
 
-        if (localWaits.Count == 0 && !_hasReport && !MustWatch())
+        if (localWaits.Count == 0 && !_hasReport && !IsWatchDue())
             return;
 
         _watchAt = host.Clock.Now + WatchInterval;
         var reportTtl = (2 * _interval) + ReportGracePeriod;
-        var reply = await store.WriteAndReadAsync(provider, [.. localWaits.Keys], reportTtl).ConfigureAwait(false);
+        var reply = await store.WriteAndReadAsync(providerId, [.. localWaits.Keys], reportTtl).ConfigureAwait(false);
         _hasReport = localWaits.Count > 0;
-        _clock = reply.Clock;
+        _clockReading = reply.Clock;
         _interval = MinInterval + TimeSpan.FromSeconds(reply.Traffic / MaxBytesPerSecond);
 
         var serverNow = reply.Clock.ServerTime;
@@ -224,7 +224,7 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         }
     }
 
-    private bool MustWatch()
+    private bool IsWatchDue()
     {
         var now = host.Clock.Now;
         lock (_gate)
@@ -236,13 +236,13 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
         Dictionary<WaitRecord, LongWait> localWaits = [];
         var now = host.Clock.Now;
         var leaseCount = 0;
-        for (var index = 0; index < waits.Length && leaseCount < MaxHoldsPerReport; index++)
+        for (var index = 0; index < waits.Length && leaseCount < MaxHeldLocksPerReport; index++)
         {
             var record = waits[index].CreateRecord(clock, now);
             if (record is null)
                 continue;
             localWaits.Add(record, waits[index]);
-            leaseCount += record.Holds.Count;
+            leaseCount += record.HeldLeases.Count;
         }
 
         return localWaits;

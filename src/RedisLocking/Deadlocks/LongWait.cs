@@ -13,7 +13,7 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
     private ILocalQueue? _queue;
     private TimeSpan _since;
     private TimeSpan? _due;
-    private bool _isCounted;
+    private bool _isDeadlockRecorded;
 
     public bool IsCompleted => waiter.IsCompleted;
 
@@ -37,7 +37,7 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
         if (queue != _queue)
         {
             _queue = queue;
-            _isCounted = false;
+            _isDeadlockRecorded = false;
             var startedAt = blocked.Acquired is [.., var lastAcquired] ? lastAcquired.GrantedAt : waiter.StartedAt;
             _since = clock.ToLatestServerTime(startedAt);
             var timeUntilDue = WaitRecord.GetTimeUntilDue(waiter.Wait);
@@ -54,7 +54,7 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
             Name = queue.Name,
             Permits = blocked.Permits,
             IsUpgrade = blocked.ReaderId is not null,
-            Holds = heldLocks,
+            HeldLeases = heldLocks,
             Since = _since,
             Confirmed = clock.ToEarliestServerTime(now),
             Rule = queue.Rules.HasQuickVictims ? VictimRule.Quick : VictimRule.Late,
@@ -76,9 +76,9 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
         void Abort() => queue.Abort(waiter, cycle.ToException(now));
 
         waiter.BeforeTimeout = Abort;
-        if (!_isCounted)
+        if (!_isDeadlockRecorded)
         {
-            _isCounted = true;
+            _isDeadlockRecorded = true;
             queue.RecordDeadlock();
             if (!cycle.IsDue(now))
                 cycle.Log(queue.Rules.Logger, now);

@@ -52,7 +52,7 @@ internal static class WaitReport
         ["try"] = wait.IsPreferredVictim,
         ["due"] = wait.Due is { } due ? ToMicroseconds(due) : null,
         ["owner"] = wait.Owner,
-        ["holds"] = new JsonArray([.. wait.Holds.Select(held => WriteHeldLock(held.Name, held.Token))]),
+        ["holds"] = new JsonArray([.. wait.HeldLeases.Select(held => WriteHeldLock(held.Name, held.Token))]),
     };
 
     private static JsonObject WriteHeldLock(LockName name, long token) => new() { ["lock"] = name.Value, ["token"] = token };
@@ -68,7 +68,7 @@ internal static class WaitReport
         IsPreferredVictim = wait.TryGetProperty("try", out var isTry) && isTry.GetBoolean(),
         Due = ReadDue(wait),
         Owner = wait.GetProperty("owner").GetString(),
-        Holds = [.. wait.GetProperty("holds").EnumerateArray().Select(ReadHeldLock)],
+        HeldLeases = [.. wait.GetProperty("holds").EnumerateArray().Select(ReadHeldLock)],
         Confirmed = TimeSpan.FromMicroseconds(report.GetProperty("confirmed").GetInt64()),
         Machine = report.GetProperty("machine").GetString() ?? "",
         ProcessId = report.GetProperty("pid").GetInt32(),

@@ -48,12 +48,12 @@ internal sealed class ConnectionReloader(IRedisOptions original, ReloadedLogins 
     /// <returns>The names of the changed settings that require a restart, or null if there are none.</returns>
     private string? Apply_NeedsGate(IRedisOptions reloaded)
     {
-        var reloadedServers = reloaded.ConnectionStrings.Select(ConnectionString.Read).ToList();
+        var reloadedServers = reloaded.ConnectionStrings.Select(ConnectionString.ParseOptions).ToList();
         var isConnectionChanged = reloadedServers.Count != _connectionStrings.Length;
         foreach (var connectionString in _connectionStrings)
         {
             // Match servers by address, because the password for one server must never be sent to another.
-            var server = ConnectionString.Read(connectionString);
+            var server = ConnectionString.ParseOptions(connectionString);
             var reloadedServer = reloadedServers.Find(candidate => HaveSameAddress(candidate, server));
             if (reloadedServer is null)
             {

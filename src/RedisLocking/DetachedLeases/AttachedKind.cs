@@ -10,7 +10,7 @@ namespace RedisLocking.DetachedLeases;
 /// can attach to the same lease, so each has a separate coordinator.
 /// </summary>
 internal sealed class AttachedKind(ScriptedKind inner, RedisDetachedLease detached, ContentionServices services)
-    : ScriptedKind(inner.Name, inner.DetachedSuffix, inner.Scripts, services)
+    : ScriptedKind(inner.Name, inner.DetachedSuffix, inner.ScriptStore, services)
 {
     public override bool IsSharedInProcess => false;
 

@@ -38,7 +38,7 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            var milliseconds = await kind.Scripts.CheckAsync(keys, LeaseId).ConfigureAwait(false);
+            var milliseconds = await kind.ScriptStore.CheckAsync(keys, LeaseId).ConfigureAwait(false);
             return milliseconds < 0 ? null : TimeSpan.FromMilliseconds(milliseconds);
         }
         catch (StoreFailure failure)

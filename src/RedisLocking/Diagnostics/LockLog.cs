@@ -32,7 +32,7 @@ internal static partial class LockLog
     public static partial void HeldOverTtl(this ILogger logger, LockName name, string leaseId, TimeSpan ttl);
 
     [LoggerMessage(9, LogLevel.Information, "Lease {LeaseId} was found in Redis without a holder in this process and was deleted", EventName = "Swept")]
-    public static partial void Swept(this ILogger logger, string leaseId);
+    public static partial void OrphanedLeaseDeleted(this ILogger logger, string leaseId);
 
     [LoggerMessage(10, LogLevel.Warning, "The connection to Redis at {EndPoint} failed: {Failure}")]
     public static partial void ConnectionFailed(this ILogger logger, string endPoint, string failure);
@@ -49,7 +49,7 @@ internal static partial class LockLog
         "Semaphore '{Name}' has {Permits} permits in this provider and a different number in another provider. "
         + "The number of the provider that started last applies",
         EventName = "OtherPermitCount")]
-    public static partial void OtherPermitCount(this ILogger logger, LockName name, int permits);
+    public static partial void PermitCountMismatch(this ILogger logger, LockName name, int permits);
 
     [LoggerMessage(
         14,
@@ -63,7 +63,7 @@ internal static partial class LockLog
 
     [LoggerMessage(16, LogLevel.Warning, "The Redis client did not respond although Redis at {EndPoints} can be reached; it was replaced",
         EventName = "ClientReplaced")]
-    public static partial void ClientReplaced(this ILogger logger, string endPoints);
+    public static partial void UnresponsiveClientReplaced(this ILogger logger, string endPoints);
 
     [LoggerMessage(
         17,
@@ -71,23 +71,23 @@ internal static partial class LockLog
         "The connection that was passed in has the channel prefix '{Prefix}', so messages about locks do not arrive and waiters must poll. "
         + "Pass in a connection without a prefix, or set ConnectionString",
         EventName = "MessagesUnheard")]
-    public static partial void MessagesUnheard(this ILogger logger, string prefix);
+    public static partial void ChannelPrefixBlocksMessages(this ILogger logger, string prefix);
 
     [LoggerMessage(18, LogLevel.Warning, "The search for deadlocks failed and will be retried: {Why}")]
     public static partial void DeadlockSearchFailed(this ILogger logger, string why);
 
     [LoggerMessage(20, LogLevel.Warning, "The leader of election '{Name}' is currently unknown ({Why}). Observers are notified as soon as Redis responds",
         EventName = "ElectionUnseen")]
-    public static partial void ElectionUnseen(this ILogger logger, LockName name, string why);
+    public static partial void LeaderUnknown(this ILogger logger, LockName name, string why);
 
     [LoggerMessage(22, LogLevel.Information, "The Redis client for {EndPoints} was replaced, because {Why}", EventName = "ClientRenewed")]
-    public static partial void ClientRenewed(this ILogger logger, string endPoints, string why);
+    public static partial void ClientRecreated(this ILogger logger, string endPoints, string why);
 
     [LoggerMessage(23, LogLevel.Warning, "A new Redis client could not connect, and the attempt will be retried: {Why}")]
     public static partial void NewClientFailed(this ILogger logger, string why);
 
     [LoggerMessage(24, LogLevel.Warning, "{Warning}", EventName = "MayEvict")]
-    public static partial void MayEvict(this ILogger logger, string warning);
+    public static partial void KeysMayBeEvicted(this ILogger logger, string warning);
 
     [LoggerMessage(
         25,

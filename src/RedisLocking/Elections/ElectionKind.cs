@@ -31,7 +31,7 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
     public override async Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl)
     {
         RedisValue[] arguments = [leaseId, LeaseClock.ToMilliseconds(ttl)];
-        var reply = await Scripts.RunAsync(ElectionScripts.Pin, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
+        var reply = await ScriptStore.RunAsync(ElectionScripts.Pin, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
         return (long)reply == 1;
     }
 
@@ -45,7 +45,7 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
     public async Task<bool> ProclaimAsync(LockKeys keys, string leaseId, FencingToken token, TimeSpan ttl, long revision, string value)
     {
         RedisValue[] arguments = [leaseId, token.Value, revision, value, LeaseClock.ToMilliseconds(ttl)];
-        var reply = await Scripts.RunAsync(ElectionScripts.Proclaim, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
+        var reply = await ScriptStore.RunAsync(ElectionScripts.Proclaim, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
         return (long)reply == 1;
     }
 
@@ -56,7 +56,7 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
     public async Task<long> ReserveRevisionAsync(LockKeys keys, string leaseId, TimeSpan ttl)
     {
         RedisValue[] arguments = [leaseId, LeaseClock.ToMilliseconds(ttl)];
-        var reply = await Scripts.RunAsync(ElectionScripts.ReserveRevision, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
+        var reply = await ScriptStore.RunAsync(ElectionScripts.ReserveRevision, _ => [keys.LockBytes, keys.Leader], arguments).ConfigureAwait(false);
         return (long)reply;
     }
 
@@ -64,7 +64,7 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
     /// <exception cref="StoreFailure">Redis didn't respond, or the name is in use for a different lock type.</exception>
     public async Task<Proclamation?> ReadLeaderAsync(LockKeys keys)
     {
-        var result = await Scripts.RunAsync(ElectionScripts.ReadLeader, _ => [keys.LockBytes, keys.Leader], []).ConfigureAwait(false);
+        var result = await ScriptStore.RunAsync(ElectionScripts.ReadLeader, _ => [keys.LockBytes, keys.Leader], []).ConfigureAwait(false);
         var reply = (RedisResult[])result!;
         if (reply is not [var token, var since, var revision, var value])
             return null;

@@ -7,7 +7,7 @@ namespace RedisLocking.Elections;
 /// Delivers the states of an election to one caller of <see cref="IElection.ObserveAsync"/>. Only the latest unread state is buffered, so a slow
 /// caller uses no additional memory and doesn't delay other callers.
 /// </summary>
-/// <remarks><see cref="Offer"/> and <see cref="Withdraw"/> are called by a single <see cref="LeaderReader"/>, never concurrently.</remarks>
+/// <remarks><see cref="Offer"/> and <see cref="DiscardUnread"/> are called by a single <see cref="LeaderReader"/>, never concurrently.</remarks>
 internal sealed class ElectionObserver
 {
     private readonly Channel<Proclamation?> _latest =
@@ -39,7 +39,7 @@ internal sealed class ElectionObserver
     }
 
     /// <summary>Discards the buffered state, because the leader's lease can expire undetected during an outage.</summary>
-    public void Withdraw()
+    public void DiscardUnread()
     {
         if (_latest.Reader.TryRead(out _))
             _hasOffered = false;

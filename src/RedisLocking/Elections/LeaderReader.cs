@@ -15,7 +15,7 @@ internal sealed class LeaderReader(ElectionKind kind, LockKeys keys, RedisConnec
 {
     private readonly Lock _gate = new();
     private readonly HashSet<ElectionObserver> _observers = [];
-    private volatile LeaderChangeSignal? _signal;
+    private volatile ChangeSignal? _signal;
     private bool _isOutageLogged;
 
     public bool HasObservers
@@ -56,19 +56,19 @@ internal sealed class LeaderReader(ElectionKind kind, LockKeys keys, RedisConnec
     /// <summary>Subscribes, reads the leader until no observers remain, and then unsubscribes.</summary>
     public async Task RunAsync()
     {
-        var signal = new LeaderChangeSignal(connection, kind.Host.Wheel, kind.Host.Clock, keys.LeaderChannel);
+        var signal = new ChangeSignal(connection, kind.Host.Wheel, kind.Host.Clock, keys.LeaderChannel);
         _signal = signal;
         await using var subscription = signal.ConfigureAwait(false);
         while (HasObservers)
         {
             // Get the task before reading, so that any change or observer that this read misses completes the task.
-            var next = await signal.NextAsync().ConfigureAwait(false);
+            var nextSignal = await signal.NextAsync().ConfigureAwait(false);
             var observers = GetObservers();
             if (observers.Length == 0)
                 return;
 
             await ReadAsync(observers).ConfigureAwait(false);
-            await next.ConfigureAwait(false);
+            await nextSignal.ConfigureAwait(false);
         }
     }
 
@@ -84,11 +84,11 @@ internal sealed class LeaderReader(ElectionKind kind, LockKeys keys, RedisConnec
         catch (StoreFailure outage) when (outage.LockProblem is null)
         {
             foreach (var observer in observers)
-                observer.Withdraw();
+                observer.DiscardUnread();
             if (!_isOutageLogged && HasObservers)
             {
                 _isOutageLogged = true;
-                kind.Host.Logger.ElectionUnseen(keys.Name, outage.Message);
+                kind.Host.Logger.LeaderUnknown(keys.Name, outage.Message);
             }
         }
         catch (StoreFailure failure)

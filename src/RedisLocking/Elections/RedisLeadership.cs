@@ -18,7 +18,7 @@ internal class RedisLeadership : RedisLease, ILeadership, IScheduled
     private WheelLinks _links;
 
     public RedisLeadership(ElectionKind kind, LockEntry entry, FencingToken token)
-        : base(entry, token, pass: 0)
+        : base(entry, token, leaseIndex: 0)
     {
         _kind = kind;
         ScheduleCheck();
@@ -84,7 +84,7 @@ internal class RedisLeadership : RedisLease, ILeadership, IScheduled
         try
         {
             // If Redis no longer has the lease, request a renewal. Its rejection marks the lease as lost.
-            var remainingMilliseconds = await _kind.Scripts.CheckAsync(Entry.Keys, Entry.Id).ConfigureAwait(false);
+            var remainingMilliseconds = await _kind.ScriptStore.CheckAsync(Entry.Keys, Entry.Id).ConfigureAwait(false);
             if (remainingMilliseconds < 0)
                 Entry.RenewSoon();
         }

@@ -9,7 +9,7 @@ namespace RedisLocking.Idempotency;
 /// Represents the mutex of an idempotent request, whose first acquire attempt also starts the idempotency records. Waiting, recovery from a lost
 /// reply, renewal and release work as for any other mutex.
 /// </summary>
-internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, RedisScript acquire, ScriptRunner runner) : RedisLock(mutex), IFirstAttempt
+internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, RedisScript acquireScript, ScriptRunner runner) : RedisLock(mutex), IFirstAttempt
 {
     // In the call to Idempotency/acquire.lua, these keys and arguments precede those of the records.
     private const int FixedKeyCount = 2;
@@ -18,7 +18,7 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
 
     /// <summary>The fencing token from the first attempt, or a value of 0 or less if the lock was held or no reply has arrived.</summary>
     private long _token;
-    private AnswerRecord?[]? _found;
+    private AnswerRecord?[]? _firstAttemptRecords;
 
     protected override IFirstAttempt FirstAttempt => this;
 
@@ -30,11 +30,11 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
         if (lease is not null)
         {
             var wasAcquiredByFirstAttempt = _token == lease.FencingToken.Value;
-            return wasAcquiredByFirstAttempt ? _found : null;
+            return wasAcquiredByFirstAttempt ? _firstAttemptRecords : null;
         }
 
         var wasRejectedWithoutWaiting = _token <= 0 && wait == TimeSpan.Zero;
-        return wasRejectedWithoutWaiting ? _found : null;
+        return wasRejectedWithoutWaiting ? _firstAttemptRecords : null;
     }
 
     private AnswerRecord?[] ReadRecords(RedisResult reply)
@@ -57,9 +57,9 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
         try
         {
             var arguments = CreateArguments(call);
-            var reply = await runner.RunAsync(acquire, isCluster => PrepareSend(call, isCluster), arguments, call.Deadline).ConfigureAwait(false);
+            var reply = await runner.RunAsync(acquireScript, isCluster => PrepareSend(call, isCluster), arguments, call.Deadline).ConfigureAwait(false);
             _token = (long)reply[0];
-            _found = ReadRecords(reply);
+            _firstAttemptRecords = ReadRecords(reply);
         }
         catch (Exception error)
         {
@@ -76,10 +76,10 @@ internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, Redi
     private RedisKey[] PrepareSend(BatchedCall call, bool isCluster)
     {
         if (isCluster)
-            throw StoreFailure.SlotsChanged();
+            throw StoreFailure.CreateSlotsChanged();
 
         var keys = new RedisKey[FixedKeyCount + records.Length];
-        keys[0] = runner.GetCounterKey(Name, cluster: false);
+        keys[0] = runner.GetCounterKey(Name, isCluster: false);
         keys[1] = Keys.LockBytes;
         for (var index = 0; index < records.Length; index++)
             keys[FixedKeyCount + index] = runner.Keys.ForLock(records[index].Name).Response;

@@ -23,13 +23,13 @@ internal sealed class HolderTraces(RedisConnection connection, MonotonicClock cl
         activity is { Recorded: true } ? SendAsync(database => database.StringGetAsync(keys.Trace)) : NoTrace;
 
     /// <summary>Links the span to the holder's span, using the task that <see cref="FindAsync"/> returned.</summary>
-    public async ValueTask LinkAsync(Activity? activity, Task<RedisValue> found)
+    public async ValueTask LinkAsync(Activity? activity, Task<RedisValue> holderTrace)
     {
         if (activity is null)
             return;
         try
         {
-            var traceParent = await found.WaitAsync(ReplyTimeout, clock.Provider).ConfigureAwait(false);
+            var traceParent = await holderTrace.WaitAsync(ReplyTimeout, clock.Provider).ConfigureAwait(false);
             if (ActivityContext.TryParse(traceParent, traceState: null, isRemote: true, out var holder))
                 activity.AddLink(new ActivityLink(holder));
         }

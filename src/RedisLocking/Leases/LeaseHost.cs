@@ -16,7 +16,7 @@ namespace RedisLocking.Leases;
 internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogger logger) : IDisposable
 {
     private readonly TaskCompletionSource _allReleased = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _unreleased;
+    private int _unreleasedCount;
     private volatile bool _closing;
 
     public MonotonicClock Clock => clock;
@@ -24,7 +24,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     /// <summary>Gets the time at which the provider was created, according to this machine's clock.</summary>
     public DateTimeOffset StartedAt { get; } = clock.Provider.GetUtcNow();
 
-    public TimingWheel Wheel { get; } = new(clock) { BeforeCalls = MarkExpiredEntriesLost };
+    public TimingWheel Wheel { get; } = new(clock) { OnEntriesDue = MarkExpiredEntriesLost };
 
     public LockMetrics Metrics => metrics;
 
@@ -54,7 +54,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
 
     public bool IsClosing => _closing;
 
-    public int UnreleasedCount => Volatile.Read(ref _unreleased);
+    public int UnreleasedCount => Volatile.Read(ref _unreleasedCount);
 
     /// <summary>Returns a task that completes when the pending background releases and abandoned requests for a lock have completed.</summary>
     public Task WaitForCleanupAsync(LockName name)
@@ -67,7 +67,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     /// Counts a new lease. The caller must hold the gate of the lock's stripe in the lock table. The table takes the same gate when it closes, so
     /// the provider also waits for a lease that is passed on concurrently with the shutdown.
     /// </summary>
-    public void IncrementUnreleased() => Interlocked.Increment(ref _unreleased);
+    public void IncrementUnreleased() => Interlocked.Increment(ref _unreleasedCount);
 
     public void OnGranted(RedisLease lease)
     {
@@ -207,7 +207,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
 
     private void DecrementUnreleased()
     {
-        var remaining = Interlocked.Decrement(ref _unreleased);
+        var remaining = Interlocked.Decrement(ref _unreleasedCount);
         if (remaining == 0 && _closing)
             _allReleased.TrySetResult();
     }

@@ -21,7 +21,7 @@ namespace RedisLocking.Leases;
 /// Active. The timing wheel calls <see cref="OnDue"/> when a renewal is due, and at the deadline if a renewal is still pending. The entry is also the
 /// call that renews it, so a lease needs no timer or task. An active entry can be pinned, which keeps it from passing to another lease.
 /// </item>
-/// <item>Released or replaced (<see cref="End"/>, <see cref="Supersede"/>). The entry is no longer renewed.</item>
+/// <item>Released or replaced (<see cref="TryEnd"/>, <see cref="Supersede"/>). The entry is no longer renewed.</item>
 /// <item>
 /// Lost (<see cref="TryMarkLost"/>), because the deadline passed, Redis no longer has the entry, the maximum hold time was reached, its session is
 /// over, or the provider was disposed.
@@ -55,7 +55,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     // Until this time, a renewal extends the deadline only by the session's TTL (see the remarks). Zero if the entry isn't in a session.
     private readonly TimeSpan _usesSessionTtlUntil;
 
-    private long _deadline;
+    private long _deadlineTicks;
     private TimeSpan _renewalTtl;
     private int _state;
     private volatile bool _isBeingReplaced;
@@ -69,7 +69,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     {
         _owner = owner;
         _terms = terms;
-        _deadline = deadline.Ticks;
+        _deadlineTicks = deadline.Ticks;
         _usesSessionTtlUntil = GetEndOfSessionTtlPhase();
         _state = terms.MinHold is null ? 0 : Pinned;
         Id = id;
@@ -155,7 +155,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     /// <summary>Gets whether a renewal is in flight or its reply is being processed. Tests use this property to wait for a renewal.</summary>
     public bool IsRenewing => (Volatile.Read(ref _state) & Renewing) != 0;
 
-    private TimeSpan LocalDeadline => TimeSpan.FromTicks(Volatile.Read(ref _deadline));
+    private TimeSpan LocalDeadline => TimeSpan.FromTicks(Volatile.Read(ref _deadlineTicks));
 
     /// <summary>Gets the TTL that the current deadline was calculated from.</summary>
     private TimeSpan EffectiveTtl
@@ -171,7 +171,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     }
 
     /// <summary>Gets the time at which a loss must be signaled, so that all holders that depend on the lease are notified by the deadline.</summary>
-    private TimeSpan SignalLossAt => LocalDeadline - (Lease?.TimeToSignal ?? TimeSpan.Zero);
+    private TimeSpan SignalLossAt => LocalDeadline - (Lease?.LossSignalDuration ?? TimeSpan.Zero);
 
     /// <summary>Gets the time at which the current lease reaches its maximum hold time.</summary>
     private TimeSpan MaxHoldEndsAt
@@ -247,7 +247,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     }
 
     /// <summary>Marks the entry as released, so that it's no longer renewed and can't be lost. Returns false if it was already released or lost.</summary>
-    public bool End()
+    public bool TryEnd()
     {
         Host.Wheel.Cancel(this);
         var previousState = Interlocked.Or(ref _state, Ended);
@@ -270,7 +270,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     /// <summary>Retires the entry after another entry has replaced it in Redis. No release is sent.</summary>
     public void Supersede()
     {
-        End();
+        TryEnd();
         Host.OnReplaced(this);
         _owner.OnReleased(this);
     }
@@ -459,11 +459,11 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     {
         while (true)
         {
-            var current = Volatile.Read(ref _deadline);
+            var current = Volatile.Read(ref _deadlineTicks);
             if (deadline.Ticks <= current)
                 return;
 
-            var observed = Interlocked.CompareExchange(ref _deadline, deadline.Ticks, current);
+            var observed = Interlocked.CompareExchange(ref _deadlineTicks, deadline.Ticks, current);
             if (observed == current)
                 return;
         }

@@ -30,7 +30,7 @@ internal sealed class LostEntries
         }
 
         var leases = lostEntries.Select(entry => entry.Lease).OfType<RedisLease>();
-        var signaledLeases = LockLease.SignalAll(leases, lost: true);
+        var signaledLeases = LockLease.InvalidateAll(leases, lost: true);
         return new LostEntries(lostEntries, signaledLeases);
     }
 
@@ -38,7 +38,7 @@ internal sealed class LostEntries
     public void Report()
     {
         foreach (var lease in _leases)
-            lease.ReportEnd();
+            lease.ReportInvalidation();
         foreach (var entry in _entries)
             entry.ReportLoss();
     }

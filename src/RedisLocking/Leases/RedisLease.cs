@@ -17,12 +17,12 @@ internal class RedisLease : LockLease, IBackgroundReleasable
     private volatile bool _guardsData;
     private TimeSpan _minHoldDelay;
 
-    /// <summary>Initializes a lease. <paramref name="pass"/> is its zero-based index among the leases of the lock entry.</summary>
-    public RedisLease(LockEntry entry, FencingToken token, int pass)
+    /// <summary>Initializes a lease. <paramref name="leaseIndex"/> is its zero-based index among the leases of the lock entry.</summary>
+    public RedisLease(LockEntry entry, FencingToken token, int leaseIndex)
         : base(token)
     {
         _entry = entry;
-        _leaseIndex = pass;
+        _leaseIndex = leaseIndex;
     }
 
     public override LockName Name => _entry.Keys.Name;
@@ -58,7 +58,7 @@ internal class RedisLease : LockLease, IBackgroundReleasable
     protected override string LossReason => _entry.Loss.Description;
 
     /// <summary>Gets how long it can take to notify all holders that depend on this lease. The timer signals a loss that much earlier.</summary>
-    public virtual TimeSpan TimeToSignal => TimeSpan.Zero;
+    public virtual TimeSpan LossSignalDuration => TimeSpan.Zero;
 
     public LockEntry Entry => _entry;
 

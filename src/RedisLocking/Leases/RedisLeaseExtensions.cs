@@ -31,7 +31,7 @@ public static class RedisLeaseExtensions
     {
         ArgumentNullException.ThrowIfNull(lease);
         ArgumentNullException.ThrowIfNull(transaction);
-        RedisLease[] leases = [.. GetRedisLeases(lease)];
+        RedisLease[] leases = [.. GetGuardableLeasesOrThrow(lease)];
         ThrowIfDifferentDatabase(leases, transaction);
         return GuardCoreAsync(leases, transaction);
     }
@@ -65,14 +65,14 @@ public static class RedisLeaseExtensions
     }
 
     /// <summary>Returns the lease of each lock that <paramref name="lease"/> covers, and throws if one of them can't guard a transaction.</summary>
-    private static IEnumerable<RedisLease> GetRedisLeases(ILockLease lease) => lease switch
+    private static IEnumerable<RedisLease> GetGuardableLeasesOrThrow(ILockLease lease) => lease switch
     {
         RedisLease { PinCondition: not null } redisLease => [redisLease],
         RedisLease redisLease => throw new ArgumentException(
             $"No transaction can depend on the lease of lock '{redisLease.Name}', because it is a {redisLease.Kind}, "
             + "which multiple callers can hold concurrently. A transaction of this client can depend on a mutex, a leader or a writer.",
             nameof(lease)),
-        { Parts.Count: > 0 } => lease.Parts.SelectMany(GetRedisLeases),
+        { Parts.Count: > 0 } => lease.Parts.SelectMany(GetGuardableLeasesOrThrow),
         _ => throw new ArgumentException(
             $"The lease of lock '{lease.Name}' is not in Redis ({lease.GetType().Name}), so a Redis transaction cannot depend on it.", nameof(lease)),
     };

@@ -63,27 +63,27 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
     {
         // Every connection to every server reports that it was restored, so skip the call if a retry is already running.
         if (_immediateRetry.IsCompleted)
-            _immediateRetry = TryAllAsync();
+            _immediateRetry = TryDeleteAllAsync();
     }
 
     /// <summary>Makes a final attempt to delete the remaining IDs, for at most one second. IDs that aren't deleted expire by their TTL.</summary>
     public ValueTask DisposeAsync() => new(DrainAsync(Task.CompletedTask));
 
-    /// <summary>Makes a final attempt to delete the remaining IDs, and waits for <paramref name="others"/>, for at most one second in total.</summary>
-    public Task DrainAsync(Task others)
+    /// <summary>Makes a final attempt to delete the remaining IDs, and waits for <paramref name="otherCleanup"/>, for at most one second in total.</summary>
+    public Task DrainAsync(Task otherCleanup)
     {
-        var finalAttempts = TryAllAsync();
-        var drained = Task.WhenAll(finalAttempts, others);
+        var finalAttempts = TryDeleteAllAsync();
+        var drained = Task.WhenAll(finalAttempts, otherCleanup);
         var timeout = Task.Delay(DrainTimeout, host.Clock.Provider);
         return Task.WhenAny(drained, timeout);
     }
 
-    private Task<bool[]> TryAllAsync()
+    private Task<bool[]> TryDeleteAllAsync()
     {
         SweepOperation[] remaining;
         lock (_gate)
             remaining = [.. _sweeping];
-        return Task.WhenAll(remaining.Select(operation => operation.TryAsync()));
+        return Task.WhenAll(remaining.Select(operation => operation.TryDeleteAsync()));
     }
 
     private LeaseHost Host => host;
@@ -111,10 +111,10 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
             OnDue();
         }
 
-        public void OnDue() => _ = TryAndRescheduleAsync();
+        public void OnDue() => _ = DeleteOrRescheduleAsync();
 
         /// <summary>Makes one attempt. Returns true if the ID was found and deleted.</summary>
-        public async Task<bool> TryAsync()
+        public async Task<bool> TryDeleteAsync()
         {
             if (_isDeleted)
                 return true;
@@ -132,7 +132,7 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
 
             _isDeleted = true;
             Host.Metrics.RecordSweep();
-            Host.Logger.Swept(leaseId);
+            Host.Logger.OrphanedLeaseDeleted(leaseId);
             return true;
         }
 
@@ -146,9 +146,9 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
             return InitialOffsets[^1] + (intervalCount * RetryInterval);
         }
 
-        private async Task TryAndRescheduleAsync()
+        private async Task DeleteOrRescheduleAsync()
         {
-            var isDeleted = await TryAsync().ConfigureAwait(false);
+            var isDeleted = await TryDeleteAsync().ConfigureAwait(false);
             _attempts++;
             var offset = GetOffset(_attempts);
             var next = _startedAt + offset;

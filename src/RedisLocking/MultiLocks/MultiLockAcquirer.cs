@@ -9,16 +9,16 @@ using StackExchange.Redis;
 namespace RedisLocking.MultiLocks;
 
 /// <summary>Acquires multiple locks atomically in one script call.</summary>
-/// <param name="acquire">The script.</param>
+/// <param name="acquireScript">The script.</param>
 /// <param name="runner">Sends the script.</param>
 /// <param name="table">The table that tracks the locks.</param>
 /// <param name="host">The host of their leases.</param>
 /// <param name="operationDeadline">The timeout of a call.</param>
 /// <param name="session">The key of the session, which the script checks, or null if the locks don't belong to a session.</param>
 internal sealed class MultiLockAcquirer(
-    RedisScript acquire, ScriptRunner runner, LockTable table, LeaseHost host, TimeSpan operationDeadline, RedisKey? session = null)
+    RedisScript acquireScript, ScriptRunner runner, LockTable table, LeaseHost host, TimeSpan operationDeadline, RedisKey? session = null)
 {
-    private readonly RedisKey[] _session = session is { } key ? [key] : [];
+    private readonly RedisKey[] _sessionKeyOrEmpty = session is { } key ? [key] : [];
 
     public TimeProvider Time => host.Clock.Provider;
 
@@ -102,7 +102,7 @@ internal sealed class MultiLockAcquirer(
     {
         var sent = host.Clock.Now;
         var arguments = CreateArguments(participants);
-        var result = await runner.RunAsync(acquire, isCluster => CreateKeys(participants, isCluster), arguments, deadline).ConfigureAwait(false);
+        var result = await runner.RunAsync(acquireScript, isCluster => CreateKeys(participants, isCluster), arguments, deadline).ConfigureAwait(false);
         var reply = (RedisResult[])result!;
 
         // The reply starts with 0 and the first fencing token, or with the one-based position of the lock that failed and its remaining TTL.
@@ -134,13 +134,13 @@ internal sealed class MultiLockAcquirer(
         runner.GetCounterKey(participants[0].Lock.Name, isCluster),
         .. participants.Select(participant => (RedisKey)participant.Lock.Keys.LockBytes),
         .. participants.Select(participant => participant.Lock.Keys.QueueBytes),
-        .. _session,
+        .. _sessionKeyOrEmpty,
     ];
 
     private RedisValue[] CreateArguments(List<Participant> participants) =>
     [
         LeaseClock.ToMilliseconds(WaitTimes.HandoffWindow),
-        runner.Keys.WakeChannels,
+        runner.Keys.WakeChannelPrefix,
         host.StartedAt.ToUnixTimeMilliseconds(),
         .. participants.SelectMany(participant => GetArguments(participant)),
     ];

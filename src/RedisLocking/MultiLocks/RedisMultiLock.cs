@@ -9,13 +9,13 @@ namespace RedisLocking.MultiLocks;
 internal class RedisMultiLock(RedisLock[] locks, MultiLockAcquirer acquirer) : MultiLock(locks, acquirer.Time)
 {
     // If metrics or traces are collected, each lock is acquired separately.
-    private bool IsObserved => locks[0].IsObserved;
+    private bool HasTelemetryListeners => locks[0].IsObserved;
 
     private bool HasPendingCleanup => Array.Exists(locks, static redisLock => !redisLock.PendingCleanup.IsCompleted);
 
     protected override ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
-        var canWaitDirectly = wait != TimeSpan.Zero && !IsObserved && !locks[0].BelongsToSession && !HasPendingCleanup;
+        var canWaitDirectly = wait != TimeSpan.Zero && !HasTelemetryListeners && !locks[0].BelongsToSession && !HasPendingCleanup;
         if (!canWaitDirectly)
             return base.AcquireInFlowAsync(wait, onConflict, cancellationToken);
 
@@ -36,7 +36,7 @@ internal class RedisMultiLock(RedisLock[] locks, MultiLockAcquirer acquirer) : M
 
     private ValueTask<ILockLease?> AcquireNowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
-        if (wait == TimeSpan.Zero || IsObserved)
+        if (wait == TimeSpan.Zero || HasTelemetryListeners)
             return base.AcquireCoreAsync(wait, onConflict, cancellationToken);
 
         return WaitAsync(wait, onConflict, entry: null, cancellationToken);
@@ -51,7 +51,7 @@ internal class RedisMultiLock(RedisLock[] locks, MultiLockAcquirer acquirer) : M
 
     private ValueTask<ILockLease?> WaitAsync(TimeSpan wait, OnConflict onConflict, FlowEntry? entry, CancellationToken cancellationToken)
     {
-        var waiter = new MultiLockWaiter(locks, Order, acquirer.Table, wait, onConflict, cancellationToken) { Entry = entry };
+        var waiter = new MultiLockWaiter(locks, Order, acquirer.Table, wait, onConflict, cancellationToken) { FlowEntry = entry };
 
         // If this process already holds or waits for the first lock, a single call can't acquire all of them, so join the local queue instead.
         var firstLock = locks[Order[0]];

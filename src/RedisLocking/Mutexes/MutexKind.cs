@@ -21,7 +21,7 @@ internal class MutexKind(LockStore store, ContentionServices services, string id
 
     public override async Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl)
     {
-        var reply = await Scripts.RunAsync(MutexScripts.Pin, _ => [keys.LockBytes], [leaseId, LeaseClock.ToMilliseconds(ttl)]).ConfigureAwait(false);
+        var reply = await ScriptStore.RunAsync(MutexScripts.Pin, _ => [keys.LockBytes], [leaseId, LeaseClock.ToMilliseconds(ttl)]).ConfigureAwait(false);
         return (long)reply == 1;
     }
 

@@ -22,6 +22,6 @@ internal sealed class PermitCountMismatchLog(ILogger logger)
                 return;
         }
 
-        logger.OtherPermitCount(name, permits);
+        logger.PermitCountMismatch(name, permits);
     }
 }

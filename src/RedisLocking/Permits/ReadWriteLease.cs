@@ -42,7 +42,7 @@ internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, LockEn
             return await TakeOverAsync(writer, LockMode.Write).ConfigureAwait(false);
 
         // The upgrade failed either because there are other readers or because this lease is lost. Check which one it is.
-        var failure = await ReadWriteLocks.ConfirmAsync(Entry).ConfigureAwait(false);
+        var failure = await ReadWriteLocks.CheckForLossAsync(Entry).ConfigureAwait(false);
         ThrowIfLost();
         if (failure is not null)
             throw LockCoordinator.CreateUnavailableException(Name, failure);
@@ -62,7 +62,7 @@ internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, LockEn
             return await TakeOverAsync(reader, LockMode.Read).ConfigureAwait(false);
 
         // Redis no longer has the write lease. The check marks the entry as lost, and the lease is gone even if the check itself fails.
-        _ = await ReadWriteLocks.ConfirmAsync(Entry).ConfigureAwait(false);
+        _ = await ReadWriteLocks.CheckForLossAsync(Entry).ConfigureAwait(false);
         ThrowIfLost();
         throw Entry.Loss.ToException(Name);
     }

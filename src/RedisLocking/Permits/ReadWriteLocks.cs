@@ -47,7 +47,7 @@ internal sealed class ReadWriteLocks
     /// </exception>
     public async Task<ILockLease?> DowngradeAsync(LockEntry writer)
     {
-        var readerId = Reader.NextId(writer.LeaseTerms.Owner);
+        var readerId = Reader.CreateLeaseId(writer.LeaseTerms.Owner);
         var lastSentAt = TimeSpan.Zero;
         var token = await LeaseReplacement.RunAsync(
             writer,
@@ -74,14 +74,14 @@ internal sealed class ReadWriteLocks
         var reply = await _store.RunOnLockAsync(
             _downgrade,
             writer.Keys,
-            [writer.Id, readerId, LeaseClock.ToMilliseconds(writer.Ttl), LeaseClock.ToMilliseconds(WaitTimes.HandoffWindow), _store.Channels],
+            [writer.Id, readerId, LeaseClock.ToMilliseconds(writer.Ttl), LeaseClock.ToMilliseconds(WaitTimes.HandoffWindow), _store.WakeChannelPrefix],
             deadline).ConfigureAwait(false);
         return (long)reply;
     }
 
     /// <summary>Checks whether Redis still has the lock entry, and marks it as lost if not.</summary>
     /// <returns>The failure if Redis didn't respond, in which case the next renewal performs the check. Otherwise, null.</returns>
-    public static async Task<StoreFailure?> ConfirmAsync(LockEntry entry)
+    public static async Task<StoreFailure?> CheckForLossAsync(LockEntry entry)
     {
         try
         {

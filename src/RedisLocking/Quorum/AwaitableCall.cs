@@ -6,8 +6,8 @@ namespace RedisLocking.Quorum;
 /// <param name="keys">The keys of the lock.</param>
 /// <param name="leaseId">The lease ID.</param>
 /// <param name="terms">The TTL and the number of fencing tokens to request, if the script needs them.</param>
-/// <param name="mark">A suffix that is appended to the lease ID in the script's argument.</param>
-internal sealed class AwaitableCall(LockKeys keys, string leaseId, BatchedTerms terms = default, string mark = "") : BatchedCall
+/// <param name="idSuffix">A suffix that is appended to the lease ID in the script's argument.</param>
+internal sealed class AwaitableCall(LockKeys keys, string leaseId, BatchedTerms terms = default, string idSuffix = "") : BatchedCall
 {
     private readonly TaskCompletionSource<long> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -15,7 +15,7 @@ internal sealed class AwaitableCall(LockKeys keys, string leaseId, BatchedTerms 
 
     public override string Id => leaseId;
 
-    public override string Argument => leaseId + mark;
+    public override string Argument => leaseId + idSuffix;
 
     public override BatchedTerms Terms => terms;
 

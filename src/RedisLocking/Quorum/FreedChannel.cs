@@ -16,7 +16,7 @@ internal sealed class FreedChannel(string channel, MonotonicClock clock, Random 
     private static readonly TimeSpan MaxJitter = TimeSpan.FromMilliseconds(3);
 
     private readonly RedisChannel _channel = new(channel, RedisChannel.PatternMode.Literal);
-    private readonly ConcurrentDictionary<string, IWakeable> _waiting = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, IWakeable> _waitersByLeaseId = new(StringComparer.Ordinal);
 
     // The lease ID of this process's most recent waiter for each lock key.
     private readonly ConcurrentDictionary<string, string> _leaseIdByLockKey = new(StringComparer.Ordinal);
@@ -35,16 +35,16 @@ internal sealed class FreedChannel(string channel, MonotonicClock clock, Random 
     // The poll interval doesn't depend on whether messages arrive, so there's no need to probe or track the subscription.
     public bool TryBeginProbe(TimeSpan now) => false;
 
-    public void Add(string leaseId, IWakeable waiting)
+    public void Add(string leaseId, IWakeable waiter)
     {
-        _waiting[leaseId] = waiting;
-        _leaseIdByLockKey[waiting.Keys.Lock] = leaseId;
+        _waitersByLeaseId[leaseId] = waiter;
+        _leaseIdByLockKey[waiter.Keys.Lock] = leaseId;
     }
 
     public void Remove(string leaseId)
     {
-        if (_waiting.TryRemove(leaseId, out var waiting))
-            _leaseIdByLockKey.TryRemove(new KeyValuePair<string, string>(waiting.Keys.Lock, leaseId));
+        if (_waitersByLeaseId.TryRemove(leaseId, out var waiter))
+            _leaseIdByLockKey.TryRemove(new KeyValuePair<string, string>(waiter.Keys.Lock, leaseId));
     }
 
     public void OnSubscribed()
@@ -56,17 +56,17 @@ internal sealed class FreedChannel(string channel, MonotonicClock clock, Random 
     }
 
     /// <summary>
-    /// Makes the waiter for a lock retry after a random delay, because the lock might be free. <paramref name="factor"/> scales the delay, and is
+    /// Makes the waiter for a lock retry after a random delay, because the lock might be free. <paramref name="delayFactor"/> scales the delay, and is
     /// higher after a split vote.
     /// </summary>
-    public void Notify(string lockKey, int factor = 1)
+    public void Notify(string lockKey, int delayFactor = 1)
     {
-        if (_leaseIdByLockKey.TryGetValue(lockKey, out var leaseId) && _waiting.TryGetValue(leaseId, out var waiting))
-            waiting.PollWithin(GetRandomDelay(factor));
+        if (_leaseIdByLockKey.TryGetValue(lockKey, out var leaseId) && _waitersByLeaseId.TryGetValue(leaseId, out var waiter))
+            waiter.PollWithin(GetRandomDelay(delayFactor));
     }
 
-    /// <summary>Returns a random delay of up to <paramref name="factor"/> times <see cref="MaxJitter"/>.</summary>
-    public TimeSpan GetRandomDelay(int factor) => MaxJitter * (factor * random.NextDouble());
+    /// <summary>Returns a random delay of up to <paramref name="delayFactor"/> times <see cref="MaxJitter"/>.</summary>
+    public TimeSpan GetRandomDelay(int delayFactor) => MaxJitter * (delayFactor * random.NextDouble());
 
     public Task CloseAsync(RedisConnection connection, TimeSpan timeout) =>
         connection.Current?.UnsubscribeAsync(_channel, onMessage: null, timeout, clock) ?? Task.CompletedTask;

@@ -40,7 +40,7 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
     private readonly TaskCompletionSource<GrantOutcome> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly int _majority = (servers.Count / 2) + 1;
     private readonly string _id = call.Id;
-    private readonly List<QuorumServer> _granted = [];
+    private readonly List<QuorumServer> _grantingServers = [];
     private readonly List<long> _rejections = [];
     private readonly List<StoreFailure> _failures = [];
     private List<QuorumServer>? _mayHaveGranted;
@@ -66,18 +66,18 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
     {
         get
         {
-            var hasMajorityResponded = _granted.Count + _rejections.Count >= _majority;
+            var hasMajorityResponded = _grantingServers.Count + _rejections.Count >= _majority;
             if (PendingVotes <= 0 || !hasMajorityResponded)
                 return false;
             if (!HasChosenToken)
                 return !IsRejectedByMajority();
-            return _writtenCount + _notWrittenCount == _granted.Count;
+            return _writtenCount + _notWrittenCount == _grantingServers.Count;
         }
     }
 
     private bool HasChosenToken => _token != 0;
 
-    private int PendingVotes => servers.Count - _granted.Count - _rejections.Count - _failures.Count;
+    private int PendingVotes => servers.Count - _grantingServers.Count - _rejections.Count - _failures.Count;
 
     public Task<GrantOutcome> RunAsync()
     {
@@ -167,7 +167,7 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
         // The absolute value of the reply is the server's last token plus one.
         var nextTokenOfServer = Math.Abs(reply);
         _hasOtherWaiters |= reply < 0;
-        _granted.Add(server);
+        _grantingServers.Add(server);
         if (HasChosenToken)
         {
             // This server can store the chosen token only if its last token is smaller.
@@ -177,11 +177,11 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
         }
 
         _minToken = Math.Max(_minToken, nextTokenOfServer);
-        if (_granted.Count < _majority)
+        if (_grantingServers.Count < _majority)
             return Decide();
 
         ChooseTokens();
-        return [.. _granted.Select(granted => new FollowUp(granted, QuorumRequestKind.WriteBack))];
+        return [.. _grantingServers.Select(granted => new FollowUp(granted, QuorumRequestKind.WriteBack))];
     }
 
     /// <summary>Chooses the first fencing token and the number of tokens to reserve.</summary>
@@ -206,7 +206,7 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
     {
         rejoin.Start(server);
         var message = $"{server.Name} has lost its data and is held off";
-        return OnNoVote(new StoreFailure(message, mayHaveRun: false, innerException: null) { IsPermanent = true });
+        return OnAbstained(new StoreFailure(message, mayHaveRun: false, innerException: null) { IsPermanent = true });
     }
 
     private List<FollowUp>? OnVoteFailed(QuorumServer server, StoreFailure failure)
@@ -221,10 +221,10 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
             server.ReleaseRetries.Add(call.Keys, _id);
         }
 
-        return OnNoVote(new StoreFailure($"{server.Name}: {failure.Message}", failure.MayHaveRun, failure) { IsPermanent = failure.IsPermanent });
+        return OnAbstained(new StoreFailure($"{server.Name}: {failure.Message}", failure.MayHaveRun, failure) { IsPermanent = failure.IsPermanent });
     }
 
-    private List<FollowUp>? OnNoVote(StoreFailure failure)
+    private List<FollowUp>? OnAbstained(StoreFailure failure)
     {
         _failures.Add(failure);
         return Decide();
@@ -260,13 +260,13 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
             return null;
         }
 
-        var canStillSucceed = _granted.Count - _notWrittenCount + PendingVotes >= _majority;
+        var canStillSucceed = _grantingServers.Count - _notWrittenCount + PendingVotes >= _majority;
         if (canStillSucceed)
             return null;
         if (HasChosenToken)
             return Complete(CreateWriteBackFailure());
 
-        var responded = _granted.Count + _rejections.Count;
+        var responded = _grantingServers.Count + _rejections.Count;
         if (responded >= _majority)
         {
             var outcome = IsRejectedByMajority() ? GrantOutcome.Held(GetMillisecondsUntilFree()) : GrantOutcome.Split();
@@ -293,8 +293,8 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
                 server.ReleaseRetries.Add(call.Keys, _id);
         }
 
-        _pendingReleases = _granted.Count;
-        return [.. _granted.Select(granted => new FollowUp(granted, QuorumRequestKind.Release))];
+        _pendingReleases = _grantingServers.Count;
+        return [.. _grantingServers.Select(granted => new FollowUp(granted, QuorumRequestKind.Release))];
     }
 
     // A lease that couldn't be extended might still have a holder, so its coordinator releases it.
@@ -342,7 +342,7 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
             return 0;
         var ttls = _rejections.ConvertAll(static rejection => rejection & ((1L << MillisecondBits) - 1));
         ttls.Sort();
-        var missingVotes = _majority - _granted.Count;
+        var missingVotes = _majority - _grantingServers.Count;
         var lastNeededIndex = Math.Clamp(missingVotes - 1, 0, ttls.Count - 1);
         return ttls[lastNeededIndex];
     }
@@ -356,7 +356,7 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
             details = $" ({string.Join("; ", messages)})";
         }
 
-        var message = $"{reason}: of {servers.Count} servers {_granted.Count} granted the lock, {_rejections.Count} did not, "
+        var message = $"{reason}: of {servers.Count} servers {_grantingServers.Count} granted the lock, {_rejections.Count} did not, "
             + $"and {_failures.Count + PendingVotes} did not respond{details}";
         var mayHaveRun = PendingVotes > 0 || _failures.Exists(static failure => failure.MayHaveRun);
         var permanentFailures = _failures.Count(static failure => failure.IsPermanent);

@@ -20,18 +20,18 @@ internal sealed class QuorumServer
         Runner = new ScriptRunner(connection, keys, host.Clock) { ClusterUnsupportedReason = "it is sharded, and a quorum needs servers without hash slots" };
         var waiterTtl = (RedisValue)LeaseClock.ToMilliseconds(WaitTimes.HandoffWindow);
         var freedChannel = (RedisValue)keys.FreedChannel;
-        Acquires = CreateQueue(new BatchedScript(QuorumScripts.Acquire, TakesToken: true, TakesQueue: true, CommonCount: 2, (terms, arguments) =>
+        Acquires = CreateQueue(new BatchedScript(QuorumScripts.Acquire, TakesToken: true, TakesQueue: true, CommonArgumentCount: 2, (terms, arguments) =>
         {
             arguments[0] = terms.TtlMilliseconds;
             arguments[1] = waiterTtl;
         }));
         Extensions = CreateQueue(new BatchedScript(
-            QuorumScripts.Extend, TakesToken: true, TakesQueue: true, CommonCount: 1, static (terms, arguments) => arguments[0] = terms.TtlMilliseconds));
-        WriteBacks = CreateQueue(new BatchedScript(QuorumScripts.WriteBack, TakesToken: true, TakesQueue: false, CommonCount: 0, static (_, _) => { }));
+            QuorumScripts.Extend, TakesToken: true, TakesQueue: true, CommonArgumentCount: 1, static (terms, arguments) => arguments[0] = terms.TtlMilliseconds));
+        WriteBacks = CreateQueue(new BatchedScript(QuorumScripts.WriteBack, TakesToken: true, TakesQueue: false, CommonArgumentCount: 0, static (_, _) => { }));
         Renewals = CreateQueue(BatchedScript.ForRenewals(QuorumScripts.Renew));
         Releases = CreateQueue(new BatchedScript(
-            QuorumScripts.Release, TakesToken: false, TakesQueue: true, CommonCount: 1, (_, arguments) => arguments[0] = freedChannel));
-        MinHolds = CreateQueue(new BatchedScript(QuorumScripts.MinHold, TakesToken: false, TakesQueue: false, CommonCount: 0, static (_, _) => { }));
+            QuorumScripts.Release, TakesToken: false, TakesQueue: true, CommonArgumentCount: 1, (_, arguments) => arguments[0] = freedChannel));
+        MinHolds = CreateQueue(new BatchedScript(QuorumScripts.MinHold, TakesToken: false, TakesQueue: false, CommonArgumentCount: 0, static (_, _) => { }));
         ReleaseRetries = new ReleaseRetryQueue(Releases, host.Wheel);
 
         BatchingQueue CreateQueue(BatchedScript script) => new(script, Runner, host.Wheel, host.Metrics, operationDeadline);
@@ -82,11 +82,11 @@ internal sealed class QuorumServer
     /// <param name="lastTokenOfOthers">The greatest fencing token of the other servers, which this server adopts.</param>
     /// <param name="isUnused">Whether no server has ever voted, in which case the hold-off doesn't need to have elapsed.</param>
     /// <exception cref="StoreFailure">The server didn't respond.</exception>
-    public async Task<Membership> AdmitAsync(TimeSpan holdOff, string mark = "", long lastTokenOfOthers = 0, bool isUnused = false)
+    public async Task<Membership> ReadOrAdmitAsync(TimeSpan holdOff, string mark = "", long lastTokenOfOthers = 0, bool isUnused = false)
     {
         var result = await Runner.RunAsync(
             QuorumScripts.Admit,
-            _ => [Runner.Keys.GetSlotCounter(slot: 0, cluster: false)],
+            _ => [Runner.Keys.GetSlotCounter(slot: 0, isCluster: false)],
             [LeaseClock.ToMilliseconds(holdOff), mark, lastTokenOfOthers, isUnused ? 1 : 0],
             Runner.Clock.Now + _operationDeadline).ConfigureAwait(false);
 

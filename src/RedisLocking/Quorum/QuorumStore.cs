@@ -31,19 +31,19 @@ internal sealed class QuorumStore : ILockStore
     private readonly UnusedServerAdmission _unusedServerAdmission;
 
     // For each lock that this process has just released while other processes were waiting, the time until which it lets them try first.
-    private readonly ConcurrentDictionary<string, TimeSpan> _yielding = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, TimeSpan> _yieldUntilByLockKey = new(StringComparer.Ordinal);
 
     public QuorumStore(
         IReadOnlyList<QuorumServer> servers,
         MonotonicClock clock,
-        FreedChannel freed,
+        FreedChannel freedChannel,
         ServerRejoin rejoin,
         UnusedServerAdmission unusedServerAdmission,
         TimeSpan operationDeadline)
     {
         _servers = servers;
         _clock = clock;
-        _freedChannel = freed;
+        _freedChannel = freedChannel;
         _rejoin = rejoin;
         _unusedServerAdmission = unusedServerAdmission;
         OperationDeadline = operationDeadline;
@@ -73,7 +73,7 @@ internal sealed class QuorumStore : ILockStore
         if (!joins)
             return new AcquireReply(AcquireStatus.NotInQueue, 0, WaitersAhead: 0, HasOtherPermitCount: false);
 
-        var isYielding = _yielding.TryRemove(keys.Lock, out var until);
+        var isYielding = _yieldUntilByLockKey.TryRemove(keys.Lock, out var until);
         if (isYielding && until > _clock.Now)
             await Task.Delay(until - _clock.Now, _clock.Provider).ConfigureAwait(false);
 
@@ -109,17 +109,17 @@ internal sealed class QuorumStore : ILockStore
         return reply != 0;
     }
 
-    public async Task<bool> ReleaseWithMinHoldAsync(LockKeys keys, string leaseId, MinHoldEnd completion)
+    public async Task<bool> ReleaseWithMinHoldAsync(LockKeys keys, string leaseId, MinHoldEnd end)
     {
-        var remaining = completion.GetMaxRemainingMilliseconds(_clock.Now);
+        var remaining = end.GetMaxRemainingMilliseconds(_clock.Now);
         if (remaining == 0)
             return await LeaveAsync(keys, leaseId).ConfigureAwait(false);
 
         var call = new AwaitableCall(keys, leaseId);
-        var ballot = new QuorumCall(call, _servers.Count);
+        var ballot = new MajorityVote(call, _servers.Count);
         var argument = string.Create(CultureInfo.InvariantCulture, $"{leaseId} {LeaseIdText.ToReleasedId(leaseId)} {remaining}");
         foreach (var server in _servers)
-            server.MinHolds.Send(new QuorumRequest(call, server, ballot, QuorumRequestKind.Release, argument) { NotBefore = completion.Time });
+            server.MinHolds.Send(new QuorumRequest(call, server, ballot, QuorumRequestKind.Release, argument) { NotBefore = end.Time });
 
         var reply = await call.Reply.ConfigureAwait(false);
         return reply != 0;
@@ -202,15 +202,15 @@ internal sealed class QuorumStore : ILockStore
         }
     }
 
-    private void SendRenewal(BatchedCall call) => SendToAll(call, QuorumRequestKind.Renew, new QuorumCall(call, _servers.Count));
+    private void SendRenewal(BatchedCall call) => SendToAll(call, QuorumRequestKind.Renew, new MajorityVote(call, _servers.Count));
 
     private void SendRelease(BatchedCall call)
     {
-        var ballot = new QuorumCall(call, _servers.Count, othersWait => YieldIfOthersWait(call.Keys.Lock, othersWait));
+        var ballot = new MajorityVote(call, _servers.Count, othersWait => YieldIfOthersWait(call.Keys.Lock, othersWait));
         SendToAll(call, QuorumRequestKind.Release, ballot);
     }
 
-    private void SendToAll(BatchedCall call, QuorumRequestKind kind, QuorumCall ballot)
+    private void SendToAll(BatchedCall call, QuorumRequestKind kind, MajorityVote ballot)
     {
         foreach (var server in _servers)
         {
@@ -228,8 +228,8 @@ internal sealed class QuorumStore : ILockStore
     private async Task YieldAsync(string lockKey)
     {
         var until = _clock.Now + WaitTimes.QuorumYieldTime;
-        _yielding[lockKey] = until;
+        _yieldUntilByLockKey[lockKey] = until;
         await Task.Delay(WaitTimes.QuorumYieldTime, _clock.Provider).ConfigureAwait(false);
-        _yielding.TryRemove(KeyValuePair.Create(lockKey, until));
+        _yieldUntilByLockKey.TryRemove(KeyValuePair.Create(lockKey, until));
     }
 }

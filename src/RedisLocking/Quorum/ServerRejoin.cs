@@ -47,14 +47,14 @@ internal sealed class ServerRejoin : IDisposable
 
     /// <summary>Makes all servers members immediately. This is safe only for unused servers.</summary>
     /// <exception cref="StoreFailure">A server didn't respond.</exception>
-    public async Task BeginFirstUseAsync()
+    public async Task AdmitAllImmediatelyAsync()
     {
         foreach (var server in _servers)
         {
             // The first call starts a hold-off of zero length and returns its marker, which the second call needs to admit the server.
-            var state = await server.AdmitAsync(TimeSpan.Zero).ConfigureAwait(false);
-            if (!state.IsMember)
-                await server.AdmitAsync(TimeSpan.Zero, state.Mark).ConfigureAwait(false);
+            var membership = await server.ReadOrAdmitAsync(TimeSpan.Zero).ConfigureAwait(false);
+            if (!membership.IsMember)
+                await server.ReadOrAdmitAsync(TimeSpan.Zero, membership.Mark).ConfigureAwait(false);
         }
     }
 
@@ -92,16 +92,16 @@ internal sealed class ServerRejoin : IDisposable
     {
         try
         {
-            var state = await server.AdmitAsync(_holdOff).ConfigureAwait(false);
-            if (state.IsMember)
+            var membership = await server.ReadOrAdmitAsync(_holdOff).ConfigureAwait(false);
+            if (membership.IsMember)
                 return null;
-            if (state.HeldOffFor > TimeSpan.Zero)
-                return state.HeldOffFor;
+            if (membership.HeldOffFor > TimeSpan.Zero)
+                return membership.HeldOffFor;
 
             var lastTokenOfOthers = await GetLastTokenOfOthersAsync(server).ConfigureAwait(false);
             if (lastTokenOfOthers is not { } last)
                 return RetryInterval;
-            var admitted = await server.AdmitAsync(_holdOff, state.Mark, last).ConfigureAwait(false);
+            var admitted = await server.ReadOrAdmitAsync(_holdOff, membership.Mark, last).ConfigureAwait(false);
             return admitted.IsMember ? null : RetryInterval;
         }
         catch (StoreFailure)
@@ -128,7 +128,7 @@ internal sealed class ServerRejoin : IDisposable
     {
         try
         {
-            return await server.AdmitAsync(_holdOff).ConfigureAwait(false);
+            return await server.ReadOrAdmitAsync(_holdOff).ConfigureAwait(false);
         }
         catch (StoreFailure)
         {

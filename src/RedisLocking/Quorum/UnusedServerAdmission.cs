@@ -68,7 +68,7 @@ internal sealed class UnusedServerAdmission(IReadOnlyList<QuorumServer> servers,
             if (_areUsed)
                 return;
 
-            var admissions = servers.Zip(marks, (server, mark) => server.AdmitAsync(holdOff, mark, isUnused: true));
+            var admissions = servers.Zip(marks, (server, mark) => server.ReadOrAdmitAsync(holdOff, mark, isUnused: true));
             await Task.WhenAll(admissions).ConfigureAwait(false);
             MarkUsed();
             logger.UnusedServersAdmitted(servers.Count, holdOff);
@@ -82,7 +82,7 @@ internal sealed class UnusedServerAdmission(IReadOnlyList<QuorumServer> servers,
     /// <summary>Calls <see cref="MarkUsed"/> if the server was used or might have lost data. Returns the server's hold-off marker.</summary>
     private async Task<string> CheckUnusedAsync(QuorumServer server)
     {
-        var state = await server.AdmitAsync(holdOff).ConfigureAwait(false);
+        var state = await server.ReadOrAdmitAsync(holdOff).ConfigureAwait(false);
         var isUnused = !state.IsMember && state.LastToken == 0;
         if (isUnused)
         {

@@ -29,7 +29,7 @@ namespace RedisLocking.Scripting;
 internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock clock, int maxInFlight)
 {
     /// <summary>The limit for calls that callers wait for. It allows one dispatch per <see cref="MaxDelay"/> during a round trip of 2 ms.</summary>
-    public const int MaxInFlight = 8;
+    public const int MaxDispatchesInFlight = 8;
 
     /// <summary>The limit for background calls. One dispatch keeps Redis busy while the reply to the other is processed.</summary>
     public const int MaxInFlightInBackground = 2;

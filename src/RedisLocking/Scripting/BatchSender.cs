@@ -18,10 +18,10 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         var multiplexer = await runner.OpenAsync(batch.Deadline).ConfigureAwait(false);
         var now = runner.Clock.Now;
         runner.ThrowIfLate(now, batch.Deadline);
-        if (!script.InBackground)
+        if (!script.RunsInBackground)
             multiplexer = runner.Connection.SelectClient(multiplexer);
 
-        if (script.Script.IsDeleteIfEqual && runner.Delete is { IsAvailable: true } nativeDelete && FindCallForNativeDelete(batch) is { } call)
+        if (script.Script.IsDeleteIfEqual && runner.NativeDelete is { IsAvailable: true } nativeDelete && FindCallForNativeDelete(batch) is { } call)
         {
             batch.IsSent = true;
             var isDeleted = await nativeDelete.TryDeleteAsync(multiplexer, call.Keys.LockBytes, call.Id).ConfigureAwait(false);
@@ -52,14 +52,14 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         try
         {
             RedisResult reply;
-            if (script.InBackground)
+            if (script.RunsInBackground)
                 reply = await SendWithoutThreadPool(database, batch);
             else
                 reply = await BlockedThread.Relay(EvaluateAsync(database, batch.Keys, batch.Arguments)).ConfigureAwait(false);
             runner.OnReplyReceived();
             return reply;
         }
-        catch (Exception error) when (script.InBackground && ServerErrors.IsUnknownScript(error))
+        catch (Exception error) when (script.RunsInBackground && ServerErrors.IsUnknownScript(error))
         {
             // Send the script text directly, because the runner needs the thread pool. If this fails, the lease retries its renewal.
             runner.ThrowIfLate(runner.Clock.Now, batch.Deadline);
@@ -74,7 +74,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         catch (Exception error) when (!isCluster && ServerErrors.IsCrossSlot(error))
         {
             runner.Connection.Cluster.SetResult(isCluster: true);
-            throw StoreFailure.SlotsChanged();
+            throw StoreFailure.CreateSlotsChanged();
         }
     }
 
@@ -89,7 +89,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         ServerErrors.IsUnknownScript(error)
         || ServerErrors.IsTransient(error)
         || ServerErrors.NeedsServerIdentity(error)
-        || script.Script.NeedsFlag(error.Message);
+        || script.Script.NeedsUndeclaredKeysFlag(error.Message);
 
     // Copy the keys and arguments. If the runner times out, the client might still send the call after the batch was reused for other calls.
     private Task<RedisResult> SendThroughRunnerAsync(ScriptBatch batch, bool hasClusterKeys)
@@ -98,7 +98,7 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         var arguments = batch.Arguments.ToArray();
         return runner.RunAsync(script.Script, GetKeys, arguments, batch.Deadline);
 
-        RedisKey[] GetKeys(bool isCluster) => isCluster == hasClusterKeys ? keys : throw StoreFailure.SlotsChanged();
+        RedisKey[] GetKeys(bool isCluster) => isCluster == hasClusterKeys ? keys : throw StoreFailure.CreateSlotsChanged();
     }
 
     private Task<RedisResult> EvaluateAsync(IDatabase database, RedisKey[] keys, RedisValue[] arguments) =>

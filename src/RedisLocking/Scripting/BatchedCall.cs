@@ -36,7 +36,7 @@ internal abstract class BatchedCall
     public virtual void ChangeId() => throw new InvalidOperationException("Only an acquire call can change its lease ID.");
 
     /// <summary>Called before <see cref="OnReply"/> if the store reserved fewer fencing tokens than <see cref="Terms"/> specifies.</summary>
-    public virtual void OnFewerTokens(int tokens)
+    public virtual void OnFewerTokens(int tokenCount)
     {
     }
 

@@ -12,17 +12,17 @@ namespace RedisLocking.Scripting;
 /// </param>
 /// <param name="TakesToken">Whether KEYS starts with the fencing token counter.</param>
 /// <param name="TakesQueue">Whether the queues follow the locks.</param>
-/// <param name="CommonCount">The number of common arguments, which apply to all locks in the batch.</param>
-/// <param name="FillCommon">Fills in the common arguments.</param>
-/// <param name="InBackground">Whether the calls run in the background, with no caller waiting for the reply.</param>
+/// <param name="CommonArgumentCount">The number of common arguments, which apply to all locks in the batch.</param>
+/// <param name="FillCommonArguments">Fills in the common arguments.</param>
+/// <param name="RunsInBackground">Whether the calls run in the background, with no caller waiting for the reply.</param>
 /// <param name="TakesLeader">Whether the keys of the leader values follow the locks and the queues.</param>
 internal sealed record BatchedScript(
     RedisScript Script,
     bool TakesToken,
     bool TakesQueue,
-    int CommonCount,
-    Action<BatchedTerms, RedisValue[]> FillCommon,
-    bool InBackground = false,
+    int CommonArgumentCount,
+    Action<BatchedTerms, RedisValue[]> FillCommonArguments,
+    bool RunsInBackground = false,
     bool TakesLeader = false)
 {
     /// <summary>
@@ -41,13 +41,13 @@ internal sealed record BatchedScript(
     public const long ErrorReply = -9007199254740992;
 
     /// <summary>Gets the maximum number of locks in one script call.</summary>
-    public int MaxLocksPerCall => InBackground ? MaxBackgroundLocks : MaxForegroundLocks;
+    public int MaxLocksPerCall => RunsInBackground ? MaxBackgroundLocks : MaxForegroundLocks;
 
     /// <summary>
     /// Gets the maximum number of queued calls in one dispatch. In the background, two dispatches must be able to carry all renewals that become due
     /// during a round trip. The limit is enough for 100,000 leases with a TTL of 30 s and a round trip of 200 ms.
     /// </summary>
-    public int MaxCallsPerDispatch => InBackground ? 4 * MaxLocksPerCall : MaxLocksPerCall;
+    public int MaxCallsPerDispatch => RunsInBackground ? 4 * MaxLocksPerCall : MaxLocksPerCall;
 
     /// <summary>Gets a value indicating whether calls with different TTLs can share a batch. The individual TTLs then follow the lease IDs.</summary>
     public bool SupportsMixedTtls { get; private init; }
@@ -57,19 +57,19 @@ internal sealed record BatchedScript(
 
     /// <summary>Creates the description of a script that renews leases.</summary>
     public static BatchedScript ForRenewals(RedisScript renew, bool takesLeader = false) =>
-        new(renew, TakesToken: false, TakesQueue: false, CommonCount: 1, static (terms, arguments) => arguments[0] = terms.TtlMilliseconds)
+        new(renew, TakesToken: false, TakesQueue: false, CommonArgumentCount: 1, static (terms, arguments) => arguments[0] = terms.TtlMilliseconds)
         {
-            InBackground = true,
+            RunsInBackground = true,
             TakesLeader = takesLeader,
             SupportsMixedTtls = true,
         };
 
-    public int GetKeyCount(int locks)
+    public int GetKeyCount(int lockCount)
     {
         var keysPerLock = 1 + (TakesQueue ? 1 : 0) + (TakesLeader ? 1 : 0);
         var sharedKeys = (TakesToken ? 1 : 0) + (Session is null ? 0 : 1);
-        return sharedKeys + (locks * keysPerLock);
+        return sharedKeys + (lockCount * keysPerLock);
     }
 
-    public int GetArgumentCount(int locks) => CommonCount + locks;
+    public int GetArgumentCount(int lockCount) => CommonArgumentCount + lockCount;
 }

@@ -30,7 +30,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
     {
         _script = script;
         _runner = runner;
-        _scheduler = script.InBackground
+        _scheduler = script.RunsInBackground
             ? new BatchScheduler(runner.Connection.Cluster, runner.Clock, BatchScheduler.MaxInFlightInBackground)
             : runner.Scheduler;
         _pending = new PendingCalls(this, script, runner.Connection.Cluster, wheel);
@@ -69,7 +69,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
     /// </summary>
     public void OnCompleted(ScriptBatch batch)
     {
-        using var critical = TimeCritical.EnterIf(_script.InBackground);
+        using var critical = TimeCritical.EnterIf(_script.RunsInBackground);
         var next = Complete(batch);
         CompleteOrAwait(next);
     }
@@ -77,7 +77,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
     /// <summary>Sends the queued calls when a flush that the scheduler requested is run.</summary>
     void IThreadPoolWorkItem.Execute()
     {
-        using var critical = TimeCritical.EnterIf(_script.InBackground);
+        using var critical = TimeCritical.EnterIf(_script.RunsInBackground);
         List<BatchedCall>? late = null;
         var next = _scheduler.Flush(ref late);
         FailLateCalls(late);
@@ -87,7 +87,7 @@ internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkIte
     private void Send(BatchedCall call, bool skipsBatching)
     {
         // Even on a caller's thread, this is time-critical: a caller that renews a detached lease might send the renewals of other leases too.
-        using var critical = TimeCritical.EnterIf(_script.InBackground);
+        using var critical = TimeCritical.EnterIf(_script.RunsInBackground);
         List<BatchedCall>? late = null;
         var next = _scheduler.Add(_pending, call, _timeout, skipsBatching, ref late, out var needsFlush);
         if (needsFlush)

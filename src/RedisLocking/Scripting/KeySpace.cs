@@ -18,16 +18,16 @@ internal sealed class KeySpace(string prefix)
     /// <summary>
     /// Gets two keys that have different hash tags but the same slot. They're used to probe whether the server hashes keys like Redis Cluster.
     /// </summary>
-    public RedisKey[] SameSlotProbeKeys => [prefix + ":token:{a}", GetSlotCounter(GetSlot("a"), cluster: true)];
+    public RedisKey[] SameSlotProbeKeys => [prefix + ":token:{a}", GetSlotCounter(GetSlot("a"), isCluster: true)];
 
     /// <summary>Gets a key that never exists, which is used to probe whether a command is allowed.</summary>
     public RedisKey NonexistentKey => prefix + ":{a}:none";
 
     /// <summary>Gets the key that stores the reports of long waits for deadlock detection.</summary>
-    public RedisKey Waits { get; } = prefix + ":waits";
+    public RedisKey WaitsKey { get; } = prefix + ":waits";
 
     /// <summary>Gets the prefix of the wake channels. A process appends the random part of its lease IDs.</summary>
-    public string WakeChannels { get; } = prefix + ":wake:";
+    public string WakeChannelPrefix { get; } = prefix + ":wake:";
 
     /// <summary>
     /// Gets the channel on which all processes receive forced releases. It can't collide with a wake channel, because the random
@@ -39,7 +39,7 @@ internal sealed class KeySpace(string prefix)
     public string FreedChannel { get; } = prefix + ":wake:freed";
 
     /// <summary>Gets the prefix of the election channels, which is followed by the key of the lock.</summary>
-    public string LeaderChannels { get; } = prefix + ":wake:leader:";
+    public string LeaderChannelPrefix { get; } = prefix + ":wake:leader:";
 
     /// <summary>Gets the index at which the name starts in the key of a lock.</summary>
     private int NameOffset => prefix.Length + ":{".Length;
@@ -111,10 +111,10 @@ internal sealed class KeySpace(string prefix)
     /// Returns the key of the fencing token counter for a lock. A single server has one counter. A Cluster has one per hash slot,
     /// so that it's on the same node as its locks.
     /// </summary>
-    public RedisKey GetCounter(LockName name, bool cluster) => cluster ? GetSlotCounter(GetSlot(name), cluster) : _counter;
+    public RedisKey GetCounter(LockName name, bool isCluster) => isCluster ? GetSlotCounter(GetSlot(name), isCluster) : _counter;
 
     /// <summary>Returns the key of the fencing token counter for a hash slot.</summary>
-    public RedisKey GetSlotCounter(int slot, bool cluster) => cluster ? $"{prefix}:token:{{{HashSlot.GetTag(slot)}}}" : _counter;
+    public RedisKey GetSlotCounter(int slot, bool isCluster) => isCluster ? $"{prefix}:token:{{{HashSlot.GetTag(slot)}}}" : _counter;
 
     /// <summary>
     /// Returns the key of a per-lock fencing token counter, for a server that requires equal hash tags. <c>Scripting/token.lua</c>

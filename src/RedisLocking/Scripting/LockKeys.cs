@@ -43,7 +43,7 @@ internal sealed class LockKeys(KeySpace keySpace, LockName name)
     public RedisKey Response => ResponseKeySuffix.Prepend(LockBytes);
 
     /// <summary>Gets the channel that notifies the observers of an election to read the leader again.</summary>
-    public string LeaderChannel => keySpace.LeaderChannels + Lock;
+    public string LeaderChannel => keySpace.LeaderChannelPrefix + Lock;
 
     /// <summary>Gets the key of the holder's trace context, which exists only if spans are recorded.</summary>
     public string Trace => Lock + ":trace";

@@ -24,7 +24,7 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
     /// <inheritdoc cref="BatchedScript.MaxCallsPerDispatch"/>
     public int MaxCallsPerDispatch => script.MaxCallsPerDispatch;
 
-    public bool RunsInBackground => script.InBackground;
+    public bool RunsInBackground => script.RunsInBackground;
 
     /// <summary>
     /// Gets a value indicating whether these calls are sent first in a dispatch. That's true for releases, because an acquire call for the same lock

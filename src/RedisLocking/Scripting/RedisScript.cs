@@ -103,7 +103,7 @@ internal sealed class RedisScript
 
     /// <summary>Determines whether a call to this script failed only because it lacks the flag for undeclared keys.</summary>
     [MemberNotNullWhen(true, nameof(Flagged))]
-    public bool NeedsFlag(string error) => Flagged is not null && ServerErrors.IsUndeclaredKey(error);
+    public bool NeedsUndeclaredKeysFlag(string error) => Flagged is not null && ServerErrors.IsUndeclaredKey(error);
 
     /// <summary>
     /// Loads a script from this assembly. The variants are files that are placed before it, to override a function or to run an additional step.

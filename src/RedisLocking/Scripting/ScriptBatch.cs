@@ -111,7 +111,7 @@ internal sealed class ScriptBatch
             keys[0] = runner.GetCounterKey(_calls[0].Keys.Name, isCluster);
         if (_script.Session is { } session)
             keys[^1] = session;
-        _script.FillCommon(_calls[0].Terms, arguments);
+        _script.FillCommonArguments(_calls[0].Terms, arguments);
         for (var index = 0; index < Count; index++)
         {
             var call = _calls[index];
@@ -120,7 +120,7 @@ internal sealed class ScriptBatch
                 keys[firstQueueIndex + index] = call.Keys.QueueBytes;
             if (_script.TakesLeader)
                 keys[firstLeaderIndex + index] = call.Keys.Leader;
-            arguments[_script.CommonCount + index] = call.Argument;
+            arguments[_script.CommonArgumentCount + index] = call.Argument;
             if (_hasMixedTerms)
                 arguments[firstTtlIndex + index] = call.Terms.TtlMilliseconds;
             call.OnSending(now);

@@ -30,7 +30,7 @@ internal sealed partial class ScriptRunner
                     deadline,
                     script: null,
                     needsClusterDetection: false).ConfigureAwait(false);
-                Delete?.Refresh(probedClient);
+                NativeDelete?.Refresh(probedClient);
                 return probedClient;
             }
             catch (StoreFailure failure) when (failure.MayHaveRun)
@@ -50,7 +50,7 @@ internal sealed partial class ScriptRunner
         if (!opening.IsCompletedSuccessfully)
             return new(WaitForConnectionAsync(opening, deadline));
         _slotProbe.Refresh(opening.Result);
-        Delete?.Refresh(opening.Result);
+        NativeDelete?.Refresh(opening.Result);
         return new(opening.Result);
     }
 

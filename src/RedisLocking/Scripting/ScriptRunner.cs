@@ -29,13 +29,13 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     public MonotonicClock Clock => clock;
 
     /// <summary>Gets the scheduler for the calls that callers wait for.</summary>
-    public BatchScheduler Scheduler { get; } = new(connection.Cluster, clock, BatchScheduler.MaxInFlight);
+    public BatchScheduler Scheduler { get; } = new(connection.Cluster, clock, BatchScheduler.MaxDispatchesInFlight);
 
     /// <summary>Gets the component that runs the scripts that must identify their server.</summary>
     public ServerIdentity Identity => LazyInitializer.EnsureInitialized(ref field, () => new ServerIdentity(this));
 
     /// <summary>Gets the server's native compare-and-delete command, or null if no script of this runner can use it.</summary>
-    public NativeDelete? Delete { get; init; }
+    public NativeDelete? NativeDelete { get; init; }
 
     /// <summary>Gets or sets a callback that receives the remaining time when a Cluster slot is in its restart hold-off.</summary>
     public Action<TimeSpan>? OnSlotHeldOff { get; set; }
@@ -156,8 +156,8 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     }
 
     /// <summary>Returns the key of the fencing token counter that a script can use together with the specified lock.</summary>
-    public RedisKey GetCounterKey(LockName name, bool cluster) =>
-        cluster && connection.Cluster.NeedsEqualTags ? keys.GetLockCounter(name) : keys.GetCounter(name, cluster);
+    public RedisKey GetCounterKey(LockName name, bool isCluster) =>
+        isCluster && connection.Cluster.NeedsEqualTags ? keys.GetLockCounter(name) : keys.GetCounter(name, isCluster);
 
     /// <summary>
     /// Throws if the deadline has passed. This check must precede every send, because after the deadline, the caller might
@@ -224,7 +224,7 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         {
             return await EvaluateAsync(multiplexer, script, keys, arguments, deadline).ConfigureAwait(false);
         }
-        catch (RedisServerException error) when (script.NeedsFlag(error.Message))
+        catch (RedisServerException error) when (script.NeedsUndeclaredKeysFlag(error.Message))
         {
             ThrowIfLate(clock.Now, deadline);
             return await EvaluateAsync(multiplexer, script.Flagged, keys, arguments, deadline).ConfigureAwait(false);

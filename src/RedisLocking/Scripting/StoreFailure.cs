@@ -33,5 +33,5 @@ internal sealed class StoreFailure : Exception
     /// Creates the failure for a call with the keys of multiple locks when the server's layout has changed. The call can't be rebuilt, because a
     /// Cluster needs a separate call for each lock.
     /// </summary>
-    public static StoreFailure SlotsChanged() => new("the server has just gained or lost its hash slots", mayHaveRun: false, innerException: null);
+    public static StoreFailure CreateSlotsChanged() => new("the server has just gained or lost its hash slots", mayHaveRun: false, innerException: null);
 }

@@ -165,7 +165,7 @@ internal sealed class RedisSession : ILockSession
     }
 
     /// <summary>Handles a failure to acquire a lock, and throws if the cause is that the session is closed or lost.</summary>
-    public void ThrowIfCausedBySession(LockName name, Exception failure)
+    public void DetectLossAndThrowIfOver(LockName name, Exception failure)
     {
         if (failure.InnerException is StoreFailure { IsSessionOver: true })
             Entry.OnMissingInRedis();
@@ -242,11 +242,11 @@ internal sealed class RedisSession : ILockSession
         _table.Close(ClosedReason);
 
         // Notify the holders first, and then delete the session in Redis. Without hash slots, that frees its locks even if their releases fail.
-        CloseLeases();
+        InvalidateLeases();
         var release = _lease.ReleaseAsync();
 
         // Repeat for leases that were acquired just before the table was closed.
-        CloseLeases();
+        InvalidateLeases();
         _sessions.Remove(this);
         await _lossReported.ConfigureAwait(false);
         var failure = await ReleaseLeasesAsync().ConfigureAwait(false);
@@ -259,13 +259,13 @@ internal sealed class RedisSession : ILockSession
         return wasValid;
     }
 
-    private void CloseLeases()
+    private void InvalidateLeases()
     {
         var leases = GetLockEntries().Select(entry => entry.Lease!);
-        var signaled = LockLease.SignalAll(leases, lost: false);
+        var signaled = LockLease.InvalidateAll(leases, lost: false);
         foreach (var lease in signaled)
         {
-            lease.ReportEnd();
+            lease.ReportInvalidation();
             _invalidatedLeases.Enqueue(lease);
         }
     }

@@ -9,7 +9,7 @@ namespace RedisLocking.Sessions;
 internal sealed class RedisSessions
 {
     private readonly ConcurrentDictionary<RedisSession, bool> _openSessions = [];
-    private readonly LockScripts _scripts;
+    private readonly LockScripts _sessionMutexScripts;
     private readonly LockStore _sessionStore;
     private readonly ScriptRunner _runner;
     private readonly ContentionServices _services;
@@ -25,7 +25,7 @@ internal sealed class RedisSessions
     public RedisSessions(LockStore mutexes, TimeSpan? holdOff, ScriptRunner runner, ContentionServices services)
     {
         _sessionStore = mutexes;
-        _scripts = SessionScripts.For(holdOff);
+        _sessionMutexScripts = SessionScripts.For(holdOff);
         _sessionMultiLockScript = SessionScripts.GetMultiLockScript(holdOff);
         _plainMultiLockScript = MultiLockScripts.For(holdOff);
         _runner = runner;
@@ -50,7 +50,7 @@ internal sealed class RedisSessions
     /// <exception cref="LockUnavailableException">Redis didn't respond.</exception>
     public async ValueTask<ILockSession> OpenAsync(TimeSpan ttl, CancellationToken cancellationToken)
     {
-        var id = _services.Ids.NextSession();
+        var id = _services.Ids.CreateSessionId();
         try
         {
             var deadline = _services.Host.Clock.Now + _sessionStore.OperationDeadline;
@@ -69,10 +69,10 @@ internal sealed class RedisSessions
     /// <summary>Returns the store for the mutexes of a session.</summary>
     public LockStore GetMutexStore(SessionLayout layout)
     {
-        if (layout.CheckedKey is not { } sessionKey)
+        if (layout.KeyToCheck is not { } sessionKey)
             return _sessionStore;
 
-        return new LockStore(_scripts, _runner, _services.Host, _sessionStore.OperationDeadline, sessionKey);
+        return new LockStore(_sessionMutexScripts, _runner, _services.Host, _sessionStore.OperationDeadline, sessionKey);
     }
 
     /// <summary>Creates the object that acquires multiple locks of a session in one call.</summary>
@@ -83,7 +83,7 @@ internal sealed class RedisSessions
             table,
             _services.Host,
             _sessionStore.OperationDeadline,
-            layout.CheckedKey);
+            layout.KeyToCheck);
 
     /// <summary>Prevents all sessions from acquiring more locks, because the provider is being disposed.</summary>
     public void Close()

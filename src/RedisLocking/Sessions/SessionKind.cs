@@ -18,13 +18,13 @@ internal sealed class SessionKind(LockStore store, ContentionServices services, 
 {
     public override RedisLease CreateLease(LockEntry entry, FencingToken token, int pass) => new SessionLease(entry, token, onLost);
 
-    private sealed class SessionLease(LockEntry entry, FencingToken token, Action<RedisLease> onLost) : RedisLease(entry, token, pass: 0)
+    private sealed class SessionLease(LockEntry entry, FencingToken token, Action<RedisLease> onLost) : RedisLease(entry, token, leaseIndex: 0)
     {
         // About twice the time that it takes to cancel one of 100,000 Lost tokens. All leases of the provider are counted, because other sessions can
         // be lost at the same time.
         private const long TicksPerLease = 5 * TimeSpan.TicksPerMicrosecond;
 
-        public override TimeSpan TimeToSignal
+        public override TimeSpan LossSignalDuration
         {
             get
             {

@@ -19,7 +19,7 @@ internal sealed record SessionLayout(string Id, LockKeys Keys, LeaseTerms LeaseT
     public string IdSuffix => HasSlots ? "" : SessionText.GetLeaseIdSuffix(Id);
 
     /// <summary>Gets the key that scripts check before they grant a lock, or null if they can't access it.</summary>
-    public RedisKey? CheckedKey => HasSlots ? default(RedisKey?) : Keys.Lock;
+    public RedisKey? KeyToCheck => HasSlots ? default(RedisKey?) : Keys.Lock;
 
     /// <summary>Creates a layout in which the lease IDs refer to the session, and the leases are valid as long as its key exists.</summary>
     /// <remarks>

@@ -20,7 +20,7 @@ internal sealed class SessionLock(RedisSession session, LockKind kind, LockKeys 
         }
         catch (Exception failure) when (failure is LockUnavailableException or ObjectDisposedException)
         {
-            session.ThrowIfCausedBySession(Name, failure);
+            session.DetectLossAndThrowIfOver(Name, failure);
             throw;
         }
     }

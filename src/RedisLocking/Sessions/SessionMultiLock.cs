@@ -16,7 +16,7 @@ internal sealed class SessionMultiLock(RedisSession session, RedisLock[] locks, 
         }
         catch (Exception failure) when (failure is LockUnavailableException or ObjectDisposedException)
         {
-            session.ThrowIfCausedBySession(Name, failure);
+            session.DetectLossAndThrowIfOver(Name, failure);
             throw;
         }
     }

@@ -124,7 +124,7 @@ internal sealed class SectionReader
         }
 
         var value = SettingValue.Unquote(originalValue);
-        Normalize(setting, value);
+        SetNormalizedValue(setting, value);
         if (value.Length == 0)
             return;
 
@@ -142,7 +142,7 @@ internal sealed class SectionReader
     private void ReadString(IConfigurationSection setting, string value)
     {
         if (!string.IsNullOrWhiteSpace(value))
-            Normalize(setting, value.TrimEnd('\r'));
+            SetNormalizedValue(setting, value.TrimEnd('\r'));
     }
 
     private void ReadDuration(IConfigurationSection setting, string value)
@@ -154,7 +154,7 @@ internal sealed class SectionReader
                 ReportInvalidValue(setting, "a duration such as 30s, 5m or 00:00:30", value);
                 break;
             case DurationFormat.Unambiguous:
-                Normalize(setting, duration.Value.ToString("c", CultureInfo.InvariantCulture));
+                SetNormalizedValue(setting, duration.Value.ToString("c", CultureInfo.InvariantCulture));
                 break;
             default:
                 var kind = duration.Format == DurationFormat.Days ? SettingProblemKind.MissingUnit : SettingProblemKind.Suspicious;
@@ -163,7 +163,7 @@ internal sealed class SectionReader
         }
     }
 
-    private void Normalize(IConfigurationSection setting, string value)
+    private void SetNormalizedValue(IConfigurationSection setting, string value)
     {
         if (value != setting.Value)
             _normalizedValues[setting.Path] = value;

@@ -42,7 +42,7 @@ internal sealed class TimingWheel : IDisposable
     public TimeSpan Now => _clock.Now;
 
     /// <summary>Gets a callback that receives all due entries and the current time before the first entry is called.</summary>
-    public Action<List<IScheduled>, TimeSpan>? BeforeCalls { get; init; }
+    public Action<List<IScheduled>, TimeSpan>? OnEntriesDue { get; init; }
 
     /// <summary>
     /// Schedules or reschedules an entry, which is called at <paramref name="due"/> or up to 5 ms later. Returns false if the wheel is disposed.
@@ -117,7 +117,7 @@ internal sealed class TimingWheel : IDisposable
                 CollectDue_NeedsGate(_clock.Now.Ticks / TicksPerSlot);
             }
 
-            BeforeCalls?.Invoke(_due, _clock.Now);
+            OnEntriesDue?.Invoke(_due, _clock.Now);
             foreach (var entry in _due)
                 entry.OnDue();
             _due.Clear();

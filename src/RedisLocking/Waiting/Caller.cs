@@ -50,7 +50,7 @@ internal sealed class Caller(TimeSpan wait, OnConflict onConflict, CancellationT
         }
 
         // The caller is blocking its thread, so resume it on that thread instead of depending on the thread pool.
-        using (thread.Capture())
+        using (thread.EnterContext())
             _completion.OnCompleted(continuation, state, token, flags | ValueTaskSourceOnCompletedFlags.UseSchedulingContext);
     }
 }

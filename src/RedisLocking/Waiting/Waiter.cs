@@ -38,7 +38,7 @@ internal abstract partial class Waiter : IScheduled
     public TimeSpan StartedAt { get; private set; }
 
     /// <summary>Gets or sets the entry in the caller's async flow that receives the lease. Null if other code completes that entry.</summary>
-    public FlowEntry? Entry { get; set; }
+    public FlowEntry? FlowEntry { get; set; }
 
     public bool IsCompleted => _isCompleted;
 
@@ -168,10 +168,10 @@ internal abstract partial class Waiter : IScheduled
     /// <summary>Removes the cancellation registration. Called by the waiting caller when it resumes.</summary>
     protected void UnregisterCancellation() => _registration.Unregister();
 
-    /// <summary>Completes <see cref="Entry"/> with the lease, and returns the lease.</summary>
+    /// <summary>Completes <see cref="FlowEntry"/> with the lease, and returns the lease.</summary>
     public ILockLease? AddToFlow(ILockLease? lease)
     {
-        Entry?.Complete(lease);
+        FlowEntry?.Complete(lease);
         return lease;
     }
 

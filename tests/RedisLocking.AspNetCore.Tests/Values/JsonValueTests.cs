@@ -92,7 +92,7 @@ public sealed class JsonValueTests
 
     private static string? Read(string body, JsonSerializerOptions? options = null) => CreateJsonValue(options).Read(Encoding.UTF8.GetBytes(body))?.Text;
 
-    private static JsonValue CreateJsonValue(JsonSerializerOptions? options = null) =>
+    private static JsonValueReader CreateJsonValue(JsonSerializerOptions? options = null) =>
         new(LockTemplate.Parse("{body:id}").Placeholders[0], options ?? new JsonSerializerOptions(JsonSerializerDefaults.Web));
 
     private static string Describe(string? value) => value is null ? "nothing" : $"[{value}]";

@@ -39,16 +39,16 @@ internal sealed class AllowedDifferences(Run fenced, bool skipsFailedHandler) : 
         {
             return failure is null
                 ? "The handler committed through the driver, but no exception was thrown."
-                : Run.CompareRows(committedRows, fencedRun.Rows);
+                : Run.DescribeRowDifference(committedRows, fencedRun.Rows);
         }
 
         if (failure is null)
         {
-            if (fencedRun.Compare(baselineRun, MaySeeOtherValue) is null)
+            if (fencedRun.DescribeDifference(baselineRun, MaySeeOtherValue) is null)
                 return null;
 
             var modelRun = await RunModelAsync(skipsHandler: false);
-            return fencedRun.Compare(modelRun, MaySeeOtherValue);
+            return fencedRun.DescribeDifference(modelRun, MaySeeOtherValue);
         }
 
         // Any failure other than a rejection must also occur in the model.
@@ -61,7 +61,7 @@ internal sealed class AllowedDifferences(Run fenced, bool skipsFailedHandler) : 
 
         // Difference 2: the rows must be the same as if the failed handler had never run.
         var runWithoutHandler = await RunModelAsync(skipsHandler: true);
-        var rowDifference = Run.CompareRows(runWithoutHandler.Rows, fencedRun.Rows);
+        var rowDifference = Run.DescribeRowDifference(runWithoutHandler.Rows, fencedRun.Rows);
         return rowDifference is null ? null : $"The rows are wrong after the handler threw {Outcome.Describe(failure)}\n{rowDifference}";
 
         Task<Run> RunModelAsync(bool skipsHandler) => runner.RunAsync(handler, new AllowedDifferences(fencedRun, skipsHandler));
@@ -85,12 +85,12 @@ internal sealed class AllowedDifferences(Run fenced, bool skipsFailedHandler) : 
         // Difference 4: a reload can detach an item whose row is missing. If the fenced run no longer tracks this step's item, neither does the model.
         if (!call.Step.Operation.IsBlock && fencedOutcome is not null)
         {
-            if (FindTrackedKey(call) is { } itemId && !fencedOutcome.Tracked.Contains(itemId))
+            if (FindTrackedKey(call) is { } itemId && !fencedOutcome.TrackedItemIds.Contains(itemId))
                 _reload.DetachMissing(call.Db, itemId);
         }
 
         var value = await base.RunAsync(call);
-        _reload.Track(call);
+        _reload.TrackUndetectedChange(call);
         return value;
     }
 
@@ -109,7 +109,7 @@ internal sealed class AllowedDifferences(Run fenced, bool skipsFailedHandler) : 
             await GuardAsync(call);
             await call.RunBodyAsync();
         }
-        else if (skipsFailedHandler && call.Request.OuterLocks == fenced.Request.OuterLocks)
+        else if (skipsFailedHandler && call.Request.OuterLockCount == fenced.Request.OuterLockCount)
         {
             // Difference 2: skipping the handler that failed shows the rows without any of its writes.
             call.Request.SkipsRemainingSteps = true;
@@ -205,7 +205,7 @@ internal sealed class AllowedDifferences(Run fenced, bool skipsFailedHandler) : 
 
             // Difference 5: after a failed save or a rollback, the remaining changes are dropped.
             if (call.Request.Outcomes.Skip(firstOutcome).Any(UndoesWrites))
-                _reload.DropChangesAndRun(call.Db);
+                _reload.DropChangesAndReload(call.Db);
         }
         finally
         {
@@ -221,6 +221,6 @@ internal sealed class AllowedDifferences(Run fenced, bool skipsFailedHandler) : 
             return;
 
         await call.Db.SaveChangesAsync();
-        _reload.Run(call.Db);
+        _reload.ReloadEntities(call.Db);
     }
 }

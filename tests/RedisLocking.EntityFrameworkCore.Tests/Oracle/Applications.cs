@@ -34,7 +34,7 @@ internal sealed class Applications(TestDatabase database, DateTimeOffset now) : 
         }
     }
 
-    public IServiceProvider Get(Fencing fencing, Mapping mapping, Settings settings)
+    public IServiceProvider GetOrBuildServices(Fencing fencing, Mapping mapping, Settings settings)
     {
         // Only these two settings affect the registrations. A request applies the others to its context.
         var key = (fencing, mapping, settings & (Settings.RetryingStrategy | Settings.PooledContexts));

@@ -23,7 +23,7 @@ public abstract class OracleTests(Databases databases, Provider provider, int de
         var maxFindings = ReadSetting("ORACLE_FINDINGS", 3);
         var generator = new HandlerGenerator(hasScopes: provider != Provider.Sqlite);
         await using var runner = await Runner.StartAsync(databases, provider);
-        var rules = new Rules(runner);
+        var rules = new FencingInvariants(runner);
         List<string> findings = [];
         foreach (var seed in Enumerable.Range(ReadSetting("ORACLE_SEED", 0), count).TakeWhile(_ => findings.Count < maxFindings))
         {
@@ -81,12 +81,12 @@ public abstract class OracleTests(Databases databases, Provider provider, int de
         }
 
         TestContext.Current.TestOutputHelper!.WriteLine(
-            $"{count} scenarios: {rules.Invalid} skipped, {rules.Waiters} waiters, {rules.Rejections} rejected, "
+            $"{count} scenarios: {rules.SkippedScenarios} skipped, {rules.Waiters} waiters, {rules.Rejections} rejected, "
             + $"{rules.StoppedHolders} previous holders stopped, {rules.ExplainedGaps} gaps with a warning.");
         Assert.True(findings.Count == 0, string.Join('\n', findings));
 
         // These limits ensure that the rules don't pass vacuously.
-        rules.Invalid.ShouldBeLessThanOrEqualTo(count / 50);
+        rules.SkippedScenarios.ShouldBeLessThanOrEqualTo(count / 50);
         rules.Waiters.ShouldBeGreaterThanOrEqualTo(count / 2);
         rules.Rejections.ShouldBeGreaterThanOrEqualTo(count / 10);
         rules.StoppedHolders.ShouldBeGreaterThanOrEqualTo(count / 4);

@@ -15,11 +15,11 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 internal sealed class Pause(int? pauseAt, SecondHolder secondHolder)
 {
     private readonly List<LockUse> _locks = [];
-    private int _transactions;
+    private int _transactionDepth;
     private LockUse? _contestedLock;
     private string? _rowsSeenBySecondHolder;
 
-    public int PausePoints { get; private set; }
+    public int PausePointCount { get; private set; }
 
     /// <summary>Gets a description of the pause point and its lock.</summary>
     public string? Moment { get; private set; }
@@ -41,13 +41,13 @@ internal sealed class Pause(int? pauseAt, SecondHolder secondHolder)
             _locks.Add(lockUse);
         }
 
-        lockUse.Requests++;
+        lockUse.ActiveRequestCount++;
         try
         {
             ReachPausePoint($"when lock{number} is granted");
             await (ownsTransaction ? InTransactionAsync(run) : run());
         }
-        catch when (ownsTransaction && _transactions > 0)
+        catch when (ownsTransaction && _transactionDepth > 0)
         {
             // The rollback to the handler's savepoint undoes its guards, and the transaction's earlier writes can still be committed.
             _locks.Clear();
@@ -56,21 +56,21 @@ internal sealed class Pause(int? pauseAt, SecondHolder secondHolder)
         }
         finally
         {
-            lockUse.Requests--;
+            lockUse.ActiveRequestCount--;
             CompleteUnusedLocks();
         }
     }
 
     public async Task InTransactionAsync(Func<Task> run)
     {
-        _transactions++;
+        _transactionDepth++;
         try
         {
             await run();
         }
         finally
         {
-            _transactions--;
+            _transactionDepth--;
             CompleteUnusedLocks();
         }
     }
@@ -78,7 +78,7 @@ internal sealed class Pause(int? pauseAt, SecondHolder secondHolder)
     public void OnCommand()
     {
         foreach (var lockUse in _locks)
-            lockUse.HasSentCommand |= lockUse.Requests > 0;
+            lockUse.HasSentCommand |= lockUse.ActiveRequestCount > 0;
     }
 
     public void AfterStep(Step step)
@@ -94,8 +94,8 @@ internal sealed class Pause(int? pauseAt, SecondHolder secondHolder)
     {
         foreach (var lockUse in _locks)
         {
-            var isSelected = PausePoints == pauseAt;
-            PausePoints++;
+            var isSelected = PausePointCount == pauseAt;
+            PausePointCount++;
             if (!isSelected)
                 continue;
 
@@ -121,17 +121,17 @@ internal sealed class Pause(int? pauseAt, SecondHolder secondHolder)
 
     private void CompleteUnusedLocks()
     {
-        if (_transactions > 0)
+        if (_transactionDepth > 0)
             return;
 
-        _locks.RemoveAll(lockUse => lockUse.Requests == 0);
-        if (_contestedLock is not { Requests: 0 } completed)
+        _locks.RemoveAll(lockUse => lockUse.ActiveRequestCount == 0);
+        if (_contestedLock is not { ActiveRequestCount: 0 } completed)
             return;
 
         if (_rowsSeenBySecondHolder is null)
             ReadAsSecondHolder(mayWait: true);
         else if (completed.HasSentCommand)
-            Violation = Run.CompareRows(_rowsSeenBySecondHolder, secondHolder.Shop.ReadRows());
+            Violation = Run.DescribeRowDifference(_rowsSeenBySecondHolder, secondHolder.Shop.ReadRows());
         _contestedLock = null;
     }
 
@@ -140,7 +140,7 @@ internal sealed class Pause(int? pauseAt, SecondHolder secondHolder)
         public int Number => number;
 
         /// <summary>Gets or sets the number of nested requests that are running under the lock.</summary>
-        public int Requests { get; set; }
+        public int ActiveRequestCount { get; set; }
 
         /// <summary>Gets or sets whether a command was sent under the lock. If not, a commit contains only writes from before the lock.</summary>
         public bool HasSentCommand { get; set; }

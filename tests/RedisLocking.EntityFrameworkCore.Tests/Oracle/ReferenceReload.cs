@@ -7,9 +7,9 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 internal sealed class ReferenceReload
 {
     private readonly HashSet<object> _itemsWithUndetectedTags = new(ReferenceEqualityComparer.Instance);
-    private readonly HashSet<Item> _missing = [];
+    private readonly HashSet<Item> _missingItems = [];
 
-    public void Track(Call call)
+    public void TrackUndetectedChange(Call call)
     {
         // With these mappings, EF Core doesn't detect a change inside the list of tags.
         var ignoresInPlaceChanges = call.Db.Mapping is Mapping.SoftDeleteAndNoComparer or Mapping.ChangeTrackingProxies;
@@ -21,7 +21,7 @@ internal sealed class ReferenceReload
     /// <summary>Detaches an item whose row was deleted or hidden at a reload, or whose reload might have failed, so that its key can be reused.</summary>
     public void DetachMissing(OracleDb db, int id)
     {
-        foreach (var item in _missing.Where(item => item.Id == id))
+        foreach (var item in _missingItems.Where(item => item.Id == id))
         {
             object?[] itemAndOwnedEntities = [item, item.Box, item.Label];
             var entries = db.ChangeTracker.Entries().Where(entry => itemAndOwnedEntities.Contains(entry.Entity)).ToList();
@@ -30,15 +30,15 @@ internal sealed class ReferenceReload
         }
     }
 
-    public void DropChangesAndRun(OracleDb db)
+    public void DropChangesAndReload(OracleDb db)
     {
         foreach (var entry in db.ChangeTracker.Entries().Where(entry => entry.State is EntityState.Added or EntityState.Deleted).ToList())
             entry.State = EntityState.Detached;
-        _missing.UnionWith(db.ChangeTracker.Entries<Item>().Select(entry => entry.Entity));
+        _missingItems.UnionWith(db.ChangeTracker.Entries<Item>().Select(entry => entry.Entity));
         _itemsWithUndetectedTags.Clear();
         try
         {
-            Run(db, dropsChanges: true);
+            ReloadEntities(db, dropsChanges: true);
         }
         catch (DbException)
         {
@@ -46,7 +46,7 @@ internal sealed class ReferenceReload
         }
     }
 
-    public void Run(OracleDb db, bool dropsChanges = false)
+    public void ReloadEntities(OracleDb db, bool dropsChanges = false)
     {
         foreach (var entry in db.ChangeTracker.Entries().Where(entry => entry.Entity is Item or Seller or Sale or Box).ToList())
         {
@@ -64,7 +64,7 @@ internal sealed class ReferenceReload
         {
             var isRowVisible = ((OracleDb)entry.Context).Items.Any(row => row.Id == id);
             if (!isRowVisible)
-                _missing.Add(item);
+                _missingItems.Add(item);
         }
 
         // An item whose row is deleted remains tracked here, because saving a later change to it must fail.

@@ -7,7 +7,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 internal sealed class Request(Handler handler, ExecutionMode mode, IServiceProvider scope, Shop shop, Pause pause)
 {
     private readonly HashSet<Step> _failedOnce = new(ReferenceEqualityComparer.Instance);
-    private int _savepoints;
+    private int _savepointCount;
     private int _lockDepth;
 
     public ExecutionMode Mode => mode;
@@ -26,7 +26,7 @@ internal sealed class Request(Handler handler, ExecutionMode mode, IServiceProvi
     /// <summary>Gets or sets the innermost transaction that the handler has started.</summary>
     public IDbContextTransaction? Transaction { get; set; }
 
-    public static bool IsInScope => System.Transactions.Transaction.Current is not null;
+    public static bool IsInTransactionScope => System.Transactions.Transaction.Current is not null;
 
     /// <summary>
     /// Gets the state of the connection. It's null for a pooled context, where EF Core still counts an open that a previous user didn't close.
@@ -37,7 +37,7 @@ internal sealed class Request(Handler handler, ExecutionMode mode, IServiceProvi
     public Step? FailingStep { get; set; }
 
     /// <summary>Gets the number of outermost locks that have been requested.</summary>
-    public int OuterLocks { get; private set; }
+    public int OuterLockCount { get; private set; }
 
     /// <summary>Gets the exception of a <c>[Fenced]</c> request that isn't nested.</summary>
     public Exception? FencedFailure { get; private set; }
@@ -68,7 +68,7 @@ internal sealed class Request(Handler handler, ExecutionMode mode, IServiceProvi
         var ownsTransaction = mode.OwnsTransaction && !isNested;
         _lockDepth++;
         if (!isNested)
-            OuterLocks++;
+            OuterLockCount++;
         try
         {
             await pause.UnderLockAsync(call.Number, ownsTransaction, () => mode.LockAsync(call, isNested));
@@ -110,8 +110,8 @@ internal sealed class Request(Handler handler, ExecutionMode mode, IServiceProvi
 
     public string NewSavepointName()
     {
-        _savepoints++;
-        return $"own{_savepoints}";
+        _savepointCount++;
+        return $"own{_savepointCount}";
     }
 
     public void Clear()
@@ -128,11 +128,11 @@ internal sealed class Request(Handler handler, ExecutionMode mode, IServiceProvi
             try
             {
                 var value = await mode.RunAsync(new Call(this, step));
-                Outcomes.Add(new Outcome(step, value?.ToString(), Failure: null) { Tracked = tracked });
+                Outcomes.Add(new Outcome(step, value?.ToString(), Failure: null) { TrackedItemIds = tracked });
             }
             catch (Exception failure)
             {
-                Outcomes.Add(new Outcome(step, Value: null, failure) { Tracked = tracked });
+                Outcomes.Add(new Outcome(step, Value: null, failure) { TrackedItemIds = tracked });
                 throw;
             }
             finally

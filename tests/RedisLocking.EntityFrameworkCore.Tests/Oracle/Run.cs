@@ -14,7 +14,7 @@ internal sealed record Run(Request Request, Exception? Failure, string Rows, IRe
     /// <summary>Describes the first difference in the outcomes or the rows. Returns null if there is none.</summary>
     /// <param name="expected">The run to compare with.</param>
     /// <param name="mayDiffer">Selects the steps whose values aren't compared. Their exceptions still are.</param>
-    public string? Compare(Run expected, Func<Step, bool>? mayDiffer = null)
+    public string? DescribeDifference(Run expected, Func<Step, bool>? mayDiffer = null)
     {
         foreach (var (actualOutcome, expectedOutcome) in Outcomes.Zip(expected.Outcomes))
         {
@@ -25,10 +25,10 @@ internal sealed record Run(Request Request, Exception? Failure, string Rows, IRe
 
         if (Outcomes.Count != expected.Outcomes.Count)
             return $"The request ran {Outcomes.Count} steps instead of {expected.Outcomes.Count}: {Outcome.Describe(Failure)}";
-        return CompareRows(expected.Rows, Rows);
+        return DescribeRowDifference(expected.Rows, Rows);
     }
 
-    public static string? CompareRows(string expected, string actual) =>
+    public static string? DescribeRowDifference(string expected, string actual) =>
         expected == actual ? null : $"expected rows: {expected}\nactual rows:   {actual}";
 }
 
@@ -36,7 +36,7 @@ internal sealed record Run(Request Request, Exception? Failure, string Rows, IRe
 internal sealed record Outcome(Step Step, string? Value, Exception? Failure)
 {
     /// <summary>Gets the IDs of the items that a run with <c>[Fenced]</c> tracked before the step.</summary>
-    public int[] Tracked { get; init; } = [];
+    public int[] TrackedItemIds { get; init; } = [];
 
     public static IEnumerable<Exception> GetCauses(Exception? failure)
     {

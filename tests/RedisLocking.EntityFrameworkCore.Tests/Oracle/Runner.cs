@@ -35,9 +35,9 @@ internal sealed class Runner(Shop main, Shop tenant) : IAsyncDisposable
         }
 
         _lastRun = (handler, mode);
-        var secondHolder = new SecondHolder(() => _secondProcess.Get(mode.Fencing, Mapping.Simple, Settings.PooledContexts), mode.Fencing, shop);
+        var secondHolder = new SecondHolder(() => _secondProcess.GetOrBuildServices(mode.Fencing, Mapping.Simple, Settings.PooledContexts), mode.Fencing, shop);
 
-        var scope = _firstProcess.Get(mode.Fencing, handler.Mapping, handler.Settings).CreateAsyncScope();
+        var scope = _firstProcess.GetOrBuildServices(mode.Fencing, handler.Mapping, handler.Settings).CreateAsyncScope();
         var request = new Request(handler, mode, scope.ServiceProvider, shop, new Pause(pauseAt, secondHolder));
         var failure = await Record.ExceptionAsync(async () =>
         {

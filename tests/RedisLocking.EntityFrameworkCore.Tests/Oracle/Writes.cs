@@ -98,7 +98,7 @@ internal static class Writes
     // While another transaction is open, plain EF Core would wait for it.
     private static async Task<object?> BuyInSecondContextAsync(Call call)
     {
-        if (call.Request.Transaction is not null || Request.IsInScope)
+        if (call.Request.Transaction is not null || Request.IsInTransactionScope)
             return "skipped";
 
         await using var second = call.Request.NewContext();

@@ -80,7 +80,7 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
         await RunLockedAsync(() => BuyInSqlAsync(Db), new Inspect(Id));
 
         Log.CountEvent(LogEventIds.UnguardedSql).ShouldBe(0);
-        Log.CountEvent(LogEventIds.ManyHolders).ShouldBe(1);
+        Log.CountEvent(LogEventIds.WriteUnderSharedLock).ShouldBe(1);
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases,
             (await Should.ThrowAsync<Exception>(() => BuyAsync(Db))).ToString().ShouldContain("is not a fence table");
         });
 
-        Log.CountEvent(LogEventIds.NoFenceTable).ShouldBe(1);
+        Log.CountEvent(LogEventIds.SqlWithoutFenceTable).ShouldBe(1);
     }
 
     [Fact]

@@ -5,11 +5,11 @@ internal static class LogEventIds
 {
     public const int LoadedBeforeLock = 104;
     public const int UnguardedSql = 105;
-    public const int ManyHolders = 106;
+    public const int WriteUnderSharedLock = 106;
     public const int SecondCommit = 109;
     public const int ReadWithoutToken = 110;
     public const int ConnectionOpened = 111;
-    public const int NoFenceTable = 112;
+    public const int SqlWithoutFenceTable = 112;
     public const int SavedAfterRequest = 113;
     public const int StatementFailed = 115;
     public const int SecondRead = 116;

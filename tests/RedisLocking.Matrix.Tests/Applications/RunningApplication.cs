@@ -33,7 +33,7 @@ internal sealed class RunningApplication : IAsyncDisposable
 {
     private readonly Probe _probe = new();
     private readonly WebApplication _app;
-    private readonly Mapping _mapping;
+    private readonly HandlerMapper _mapping;
     private HttpClient? _client;
 
     public RunningApplication(Plan plan, Assembly handlers, bool usesLocking)
@@ -69,7 +69,7 @@ internal sealed class RunningApplication : IAsyncDisposable
     {
         _mapping.Apply(_app);
         await _app.StartAsync();
-        Log.Close();
+        Log.StopRecording();
         _client = _app.GetTestClient();
     }
 

@@ -14,7 +14,7 @@ internal sealed partial class StartupLog : ILoggerProvider, ILogger
     private readonly ConcurrentQueue<LogLine> _lines = new();
     private volatile bool _hasStarted;
 
-    public void Close() => _hasStarted = true;
+    public void StopRecording() => _hasStarted = true;
 
     /// <summary>Gets the entries that mention the endpoint, or that mention its placeholder and no other endpoint.</summary>
     public IEnumerable<LogLine> FindEntries(EndpointCell endpoint) =>
@@ -32,7 +32,7 @@ internal sealed partial class StartupLog : ILoggerProvider, ILogger
 
     public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
 
-    public void Dispose() => Close();
+    public void Dispose() => StopRecording();
 
     private static bool Mentions(LogLine line, string name) => line.Text.Contains(name, StringComparison.OrdinalIgnoreCase);
 

@@ -24,7 +24,7 @@ internal sealed partial class TestRequest
     {
         _cell = cell;
         AddValue(cell.SecondCarrier, Values.GetSecondValue(cell.Endpoint.Kind));
-        if (cell.Carrier.IsTwice())
+        if (cell.Carrier.IsSentTwice())
             AddValue(cell.Carrier, Values.GetSecondValue(cell.Endpoint.Kind));
         AddValue(cell.Carrier, Values.GetText(cell.Endpoint.Kind, cell.Spelling)!);
 

@@ -94,5 +94,5 @@ internal static class Carriers
 
     public static bool IsCompressed(this Carrier carrier) => carrier is Carrier.CompressedJson or Carrier.CompressedLargeJson;
 
-    public static bool IsTwice(this Carrier carrier) => carrier is Carrier.QueryTwice or Carrier.HeaderTwice or Carrier.FormTwice;
+    public static bool IsSentTwice(this Carrier carrier) => carrier is Carrier.QueryTwice or Carrier.HeaderTwice or Carrier.FormTwice;
 }

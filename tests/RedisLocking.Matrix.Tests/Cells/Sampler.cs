@@ -22,7 +22,7 @@ internal sealed class Sampler(int seed)
            from filtering in Enum.GetValues<Filtering>()
            from container in Enum.GetValues<Container>()
            let application = new ApplicationCell(hosting, routing, attachment, pipeline, binding, filtering, container)
-           where Rules.IsValid(application)
+           where CombinationRules.IsValid(application)
            select application,
     ];
 
@@ -118,7 +118,7 @@ internal sealed class Sampler(int seed)
            from accepts in Enum.GetValues<Accepts>()
            from returns in Enum.GetValues<ReturnValue>()
            let endpoint = new EndpointCell(application, "", shape, kind, whenMissing, accepts, returns)
-           where Rules.IsValid(endpoint)
+           where CombinationRules.IsValid(endpoint)
            select endpoint,
     ];
 
@@ -128,7 +128,7 @@ internal sealed class Sampler(int seed)
         from spelling in Enum.GetValues<Spelling>()
         from secondCarrier in Carriers.SecondCarriers
         let request = new RequestCell(endpoint, entrance, carrier, spelling, secondCarrier)
-        where Rules.IsValid(request)
+        where CombinationRules.IsValid(request)
         select request;
 
     private static EndpointCell[] AssignNames(IEnumerable<EndpointCell> endpoints) =>

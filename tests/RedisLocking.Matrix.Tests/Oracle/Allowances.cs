@@ -19,7 +19,7 @@ internal static class Allowances
         new("a body above MaxBodyBytes", [413],
             (request, _) => request.Carrier.IsLarge() && (!request.Application.UsesAddRedisLocks || HidesArguments(request))),
         new("a value that is sent twice", [400],
-            (request, value) => request.Carrier.IsTwice() && (request.Endpoint.Kind is not Kind.NumberList || value is null)),
+            (request, value) => request.Carrier.IsSentTwice() && (request.Endpoint.Kind is not Kind.NumberList || value is null)),
         new("a body that the binder cannot read either", [400, 415], (request, value) => value is null && HasUnbindableBody(request)),
         new("a body that cannot be read, with inaccessible arguments", [400, 415], (request, _) => HidesArguments(request) && request.Carrier.IsJson()),
     ];

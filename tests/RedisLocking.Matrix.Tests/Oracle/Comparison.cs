@@ -30,9 +30,9 @@ internal sealed class Comparison(Plan plan, Report report)
         await CompareOpenApiAsync(locked);
 
         foreach (var difference in locked.Calls.FindDifferences(baselineCalls))
-            report.Fail(Fault.CallCountChanges, plan.Application, difference);
+            report.RecordFailure(Fault.CallCountChanges, plan.Application, difference);
         foreach (var change in locked.RegistrationChanges)
-            report.Fail(Fault.RegistrationChanges, plan.Application, change);
+            report.RecordFailure(Fault.RegistrationChanges, plan.Application, change);
     }
 
     /// <summary>Sends the request once without contention, and then once for each of its locks while that lock is held.</summary>
@@ -57,7 +57,7 @@ internal sealed class Comparison(Plan plan, Report report)
 
         var lockedOpenApi = JsonNode.Parse(await locked.GetOpenApiAsync());
         foreach (var loss in OpenApiLosses.Find(_baselineOpenApi, lockedOpenApi))
-            report.Fail(Fault.OpenApiLosesEntry, plan.Application, loss);
+            report.RecordFailure(Fault.OpenApiLosesEntry, plan.Application, loss);
     }
 
     private async Task<CallCounts> RunBaselineAsync(Assembly handlers)
@@ -72,7 +72,7 @@ internal sealed class Comparison(Plan plan, Report report)
             if (outcome.IsAccepted || outcome.Runs.Length > 0 || cell.Endpoint.NeverRejects)
                 _baselines.Add((cell, request, outcome));
             if (MustReachHandler(cell) && GetLockValues(outcome, cell).Length == 0)
-                report.Fail(Fault.MatrixDoesNotReachHandler, cell, $"{request}\nbaseline: {outcome}");
+                report.RecordFailure(Fault.MatrixDoesNotReachHandler, cell, $"{request}\nbaseline: {outcome}");
         }
 
         if (plan.Application.HasOpenApi)
@@ -90,9 +90,9 @@ internal sealed class Comparison(Plan plan, Report report)
         catch (Exception failure)
         {
             if (Allowances.AllowsStartupFailure(plan.Application, failure))
-                report.Allow("startup fails: a second route that ForRoute does not select");
+                report.RecordAllowance("startup fails: a second route that ForRoute does not select");
             else
-                report.Fail(Fault.StartFails, plan.Application, failure.Message);
+                report.RecordFailure(Fault.StartFails, plan.Application, failure.Message);
             return false;
         }
     }
@@ -100,9 +100,9 @@ internal sealed class Comparison(Plan plan, Report report)
     private void CheckChangedResponse(RequestCell cell, string? value, RequestOutcome uncontended, string details)
     {
         if (Allowances.FindPermittedRejection(cell, value, uncontended) is { } reason)
-            report.Allow($"rejected: {reason}");
+            report.RecordAllowance($"rejected: {reason}");
         else
-            report.Fail(Fault.ResponseChanges, cell, details);
+            report.RecordFailure(Fault.ResponseChanges, cell, details);
     }
 
     private async Task ContendAsync(RunningApplication locked, RequestCell cell, TestRequest request, string value, RequestOutcome uncontended)
@@ -111,7 +111,7 @@ internal sealed class Comparison(Plan plan, Report report)
         await using var lease = await locked.Locks.Mutex(name).TryAcquireAsync();
         if (lease is null)
         {
-            report.Fail(Fault.LockStaysHeld, cell, $"{request}\nafter: {uncontended}");
+            report.RecordFailure(Fault.LockStaysHeld, cell, $"{request}\nafter: {uncontended}");
             return;
         }
 
@@ -123,17 +123,17 @@ internal sealed class Comparison(Plan plan, Report report)
         else if (contended.Status == 409)
             report.CountConflict(cell);
         else if (uncontended.IsAccepted)
-            report.Fail(Fault.ConflictIsNot409, cell, details);
+            report.RecordFailure(Fault.ConflictIsNot409, cell, details);
     }
 
     private void CheckUnlockedRun(RequestCell cell, StartupLog log, string details)
     {
         if (Allowances.FindNotice(cell, log) is not { } notice)
-            report.Fail(Fault.RunsUnlockedSilently, cell, details);
+            report.RecordFailure(Fault.RunsUnlockedSilently, cell, details);
         else if (Allowances.FindReasonForNotice(cell, notice) is { } reason)
-            report.Allow($"unlocked after a notice: {reason}");
+            report.RecordAllowance($"unlocked after a notice: {reason}");
         else
-            report.Fail(Fault.RunsUnlockedAfterWarning, cell, $"{details}\nstartup log: {notice.Text}");
+            report.RecordFailure(Fault.RunsUnlockedAfterWarning, cell, $"{details}\nstartup log: {notice.Text}");
     }
 
     /// <summary>Returns the values that identify the locks of the handler's argument, or none unless the handler ran exactly once.</summary>

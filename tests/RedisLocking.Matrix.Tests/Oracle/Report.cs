@@ -44,9 +44,9 @@ internal sealed class Report
             _conflicted[coordinate] = true;
     }
 
-    public void Allow(string reason) => _allowed.AddOrUpdate(reason, 1, (_, count) => count + 1);
+    public void RecordAllowance(string reason) => _allowed.AddOrUpdate(reason, 1, (_, count) => count + 1);
 
-    public void Fail(Fault fault, ApplicationCell application, string details) => _failures.Enqueue(new(fault, application, Request: null, details));
+    public void RecordFailure(Fault fault, ApplicationCell application, string details) => _failures.Enqueue(new(fault, application, Request: null, details));
 
-    public void Fail(Fault fault, RequestCell cell, string details) => _failures.Enqueue(new(fault, cell.Application, cell, details));
+    public void RecordFailure(Fault fault, RequestCell cell, string details) => _failures.Enqueue(new(fault, cell.Application, cell, details));
 }

@@ -111,7 +111,7 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
             await running.NextAsync();
         }
 
-        _network.BytesToClient.ShouldBeLessThan(Watch.MaxBytes + (3 * StoreLimits.MaxValueBytes));
+        _network.BytesToClient.ShouldBeLessThan(Watch.MaxBacklogBytes + (3 * StoreLimits.MaxValueBytes));
 
         async Task WriteAsync(string large) => await _writer.ChangeAllAsync([EntryChange.Put("large", large), EntryChange.Put("small", "")]);
     }

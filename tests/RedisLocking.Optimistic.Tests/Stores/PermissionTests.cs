@@ -16,7 +16,7 @@ public sealed class PermissionTests : IAsyncLifetime
     [Fact]
     public async Task Store_operations_work_with_the_documented_permissions()
     {
-        await _redis.AllowOnlyAsync(DocumentedPermissions.For("versioned values"));
+        await _redis.AllowOnlyAsync(DocumentedPermissions.GetRequiredRules("versioned values"));
         await using var store = CreateStore();
         await using var locks = new RedisLockProvider(
             new RedisLockOptions { ConnectionString = _redis.Server.ConnectionString, OperationDeadline = TestTimeouts.ServerCall });
@@ -31,7 +31,7 @@ public sealed class PermissionTests : IAsyncLifetime
     [Fact]
     public async Task Listing_works_with_the_documented_permissions()
     {
-        await _redis.AllowOnlyAsync([.. DocumentedPermissions.For("versioned values"), .. DocumentedPermissions.Row("listing versioned values")]);
+        await _redis.AllowOnlyAsync([.. DocumentedPermissions.GetRequiredRules("versioned values"), .. DocumentedPermissions.GetRowRules("listing versioned values")]);
         await using var store = CreateStore();
         await store.PutAsync("settings", 1);
 
@@ -45,13 +45,13 @@ public sealed class PermissionTests : IAsyncLifetime
     [Fact]
     public async Task Lifetimes_work_with_the_documented_permissions_and_write_nothing_without_them()
     {
-        await _redis.AllowOnlyAsync(DocumentedPermissions.For("versioned values"));
+        await _redis.AllowOnlyAsync(DocumentedPermissions.GetRequiredRules("versioned values"));
         await using var store = CreateStore();
         (await Should.ThrowAsync<StoreUnavailableException>(async () => await store.PutAsync("settings", 1, Lifetime.Of(TimeSpan.FromMilliseconds(1)))))
             .Message.ShouldContain("lacks a permission");
         (await store.GetAsync<int>("settings")).ShouldBeNull();
 
-        await _redis.AllowOnlyAsync([.. DocumentedPermissions.For("versioned values"), .. DocumentedPermissions.Row("lifetimes of versioned values")]);
+        await _redis.AllowOnlyAsync([.. DocumentedPermissions.GetRequiredRules("versioned values"), .. DocumentedPermissions.GetRowRules("lifetimes of versioned values")]);
         await using var locks = new RedisLockProvider(
             new RedisLockOptions { ConnectionString = _redis.Server.ConnectionString, OperationDeadline = TestTimeouts.ServerCall });
         await using var lease = await locks.Mutex("account").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
@@ -65,7 +65,7 @@ public sealed class PermissionTests : IAsyncLifetime
     [Fact]
     public async Task History_works_with_the_documented_permissions()
     {
-        await _redis.AllowOnlyAsync([.. DocumentedPermissions.For("versioned values"), .. DocumentedPermissions.Row("history of versioned values")]);
+        await _redis.AllowOnlyAsync([.. DocumentedPermissions.GetRequiredRules("versioned values"), .. DocumentedPermissions.GetRowRules("history of versioned values")]);
         await using var store = CreateStore();
         await store.History.EnableAsync(new HistoryLimits { MaxVersions = 2, MaxAge = TimeSpan.FromHours(1), MaxAgeOfDeleted = TimeSpan.FromMinutes(1) });
 
@@ -95,7 +95,7 @@ public sealed class PermissionTests : IAsyncLifetime
         await administrator.History.EnableAsync(new HistoryLimits { MaxVersions = 1 });
         await administrator.PutAsync("settings", 0);
         var initial = (await administrator.PutAsync("settings", 1)).ModifyRevision;
-        await _redis.AllowOnlyAsync(DocumentedPermissions.For("versioned values"));
+        await _redis.AllowOnlyAsync(DocumentedPermissions.GetRequiredRules("versioned values"));
         await using var writer = CreateStore();
 
         var exception = await Should.ThrowAsync<StoreUnavailableException>(
@@ -116,7 +116,7 @@ public sealed class PermissionTests : IAsyncLifetime
     [InlineData("time")]
     public async Task Missing_permission_is_reported_as_a_permission_error(string missing)
     {
-        await _redis.AllowOnlyAsync(DocumentedPermissions.For("versioned values").Where(rule => rule != $"+{missing}"));
+        await _redis.AllowOnlyAsync(DocumentedPermissions.GetRequiredRules("versioned values").Where(rule => rule != $"+{missing}"));
         await using var store = CreateStore();
 
         var exception = await Should.ThrowAsync<StoreUnavailableException>(() => RunBasicOperationsAsync(store));

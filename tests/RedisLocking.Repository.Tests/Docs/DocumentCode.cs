@@ -7,29 +7,29 @@ internal sealed partial record DocumentCode(string Location, string? Region, str
 {
     public static IReadOnlyList<DocumentCode> Find(string path, string markdown)
     {
-        var found = new List<DocumentCode>();
+        var blocks = new List<DocumentCode>();
         var lines = markdown.ReplaceLineEndings("\n").Split('\n');
-        for (var open = 0; open < lines.Length; open++)
+        for (var openIndex = 0; openIndex < lines.Length; openIndex++)
         {
-            if (!Fence().IsMatch(lines[open]))
+            if (!Fence().IsMatch(lines[openIndex]))
                 continue;
-            var close = Array.FindIndex(lines, open + 1, line => line.Trim() == "```");
-            if (close < 0)
-                throw new FormatException($"{path}:{open + 1}: the code block is not closed.");
-            if (CSharpFence().IsMatch(lines[open]))
-                found.Add(new($"{path}:{open + 1}", GetSnippetName(lines, open), CodeText.Outdent(lines[(open + 1)..close])));
-            open = close;
+            var closeIndex = Array.FindIndex(lines, openIndex + 1, line => line.Trim() == "```");
+            if (closeIndex < 0)
+                throw new FormatException($"{path}:{openIndex + 1}: the code block is not closed.");
+            if (CSharpFence().IsMatch(lines[openIndex]))
+                blocks.Add(new($"{path}:{openIndex + 1}", GetSnippetName(lines, openIndex), CodeText.Outdent(lines[(openIndex + 1)..closeIndex])));
+            openIndex = closeIndex;
         }
-        return found;
+        return blocks;
     }
 
     // The line above the opening fence can specify the region, as in "<!-- snippet: quick-start -->".
-    private static string? GetSnippetName(string[] lines, int open)
+    private static string? GetSnippetName(string[] lines, int openIndex)
     {
-        if (open == 0)
+        if (openIndex == 0)
             return null;
 
-        var match = SnippetComment().Match(lines[open - 1]);
+        var match = SnippetComment().Match(lines[openIndex - 1]);
         return match.Success ? match.Groups["name"].Value : null;
     }
 

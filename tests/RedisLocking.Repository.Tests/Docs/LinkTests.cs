@@ -56,7 +56,7 @@ public sealed partial class LinkTests
     [InlineData("[a](https://example.org/nothing)")]
     [InlineData("```\n[a](nothing.md)\n```")]
     [InlineData("`[a](nothing.md)`")]
-    public void Valid_link_is_not_reported(string markdown) => Violations(markdown).ShouldBeEmpty();
+    public void Valid_link_is_not_reported(string markdown) => FindViolations(markdown).ShouldBeEmpty();
 
     [Theory]
     [InlineData("[a](nothing.md)", "docs/a.md: nothing.md leads to docs/nothing.md, which does not exist")]
@@ -64,11 +64,11 @@ public sealed partial class LinkTests
     [InlineData("[a](b.md#three)", "docs/a.md: docs/b.md has no heading for b.md#three")]
     [InlineData("[a](#one-two)", "docs/a.md: docs/a.md has no heading for #one-two")]
     [InlineData("[a](../../b.md)", "docs/a.md: ../../b.md leads to ../../b.md, which does not exist")]
-    public void Broken_link_is_reported(string markdown, string violation) => Violations(markdown).ShouldBe([violation]);
+    public void Broken_link_is_reported(string markdown, string violation) => FindViolations(markdown).ShouldBe([violation]);
 
     private static IEnumerable<string> GetLinkedFiles(string page) => MarkdownPage.Read(page).Links.Select(link => LinkRules.Resolve(page, link.Split('#')[0]));
 
-    private static IReadOnlyList<string> Violations(string markdown)
+    private static IReadOnlyList<string> FindViolations(string markdown)
     {
         MarkdownPage[] pages = [MarkdownPage.Parse("docs/a.md", markdown), MarkdownPage.Parse("docs/b.md", "# One, *two*\n\n## `One` two\n")];
         return LinkRules.FindViolations(pages, path => pages.Any(page => page.Path == path));

@@ -12,10 +12,10 @@ public sealed partial class NamedTestTests
     public void Every_test_mentioned_in_a_page_exists()
     {
         var sources = string.Concat(RepositoryFiles.Find("tests", "*.cs").Select(RepositoryFiles.Read));
-        var named = ContributorPages.SelectMany(page => NamesIn(RepositoryFiles.Read(page))).ToHashSet(StringComparer.Ordinal);
+        var mentionedTests = ContributorPages.SelectMany(page => FindTestNames(RepositoryFiles.Read(page))).ToHashSet(StringComparer.Ordinal);
 
-        named.Count.ShouldBeGreaterThan(50);
-        named.Where(name => !sources.Contains(name, StringComparison.Ordinal)).ShouldBeEmpty();
+        mentionedTests.Count.ShouldBeGreaterThan(50);
+        mentionedTests.Where(name => !sources.Contains(name, StringComparison.Ordinal)).ShouldBeEmpty();
     }
 
     [Fact]
@@ -24,7 +24,7 @@ public sealed partial class NamedTestTests
         string[] pages = [.. RepositoryDocuments.Paths, "CHANGELOG.md", "SECURITY.md", .. RepositoryFiles.Find("charts", "*.md")];
 
         pages.Except(ContributorPages, StringComparer.Ordinal)
-            .SelectMany(page => NamesIn(RepositoryFiles.Read(page)).Select(name => $"{page}: move {name} to docs/contributing/protocol.md"))
+            .SelectMany(page => FindTestNames(RepositoryFiles.Read(page)).Select(name => $"{page}: move {name} to docs/contributing/protocol.md"))
             .ShouldBeEmpty();
     }
 
@@ -32,10 +32,10 @@ public sealed partial class NamedTestTests
     [InlineData("`A_lease_is_lost` and `LeaseTests`", new[] { "A_lease_is_lost", "LeaseTests" })]
     [InlineData("`Parse_Nothing_Throws`", new[] { "Parse_Nothing_Throws" })]
     [InlineData("`OTEL_EXPORTER_OTLP_ENDPOINT`, `TestLocks` and `max_hold`", new string[0])]
-    public void Test_name_pattern_matches_only_test_methods_and_classes(string markdown, string[] names) => NamesIn(markdown).ShouldBe(names);
+    public void Test_name_pattern_matches_only_test_methods_and_classes(string markdown, string[] names) => FindTestNames(markdown).ShouldBe(names);
 
     // All-uppercase names are environment variables.
-    private static IEnumerable<string> NamesIn(string markdown) =>
+    private static IEnumerable<string> FindTestNames(string markdown) =>
         TestName().Matches(markdown).Select(match => match.Groups["name"].Value).Where(name => name.Any(char.IsLower));
 
     [GeneratedRegex("`(?<name>[A-Z][A-Za-z0-9]*((_[A-Za-z0-9]+){2,}|Tests))`", RegexOptions.ExplicitCapture)]

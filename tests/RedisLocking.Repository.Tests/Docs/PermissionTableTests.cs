@@ -8,18 +8,18 @@ namespace RedisLocking.Repository.Tests.Docs;
 public sealed partial class PermissionTableTests
 {
     // The features in these folders also run SCAN outside their scripts.
-    private static readonly string[] Scanning = ["src/RedisLocking/Administration", "src/RedisLocking.Optimistic/Listing"];
+    private static readonly string[] FoldersThatScan = ["src/RedisLocking/Administration", "src/RedisLocking.Optimistic/Listing"];
 
     // The commands that the client sends directly.
-    private static readonly string[] Sent = ["eval", "evalsha", "subscribe", "unsubscribe"];
+    private static readonly string[] ClientCommands = ["eval", "evalsha", "subscribe", "unsubscribe"];
 
     // Scripts call this command only if TIME is rejected. It's documented in the table for other servers.
-    private static readonly string[] TimeFallback = ["pexpireat"];
+    private static readonly string[] TimeFallbackCommands = ["pexpireat"];
 
     [Fact]
     public void First_permission_row_lists_the_mutex_commands()
     {
-        var documented = GetDocumentedCommands(DocumentedPermissions.Mutexes).Except(Sent).Concat(TimeFallback);
+        var documented = GetDocumentedCommands(DocumentedPermissions.Mutexes).Except(ClientCommands).Concat(TimeFallbackCommands);
         var used = GetUsedCommands(
             "src/RedisLocking/Scripting",
             "src/RedisLocking/Mutexes",
@@ -51,9 +51,9 @@ public sealed partial class PermissionTableTests
     public void Documented_ACL_command_covers_all_lock_types()
     {
         string[] features = [DocumentedPermissions.Mutexes, "reader-writer locks", "administration", "elections"];
-        var rules = features.SelectMany(DocumentedPermissions.Row).Distinct();
+        var rules = features.SelectMany(DocumentedPermissions.GetRowRules).Distinct();
 
-        DocumentedPermissions.Line.Order(StringComparer.Ordinal).ShouldBe(rules.Order(StringComparer.Ordinal));
+        DocumentedPermissions.SetUserRules.Order(StringComparer.Ordinal).ShouldBe(rules.Order(StringComparer.Ordinal));
     }
 
     private static HashSet<string> GetUsedCommands(params string[] folders)
@@ -62,7 +62,7 @@ public sealed partial class PermissionTableTests
             .SelectMany(path => RedisCall().Matches(RepositoryFiles.Read(path)))
             .Select(call => call.Groups["name"].Value.ToLowerInvariant())
             .ToHashSet();
-        if (folders.Intersect(Scanning).Any())
+        if (folders.Intersect(FoldersThatScan).Any())
             commands.Add("scan");
 
         return commands;
@@ -70,7 +70,7 @@ public sealed partial class PermissionTableTests
 
     // An ACL rule such as "+get" allows a command. A rule such as "+@connection" allows a category, and is skipped.
     private static IEnumerable<string> GetDocumentedCommands(string feature) =>
-        DocumentedPermissions.Row(feature)
+        DocumentedPermissions.GetRowRules(feature)
             .Where(rule => rule.StartsWith('+') && rule[1] != '@')
             .Select(rule => rule[1..]);
 

@@ -7,7 +7,7 @@ public sealed class ProgramTests
     [Fact]
     public void The_complete_programs_in_the_documents_compile()
     {
-        var programs = RepositoryDocuments.Code().Where(code => code.Region is null && ProgramText.IsProgram(code.Text)).ToList();
+        var programs = RepositoryDocuments.FindCodeBlocks().Where(code => code.Region is null && ProgramText.IsProgram(code.Text)).ToList();
 
         programs.ShouldNotBeEmpty();
         programs.SelectMany(code => ProgramText.Compile(code.Text).Select(error => $"{code.Location}: {error}")).ShouldBeEmpty();

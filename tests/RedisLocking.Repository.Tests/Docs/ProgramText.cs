@@ -28,15 +28,15 @@ internal static class ProgramText
 
     /// <summary>Compiles the file as part of an application that references every package.</summary>
     /// <returns>The errors and warnings.</returns>
-    public static IReadOnlyList<string> Compile(string code) => Problems(CreateCompilation(code).GetDiagnostics());
+    public static IReadOnlyList<string> Compile(string code) => GetErrorsAndWarnings(CreateCompilation(code).GetDiagnostics());
 
     /// <summary>Compiles the file in the same way, and writes <c>Program.dll</c> into the folder.</summary>
     /// <returns>The errors and warnings.</returns>
     public static IReadOnlyList<string> Build(string code, string folder) =>
-        Problems(CreateCompilation(code).Emit(Path.Combine(folder, "Program.dll")).Diagnostics);
+        GetErrorsAndWarnings(CreateCompilation(code).Emit(Path.Combine(folder, "Program.dll")).Diagnostics);
 
-    private static string[] Problems(IEnumerable<Diagnostic> diagnostics) =>
-        [.. diagnostics.Where(found => found.Severity >= DiagnosticSeverity.Warning).Select(found => found.ToString())];
+    private static string[] GetErrorsAndWarnings(IEnumerable<Diagnostic> diagnostics) =>
+        [.. diagnostics.Where(diagnostic => diagnostic.Severity >= DiagnosticSeverity.Warning).Select(diagnostic => diagnostic.ToString())];
 
     private static CSharpCompilation CreateCompilation(string code)
     {

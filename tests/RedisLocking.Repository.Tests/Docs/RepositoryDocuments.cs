@@ -6,5 +6,5 @@ internal static class RepositoryDocuments
     public static IReadOnlyList<string> Paths { get; } =
         ["README.md", .. RepositoryFiles.Find("docs", "*.md"), .. RepositoryFiles.Find("samples", "*.md"), .. RepositoryFiles.Find("src", "README.md")];
 
-    public static IReadOnlyList<DocumentCode> Code() => [.. Paths.SelectMany(path => DocumentCode.Find(path, RepositoryFiles.Read(path)))];
+    public static IReadOnlyList<DocumentCode> FindCodeBlocks() => [.. Paths.SelectMany(path => DocumentCode.Find(path, RepositoryFiles.Read(path)))];
 }

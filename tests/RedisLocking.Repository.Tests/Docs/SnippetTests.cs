@@ -23,7 +23,7 @@ public sealed class SnippetTests
                 File.WriteAllText(RepositoryFiles.FullPath(path), SnippetWriter.Rewrite(RepositoryFiles.Read(path), regions));
         }
 
-        SnippetRules.FindViolations(RepositoryDocuments.Code(), regions).ShouldBeEmpty();
+        SnippetRules.FindViolations(RepositoryDocuments.FindCodeBlocks(), regions).ShouldBeEmpty();
     }
 
     [Theory]
@@ -35,17 +35,17 @@ public sealed class SnippetTests
         var before = "<!-- snippet: use -->\n```csharp\nold\n```\n\n```csharp\nother\n```\n";
         var after = before.Replace("old", "var a = 1;\nif (a > 0)\n    a = 2;");
 
-        SnippetWriter.Rewrite(Indented(before), regions).ShouldBe(Indented(after));
+        SnippetWriter.Rewrite(Indent(before), regions).ShouldBe(Indent(after));
 
-        string Indented(string text) => string.Join('\n', text.Split('\n').Select(line => line.Length == 0 ? line : indentation + line));
+        string Indent(string text) => string.Join('\n', text.Split('\n').Select(line => line.Length == 0 ? line : indentation + line));
     }
 
     [Fact]
-    public void Snippet_with_different_indentation_is_not_reported() => Violations(Markdown, Source).ShouldBeEmpty();
+    public void Snippet_with_different_indentation_is_not_reported() => FindViolations(Markdown, Source).ShouldBeEmpty();
 
     [Fact]
     public void Outdated_snippet_is_reported_with_the_compiled_code() =>
-        Violations(Markdown, Source.Replace("a = 2", "a = 3")).ShouldHaveSingleItem()
+        FindViolations(Markdown, Source.Replace("a = 2", "a = 3")).ShouldHaveSingleItem()
             .ShouldBe("README.md:4: differs from Snippet.cs:1, which reads\nvar a = 1;\nif (a > 0)\n    a = 3;");
 
     [Theory]
@@ -53,24 +53,24 @@ public sealed class SnippetTests
     [InlineData("```cs")]
     [InlineData("   ```C#")]
     public void Code_block_without_a_snippet_name_is_reported(string fence) =>
-        Violations($"{fence}\nvar a = 1;\n```\n", "").ShouldHaveSingleItem().ShouldStartWith("README.md:1: this C# block isn't compiled");
+        FindViolations($"{fence}\nvar a = 1;\n```\n", "").ShouldHaveSingleItem().ShouldStartWith("README.md:1: this C# block isn't compiled");
 
     [Fact]
     public void Complete_program_needs_no_snippet_name() =>
-        Violations("```csharp\nusing RedisLocking;\n\nvar a = 1;\n```\n", "").ShouldBeEmpty();
+        FindViolations("```csharp\nusing RedisLocking;\n\nvar a = 1;\n```\n", "").ShouldBeEmpty();
 
     [Fact]
     public void Snippet_name_without_a_region_is_reported() =>
-        Violations(Markdown, "").ShouldBe(["README.md:4: there is no region use"]);
+        FindViolations(Markdown, "").ShouldBe(["README.md:4: there is no region use"]);
 
     [Fact]
     public void Region_that_no_document_uses_is_reported() =>
-        Violations("```sh\ndotnet run # ```csharp\n```\n", Source).ShouldBe(["Snippet.cs:1: no document shows the region use"]);
+        FindViolations("```sh\ndotnet run # ```csharp\n```\n", Source).ShouldBe(["Snippet.cs:1: no document shows the region use"]);
 
     [Fact]
     public void Duplicate_region_names_are_reported() =>
-        Violations(Markdown, Source + Source).ShouldBe(["Snippet.cs:1 and Snippet.cs:6 are both named use"]);
+        FindViolations(Markdown, Source + Source).ShouldBe(["Snippet.cs:1 and Snippet.cs:6 are both named use"]);
 
-    private static IReadOnlyList<string> Violations(string markdown, string source) =>
+    private static IReadOnlyList<string> FindViolations(string markdown, string source) =>
         SnippetRules.FindViolations(DocumentCode.Find("README.md", markdown), SourceRegion.Find("Snippet.cs", source));
 }

@@ -7,19 +7,19 @@ internal sealed partial record SourceRegion(string Location, string Name, string
 {
     public static IReadOnlyList<SourceRegion> Find(string path, string source)
     {
-        var found = new List<SourceRegion>();
+        var regions = new List<SourceRegion>();
         var lines = source.ReplaceLineEndings("\n").Split('\n');
-        for (var open = 0; open < lines.Length; open++)
+        for (var openIndex = 0; openIndex < lines.Length; openIndex++)
         {
-            if (Start().Match(lines[open]) is not { Success: true } start)
+            if (Start().Match(lines[openIndex]) is not { Success: true } start)
                 continue;
-            var close = Array.FindIndex(lines, open + 1, line => line.Trim() == "#endregion");
-            if (close < 0)
-                throw new FormatException($"{path}:{open + 1}: the region is not closed.");
-            found.Add(new($"{path}:{open + 1}", start.Groups["name"].Value, CodeText.Outdent(lines[(open + 1)..close])));
-            open = close;
+            var closeIndex = Array.FindIndex(lines, openIndex + 1, line => line.Trim() == "#endregion");
+            if (closeIndex < 0)
+                throw new FormatException($"{path}:{openIndex + 1}: the region is not closed.");
+            regions.Add(new($"{path}:{openIndex + 1}", start.Groups["name"].Value, CodeText.Outdent(lines[(openIndex + 1)..closeIndex])));
+            openIndex = closeIndex;
         }
-        return found;
+        return regions;
     }
 
     [GeneratedRegex("^ *#region (?<name>.+?) *$", RegexOptions.ExplicitCapture)]

@@ -37,7 +37,7 @@ public sealed partial class FinishedShopTests(PackedClone clone)
         var markdown = RepositoryFiles.Read(page);
         var folder = clone.CreateEmptyFolder($"Committed-{Path.GetFileNameWithoutExtension(page)}");
         var commands = QuickStart.GetInstallCommands(markdown);
-        commands.ShouldContain(QuickStart.Pack);
+        commands.ShouldContain(QuickStart.PackCommand);
         await clone.RunAsync(folder, string.Join(" && ", commands.Select(AdaptInstallCommand)));
         var project = Directory.GetDirectories(folder).ShouldHaveSingleItem();
         await File.WriteAllTextAsync(Path.Combine(project, "Program.cs"), Walkthrough.Parse(markdown).Programs[^1]);
@@ -57,7 +57,7 @@ public sealed partial class FinishedShopTests(PackedClone clone)
     // Reuses the packages that the fixture has built, and avoids the public feed.
     private string AdaptInstallCommand(string command) => command switch
     {
-        _ when command == QuickStart.Pack => $"cp -R '{clone.Packages.FullName}' {QuickStart.FeedFolder}",
+        _ when command == QuickStart.PackCommand => $"cp -R '{clone.Packages.FullName}' {QuickStart.FeedFolder}",
         "dotnet new web" => $"{command} --no-restore",
         "dotnet new nugetconfig" => $"{command} && {PackedClone.ReplacePublicFeed}",
         _ => LimitFloatingVersion(command),
@@ -78,10 +78,10 @@ public sealed partial class FinishedShopTests(PackedClone clone)
 
     private async Task CreateShopAsync(string folder)
     {
-        var add = QuickStart.GetInstallCommands(GettingStarted)
+        var addCommands = QuickStart.GetInstallCommands(GettingStarted)
             .Where(command => command.StartsWith("dotnet add package ", StringComparison.Ordinal))
             .Select(LimitFloatingVersion);
-        await clone.RunAsync(folder, string.Join(" && ", add.Prepend("dotnet new web --no-restore")));
+        await clone.RunAsync(folder, string.Join(" && ", addCommands.Prepend("dotnet new web --no-restore")));
         await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), Walkthrough.Parse(GettingStarted).Programs[^1]);
     }
 

@@ -23,11 +23,11 @@ internal sealed partial record Walkthrough(IReadOnlyList<string> Programs, strin
             switch (block.Groups["language"].Value)
             {
                 case "csharp" when ProgramText.IsProgram(text):
-                    Save(text);
+                    AddProgram(text);
                     break;
                 case "diff":
                     var hunks = text.Split("\n\n");
-                    Save(hunks.Aggregate(programs[^1], ApplyHunk));
+                    AddProgram(hunks.Aggregate(programs[^1], ApplyHunk));
                     break;
                 case "sh":
                     script.Append($"{text}\n");
@@ -47,7 +47,7 @@ internal sealed partial record Walkthrough(IReadOnlyList<string> Programs, strin
 
         return new(programs, script.ToString(), output.ToString());
 
-        void Save(string program)
+        void AddProgram(string program)
         {
             script.Append($"program={programs.Count}\n");
             programs.Add(program);

@@ -58,7 +58,7 @@ internal sealed class SourceFolders
         var uses =
             from use in TypeUses
             let usingFolder = GetFolder(use.File)
-            let declaringFolders = use.Type.DeclaringSyntaxReferences.Select(part => GetFolder(part.SyntaxTree.FilePath)).ToHashSet()
+            let declaringFolders = use.Type.DeclaringSyntaxReferences.Select(declaration => GetFolder(declaration.SyntaxTree.FilePath)).ToHashSet()
             where !declaringFolders.Contains(usingFolder)
             from usedFolder in declaringFolders
             select new FolderUse(usingFolder, usedFolder, $"{use.File}:{use.Line}");

@@ -25,7 +25,7 @@ public sealed class AnalyzerPackageTests(PackedClone clone)
             }
             """);
 
-        Reported(output).ShouldBe(
+        GetDiagnostics(output).ShouldBe(
             ["Program.cs(7,error RL0001", "Program.cs(8,warning RL0002", "Program.cs(10,warning RL0003", "Program.cs(11,warning RL0004"],
             ignoreOrder: true,
             output);
@@ -46,7 +46,7 @@ public sealed class AnalyzerPackageTests(PackedClone clone)
             public sealed record Refund(string Id) : IRequest;
             """);
 
-        Reported(output).ShouldBe(["Program.cs(4,warning RL0002"], output);
+        GetDiagnostics(output).ShouldBe(["Program.cs(4,warning RL0002"], output);
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class AnalyzerPackageTests(PackedClone clone)
     }
 
     // A build prints each diagnostic twice: when it occurs, and in the summary.
-    private static IEnumerable<string> Reported(string output) =>
+    private static IEnumerable<string> GetDiagnostics(string output) =>
         output.Split('\n')
             .Where(line => line.Contains(" RL0", StringComparison.Ordinal))
             .Select(ShortenDiagnostic)

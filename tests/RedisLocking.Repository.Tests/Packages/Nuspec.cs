@@ -8,16 +8,16 @@ internal sealed class Nuspec(XDocument document)
 {
     /// <summary>Gets the version range of each dependency, as written.</summary>
     public IReadOnlyDictionary<string, string> Dependencies =>
-        Elements("dependency").ToDictionary(dependency => (string)dependency.Attribute("id")!, dependency => (string)dependency.Attribute("version")!);
+        GetElements("dependency").ToDictionary(dependency => (string)dependency.Attribute("id")!, dependency => (string)dependency.Attribute("version")!);
 
     /// <summary>Gets the RedisLocking dependencies whose analyzers are excluded, which is the NuGet default.</summary>
     public IEnumerable<string> DependenciesWithoutAnalyzers =>
-        Elements("dependency")
+        GetElements("dependency")
             .Where(dependency => ((string?)dependency.Attribute("exclude"))?.Contains("Analyzers", StringComparison.Ordinal) is true)
             .Select(dependency => (string)dependency.Attribute("id")!)
             .Where(id => id.StartsWith("RedisLocking", StringComparison.Ordinal));
 
-    public string? RepositoryAddress => (string?)Elements("repository").Single().Attribute("url");
+    public string? RepositoryAddress => (string?)GetElements("repository").Single().Attribute("url");
 
     public static async Task<Nuspec> ReadAsync(ZipArchive package)
     {
@@ -25,7 +25,7 @@ internal sealed class Nuspec(XDocument document)
         return new Nuspec(await XDocument.LoadAsync(stream, LoadOptions.None, CancellationToken.None));
     }
 
-    public string? Value(string name) => Elements(name).SingleOrDefault()?.Value;
+    public string? GetValue(string name) => GetElements(name).SingleOrDefault()?.Value;
 
-    private IEnumerable<XElement> Elements(string name) => document.Descendants().Where(element => element.Name.LocalName == name);
+    private IEnumerable<XElement> GetElements(string name) => document.Descendants().Where(element => element.Name.LocalName == name);
 }

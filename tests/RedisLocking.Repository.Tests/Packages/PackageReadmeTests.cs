@@ -7,7 +7,7 @@ namespace RedisLocking.Repository.Tests.Packages;
 [Tier.System]
 public sealed class PackageReadmeTests
 {
-    private static readonly string ProjectAddress = ProjectFile.Read("Directory.Build.props").Property("ProjectAddress")!;
+    private static readonly string ProjectAddress = ProjectFile.Read("Directory.Build.props").GetProperty("ProjectAddress")!;
 
     public static TheoryData<string> Packages => [.. PackedProjects.All.Select(project => project.Name)];
 

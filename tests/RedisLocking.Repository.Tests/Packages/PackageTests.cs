@@ -8,7 +8,7 @@ namespace RedisLocking.Repository.Tests.Packages;
 [Tier.System]
 public sealed class PackageTests(PackedClone clone)
 {
-    private static readonly ProjectFile Build = ProjectFile.Read("Directory.Build.props");
+    private static readonly ProjectFile BuildProperties = ProjectFile.Read("Directory.Build.props");
 
     public static TheoryData<string> Packages => [.. PackedProjects.All.Select(project => project.Name)];
 
@@ -29,34 +29,34 @@ public sealed class PackageTests(PackedClone clone)
     public async Task Package_has_its_readme_and_icon_and_metadata(string package)
     {
         await using var archive = clone.Open(package);
-        Files(archive).ShouldContain("icon.png");
+        GetFiles(archive).ShouldContain("icon.png");
         (await ReadAsync(archive, "README.md")).ShouldBe(RepositoryFiles.Read($"src/{package}/README.md"));
 
         var nuspec = await Nuspec.ReadAsync(archive);
-        nuspec.Value("id").ShouldBe(package);
-        nuspec.Value("description").ShouldBe(Project(package).Property("Description"));
-        nuspec.Value("authors").ShouldBe("The RedisLocking authors");
-        nuspec.Value("license").ShouldBe("MIT");
-        nuspec.Value("readme").ShouldBe("README.md");
-        nuspec.Value("icon").ShouldBe("icon.png");
-        nuspec.Value("tags").ShouldNotBeNullOrEmpty();
-        nuspec.Value("projectUrl").ShouldBe(Build.Property("ProjectAddress"));
-        nuspec.RepositoryAddress.ShouldBe(Build.Property("ProjectAddress"));
+        nuspec.GetValue("id").ShouldBe(package);
+        nuspec.GetValue("description").ShouldBe(GetProject(package).GetProperty("Description"));
+        nuspec.GetValue("authors").ShouldBe("The RedisLocking authors");
+        nuspec.GetValue("license").ShouldBe("MIT");
+        nuspec.GetValue("readme").ShouldBe("README.md");
+        nuspec.GetValue("icon").ShouldBe("icon.png");
+        nuspec.GetValue("tags").ShouldNotBeNullOrEmpty();
+        nuspec.GetValue("projectUrl").ShouldBe(BuildProperties.GetProperty("ProjectAddress"));
+        nuspec.RepositoryAddress.ShouldBe(BuildProperties.GetProperty("ProjectAddress"));
     }
 
     [Theory]
     [MemberData(nameof(Libraries))]
     public async Task Library_package_includes_its_documentation_and_symbols_and_dependencies(string package)
     {
-        var project = Project(package);
+        var project = GetProject(package);
         await using var archive = clone.Open(package);
-        Files(archive).ShouldContain($"lib/net10.0/{package}.dll");
-        Files(archive).ShouldContain($"lib/net10.0/{package}.xml");
+        GetFiles(archive).ShouldContain($"lib/net10.0/{package}.dll");
+        GetFiles(archive).ShouldContain($"lib/net10.0/{package}.xml");
         clone.Packages.GetFiles($"{package}.{PackedClone.Version}.snupkg").ShouldHaveSingleItem();
 
         var nuspec = await Nuspec.ReadAsync(archive);
         nuspec.DependenciesWithoutAnalyzers.ShouldBeEmpty();
-        nuspec.Dependencies.Keys.ShouldBe(project.ReferencedProjects().Concat(project.ReferencedPackages()), ignoreOrder: true);
+        nuspec.Dependencies.Keys.ShouldBe(project.GetReferencedProjects().Concat(project.GetReferencedPackages()), ignoreOrder: true);
     }
 
     // NuGet treats a version without brackets as a minimum, and a later version might have different internals.
@@ -77,7 +77,7 @@ public sealed class PackageTests(PackedClone clone)
         await using var archive = clone.Open("RedisLocking");
 
         (await Nuspec.ReadAsync(archive))
-            .Dependencies["StackExchange.Redis"].ShouldBe(ProjectFile.Read("Directory.Packages.props").Property("LeastStackExchangeRedisVersion"));
+            .Dependencies["StackExchange.Redis"].ShouldBe(ProjectFile.Read("Directory.Packages.props").GetProperty("LeastStackExchangeRedisVersion"));
     }
 
     [Theory]
@@ -93,12 +93,12 @@ public sealed class PackageTests(PackedClone clone)
     [MemberData(nameof(Tools))]
     public async Task Tool_package_includes_its_dependencies_and_no_development_files(string package)
     {
-        var project = Project(package);
+        var project = GetProject(package);
         await using var archive = clone.Open(package);
-        var files = Files(archive);
+        var files = GetFiles(archive);
 
         files.ShouldContain("tools/net10.0/any/DotnetToolSettings.xml");
-        foreach (var assembly in project.ReferencedProjects().Concat(project.ReferencedPackages()).Append(project.Assembly))
+        foreach (var assembly in project.GetReferencedProjects().Concat(project.GetReferencedPackages()).Append(project.Assembly))
             files.ShouldContain($"tools/net10.0/any/{assembly}.dll");
         files.ShouldNotContain(file => file.EndsWith(".pdb", StringComparison.Ordinal));
         files.Where(file => file.StartsWith("tools/", StringComparison.Ordinal) && file.EndsWith(".xml", StringComparison.Ordinal))
@@ -122,16 +122,16 @@ public sealed class PackageTests(PackedClone clone)
         foreach (var (folder, dialect) in dialectsByFolder)
         {
             (await ReadAsync(archive, $"sql/{folder}/lock_fence.sql")).ShouldBe(new SqlFence(dialect: dialect).CreateTableScript);
-            Files(archive).ShouldContain($"sql/{folder}/idempotent_answers.sql");
+            GetFiles(archive).ShouldContain($"sql/{folder}/idempotent_answers.sql");
         }
     }
 
     private static bool ExposesInternalsTo(ProjectFile project, string package) =>
-        project.Items("InternalsVisibleTo").Any(friend => ((string)friend.Attribute("Include")!).Split(';').Contains(package));
+        project.GetItems("InternalsVisibleTo").Any(friend => ((string)friend.Attribute("Include")!).Split(';').Contains(package));
 
-    private static ProjectFile Project(string package) => PackedProjects.All.Single(project => project.Name == package);
+    private static ProjectFile GetProject(string package) => PackedProjects.All.Single(project => project.Name == package);
 
-    private static List<string> Files(ZipArchive archive) => [.. archive.Entries.Select(entry => entry.FullName)];
+    private static List<string> GetFiles(ZipArchive archive) => [.. archive.Entries.Select(entry => entry.FullName)];
 
     private static async Task<string> ReadAsync(ZipArchive archive, string file)
     {

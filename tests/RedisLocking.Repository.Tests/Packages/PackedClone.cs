@@ -22,7 +22,7 @@ public sealed class PackedClone : IAsyncLifetime
     /// <summary>The command that replaces the public feed in a new <c>nuget.config</c> with the local package cache.</summary>
     public const string ReplacePublicFeed = "dotnet nuget update source nuget --source \"$NUGET_FALLBACK_PACKAGES\" --configfile nuget.config";
 
-    private static readonly string MachinePackages =
+    private static readonly string MachinePackageCache =
         typeof(PackedClone).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(metadata => metadata.Key == "NuGetPackageRoot").Value!;
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("redislocking-packages-");
@@ -37,7 +37,7 @@ public sealed class PackedClone : IAsyncLifetime
         ["DOTNET_ADD_GLOBAL_TOOLS_TO_PATH"] = "false",
         ["NUGET_PACKAGES"] = Path.Combine(_folder.FullName, "unpacked"),
         // Third-party packages are already in the local cache, because these tests were restored.
-        ["NUGET_FALLBACK_PACKAGES"] = MachinePackages,
+        ["NUGET_FALLBACK_PACKAGES"] = MachinePackageCache,
         ["NuGetAudit"] = "false",
         // Don't leave build processes running.
         ["MSBUILDDISABLENODEREUSE"] = "1",
@@ -74,7 +74,7 @@ public sealed class PackedClone : IAsyncLifetime
     }
 
     /// <summary>Writes <c>nuget.config</c> by using the README's commands. The local package cache replaces the public feed.</summary>
-    public Task AddSourceAsync(string folder) => RunAsync(folder, $"{QuickStart.AddSource} && {ReplacePublicFeed}");
+    public Task AddSourceAsync(string folder) => RunAsync(folder, $"{QuickStart.AddSourceCommand} && {ReplacePublicFeed}");
 
     /// <inheritdoc cref="CommandLine.RunAsync"/>
     public Task<string> RunAsync(string folder, string command) => RunAsync(folder, command, new());
@@ -113,7 +113,7 @@ public sealed class PackedClone : IAsyncLifetime
     private Task<string> PackBuildAsync(string application)
     {
         var configuration = typeof(PackedClone).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
-        var pack = QuickStart.Pack.Replace("../RedisLocking", "\"$REPOSITORY\"", StringComparison.Ordinal);
+        var pack = QuickStart.PackCommand.Replace("../RedisLocking", "\"$REPOSITORY\"", StringComparison.Ordinal);
         return RunAsync(
             application,
             $"{pack} --no-build --configuration {configuration}",
@@ -131,9 +131,9 @@ public sealed class PackedClone : IAsyncLifetime
         await RunAsync(_folder.FullName, $"git clone --quiet file://{origin} RedisLocking");
 
         // Skip the analyzers. They already ran when the tests were built, and they take half of the build time.
-        return await RunAsync(application, QuickStart.Pack, new() { ["Version"] = Version, ["RunAnalyzers"] = "false" });
+        return await RunAsync(application, QuickStart.PackCommand, new() { ["Version"] = Version, ["RunAnalyzers"] = "false" });
     }
 
-    private Task<string> RunAsync(string folder, string command, Dictionary<string, string> more) =>
-        CommandLine.RunAsync(folder, command, _environment.Concat(more).ToDictionary());
+    private Task<string> RunAsync(string folder, string command, Dictionary<string, string> additionalVariables) =>
+        CommandLine.RunAsync(folder, command, _environment.Concat(additionalVariables).ToDictionary());
 }

@@ -6,5 +6,5 @@ namespace RedisLocking.Repository.Tests.Packages;
 internal static class PackedProjects
 {
     public static IReadOnlyList<ProjectFile> All { get; } =
-        [.. ProjectFile.ReadAll("src").Where(project => project.Property("IsPackable") != "false")];
+        [.. ProjectFile.ReadAll("src").Where(project => project.GetProperty("IsPackable") != "false")];
 }

@@ -14,16 +14,16 @@ internal static class QuickStart
     public static string Program => DocumentCode.Find("README.md", Readme).Single(code => code.Region is null).Text;
 
     /// <summary>Gets the command that creates the packages.</summary>
-    public static string Pack => Commands.Single(command => command.StartsWith(PackPrefix, StringComparison.Ordinal));
+    public static string PackCommand => Commands.Single(command => command.StartsWith(PackPrefix, StringComparison.Ordinal));
 
-    /// <summary>Gets the name of the folder to which <see cref="Pack"/> writes the packages.</summary>
-    public static string FeedFolder => Pack.Split(" --output ")[1];
+    /// <summary>Gets the name of the folder to which <see cref="PackCommand"/> writes the packages.</summary>
+    public static string FeedFolder => PackCommand.Split(" --output ")[1];
 
     /// <summary>Gets the commands that add the package source to a new <c>nuget.config</c>.</summary>
-    public static string AddSource => JoinCommands("dotnet new nugetconfig", "dotnet nuget add source ");
+    public static string AddSourceCommand => JoinCommands("dotnet new nugetconfig", "dotnet nuget add source ");
 
     /// <summary>Gets the commands that add the packages to an application.</summary>
-    public static string Add => JoinCommands("dotnet add package ");
+    public static string AddPackagesCommand => JoinCommands("dotnet add package ");
 
     /// <summary>Returns the lines of the page's <c>bash</c> block that builds and installs the packages.</summary>
     public static IReadOnlyList<string> GetInstallCommands(string markdown) =>

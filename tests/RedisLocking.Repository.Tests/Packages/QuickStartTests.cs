@@ -11,8 +11,8 @@ public sealed class QuickStartTests(PackedClone clone)
 {
     private static readonly ProjectFile Versions = ProjectFile.Read("Directory.Packages.props");
 
-    private static readonly string MinClientVersion = Versions.Property("LeastStackExchangeRedisVersion")!;
-    private static readonly string LatestClientVersion = Versions.Property("StackExchangeRedisVersion")!;
+    private static readonly string MinClientVersion = Versions.GetProperty("LeastStackExchangeRedisVersion")!;
+    private static readonly string LatestClientVersion = Versions.GetProperty("StackExchangeRedisVersion")!;
 
     [Fact]
     public Task Quick_start_accepts_one_of_ten_concurrent_requests_in_a_new_application() =>
@@ -62,7 +62,7 @@ public sealed class QuickStartTests(PackedClone clone)
         }
 
         await clone.AddSourceAsync(folder);
-        await clone.RunAsync(folder, QuickStart.Add);
+        await clone.RunAsync(folder, QuickStart.AddPackagesCommand);
         await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), QuickStart.Program);
         (await clone.RunAsync(folder, "dotnet build --output built")).ShouldContain("0 Warning(s)");
         return Path.Combine(folder, "built", $"{name}.dll");

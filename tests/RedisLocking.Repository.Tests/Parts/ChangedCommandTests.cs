@@ -38,7 +38,7 @@ public sealed class ChangedCommandTests : IAsyncLifetime
     {
         _repository.Change(file);
 
-        var targets = await _repository.SelectAsync();
+        var targets = await _repository.GetSelectedTargetsAsync();
 
         expectedTargets.Split(' ').ShouldBeSubsetOf(targets);
         targets.Intersect(unexpectedTargets.Split(' ')).ShouldBeEmpty();
@@ -56,7 +56,7 @@ public sealed class ChangedCommandTests : IAsyncLifetime
     {
         _repository.Change(page);
 
-        (await _repository.SelectAsync()).ShouldBe(expectedTargets);
+        (await _repository.GetSelectedTargetsAsync()).ShouldBe(expectedTargets);
     }
 
     [Theory]
@@ -68,7 +68,7 @@ public sealed class ChangedCommandTests : IAsyncLifetime
         _repository.Change(FencingFile);
         _repository.Change(file);
 
-        (await _repository.SelectAsync()).ShouldBe(["ci"]);
+        (await _repository.GetSelectedTargetsAsync()).ShouldBe(["ci"]);
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class ChangedCommandTests : IAsyncLifetime
         _repository.Change(FencingFile);
         await _repository.CommitAsync();
 
-        var targets = await _repository.SelectAsync(arguments: "");
+        var targets = await _repository.GetSelectedTargetsAsync(arguments: "");
 
         targets.ShouldContain("databases:mongodb");
         targets.ShouldNotContain("Optimistic.Tests");
@@ -103,7 +103,7 @@ public sealed class ChangedCommandTests : IAsyncLifetime
         await _repository.CommitAsync();
         await _repository.RunAsync($"mkdir src/RedisLocking.Fencing && git mv {StoreFile} {FencingFile}");
 
-        var targets = await _repository.SelectAsync();
+        var targets = await _repository.GetSelectedTargetsAsync();
 
         targets.ShouldContain("Optimistic.Tests");
         targets.ShouldContain("databases:mongodb");
@@ -114,8 +114,8 @@ public sealed class ChangedCommandTests : IAsyncLifetime
     {
         _repository.Change(FencingFile);
 
-        (await _repository.SelectAsync("HEAD --part Requests")).ShouldBe(["SetUp.Tests", "Samples.Tests:Accounts,Documents,Registrations"]);
-        (await _repository.SelectAsync("HEAD --part Locks")).ShouldBeEmpty();
+        (await _repository.GetSelectedTargetsAsync("HEAD --part Requests")).ShouldBe(["SetUp.Tests", "Samples.Tests:Accounts,Documents,Registrations"]);
+        (await _repository.GetSelectedTargetsAsync("HEAD --part Locks")).ShouldBeEmpty();
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class ChangedCommandTests : IAsyncLifetime
     {
         List<string> targets = [];
         foreach (var part in PartTable.Current.Parts.Append("Repository"))
-            targets.AddRange(await _repository.SelectAsync($"--all --part {part}"));
+            targets.AddRange(await _repository.GetSelectedTargetsAsync($"--all --part {part}"));
 
         // The projects replace dotnet-test, because each runs all of its tiers. The target clients includes clients:examples.
         var knownTargets = await RunFunctionsAsync("""all_targets; printf "%s\n" "${command_targets[@]}" Benchmarks:build""");

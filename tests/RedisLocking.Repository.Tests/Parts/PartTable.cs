@@ -41,8 +41,8 @@ internal sealed class PartTable(string text)
         var owner = FindOwner(file);
         var usedOwner = FindOwner(usedFile);
         var isUsedPart = GetRows("part").Any(row => row.Key == owner && row.Values.Contains(usedOwner));
-        var isException = GetRows("allow").Any(row => Contains(row.Key, file) && row.Values.Any(path => Contains(path, usedFile)));
-        return owner == usedOwner || isUsedPart || isException;
+        var isExplicitlyAllowed = GetRows("allow").Any(row => Contains(row.Key, file) && row.Values.Any(path => Contains(path, usedFile)));
+        return owner == usedOwner || isUsedPart || isExplicitlyAllowed;
     }
 
     public string[][] GetLayers(string project) =>

@@ -42,7 +42,7 @@ internal sealed class TemporaryRepository : IDisposable
     public Task<(int ExitCode, string Output)> TryRunAsync(string command) => CommandLine.TryRunAsync(_folder.FullName, command, GitEnvironment);
 
     /// <summary>Returns the targets that <c>tests/run.sh changed</c> selects.</summary>
-    public async Task<string[]> SelectAsync(string arguments = "HEAD")
+    public async Task<string[]> GetSelectedTargetsAsync(string arguments = "HEAD")
     {
         var output = await RunAsync($"tests/run.sh changed --list {arguments} 2>/dev/null");
         return output.Split('\n', StringSplitOptions.RemoveEmptyEntries);

@@ -7,7 +7,7 @@ namespace RedisLocking.Repository.Tests.Projects;
 public sealed partial class PackageVersionTests
 {
     private static readonly Dictionary<string, string> Pins = ProjectFile.Read("Directory.Packages.props")
-        .Items("PackageVersion")
+        .GetItems("PackageVersion")
         .ToDictionary(row => (string)row.Attribute("Include")!, row => (string)row.Attribute("Version")!);
 
     public static TheoryData<string> Projects =>
@@ -19,10 +19,10 @@ public sealed partial class PackageVersionTests
     {
         var project = ProjectFile.Read(path);
 
-        project.Items("PackageReference")
+        project.GetItems("PackageReference")
             .SelectMany(reference => reference.Attributes().Select(attribute => attribute.Name).Concat(reference.Elements().Select(child => child.Name)))
             .ShouldNotContain(name => name.LocalName.StartsWith("Version", StringComparison.Ordinal));
-        project.ReferencedPackages().Except(Pins.Keys).ShouldBeEmpty();
+        project.GetReferencedPackages().Except(Pins.Keys).ShouldBeEmpty();
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed partial class PackageVersionTests
     [InlineData("LeastStackExchangeRedisVersion")]
     [InlineData("StackExchangeRedisVersion")]
     public void Redis_client_has_exact_versions_for_libraries_and_for_applications(string property) =>
-        ExactVersion().IsMatch(ProjectFile.Read("Directory.Packages.props").Property(property)!).ShouldBeTrue();
+        ExactVersion().IsMatch(ProjectFile.Read("Directory.Packages.props").GetProperty(property)!).ShouldBeTrue();
 
     [GeneratedRegex(@"^\d+(\.\d+){1,3}$", RegexOptions.NonBacktracking)]
     private static partial Regex ExactVersion();

@@ -18,30 +18,30 @@ internal sealed class ProjectFile
     public string Name => System.IO.Path.GetFileNameWithoutExtension(Path);
 
     /// <summary>Gets the name of the output assembly.</summary>
-    public string Assembly => Property("AssemblyName") ?? Name;
+    public string Assembly => GetProperty("AssemblyName") ?? Name;
 
     /// <summary>Gets a value indicating whether the project is a .NET tool, whose package includes its dependencies.</summary>
-    public bool IsTool => Property("PackAsTool") == "true";
+    public bool IsTool => GetProperty("PackAsTool") == "true";
 
     /// <summary>Gets a value indicating whether the project is a compiler extension, whose types applications never reference.</summary>
-    public bool IsAnalyzer => Property("IsRoslynComponent") == "true";
+    public bool IsAnalyzer => GetProperty("IsRoslynComponent") == "true";
 
     public static ProjectFile Read(string path) => new(path);
 
     public static IReadOnlyList<ProjectFile> ReadAll(string folder) =>
         [.. RepositoryFiles.Find(folder, "*.csproj").Select(Read)];
 
-    public IEnumerable<XElement> Items(string kind) => _document.Descendants(kind);
+    public IEnumerable<XElement> GetItems(string kind) => _document.Descendants(kind);
 
-    public string? Property(string name) => _document.Descendants(name).LastOrDefault()?.Value;
+    public string? GetProperty(string name) => _document.Descendants(name).LastOrDefault()?.Value;
 
     /// <summary>Returns the referenced projects, excluding references that only affect the build order.</summary>
-    public IEnumerable<string> ReferencedProjects() =>
-        Items("ProjectReference")
+    public IEnumerable<string> GetReferencedProjects() =>
+        GetItems("ProjectReference")
             .Where(reference => (string?)reference.Attribute("ReferenceOutputAssembly") != "false")
             .Select(reference => ((string)reference.Attribute("Include")!).Replace('\\', '/'))
             .Select(System.IO.Path.GetFileNameWithoutExtension)!;
 
-    public IEnumerable<string> ReferencedPackages() =>
-        Items("PackageReference").Select(reference => (string?)reference.Attribute("Include")).OfType<string>();
+    public IEnumerable<string> GetReferencedPackages() =>
+        GetItems("PackageReference").Select(reference => (string?)reference.Attribute("Include")).OfType<string>();
 }

@@ -43,14 +43,14 @@ public sealed class ProjectReferenceTests
         var project = ProjectFile.Read(path);
 
         Allowed.ShouldContainKey(project.Name, $"Add a row for {project.Name} to {nameof(ProjectReferenceTests)}.");
-        project.ReferencedProjects().Except(Allowed[project.Name]).ShouldBeEmpty();
+        project.GetReferencedProjects().Except(Allowed[project.Name]).ShouldBeEmpty();
     }
 
     // A linked file has separate static state, and its types differ from the original types.
     [Fact]
     public void Only_projects_that_cannot_reference_the_core_link_files() =>
         ProjectFile.ReadAll("src")
-            .Where(project => project.Items("Compile").Any(file => file.Attribute("Include") is not null))
+            .Where(project => project.GetItems("Compile").Any(file => file.Attribute("Include") is not null))
             .Select(project => project.Name)
             .ShouldBe(["RedisLocking.Abstractions", "RedisLocking.Analyzers"]);
 
@@ -60,7 +60,7 @@ public sealed class ProjectReferenceTests
     {
         var core = ProjectFile.Read("src/RedisLocking.Core/RedisLocking.Core.csproj");
 
-        core.ReferencedPackages().ShouldBe(["Microsoft.Extensions.Hosting.Abstractions"]);
-        core.Items("FrameworkReference").ShouldBeEmpty();
+        core.GetReferencedPackages().ShouldBe(["Microsoft.Extensions.Hosting.Abstractions"]);
+        core.GetItems("FrameworkReference").ShouldBeEmpty();
     }
 }

@@ -16,7 +16,7 @@ public sealed class PublicTypeTests
     [MemberData(nameof(Assemblies))]
     public void Public_classes_are_sealed_or_static(string assembly)
     {
-        var types = ProductAssembly.PublicTypes(assembly).ToList();
+        var types = ProductAssembly.GetPublicTypes(assembly).ToList();
         var exceptionBases = types.Where(IsException).Select(type => type.BaseType!.ToDisplayString());
 
         types.Where(IsOpen).Select(type => type.ToDisplayString()).Except(exceptionBases).ShouldBeEmpty();
@@ -37,7 +37,7 @@ public sealed class PublicTypeTests
         var compilation = CSharpCompilation.Create(
             "MadeUp", [CSharpSyntaxTree.ParseText(declaration)], RuntimeReferences.ByName.Values);
 
-        ProductAssembly.PublicTypes(compilation.Assembly).Any(IsOpen).ShouldBe(open);
+        ProductAssembly.GetPublicTypes(compilation.Assembly).Any(IsOpen).ShouldBe(open);
     }
 
     private static bool IsOpen(INamedTypeSymbol type) =>

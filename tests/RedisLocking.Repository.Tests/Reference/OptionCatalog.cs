@@ -42,7 +42,7 @@ internal static class OptionCatalog
             DeadlockOptions => (Resolve<RedisLockOptions>().Deadlocks, created),
             IdempotencyPolicy => (Resolve<IdempotencyOptions>().DefaultPolicy, created),
             LockPolicy policy => (GetEffectivePolicy(Resolve<LockPolicies>().Default), GetEffectivePolicy(policy)),
-            RedisLockOptions => (WithoutHostValues(Resolve<RedisLockOptions>()), created),
+            RedisLockOptions => (ClearHostValues(Resolve<RedisLockOptions>()), created),
             _ => (((IOptions<object>)host.Services.GetRequiredService(typeof(IOptions<>).MakeGenericType(type))).Value, created),
         };
 
@@ -58,7 +58,7 @@ internal static class OptionCatalog
     }
 
     // These values come from the configuration and the environment of the host above, so they aren't defaults.
-    private static RedisLockOptions WithoutHostValues(RedisLockOptions options)
+    private static RedisLockOptions ClearHostValues(RedisLockOptions options)
     {
         options.ConnectionString = null;
         options.DevelopmentHelp = null;

@@ -15,10 +15,10 @@ public sealed partial class OptionTests
     /// <summary>Maps an options type to its validator. Types that are validated only when they're used aren't included.</summary>
     private static readonly Dictionary<Type, Action<object>> Validators = new()
     {
-        [typeof(RedisLockOptions)] = Validate<RedisLockOptions>((services, options) => services.AddRedisLocking(other => Copy(options, other))),
-        [typeof(InMemoryLockOptions)] = Validate<InMemoryLockOptions>((services, options) => services.AddInMemoryLocking(other => Copy(options, other))),
-        [typeof(RedisStoreOptions)] = Validate<RedisStoreOptions>((services, options) => services.AddRedisOptimisticStore(other => Copy(options, other))),
-        [typeof(DeadlockOptions)] = Validate<InMemoryLockOptions>((services, options) => services.AddInMemoryLocking(other => Copy(options, other.Deadlocks))),
+        [typeof(RedisLockOptions)] = CreateValidator<RedisLockOptions>((services, options) => services.AddRedisLocking(other => Copy(options, other))),
+        [typeof(InMemoryLockOptions)] = CreateValidator<InMemoryLockOptions>((services, options) => services.AddInMemoryLocking(other => Copy(options, other))),
+        [typeof(RedisStoreOptions)] = CreateValidator<RedisStoreOptions>((services, options) => services.AddRedisOptimisticStore(other => Copy(options, other))),
+        [typeof(DeadlockOptions)] = CreateValidator<InMemoryLockOptions>((services, options) => services.AddInMemoryLocking(other => Copy(options, other.Deadlocks))),
         [typeof(LeaseOptions)] = _ => { }, // The property setters validate the values.
         [typeof(LockPolicy)] = _ => { },
         [typeof(IdempotencyPolicy)] = _ => { },
@@ -37,8 +37,8 @@ public sealed partial class OptionTests
         ranges.Count.ShouldBeGreaterThanOrEqualTo(20);
         foreach (var (option, min, max) in ranges)
         {
-            AssertLimit(option, min, outside: Step(min, -1));
-            AssertLimit(option, max, outside: Step(max, 1));
+            AssertLimit(option, min, outside: AddSmallestUnits(min, -1));
+            AssertLimit(option, max, outside: AddSmallestUnits(max, 1));
         }
     }
 
@@ -79,9 +79,9 @@ public sealed partial class OptionTests
         };
     }
 
-    private static object Step(object value, int steps) => value is int number ? number + steps : (TimeSpan)value + TimeSpan.FromMilliseconds(steps);
+    private static object AddSmallestUnits(object value, int steps) => value is int number ? number + steps : (TimeSpan)value + TimeSpan.FromMilliseconds(steps);
 
-    private static bool Accepts(Type type, string property, object value, Action<object> check)
+    private static bool Accepts(Type type, string property, object value, Action<object> validate)
     {
         var options = Activator.CreateInstance(type)!;
         if (options is RedisLockOptions locks)
@@ -93,7 +93,7 @@ public sealed partial class OptionTests
         try
         {
             type.GetProperty(property)!.SetValue(options, value);
-            check(options);
+            validate(options);
             return true;
         }
         catch (Exception exception) when (exception is OptionsValidationException or TargetInvocationException { InnerException: ArgumentException })
@@ -102,7 +102,7 @@ public sealed partial class OptionTests
         }
     }
 
-    private static Action<object> Validate<TOptions>(Action<IServiceCollection, object> add)
+    private static Action<object> CreateValidator<TOptions>(Action<IServiceCollection, object> add)
         where TOptions : class =>
         options =>
         {

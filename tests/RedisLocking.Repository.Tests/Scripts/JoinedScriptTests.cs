@@ -52,13 +52,13 @@ public sealed class JoinedScriptTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var redis = await server.ConnectAsync();
-        static string Locals(int count) => string.Concat(Enumerable.Repeat("local spare ", count));
+        static string DeclareLocals(int count) => string.Concat(Enumerable.Repeat("local spare ", count));
 
         // Confirm that the server enforces the limit, and then that each script has room for one more local.
-        var error = await Should.ThrowAsync<RedisErrorException>(() => redis.SendAsync("SCRIPT", "LOAD", Locals(201)));
+        var error = await Should.ThrowAsync<RedisErrorException>(() => redis.SendAsync("SCRIPT", "LOAD", DeclareLocals(201)));
         error.Message.ShouldContain("200 local variables");
         foreach (var (name, text) in JoinedScripts.All)
-            await Should.NotThrowAsync(() => redis.SendAsync("SCRIPT", "LOAD", Locals(1) + text), name);
+            await Should.NotThrowAsync(() => redis.SendAsync("SCRIPT", "LOAD", DeclareLocals(1) + text), name);
     }
 
     private static async Task<(int ExitCode, string Output)> CheckAsync(IEnumerable<(string Name, string Text)> scripts)

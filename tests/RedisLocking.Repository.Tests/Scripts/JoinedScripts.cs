@@ -9,7 +9,7 @@ internal static class JoinedScripts
 {
     private const BindingFlags Statics = BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
 
-    private static readonly Type Script = typeof(RedisLockProvider).Assembly.GetType("RedisLocking.Scripting.RedisScript", throwOnError: true)!;
+    private static readonly Type ScriptType = typeof(RedisLockProvider).Assembly.GetType("RedisLocking.Scripting.RedisScript", throwOnError: true)!;
 
     /// <summary>Gets each script that the product declares, with and without a hold-off, and each file combined with only its dependencies.</summary>
     public static IReadOnlyList<(string Name, string Text)> All { get; } = Load();
@@ -23,14 +23,14 @@ internal static class JoinedScripts
         foreach (var type in filesByAssembly.SelectMany(files => files.Key.GetTypes()))
             LoadDeclaredScripts(type);
 
-        var loaded = (IDictionary)Script.GetField("ByHash", Statics)!.GetValue(null)!;
-        List<(string, string)> scripts = [.. loaded.Values.Cast<object>().Select(script => (Get(script, "Name"), Get(script, "Text")))];
+        var loaded = (IDictionary)ScriptType.GetField("ByHash", Statics)!.GetValue(null)!;
+        List<(string, string)> scripts = [.. loaded.Values.Cast<object>().Select(script => (GetStringProperty(script, "Name"), GetStringProperty(script, "Text")))];
         foreach (var files in filesByAssembly)
         {
             foreach (var file in files)
             {
-                var script = Script.GetMethod("LoadFrom")!.Invoke(obj: null, [files.Key, file])!;
-                scripts.Add((file, Get(script, "Text")));
+                var script = ScriptType.GetMethod("LoadFrom")!.Invoke(obj: null, [files.Key, file])!;
+                scripts.Add((file, GetStringProperty(script, "Text")));
             }
         }
 
@@ -58,7 +58,7 @@ internal static class JoinedScripts
 
     private static bool TakesHoldOff(MethodInfo method) => HasScript(method.ReturnType) && method.GetParameters() is [{ Name: "holdOff" }];
 
-    private static bool HasScript(Type type) => type == Script || type.GetProperties().Any(property => property.PropertyType == Script);
+    private static bool HasScript(Type type) => type == ScriptType || type.GetProperties().Any(property => property.PropertyType == ScriptType);
 
-    private static string Get(object script, string property) => (string)Script.GetProperty(property)!.GetValue(script)!;
+    private static string GetStringProperty(object script, string property) => (string)ScriptType.GetProperty(property)!.GetValue(script)!;
 }

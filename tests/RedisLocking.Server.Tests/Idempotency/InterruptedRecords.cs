@@ -42,7 +42,7 @@ internal sealed class InterruptedRecords(IIdempotencyRecords inner) : IIdempoten
 
     public async Task RemoveAsync(RecordEntry entry) => await InnerOrThrow.RemoveAsync(entry);
 
-    public async Task CloseAsync(RecordEntry entry) => await InnerOrThrow.CloseAsync(entry);
+    public async Task RemoveIfUnfinishedAsync(RecordEntry entry) => await InnerOrThrow.RemoveIfUnfinishedAsync(entry);
 
     public async Task ShortenAsync(StoredOutcome outcome, TimeSpan ttl, CancellationToken cancellationToken) =>
         await InnerOrThrow.ShortenAsync(outcome, ttl, cancellationToken);

@@ -81,7 +81,7 @@ public sealed class MinHoldTests(RedisServerFixture redis)
 
         public Task RemoveAsync(RecordEntry entry) => Task.CompletedTask;
 
-        public Task CloseAsync(RecordEntry entry) => Task.CompletedTask;
+        public Task RemoveIfUnfinishedAsync(RecordEntry entry) => Task.CompletedTask;
 
         public Task ShortenAsync(StoredOutcome outcome, TimeSpan ttl, CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -18,7 +18,7 @@ public sealed class PermissionTests
     public async Task Service_works_with_only_the_documented_permissions()
     {
         await using var redis = await RestrictedRedis.StartAsync();
-        await redis.AllowOnlyAsync([.. DocumentedPermissions.Line, .. DocumentedFeatures.SelectMany(DocumentedPermissions.Row)]);
+        await redis.AllowOnlyAsync([.. DocumentedPermissions.SetUserRules, .. DocumentedFeatures.SelectMany(DocumentedPermissions.GetRowRules)]);
         string[] settings = ["Redis:KeyPrefix=locks", "Store:KeyPrefix=store", "Redis:OperationDeadline=00:00:30", "Store:OperationDeadline=00:00:30"];
         await using var service = await TestService.StartAsync(redis.Server, settings);
         await using var other = await TestService.StartAsync(redis.Server, settings);

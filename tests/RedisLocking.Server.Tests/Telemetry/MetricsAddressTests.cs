@@ -41,7 +41,7 @@ public sealed class MetricsAddressTests
     [InlineData("http://[::]:80", false)]
     [InlineData("http://locks.example:80", false)]
     public void Metrics_port_is_wider_than_the_service_only_if_all_service_addresses_are_restricted(string urls, bool isWider) =>
-        MetricsPort.IsWiderThanService(new ConfigurationBuilder().AddInMemoryCollection([new("urls", urls)]).Build(), 9090).ShouldBe(isWider);
+        MetricsPort.ListensMoreWidelyThanService(new ConfigurationBuilder().AddInMemoryCollection([new("urls", urls)]).Build(), 9090).ShouldBe(isWider);
 
     [Theory]
     [InlineData("metrics.example")]

@@ -20,16 +20,16 @@ internal sealed class Attempt(Worker worker, Request request, TimeSpan startedAt
     public CancellationToken Cancellation => cancellation;
 
     /// <summary>Gets the total time for which the process had been paused before the call.</summary>
-    public TimeSpan PausedBefore { get; } = worker.Process.TotalPauseTime;
+    public TimeSpan PauseTimeAtStart { get; } = worker.Process.TotalPauseTime;
 
     /// <summary>Gets a value indicating whether the process had an abandoned request in flight at the time of the call.</summary>
-    public bool FollowsAbandoned { get; } = !worker.Process.Host.Abandoned.WaitForAllAsync().IsCompleted;
+    public bool FollowsAbandonedCall { get; } = !worker.Process.Host.Abandoned.WaitForAllAsync().IsCompleted;
 
     /// <summary>Gets the last fencing token of each requested lock at the time of the call.</summary>
-    public required long[] TokensBefore { get; init; }
+    public required long[] LastTokensAtStart { get; init; }
 
-    public TimeSpan? EndedAt { get; set; }
+    public TimeSpan? CompletedAt { get; set; }
 
     /// <summary>Gets the time for which the process has run since the call, excluding pauses.</summary>
-    public TimeSpan RunningTime => Process.RunningTime - (startedAt - PausedBefore);
+    public TimeSpan RunningTime => Process.RunningTime - (startedAt - PauseTimeAtStart);
 }

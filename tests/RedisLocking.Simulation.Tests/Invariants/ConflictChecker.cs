@@ -58,24 +58,24 @@ internal sealed class ConflictChecker(Run run)
     private bool WaitersCauseConflict(string name)
     {
         var mayHoldOff = Scenario.HoldOff is not null && Scenario.LosesData;
-        return name == Request.Main && Scenario.Permits is not null && !mayHoldOff;
+        return name == Request.MainLock && Scenario.Permits is not null && !mayHoldOff;
     }
 
     // A caller that doesn't wait also gets a conflict while its own process is waiting for the lock.
     private bool HadLocalCompetitor(Attempt rejected, string name, TimeSpan since)
     {
-        var hadLocalHolder = run.Referee.Tenures
-            .Where(tenure => tenure.EndedAt is null || tenure.EndedAt >= since)
+        var hadLocalHolder = run.Checks.Tenures
+            .Where(tenure => tenure.ReleaseCompletedAt is null || tenure.ReleaseCompletedAt >= since)
             .Any(tenure => IsCompetitor(tenure.Attempt, rejected, name));
         if (hadLocalHolder)
             return true;
         if (Scenario.HasFaults && rejected.Request.Wait != TimeSpan.Zero)
             return false;
 
-        return run.Referee.Attempts.Exists(other =>
+        return run.Checks.Attempts.Exists(other =>
         {
-            var completedEarlier = other.EndedAt < since;
-            var wasCanceledEarlier = other.EndedAt <= rejected.StartedAt && other.Cancellation.IsCancellationRequested;
+            var completedEarlier = other.CompletedAt < since;
+            var wasCanceledEarlier = other.CompletedAt <= rejected.StartedAt && other.Cancellation.IsCancellationRequested;
             return IsCompetitor(other, rejected, name) && !completedEarlier && !wasCanceledEarlier;
         });
     }
@@ -83,7 +83,7 @@ internal sealed class ConflictChecker(Run run)
     // An AllOf caller holds the first locks while it waits for a later one, and has no lease yet. It detects a loss within one TTL.
     private bool WasHeldByLocalMultiLock(Attempt rejected, string name, TimeSpan since)
     {
-        if (!run.Referee.OpenAttempts.Exists(other => other.Request.Names.Length > 1 && IsCompetitor(other, rejected, name)))
+        if (!run.Checks.OpenAttempts.Exists(other => other.Request.Names.Length > 1 && IsCompetitor(other, rejected, name)))
             return false;
 
         var heldSince = Scenario.LosesData ? since - Scenario.Ttl : since;
@@ -104,7 +104,7 @@ internal sealed class ConflictChecker(Run run)
     // After a fault, or if its calls are reordered, a process can conflict with an ID that it has abandoned.
     private bool CanCauseConflict(string id, Attempt rejected)
     {
-        var mayHaveAbandonedId = Scenario.HasFaults || !Scenario.KeepsOrder || !Scenario.KnowsScripts;
+        var mayHaveAbandonedId = Scenario.HasFaults || !Scenario.KeepsOrder || !Scenario.HasCachedScripts;
         return run.GetProcess(id) != rejected.Process || LeaseIdText.IsReleased(id) || mayHaveAbandonedId;
     }
 }

@@ -32,18 +32,18 @@ internal sealed class FencingTokenChecker(Run run)
 
     public void OnGranted(Tenure tenure)
     {
-        foreach (var (part, lastTokenAtRequest) in tenure.Parts.Zip(tenure.Attempt.TokensBefore))
+        foreach (var (part, lastTokenAtRequest) in tenure.Parts.Zip(tenure.Attempt.LastTokensAtStart))
         {
             var name = part.Name.Value;
             var token = part.FencingToken.Value;
-            var isShared = tenure.Shares(part);
+            var isShared = tenure.IsReadLease(part);
             var (lastOverall, lastExclusive) = _lastTokens.GetValueOrDefault(name);
             if (!_issued.Add((name, token)))
                 throw new InvariantViolationException($"fencing tokens increase: {tenure.Attempt.Worker.Name} got {token}, which was already issued");
 
             // Overlapping acquisitions by readers or of a semaphore have no defined order.
             var minToken = lastOverall;
-            if (name == Request.Main && run.Scenario.Permits > 1)
+            if (name == Request.MainLock && run.Scenario.Permits > 1)
                 minToken = lastTokenAtRequest;
             else if (isShared)
                 minToken = Math.Max(lastTokenAtRequest, lastExclusive);
@@ -63,10 +63,10 @@ internal sealed class FencingTokenChecker(Run run)
         if (run.History.GetLossTime(entry) is not { } lostAt)
             return false;
 
-        var previous = run.Referee.Tenures.FindLast(tenure => tenure.ReleasedAt is not null && tenure.Parts.Any(part => part.Entry == entry));
-        return previous is null || previous.ReleasedAt <= lostAt + run.Scenario.LocalPassBudget;
+        var previous = run.Checks.Tenures.FindLast(tenure => tenure.ReleaseStartedAt is not null && tenure.Parts.Any(part => part.Entry == entry));
+        return previous is null || previous.ReleaseStartedAt <= lostAt + run.Scenario.LocalPassBudget;
     }
 
     private static long GetCounterLead(Server server) =>
-        long.Parse(server.Keys[Server.Counter]?.Text ?? "0", CultureInfo.InvariantCulture) - server.Microseconds;
+        long.Parse(server.Keys[Server.TokenCounterKey]?.Text ?? "0", CultureInfo.InvariantCulture) - server.Microseconds;
 }

@@ -31,7 +31,7 @@ internal sealed class History(Run run)
     /// <summary>Determines whether the key belongs to a lock itself, such as <c>locks:{order:1}</c>. Related keys have a suffix after the brace.</summary>
     public static bool IsLock(string key) => key[^1] == '}';
 
-    public void OnChanged(Server server, string key, Entry? entry)
+    public void OnChanged(Server server, string key, KeyEntry? entry)
     {
         Version++;
         if (IsLock(key) || key.EndsWith(LockKeys.QueueSuffix, StringComparison.Ordinal))
@@ -124,11 +124,11 @@ internal sealed class History(Run run)
             .TakeWhile(change => ShowsOtherWaiter(change.Server, change.Value))
             .Min(change => (TimeSpan?)change.At);
 
-        bool ShowsOtherWaiter(Server server, Entry? entry)
+        bool ShowsOtherWaiter(Server server, KeyEntry? entry)
         {
             if (entry is null || server.ToProcessTime(entry.ExpiresAt) <= run.Now)
                 return false;
-            return isMutex ? entry.Text!.EndsWith(Entry.WaiterMarker) : entry.Members.Any(member => run.GetProcess(member.Name) != process);
+            return isMutex ? entry.Text!.EndsWith(KeyEntry.WaiterMarker) : entry.Members.Any(member => run.GetProcess(member.Name) != process);
         }
     }
 
@@ -139,7 +139,7 @@ internal sealed class History(Run run)
         .Where(holder => holder.ExpiresAt >= server.Keys.Now)
         .Select(holder => holder.Id);
 
-    private static IEnumerable<(string Id, long ExpiresAt)> GetIds(string key, Entry? entry)
+    private static IEnumerable<(string Id, long ExpiresAt)> GetIds(string key, KeyEntry? entry)
     {
         if (entry is null)
             return [];
@@ -161,10 +161,10 @@ internal sealed class History(Run run)
         return changes
             .Skip(firstRelevant)
             .SelectMany(change => GetIds(key, change.Value))
-            .Where(holder => holder.ExpiresAt == Entry.Never || server.ToProcessTime(holder.ExpiresAt + 1) >= since)
+            .Where(holder => holder.ExpiresAt == KeyEntry.Never || server.ToProcessTime(holder.ExpiresAt + 1) >= since)
             .Select(holder => holder.Id);
     }
 
     /// <summary>Represents a write to the key of a lock or its queue. The value is null if the key was deleted.</summary>
-    private readonly record struct Change(TimeSpan At, Server Server, string Key, Entry? Value);
+    private readonly record struct Change(TimeSpan At, Server Server, string Key, KeyEntry? Value);
 }

@@ -30,7 +30,7 @@ internal sealed class HolderChecker(Run run)
     // A running holder might watch only its cancellation token, so the engine must signal it. A paused holder can only check the clock when it resumes.
     public static bool ConsidersHeld(Process process, RedisLease lease)
     {
-        if (process.HasEnded || !lease.IsHeld)
+        if (process.HasExited || !lease.IsHeld)
             return false;
 
         var hasExpiredWhilePaused = process.IsPaused && lease.Entry.IsOver;
@@ -39,7 +39,7 @@ internal sealed class HolderChecker(Run run)
 
     public void Check()
     {
-        foreach (var tenure in run.Referee.OpenTenures)
+        foreach (var tenure in run.Checks.OpenTenures)
         {
             foreach (var part in tenure.Parts)
             {
@@ -58,7 +58,7 @@ internal sealed class HolderChecker(Run run)
         foreach (var part in granted.Parts)
         {
             // The first locks of AllOf have waited for the last one, and a downgrade continues an existing lease.
-            var isNew = granted is { Parts.Length: 1, Attempt: { EndedAt: null, Request.Session: null } };
+            var isNew = granted is { Parts.Length: 1, Attempt: { CompletedAt: null, Request.Session: null } };
             if (isNew && part.Entry.IsOver && granted.Process.ClosingSince is null)
                 throw new InvariantViolationException($"a lock has no conflicting holders: {granted.Attempt.Worker.Name} got a lease that had already expired");
             if (ConsidersHeld(granted.Process, part))
@@ -66,7 +66,7 @@ internal sealed class HolderChecker(Run run)
         }
     }
 
-    public void CheckWasKept(Tenure tenure)
+    public void CheckWasNotLost(Tenure tenure)
     {
         var lost = Array.Find(tenure.Parts, part => part.Entry.WasLost && part.Entry.Loss != LossCause.MaxHold);
         if (lost is not null && MustNotLoseLease(tenure))
@@ -96,10 +96,10 @@ internal sealed class HolderChecker(Run run)
     {
         var others = GetCompetingLeases(granted, part);
         var mainPermits = Scenario.Permits ?? 1;
-        var permits = part.Name == Request.Main ? mainPermits : 1;
+        var permits = part.Name == Request.MainLock ? mainPermits : 1;
 
         if (others.Count >= permits)
-            run.Referee.Releases.OnOverlap([.. others, (granted, part)], permits);
+            run.Checks.Releases.OnOverlap([.. others, (granted, part)], permits);
 
         var holders = others
             .Where(other => ConsidersHeld(other.Tenure.Process, other.Part))
@@ -113,9 +113,9 @@ internal sealed class HolderChecker(Run run)
     private List<(Tenure Tenure, RedisLease Part)> GetCompetingLeases(Tenure granted, RedisLease part)
     {
         var competing =
-            from tenure in run.Referee.OpenTenures
+            from tenure in run.Checks.OpenTenures
             from other in tenure.Parts
-            let areBothReaders = tenure.Shares(other) && granted.Shares(part)
+            let areBothReaders = tenure.IsReadLease(other) && granted.IsReadLease(part)
             where tenure != granted && other.Name == part.Name && !areBothReaders
             select (Tenure: tenure, Part: other);
         return [.. competing];

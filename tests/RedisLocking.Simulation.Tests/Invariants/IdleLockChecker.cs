@@ -12,7 +12,7 @@ namespace RedisLocking.Simulation.Tests.Invariants;
 /// </summary>
 internal sealed class IdleLockChecker(Run run)
 {
-    private static readonly string LockKey = Request.GetKey(Request.Main);
+    private static readonly string LockKey = Request.GetKey(Request.MainLock);
     private static readonly string QueueKey = LockKey + LockKeys.QueueSuffix;
 
     private readonly TimeSpan?[] _idleSince = new TimeSpan?[run.Processes.Length];
@@ -42,7 +42,7 @@ internal sealed class IdleLockChecker(Run run)
         var maxIdleTime = GetMaxIdleTime();
         foreach (var (index, process) in run.Processes.Index())
         {
-            var isRunning = process is { HasEnded: false, IsPaused: false };
+            var isRunning = process is { HasExited: false, IsPaused: false };
             var isIdle = hasCapacity && isRunning && !IsAwaitingAnnouncedExpiration(process) && IsWaiting(process, queued);
             if (isIdle)
                 _idleSince[index] ??= run.Now;
@@ -64,7 +64,7 @@ internal sealed class IdleLockChecker(Run run)
         var maxIdleTime = (2 * WaitTimes.PollInterval) + (6 * Scenario.Latency) + TimeSpan.FromMilliseconds(30);
 
         // A process of an older version doesn't notify waiters when it replaces its handoff window with a shorter TTL.
-        if (Scenario.Ttl < WaitTimes.HandoffWindow && Array.Exists(run.Processes, process => process.IsOlder))
+        if (Scenario.Ttl < WaitTimes.HandoffWindow && Array.Exists(run.Processes, process => process.IsOlderVersion))
             maxIdleTime += WaitTimes.HandoffWindow - Scenario.Ttl;
         return maxIdleTime;
     }
@@ -78,7 +78,7 @@ internal sealed class IdleLockChecker(Run run)
 
     private bool IsWaiting(Process process, Member[] queued) =>
         Array.Exists(queued, entry => run.GetProcess(entry.Name) == process && !_overtakenWithoutAlert.Contains(entry.Name))
-        && run.Referee.OpenAttempts.Exists(attempt => attempt.Process == process && attempt.Request.Names is [Request.Main]);
+        && run.Checks.OpenAttempts.Exists(attempt => attempt.Process == process && attempt.Request.Names is [Request.MainLock]);
 
     // A message announces the start of a handoff window or a MinHold, so a process that reads it after a pause waits for that long again.
     private bool IsAwaitingAnnouncedExpiration(Process process) =>
@@ -94,15 +94,15 @@ internal sealed class IdleLockChecker(Run run)
     // An older process that joins at the head of the queue sends no alert, so the previous head detects it only at its next keep-alive.
     private void TrackJoinAtHead(string[] queued)
     {
-        if (queued is [var head, var overtaken, ..] && !_queuedIds.Contains(head) && run.GetProcess(head).IsOlder)
+        if (queued is [var head, var overtaken, ..] && !_queuedIds.Contains(head) && run.GetProcess(head).IsOlderVersion)
             _overtakenWithoutAlert.Add(overtaken);
         _queuedIds = queued;
     }
 
     private void CheckCapacityIsUsed()
     {
-        var holders = run.Referee.OpenTenures;
-        var waiters = run.Referee.OpenAttempts;
+        var holders = run.Checks.OpenTenures;
+        var waiters = run.Checks.OpenAttempts;
 
         // Allow time for a release, its message, a poll, and two token requests, and the same again for a waiter that left in the meantime.
         var maxUnusedTime = (24 * Scenario.Latency) + (2 * WaitTimes.PollInterval);
@@ -116,12 +116,12 @@ internal sealed class IdleLockChecker(Run run)
         var areAllReaders = holders.TrueForAll(tenure => tenure.Reads) && waiters.TrueForAll(attempt => attempt.Request.Reads);
         var hasCapacity = holders.Count < (Scenario.Permits ?? 1) || areAllReaders;
         var isUnused = waiters.Count > 0 && hasCapacity && !IsHeldForMinHold();
-        var hasNewHolder = _tenureCount != run.Referee.Tenures.Count;
+        var hasNewHolder = _tenureCount != run.Checks.Tenures.Count;
         if (!isUnused)
             _unusedSince = null;
         else if (_unusedSince is null || hasNewHolder)
             _unusedSince = run.Now;
-        _tenureCount = run.Referee.Tenures.Count;
+        _tenureCount = run.Checks.Tenures.Count;
     }
 
     private bool IsHeldForMinHold() => Scenario.MinHold is not null && run.Servers.SelectMany(GetHoldersInRedis).Any(LeaseIdText.IsReleased);

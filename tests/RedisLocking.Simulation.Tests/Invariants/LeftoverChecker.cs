@@ -17,7 +17,7 @@ internal static class LeftoverChecker
         foreach (var id in run.Servers.SelectMany(server => History.GetIds(server, key: null)))
         {
             // A closing provider can't wait for an unresponsive Redis server.
-            var couldCleanUp = run.GetProcess(id) is { HasEnded: false } || run.Scenario.HasNoFaultBut(Fault.Close);
+            var couldCleanUp = run.GetProcess(id) is { HasExited: false } || run.Scenario.HasNoFaultBut(Fault.Close);
 
             // The lock of an expired session is considered free. The ID of a session's lease ends with "@" and the key suffix of the session.
             var isOrphan = id.Split('@') is [_, var session] && run.Servers[0].Keys[$"locks:session:{session}"] is null;
@@ -29,7 +29,7 @@ internal static class LeftoverChecker
     /// <summary>Searches all objects that are reachable from a provider for a lock name or lease ID. Called after all sweeps have completed.</summary>
     public static void CheckMemory(Run run)
     {
-        foreach (var process in run.Processes.Where(process => !process.HasEnded))
+        foreach (var process in run.Processes.Where(process => !process.HasExited))
         {
             if (FindLeftoverPath(process.Locks, new HashSet<object>(ReferenceEqualityComparer.Instance)) is { } path)
                 throw new InvariantViolationException($"nothing is left in memory: {process.Name} still has {path}");

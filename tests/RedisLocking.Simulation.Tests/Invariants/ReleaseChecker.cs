@@ -48,7 +48,7 @@ internal sealed class ReleaseChecker(Run run)
 
     // A release that passes the lock within the process relies on a confirmation that is up to LocalPassBudget old.
     private bool WasReleasedWithinBudgetOfLoss(Tenure tenure, RedisLease part) =>
-        run.History.GetLossTime(part.Entry) is { } lostAt && tenure.ReleasedAt <= lostAt + run.Scenario.LocalPassBudget;
+        run.History.GetLossTime(part.Entry) is { } lostAt && tenure.ReleaseStartedAt <= lostAt + run.Scenario.LocalPassBudget;
 
     // A promoted replica can hand the lock to the same ID again. Until the message of that handoff arrives, a release can return true.
     private bool MayBeUnawareOfSecondHandoff(Tenure tenure, RedisLease part)
@@ -56,7 +56,7 @@ internal sealed class ReleaseChecker(Run run)
         if (!run.History.WasQueuedAgain(part.Entry.Id))
             return false;
 
-        var wasNotified = tenure.Process.Messages.Exists(message => message.ArrivedAt < tenure.ReleasedAt && IsLaterHandoff(message.Text, part.Entry));
+        var wasNotified = tenure.Process.Messages.Exists(message => message.ArrivedAt < tenure.ReleaseStartedAt && IsLaterHandoff(message.Text, part.Entry));
         return !wasNotified;
     }
 

@@ -13,7 +13,7 @@ internal sealed class StoredResponseChecker(Run run)
     /// <param name="tenure">The period during which the request held the lock.</param>
     /// <param name="key">The name of its record.</param>
     /// <param name="response">The response that was stored or replayed, or null if the record had the token of a later request.</param>
-    public void OnEnded(Tenure tenure, LockName key, string? response)
+    public void OnRequestCompleted(Tenure tenure, LockName key, string? response)
     {
         var worker = tenure.Attempt.Worker.Name;
         run.Trace?.Invoke($"{worker} responds to {key} with {response ?? "a rejection"}");

@@ -23,14 +23,14 @@ internal sealed class Tenure(Attempt attempt, ILockLease lease, bool reads, Time
     public bool IsDowngrading { get; set; }
 
     /// <summary>Gets or sets the time when the worker called the release or received the lease that replaced this one.</summary>
-    public TimeSpan? ReleasedAt { get; set; }
+    public TimeSpan? ReleaseStartedAt { get; set; }
 
-    /// <summary>Gets or sets the running time of the process at <see cref="ReleasedAt"/>.</summary>
-    public TimeSpan ReleasedAfter { get; set; }
+    /// <summary>Gets or sets the running time of the process at <see cref="ReleaseStartedAt"/>.</summary>
+    public TimeSpan RunningTimeAtRelease { get; set; }
 
     /// <summary>Gets or sets the time when the release or replacement completed.</summary>
-    public TimeSpan? EndedAt { get; set; }
+    public TimeSpan? ReleaseCompletedAt { get; set; }
 
     /// <summary>Determines whether the lease is a read lease, or is being downgraded to one.</summary>
-    public bool Shares(RedisLease part) => part.Name == Request.Main && (reads || IsDowngrading);
+    public bool IsReadLease(RedisLease part) => part.Name == Request.MainLock && (reads || IsDowngrading);
 }

@@ -23,7 +23,7 @@ internal sealed class TurnChecker(Run run)
         }
 
         _entries[lease.Entry] = (tenures.First, granted);
-        if (tenures.Last.ReleasedAt is not { } passedAt)
+        if (tenures.Last.ReleaseStartedAt is not { } passedAt)
             return;
         if (!granted.Process.CompletedCalls.Exists(call => Confirms(call, lease.Entry, passedAt)))
         {

@@ -19,9 +19,9 @@ internal sealed class WaitChecker(Run run)
 
     public void Check()
     {
-        foreach (var attempt in run.Referee.OpenAttempts)
+        foreach (var attempt in run.Checks.OpenAttempts)
         {
-            if (!attempt.Process.HasEnded)
+            if (!attempt.Process.HasExited)
                 CheckAttempt(attempt);
         }
 
@@ -35,7 +35,7 @@ internal sealed class WaitChecker(Run run)
         // Callers that are served in the same step can continue in any order, so this is checked only after the step.
         foreach (var (earlier, later) in _overtaken)
         {
-            if (earlier.EndedAt is null)
+            if (earlier.CompletedAt is null)
                 throw new InvariantViolationException($"waiters are served in order: {later.Worker.Name} has overtaken {earlier.Worker.Name}");
         }
 
@@ -45,10 +45,10 @@ internal sealed class WaitChecker(Run run)
     private void CheckReleases()
     {
         // Allow time for two calls, because a release that passes the lock might need an extension first.
-        _releasing.RemoveAll(static tenure => tenure.EndedAt is not null || tenure.Process.HasEnded);
+        _releasing.RemoveAll(static tenure => tenure.ReleaseCompletedAt is not null || tenure.Process.HasExited);
         foreach (var tenure in _releasing)
         {
-            if (tenure.Process.RunningTime > tenure.ReleasedAfter + (2 * _maxCallTime))
+            if (tenure.Process.RunningTime > tenure.RunningTimeAtRelease + (2 * _maxCallTime))
                 throw new InvariantViolationException($"every wait completes: the release of {tenure.Attempt.Worker.Name} is still pending");
         }
     }
@@ -58,7 +58,7 @@ internal sealed class WaitChecker(Run run)
     {
         // Allow time for the releases, one second for the sweeps, and time to unsubscribe.
         var maxCloseTime = (2 * _maxCallTime) + TimeSpan.FromSeconds(1);
-        if (run.Processes[0] is { HasEnded: false } closing && closing.RunningTime > closing.ClosingSince + maxCloseTime)
+        if (run.Processes[0] is { HasExited: false } closing && closing.RunningTime > closing.ClosingSince + maxCloseTime)
             throw new InvariantViolationException($"every wait completes: {closing.Name} is still closing its provider");
     }
 
@@ -69,7 +69,7 @@ internal sealed class WaitChecker(Run run)
             return;
         if (granted.Request.Reads && run.Scenario.HasAllOf)
             return; // A part of AllOf can be queued between two readers, and each reader then makes a separate call.
-        var attempts = run.Referee.Attempts;
+        var attempts = run.Checks.Attempts;
         for (var index = attempts.LastIndexOf(granted) - 1; index >= 0; index--)
         {
             var earlier = attempts[index];
@@ -77,14 +77,14 @@ internal sealed class WaitChecker(Run run)
                 continue;
             if (!earlier.Request.IsEquivalentTo(granted.Request))
                 return;
-            if (earlier.EndedAt is null && !MayAwaitCleanup(earlier))
+            if (earlier.CompletedAt is null && !MayAwaitCleanup(earlier))
                 _overtaken.Add((earlier, granted));
         }
     }
 
     // If a caller gets a conflict while its process has a background release or an abandoned call in flight, it waits for those calls and then
     // tries once more without a wait.
-    private bool MayAwaitCleanup(Attempt attempt) => run.Scenario.ReleasesInBackground || attempt.FollowsAbandoned;
+    private bool MayAwaitCleanup(Attempt attempt) => run.Scenario.ReleasesInBackground || attempt.FollowsAbandonedCall;
 
     private void CheckAttempt(Attempt attempt)
     {

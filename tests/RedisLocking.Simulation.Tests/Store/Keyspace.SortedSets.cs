@@ -93,8 +93,8 @@ internal sealed partial class Keyspace
         // Redis deletes an empty set.
         void Replace(Member[] next)
         {
-            var expiresAt = entry?.ExpiresAt ?? Entry.Never;
-            this[words[0]] = next.Length == 0 ? null : new Entry(Text: null, next, expiresAt);
+            var expiresAt = entry?.ExpiresAt ?? KeyEntry.Never;
+            this[words[0]] = next.Length == 0 ? null : new KeyEntry(Text: null, next, expiresAt);
         }
     }
 }

@@ -6,14 +6,14 @@ namespace RedisLocking.Simulation.Tests.Store;
 /// Simulates the keys of a server and the commands that the lock scripts call. A reply is null, a <see cref="long"/>, a string, an array of replies,
 /// a <see cref="Status"/>, or an <see cref="ErrorReply"/>. <see cref="StoreTests"/> compares this class with Redis.
 /// </summary>
-internal sealed partial class Keyspace(IHost host)
+internal sealed partial class Keyspace(IKeyspaceHost host)
 {
     private static readonly Status Ok = new("OK");
     private static readonly ErrorReply WrongType = new("WRONGTYPE Operation against a key holding the wrong kind of value");
     private static readonly ErrorReply OutOfMemory = new("OOM command not allowed when used memory > 'maxmemory'.");
     private static readonly ErrorReply NoReplicas = new("NOREPLICAS Not enough good replicas to write.");
 
-    private Dictionary<string, Entry> _keys = [];
+    private Dictionary<string, KeyEntry> _keys = [];
     private bool _hasWritten;
 
     /// <summary>Gets or sets a value indicating whether <c>maxmemory</c> is reached. A script can then add data only after its first write.</summary>
@@ -27,7 +27,7 @@ internal sealed partial class Keyspace(IHost host)
     /// <summary>Gets the server's time, in milliseconds.</summary>
     public long Now => host.Microseconds / 1000;
 
-    public Entry? this[string key]
+    public KeyEntry? this[string key]
     {
         get => _keys.TryGetValue(key, out var entry) && entry.ExpiresAt >= Now ? entry : null;
         set
@@ -40,9 +40,9 @@ internal sealed partial class Keyspace(IHost host)
         }
     }
 
-    public Dictionary<string, Entry> Snapshot() => new(_keys);
+    public Dictionary<string, KeyEntry> Snapshot() => new(_keys);
 
-    public void Restore(Dictionary<string, Entry> snapshot)
+    public void Restore(Dictionary<string, KeyEntry> snapshot)
     {
         var keys = _keys.Keys.Union(snapshot.Keys).ToList();
         _keys = new(snapshot);
@@ -71,7 +71,7 @@ internal sealed partial class Keyspace(IHost host)
 
     private static long ParseInt64(string word) => long.Parse(word, CultureInfo.InvariantCulture);
 
-    private static Entry WithFields(Entry hash, string[] pairs) =>
+    private static KeyEntry WithFields(KeyEntry hash, string[] pairs) =>
         hash with { Fields = hash.Fields.SetItems(pairs.Chunk(2).Select(pair => KeyValuePair.Create(pair[0], pair[1]))) };
 
     private object? Read(string command, string[] words) => command switch
@@ -102,14 +102,14 @@ internal sealed partial class Keyspace(IHost host)
             case "SET" when entry is not null && words.AsSpan(2).Contains("NX"):
                 return null;
             case "SET":
-                var expiresAt = words is [_, _, .., "PX", var setTtl] ? Now + ParseInt64(setTtl) : Entry.Never;
-                this[key] = new Entry(words[1], Members: [], expiresAt);
+                var expiresAt = words is [_, _, .., "PX", var setTtl] ? Now + ParseInt64(setTtl) : KeyEntry.Never;
+                this[key] = new KeyEntry(words[1], Members: [], expiresAt);
                 return Ok;
             case "APPEND" when entry is { Text: { } text }:
                 this[key] = entry with { Text = text + words[1] };
                 return (long)text.Length + words[1].Length;
             case "HMSET":
-                var hash = entry ?? new Entry(Text: null, Members: [], Entry.Never);
+                var hash = entry ?? new KeyEntry(Text: null, Members: [], KeyEntry.Never);
                 this[key] = WithFields(hash, words[1..]);
                 return Ok;
             case "PEXPIRE":
@@ -134,7 +134,7 @@ internal sealed partial class Keyspace(IHost host)
     private long GetTtl(string key) => this[key] switch
     {
         null => -2,
-        { ExpiresAt: Entry.Never } => -1,
+        { ExpiresAt: KeyEntry.Never } => -1,
         { } entry => entry.ExpiresAt - Now,
     };
 

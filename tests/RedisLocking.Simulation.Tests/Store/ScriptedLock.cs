@@ -63,7 +63,7 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
     public async Task<List<(string Id, long Left)>> GetHoldersAsync()
     {
         if (await GetMutexValueAsync() is { } holder)
-            return [(holder.TrimEnd(Entry.WaiterMarker), ToUnits((long)await RunCommandAsync("PTTL", _lock)))];
+            return [(holder.TrimEnd(KeyEntry.WaiterMarker), ToUnits((long)await RunCommandAsync("PTTL", _lock)))];
         var time = (long[])(await RunCommandAsync("TIME"))!;
         var now = (time[0] * 1000) + (time[1] / 1000);
         var members = await GetMembersAsync();

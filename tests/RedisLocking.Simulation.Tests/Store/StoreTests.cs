@@ -33,7 +33,7 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
         }
     }
 
-    private sealed class StorePair : IHost
+    private sealed class StorePair : IKeyspaceHost
     {
         // Repeated entries are chosen more often.
         private static readonly string[] Calls =
@@ -79,7 +79,7 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
                 _published.Add(message);
         }
 
-        public void OnChanged(string key, Entry? entry)
+        public void OnChanged(string key, KeyEntry? entry)
         {
         }
 

@@ -23,7 +23,7 @@ internal sealed class Connection(Run run, Process process, Server server)
 
     private Scenario Scenario => run.Scenario;
 
-    public bool IsSubscribed(string channel) => !process.HasEnded && _channelsOnServer.Contains(channel);
+    public bool IsSubscribed(string channel) => !process.HasExited && _channelsOnServer.Contains(channel);
 
     public void Subscribe(string channel, Action<string> onMessage)
     {
@@ -41,7 +41,7 @@ internal sealed class Connection(Run run, Process process, Server server)
             return;
 
         // Messages use a separate connection. A late message is most harmful if it crosses the release of the lock that it hands off.
-        if (Scenario.Has(Fault.LateMessage) && !Scenario.IsHealed && run.Dice.Chance(0.5))
+        if (Scenario.Has(Fault.LateMessage) && !Scenario.HaveFaultsStopped && run.Dice.Chance(0.5))
             _heldMessages += Deliver;
         else if (NextTransitTime(keepsOrder: false, ref _lastArrivalAtProcess) is { } transitTime)
             process.Schedule(transitTime, Deliver);
@@ -60,26 +60,26 @@ internal sealed class Connection(Run run, Process process, Server server)
         _outageUntil = run.Now + duration;
     }
 
-    public void Reconnect() => process.Schedule(server.Downtime + run.Dice.UpTo(Scenario.Latency), () => OnReconnected?.Invoke());
+    public void Reconnect() => process.Schedule(server.RemainingDowntime + run.Dice.UpTo(Scenario.Latency), () => OnReconnected?.Invoke());
 
     /// <summary>Sends a call. The returned task never completes if the call or its reply is lost.</summary>
     public Task<RedisResult> SendAsync(Call call)
     {
         var completion = new TaskCompletionSource<RedisResult>();
         var sentAt = run.Now;
-        if (process.HasEnded)
+        if (process.HasExited)
             return completion.Task;
         run.Trace?.Invoke($"{process.Name} sends {call}");
-        if (Scenario.Happens(Fault.Refused))
+        if (Scenario.ShouldInject(Fault.NotSent))
         {
             Fail(CreateConnectionException(ConnectionFailureType.UnableToResolvePhysicalConnection, "it was not sent"));
             return completion.Task;
         }
 
         SendToServer(RunCall);
-        if (call.MayRepeat && Scenario.Happens(Fault.Repeated))
+        if (call.MayRepeat && Scenario.ShouldInject(Fault.Duplicate))
             run.Timeline.Schedule(NextLateTransitTime(), () => RunWhenServerIsUp(RunCall));
-        if (Scenario.Happens(Fault.Cut))
+        if (Scenario.ShouldInject(Fault.BrokenConnection))
             process.Schedule(Scenario.Latency + run.Dice.UpTo(Scenario.Latency), BreakConnection);
         InjectProcessFaults(call);
         if (call.Script?.Operation == "release")
@@ -88,12 +88,12 @@ internal sealed class Connection(Run run, Process process, Server server)
 
         void RunCall()
         {
-            var reply = server.Run(call, process.IsOlder);
+            var reply = server.Run(call, process.IsOlderVersion);
             var ranAt = run.Now;
             run.Trace?.Invoke($"    {server.Name} runs {call}: {Describe(reply)}");
             run.History.OnCall(server, call);
             var mayGrantLock = call.Script?.Operation is "acquire" or "ask";
-            if (Scenario.LosesPermits && mayGrantLock && Scenario.Happens(Fault.Failover))
+            if (Scenario.LosesPermits && mayGrantLock && Scenario.ShouldInject(Fault.Failover))
                 server.FailOverAfter(run.Dice.UpTo(8 * Scenario.Latency));
             if (NextTransitTime(Scenario.KeepsOrder, ref _lastArrivalAtProcess) is { } transitTime)
                 process.Schedule(transitTime, () => DeliverReply(reply, ranAt));
@@ -147,11 +147,11 @@ internal sealed class Connection(Run run, Process process, Server server)
 
     private void InjectProcessFaults(Call callInFlight)
     {
-        if (Scenario.Happens(Fault.Pause) && run.Dice.Chance(0.2))
+        if (Scenario.ShouldInject(Fault.Pause) && run.Dice.Chance(0.2))
             process.Schedule(TimeSpan.Zero, () => process.Pause(NextLateTransitTime()));
 
         // Close the provider during a request for fencing tokens, because a lock entry often has no lease at that time.
-        if (callInFlight.Script?.Operation == "extend" && process.Name == 'A' && Scenario.Happens(Fault.Close))
+        if (callInFlight.Script?.Operation == "extend" && process.Name == 'A' && Scenario.ShouldInject(Fault.Close))
             process.Schedule(run.Dice.UpTo(Scenario.Latency), () => _ = process.CloseAsync());
     }
 
@@ -172,8 +172,8 @@ internal sealed class Connection(Run run, Process process, Server server)
 
     private void RunWhenServerIsUp(Action action)
     {
-        if (server.Downtime > TimeSpan.Zero)
-            run.Timeline.Schedule(server.Downtime, () => RunWhenServerIsUp(action));
+        if (server.RemainingDowntime > TimeSpan.Zero)
+            run.Timeline.Schedule(server.RemainingDowntime, () => RunWhenServerIsUp(action));
         else
             action();
     }
@@ -183,10 +183,10 @@ internal sealed class Connection(Run run, Process process, Server server)
     /// <param name="lastArrival">The arrival time of the last ordered packet in that direction, which this method updates.</param>
     private TimeSpan? NextTransitTime(bool keepsOrder, ref TimeSpan lastArrival)
     {
-        var isInOutage = run.Now < _outageUntil && !Scenario.IsHealed;
-        if (isInOutage || Scenario.Happens(Fault.Lost))
+        var isInOutage = run.Now < _outageUntil && !Scenario.HaveFaultsStopped;
+        if (isInOutage || Scenario.ShouldInject(Fault.Lost))
             return null;
-        if (Scenario.Happens(Fault.Late))
+        if (Scenario.ShouldInject(Fault.Late))
             return NextLateTransitTime();
         var transitTime = run.Dice.UpTo(Scenario.Latency);
         if (!keepsOrder)

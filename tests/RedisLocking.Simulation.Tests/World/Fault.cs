@@ -4,7 +4,7 @@ namespace RedisLocking.Simulation.Tests.World;
 internal enum Fault
 {
     /// <summary>A call fails immediately without being sent.</summary>
-    Refused,
+    NotSent,
 
     /// <summary>A call, reply, or message never arrives.</summary>
     Lost,
@@ -16,10 +16,10 @@ internal enum Fault
     LateMessage,
 
     /// <summary>An idempotent call arrives twice.</summary>
-    Repeated,
+    Duplicate,
 
     /// <summary>A call fails early because its connection breaks. The call might still run.</summary>
-    Cut,
+    BrokenConnection,
 
     /// <summary>No packet reaches or leaves a process for a while.</summary>
     Outage,

@@ -16,7 +16,7 @@ internal sealed class IdempotentWork(Run run, Process process)
 
     public async ValueTask<ILockLease?> TryAcquireAsync(IDistributedLock mutex, TimeSpan wait, CancellationToken cancellationToken)
     {
-        if (process.IsOlder)
+        if (process.IsOlderVersion)
             return await mutex.TryAcquireAsync(wait, cancellationToken);
         var (lease, records) = await ((ILockingResponseStore)_responseStore).TryAcquireAsync(mutex, [_record], wait, cancellationToken);
         _recordFromAcquisition = records?[0];
@@ -37,6 +37,6 @@ internal sealed class IdempotentWork(Run run, Process process)
                 response = $"{token}";
         }
 
-        run.Referee.Responses.OnEnded(tenure, _record.Name, response);
+        run.Checks.Responses.OnRequestCompleted(tenure, _record.Name, response);
     }
 }

@@ -26,7 +26,7 @@ internal sealed class Process
     {
         _run = run;
         Name = name;
-        IsOlder = ChooseIsOlderVersion(run, name);
+        IsOlderVersion = ChooseIsOlderVersion(run, name);
         Connections = [.. run.Servers.Select(server => new Connection(run, this, server))];
         foreach (var (server, connection) in run.Servers.Zip(Connections))
             server.Connections.Add(connection);
@@ -34,7 +34,7 @@ internal sealed class Process
         var clients = Array.ConvertAll(Connections, connection => new Client(connection, run.Scenario.HasNativeDelete).Multiplexer);
         Setup = CreateSetup();
         Locks = run.Scenario.IsQuorum ? CreateQuorumProvider(Setup, clients) : new RedisLockProvider(Setup, clients[0]);
-        Host = ((RedisLock)Locks.Mutex(Request.Main)).Kind.Host;
+        Host = ((RedisLock)Locks.Mutex(Request.MainLock)).Kind.Host;
     }
 
     public char Name { get; }
@@ -50,7 +50,7 @@ internal sealed class Process
     /// <summary>
     /// Gets a value indicating whether the process behaves like the first two releases, which send no alerts and poll four times per second.
     /// </summary>
-    public bool IsOlder { get; }
+    public bool IsOlderVersion { get; }
 
     /// <summary>Gets the calls whose replies have reached the process.</summary>
     public List<CompletedCall> CompletedCalls { get; } = [];
@@ -59,7 +59,7 @@ internal sealed class Process
     public List<(string Text, TimeSpan ArrivedAt)> Messages { get; } = [];
 
     /// <summary>Gets a value indicating whether the process has crashed, or has exited after closing its provider.</summary>
-    public bool HasEnded { get; private set; }
+    public bool HasExited { get; private set; }
 
     /// <summary>Gets the time when the process started to close its provider, or null if it hasn't.</summary>
     public TimeSpan? ClosingSince { get; private set; }
@@ -78,7 +78,7 @@ internal sealed class Process
     /// <summary>Schedules an action in this process. The action is deferred while the process is paused, and never runs after it has exited.</summary>
     public void Schedule(TimeSpan delay, Action action) => _run.Timeline.Schedule(delay, () =>
     {
-        if (HasEnded)
+        if (HasExited)
             return;
         if (_run.Now < _pausedUntil)
             Schedule(_pausedUntil - _run.Now + _run.Dice.UpTo(ResumeInterval), action);
@@ -126,13 +126,13 @@ internal sealed class Process
 
     public void Crash()
     {
-        if (HasEnded)
+        if (HasExited)
             return;
         _run.Trace?.Invoke($"{Name} crashes");
         Exit();
     }
 
-    public void Exit() => HasEnded = true;
+    public void Exit() => HasExited = true;
 
     /// <summary>Shuts down gracefully by closing the session and the provider, stopping the workers, and exiting.</summary>
     public async Task CloseAsync()
@@ -155,7 +155,7 @@ internal sealed class Process
 
     private static bool ChooseIsOlderVersion(Run run, char name)
     {
-        if (run.Scenario.StallsHandOffs)
+        if (run.Scenario.StallsHandoffs)
             return name == 'A';
         return !run.Scenario.IsQuorum && run.Dice.Chance(0.15);
     }
@@ -176,15 +176,15 @@ internal sealed class Process
             ReleaseInBackground = scenario.ReleasesInBackground,
             OperationDeadline = scenario.OperationDeadline,
             LocalPassBudget = scenario.LocalPassBudget,
-            MaxTurn = IsOlder ? null : scenario.MaxTurn,
+            MaxTurn = IsOlderVersion ? null : scenario.MaxTurn,
             MaxOutage = scenario.MaxOutage,
             Deadlocks = { Detect = false },
         };
         return new ProviderSetup(options, time, loggerFactory: null, meterFactory: null)
         {
-            Ids = new LeaseIds(time, $"{Name}", processId: 1, random: $"{(IsOlder ? 'x' : 'o')}{Name}")
+            Ids = new LeaseIds(time, $"{Name}", processId: 1, random: $"{(IsOlderVersion ? 'x' : 'o')}{Name}")
             {
-                NextSession = () => $"{Name - 'A' + 1}{++_sessionCount:000}",
+                CreateSessionId = () => $"{Name - 'A' + 1}{++_sessionCount:000}",
             },
             Random = _run.Dice,
             StripeCount = 1,

@@ -2,15 +2,15 @@ namespace RedisLocking.Simulation.Tests.World;
 
 /// <summary>Represents a worker's request for one or more locks.</summary>
 /// <param name="Names">The name of one lock, or of both locks for <c>AllOf</c>.</param>
-/// <param name="Reads">Whether the request is for a read lock on <see cref="Main"/>.</param>
+/// <param name="Reads">Whether the request is for a read lock on <see cref="MainLock"/>.</param>
 /// <param name="Options">The lease options.</param>
 /// <param name="Wait">The maximum time to wait.</param>
 internal sealed record Request(string[] Names, bool Reads, LeaseOptions Options, TimeSpan Wait)
 {
     /// <summary>The name of the lock whose kind the scenario chooses. All other locks are mutexes.</summary>
-    public const string Main = "order:1";
+    public const string MainLock = "order:1";
 
-    public const string Second = "order:2";
+    public const string SecondLock = "order:2";
 
     public ILockSession? Session { get; init; }
 
@@ -26,7 +26,7 @@ internal sealed record Request(string[] Names, bool Reads, LeaseOptions Options,
         if (Upgraded is not null)
             return Upgraded.TryUpgradeAsync(Wait, cancellationToken);
         if (Idempotent is not null)
-            return Idempotent.TryAcquireAsync(locks.Mutex(Main, Options), Wait, cancellationToken);
+            return Idempotent.TryAcquireAsync(locks.Mutex(MainLock, Options), Wait, cancellationToken);
 
         var parts = Array.ConvertAll(Names, name => CreateLock(locks, scenario, name));
         if (parts is [var only])
@@ -65,7 +65,7 @@ internal sealed record Request(string[] Names, bool Reads, LeaseOptions Options,
     {
         if (Session is not null)
             return Session.Mutex(name);
-        if (name != Main || scenario.Permits is not { } permits)
+        if (name != MainLock || scenario.Permits is not { } permits)
             return locks.Mutex(name, Options);
         if (!scenario.HasReaders)
             return locks.Semaphore(name, permits, Options);

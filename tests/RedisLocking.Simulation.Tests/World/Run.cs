@@ -46,10 +46,10 @@ internal sealed class Run
         History = new History(this);
         var serverCount = Scenario.IsQuorum ? 3 : 1;
         Servers = [.. Enumerable.Range(1, serverCount).Select(number => new Server(this, number))];
-        var processCount = Scenario.StallsHandOffs ? 3 : Dice.Between(2, 3);
+        var processCount = Scenario.StallsHandoffs ? 3 : Dice.Between(2, 3);
         Processes = [.. "ABC".Take(processCount).Select(name => new Process(this, name))];
         Workers = [.. Processes.SelectMany(CreateWorkers)];
-        Referee = new Referee(this);
+        Checks = new InvariantMonitor(this);
     }
 
     public Dice Dice { get; }
@@ -66,7 +66,7 @@ internal sealed class Run
 
     public Worker[] Workers { get; }
 
-    public Referee Referee { get; }
+    public InvariantMonitor Checks { get; }
 
     public TimeSpan Now => Timeline.Now;
 
@@ -148,7 +148,7 @@ internal sealed class Run
 
     private async Task SettleAsync()
     {
-        Scenario.IsHealed = true;
+        Scenario.HaveFaultsStopped = true;
         foreach (var process in Processes)
             process.Schedule(TimeSpan.Zero, process.CloseSession);
         await AdvanceTimeAsync(SettlingTime);
@@ -182,15 +182,15 @@ internal sealed class Run
             await Task.Yield();
         if (_unexpectedException is { } error)
             throw error as InvariantViolationException ?? new InvariantViolationException($"the engine throws no unexpected exception: {error}");
-        Referee.Check();
+        Checks.Check();
         return true;
     }
 
     /// <summary>Injects the faults and events that aren't tied to a call or a worker.</summary>
     private void InjectFaults()
     {
-        Scenario.IsHealed |= Now > MaxFaultTime;
-        if (Scenario.IsHealed)
+        Scenario.HaveFaultsStopped |= Now > MaxFaultTime;
+        if (Scenario.HaveFaultsStopped)
             return;
 
         var process = Dice.OneOf<Process>(Processes);
@@ -203,20 +203,20 @@ internal sealed class Run
 
     private void InjectProcessFaults(Process process, TimeSpan duration)
     {
-        if (Scenario.Happens(Fault.Outage))
+        if (Scenario.ShouldInject(Fault.Outage))
         {
             var affectedConnections = Dice.Chance(0.5) ? process.Connections : process.Connections[..1];
             foreach (var connection in affectedConnections)
                 connection.BeginOutage(duration);
         }
 
-        if (Scenario.Happens(Fault.Pause))
+        if (Scenario.ShouldInject(Fault.Pause))
             process.Pause(duration);
-        if (Scenario.Happens(Fault.Unsubscribed))
+        if (Scenario.ShouldInject(Fault.Unsubscribed))
             Dice.OneOf<Connection>(process.Connections).LoseSubscriptions();
-        if (Scenario.Happens(Fault.Close) && process.Name == 'A')
+        if (Scenario.ShouldInject(Fault.Close) && process.Name == 'A')
             process.Schedule(TimeSpan.Zero, () => _ = process.CloseAsync());
-        if (Scenario.Happens(Fault.Crash) && process.Name == 'B')
+        if (Scenario.ShouldInject(Fault.Crash) && process.Name == 'B')
             process.Crash();
         if (Scenario.HasSessions && Dice.Chance(0.03))
             process.Schedule(TimeSpan.Zero, process.CloseSession);
@@ -224,13 +224,13 @@ internal sealed class Run
 
     private void InjectServerFaults(Server server, TimeSpan duration)
     {
-        if (Scenario.Happens(Fault.Eviction))
-            server.Evict(Request.GetKey(Request.Main) + Dice.OneOf("", LockKeys.QueueSuffix));
-        if (Scenario.Happens(Fault.Failover))
+        if (Scenario.ShouldInject(Fault.Eviction))
+            server.Evict(Request.GetKey(Request.MainLock) + Dice.OneOf("", LockKeys.QueueSuffix));
+        if (Scenario.ShouldInject(Fault.Failover))
             server.FailOverAfter(Dice.NextLogUniform(Scenario.Latency, TimeSpan.FromSeconds(5)));
-        if (Scenario.Happens(Fault.Flush))
+        if (Scenario.ShouldInject(Fault.Flush))
             server.Flush();
-        if (Scenario.Happens(Fault.FullMemory))
+        if (Scenario.ShouldInject(Fault.FullMemory))
             server.FillMemory(duration);
     }
 }

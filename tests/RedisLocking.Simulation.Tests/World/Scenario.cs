@@ -28,7 +28,7 @@ internal sealed class Scenario
         ClosesSessionLast = secondDice.Chance(0.3);
 
         // Some scenarios are too specific to occur by chance, so a fixed share of the seeds is reserved for each of them.
-        StallsHandOffs = seed % 50 == 0;
+        StallsHandoffs = seed % 50 == 0;
         FillsMemory = seed % 50 == 25;
         PassesPermits = seed % 50 == 10;
         LosesPermits = seed % 100 == 30;
@@ -37,7 +37,7 @@ internal sealed class Scenario
         Load = ChooseLoad();
         var upgrades = Load == Load.Upgrading;
         var needsMultiplePermits = PassesPermits || LosesPermits;
-        IsQuorum = !upgrades && !StallsHandOffs && !FillsMemory && !needsMultiplePermits && dice.Chance(0.12);
+        IsQuorum = !upgrades && !StallsHandoffs && !FillsMemory && !needsMultiplePermits && dice.Chance(0.12);
         Permits = ChoosePermits();
         HasReaders = upgrades || (Permits == 1 && dice.Chance(0.7));
         HasModeChanges = upgrades || (HasReaders && dice.Chance(0.5));
@@ -60,7 +60,7 @@ internal sealed class Scenario
         Latency = ChooseLatency();
         ServerSpeed = dice.OneOf(0.99, 1, 1.01);
         KeepsOrder = dice.Chance(upgrades ? 0.2 : 0.6);
-        KnowsScripts = dice.Chance(0.9);
+        HasCachedScripts = dice.Chance(0.9);
         HasNativeDelete = dice.Chance(0.2);
 
         var possibleFaults = ChoosePossibleFaults(secondDice);
@@ -73,7 +73,7 @@ internal sealed class Scenario
     /// Gets a value indicating whether a release pauses the process at the head of the queue. The next waiter must then detect the end of the handoff
     /// window, even without an alert.
     /// </summary>
-    public bool StallsHandOffs { get; }
+    public bool StallsHandoffs { get; }
 
     /// <summary>Gets a value indicating whether permits are passed within each process while replies are late. Their tokens must still increase.</summary>
     public bool PassesPermits { get; }
@@ -148,13 +148,13 @@ internal sealed class Scenario
     public bool KeepsOrder { get; }
 
     /// <summary>Gets a value indicating whether the servers already have all scripts. If not, the first call of each script is sent twice.</summary>
-    public bool KnowsScripts { get; }
+    public bool HasCachedScripts { get; }
 
     /// <summary>
     /// Gets a value indicating whether loading a quorum's scripts can take a whole deadline or TTL. The first acquisition then needs up to eight
     /// round trips.
     /// </summary>
-    public bool StartsTooSlowly => IsQuorum && !KnowsScripts && (OperationDeadline < 16 * Latency || Ttl < 16 * Latency);
+    public bool StartsTooSlowly => IsQuorum && !HasCachedScripts && (OperationDeadline < 16 * Latency || Ttl < 16 * Latency);
 
     public bool HasNativeDelete { get; }
 
@@ -164,7 +164,7 @@ internal sealed class Scenario
     public bool HasWorkingNetwork { get; }
 
     /// <summary>Gets or sets a value indicating whether faults have stopped for the rest of the run.</summary>
-    public bool IsHealed { get; set; }
+    public bool HaveFaultsStopped { get; set; }
 
     public bool LosesData => Has(Fault.Eviction) || Has(Fault.Failover) || Has(Fault.Flush);
 
@@ -173,7 +173,7 @@ internal sealed class Scenario
     public bool HasNoFaultBut(Fault allowed) => Array.TrueForAll(Faults, fault => fault == allowed || !Has(fault));
 
     /// <summary>Randomly decides whether to inject the fault now.</summary>
-    public bool Happens(Fault fault) => !IsHealed && Has(fault) && _dice.Chance(_rates[(int)fault]);
+    public bool ShouldInject(Fault fault) => !HaveFaultsStopped && Has(fault) && _dice.Chance(_rates[(int)fault]);
 
     public override string ToString()
     {
@@ -186,7 +186,7 @@ internal sealed class Scenario
 
     private Load ChooseLoad()
     {
-        if (StallsHandOffs)
+        if (StallsHandoffs)
             return Load.Patient;
         if (FillsMemory)
             return Load.Few;
@@ -251,7 +251,7 @@ internal sealed class Scenario
 
     private Fault[] ChoosePossibleFaults(Dice secondDice) => Load switch
     {
-        _ when StallsHandOffs => [Fault.Pause],
+        _ when StallsHandoffs => [Fault.Pause],
         Load.Saturated => secondDice.OneOf<Fault[]>([Fault.Failover], [Fault.Failover], [Fault.Failover, Fault.Late]),
         _ when PassesPermits => [Fault.Late],
         _ when FillsMemory => [Fault.FullMemory],

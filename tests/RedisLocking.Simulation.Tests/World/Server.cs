@@ -5,9 +5,9 @@ using RedisLocking.Simulation.Tests.Store;
 namespace RedisLocking.Simulation.Tests.World;
 
 /// <summary>Simulates one Redis server, including its keys, clock, subscribers, identity, and faults.</summary>
-internal sealed class Server : IHost
+internal sealed class Server : IKeyspaceHost
 {
-    public const string Counter = "locks:token";
+    public const string TokenCounterKey = "locks:token";
 
     private static readonly Interpreter Lua = new();
     private static readonly ConditionalWeakTable<string, string> OlderTexts = [];
@@ -31,9 +31,9 @@ internal sealed class Server : IHost
 
         // A counter that is far ahead of the clock issues consecutive tokens, so any token that wasn't reserved causes a collision.
         var lastToken = !run.Scenario.LosesData && run.Dice.Chance(0.2) ? 1L << 50 : 1;
-        Keys[Counter] = new Entry($"{lastToken}", [], Entry.Never);
-        Keys[Counter + ":member"] = new Entry("1", [], Entry.Never);
-        Keys[Counter + ":promotion"] = new Entry("1/", [], Entry.Never);
+        Keys[TokenCounterKey] = new KeyEntry($"{lastToken}", [], KeyEntry.Never);
+        Keys[TokenCounterKey + ":member"] = new KeyEntry("1", [], KeyEntry.Never);
+        Keys[TokenCounterKey + ":promotion"] = new KeyEntry("1/", [], KeyEntry.Never);
     }
 
     public string Name { get; }
@@ -55,12 +55,12 @@ internal sealed class Server : IHost
     }
 
     /// <summary>Gets the time for which a packet that arrives now must wait for the server.</summary>
-    public TimeSpan Downtime => _downUntil - _run.Now;
+    public TimeSpan RemainingDowntime => _downUntil - _run.Now;
 
     /// <summary>Converts the start of a millisecond on the server's clock to the time of the processes.</summary>
     public TimeSpan ToProcessTime(long millisecond)
     {
-        if (millisecond == Entry.Never)
+        if (millisecond == KeyEntry.Never)
             return TimeSpan.MaxValue;
 
         var elapsed = millisecond - Timeline.StartTime.ToUnixTimeMilliseconds();
@@ -78,7 +78,7 @@ internal sealed class Server : IHost
             connection.Publish(channel, message);
     }
 
-    public void OnChanged(string key, Entry? entry) => _run.History.OnChanged(this, key, entry);
+    public void OnChanged(string key, KeyEntry? entry) => _run.History.OnChanged(this, key, entry);
 
     /// <summary>Executes a call and returns its reply.</summary>
     /// <param name="call">The call.</param>
@@ -93,7 +93,7 @@ internal sealed class Server : IHost
 
         if (call.HasText)
             _cachedScripts.Add(script);
-        if (!_run.Scenario.KnowsScripts && !_cachedScripts.Contains(script))
+        if (!_run.Scenario.HasCachedScripts && !_cachedScripts.Contains(script))
             return new ErrorReply("NOSCRIPT No matching script.");
 
         _isCallerOlder = isOlder;
@@ -134,14 +134,14 @@ internal sealed class Server : IHost
         _run.Timeline.Schedule(lag, () =>
         {
             // Skip the failover after another data loss, because the snapshot would restore the lost data.
-            if (!_run.Scenario.IsHealed && lossCountAtSnapshot == _run.History.LossCount)
+            if (!_run.Scenario.HaveFaultsStopped && lossCountAtSnapshot == _run.History.LossCount)
                 FailOver(snapshot, lag);
         });
     }
 
     private static string DisableAlertRequests(string script) => script.Replace("WANTS_ALERT = 0.25", "WANTS_ALERT = 0", StringComparison.Ordinal);
 
-    private void FailOver(Dictionary<string, Entry> snapshot, TimeSpan lag)
+    private void FailOver(Dictionary<string, KeyEntry> snapshot, TimeSpan lag)
     {
         _run.Trace?.Invoke($"{Name} fails over, and loses the writes of {lag.TotalMilliseconds:0.###} ms");
         _run.History.OnLosingData(this, key: null);

@@ -6,7 +6,7 @@ namespace RedisLocking.Simulation.Tests.World;
 /// <summary>Simulates application code that acquires, holds, and releases a lock a few times, and reports each call and result to the checkers.</summary>
 internal sealed class Worker(Run run, Process process, int number)
 {
-    private static readonly string MainQueue = Request.GetKey(Request.Main) + LockKeys.QueueSuffix;
+    private static readonly string MainQueue = Request.GetKey(Request.MainLock) + LockKeys.QueueSuffix;
 
     private readonly WorkerBehavior _behavior = new(run, process, number);
     private TaskCompletionSource? _workCompletion;
@@ -15,9 +15,9 @@ internal sealed class Worker(Run run, Process process, int number)
 
     public string Name { get; } = $"{process.Name}.{number}";
 
-    public bool IsDone { get => field || process.HasEnded; private set; }
+    public bool IsDone { get => field || process.HasExited; private set; }
 
-    private Referee Referee => run.Referee;
+    private InvariantMonitor Checks => run.Checks;
 
     public async Task RunAsync()
     {
@@ -31,7 +31,7 @@ internal sealed class Worker(Run run, Process process, int number)
             }
             catch (Exception error) when (error is LockException or ObjectDisposedException)
             {
-                Referee.OnFailed(this, error);
+                Checks.OnFailed(this, error);
             }
         }
 
@@ -57,7 +57,7 @@ internal sealed class Worker(Run run, Process process, int number)
             request = request with { Session = session, Options = new LeaseOptions() };
         }
 
-        if (run.Scenario.HasIdempotentRequests && request.Names is [Request.Main])
+        if (run.Scenario.HasIdempotentRequests && request.Names is [Request.MainLock])
             request = request with { Idempotent = new IdempotentWork(run, process) };
         var tenure = await AcquireAsync(request);
         if (tenure is null)
@@ -70,7 +70,7 @@ internal sealed class Worker(Run run, Process process, int number)
             else
                 await WorkAsync();
 
-            while (request is { Names: [Request.Main], Options.MinHold: null } && _behavior.ChangesMode())
+            while (request is { Names: [Request.MainLock], Options.MinHold: null } && _behavior.ChangesMode())
             {
                 tenure = await ChangeModeAsync(tenure);
                 await WorkAsync();
@@ -85,13 +85,13 @@ internal sealed class Worker(Run run, Process process, int number)
     private async Task<Tenure?> AcquireAsync(Request request)
     {
         using var cancellation = new CancellationTokenSource();
-        var attempt = Referee.OnRequested(this, request, cancellation.Token);
+        var attempt = Checks.OnRequested(this, request, cancellation.Token);
         if (_behavior.ChooseCancellationDelay() is { } cancellationDelay)
             process.Schedule(cancellationDelay, CancelIfOpen);
         try
         {
             var lease = await request.SendAsync(process.Locks, run.Scenario, cancellation.Token);
-            return Referee.OnResult(attempt, lease);
+            return Checks.OnResult(attempt, lease);
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
@@ -100,12 +100,12 @@ internal sealed class Worker(Run run, Process process, int number)
         }
         finally
         {
-            Referee.OnEnded(attempt);
+            Checks.OnAttemptCompleted(attempt);
         }
 
         void CancelIfOpen()
         {
-            if (attempt.EndedAt is null)
+            if (attempt.CompletedAt is null)
                 cancellation.Cancel();
         }
     }
@@ -122,7 +122,7 @@ internal sealed class Worker(Run run, Process process, int number)
         run.Trace?.Invoke($"{Name} downgrades");
         tenure.IsDowngrading = true;
         var readLease = await tenure.Lease.DowngradeAsync();
-        return Referee.OnDowngraded(tenure, readLease);
+        return Checks.OnDowngraded(tenure, readLease);
     }
 
     private Task WorkAsync()
@@ -143,8 +143,8 @@ internal sealed class Worker(Run run, Process process, int number)
     private async Task ReleaseAsync(Tenure tenure)
     {
         _workCompletion = null;
-        Referee.OnReleasing(tenure);
-        if (run.Scenario is { StallsHandOffs: true, IsHealed: false })
+        Checks.OnReleasing(tenure);
+        if (run.Scenario is { StallsHandoffs: true, HaveFaultsStopped: false })
             PauseNextWaiter();
         try
         {
@@ -155,12 +155,12 @@ internal sealed class Worker(Run run, Process process, int number)
             else
             {
                 var wasHeld = await tenure.Lease.ReleaseAsync();
-                Referee.OnReleased(tenure, wasHeld);
+                Checks.OnReleased(tenure, wasHeld);
             }
         }
         finally
         {
-            tenure.EndedAt = run.Now;
+            tenure.ReleaseCompletedAt = run.Now;
         }
     }
 }

@@ -47,14 +47,14 @@ internal sealed class WorkerBehavior(Run run, Process process, int number)
         }
 
         var names = Scenario.HasAllOf
-            ? Dice.OneOf<string[]>([World.Request.Main], [World.Request.Second], [World.Request.Second, World.Request.Main])
-            : [World.Request.Main];
+            ? Dice.OneOf<string[]>([World.Request.MainLock], [World.Request.SecondLock], [World.Request.SecondLock, World.Request.MainLock])
+            : [World.Request.MainLock];
         var needsEqualOptions = Scenario.Load is Load.Backlog or Load.Saturated;
         var options = new LeaseOptions
         {
             Ttl = Scenario.HasMixedTtls && !needsEqualOptions ? Scenario.Ttl - TimeSpan.FromMilliseconds(Dice.Between(0, 2)) : null,
             Owner = Dice.Chance(IsImpatient ? 0.5 : 0.1) && !needsEqualOptions ? $"owner{number}" : null,
-            MinHold = !process.IsOlder && Dice.Chance(0.5) ? Scenario.MinHold : null,
+            MinHold = !process.IsOlderVersion && Dice.Chance(0.5) ? Scenario.MinHold : null,
         };
         var isRead = Scenario.HasReaders && Dice.Chance(0.6);
         return new Request(names, isRead, options, ChooseWait());

@@ -30,7 +30,7 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
     }
 
     [Theory]
-    [MemberData(nameof(LockKindData.All), MemberType = typeof(LockKindData))]
+    [MemberData(nameof(LockKindData.AllKinds), MemberType = typeof(LockKindData))]
     public async Task Holder_is_notified_of_a_forced_release_before_its_next_renewal(string kind)
     {
         var lease = await _peer.Locks.CreateLock(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
@@ -62,7 +62,7 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
     }
 
     [Theory]
-    [MemberData(nameof(LockKindData.All), MemberType = typeof(LockKindData))]
+    [MemberData(nameof(LockKindData.AllKinds), MemberType = typeof(LockKindData))]
     public async Task Waiters_acquire_the_lock_after_a_forced_release_and_ignore_its_notification(string kind)
     {
         var lease = await _peer.Locks.CreateLock(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();

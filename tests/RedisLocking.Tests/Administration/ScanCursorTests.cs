@@ -5,7 +5,7 @@ namespace RedisLocking.Tests.Administration;
 [Tier.Unit]
 public sealed class ScanCursorTests
 {
-    private static readonly ServerRun Run = new(ServerRun.Server, "1");
+    private static readonly ServerRun Run = new(ServerRun.RunIdSource, "1");
 
     [Theory]
     [InlineData("a h:1@2 myself,master - 0 0 1 connected 0-2 7\nb h:3@4 master - 0 0 2 connected 3-6\n", "0 1 2 7")]

@@ -57,7 +57,7 @@ public sealed class ConfigurationReloadTests : IAsyncLifetime
         // Swap the second and third servers, and change the password only for the second server.
         host.Reload($"RedisLocking:Quorum:1={servers[2]},password=old", $"RedisLocking:Quorum:2={servers[1]},password=new");
 
-        var logins = options.Quorum.Select(server => options.Credentials.For(server).GetReloadedLogin()).ToList();
+        var logins = options.Quorum.Select(server => options.Credentials.ForServer(server).GetReloadedLogin()).ToList();
         logins.Select(login => login is not null).ShouldBe([false, true, false]);
         logins[1]!.Matches(new() { Password = "new" }).ShouldBeTrue();
         host.Log.Lines.ShouldBeEmpty();
@@ -104,7 +104,7 @@ public sealed class ConfigurationReloadTests : IAsyncLifetime
         host.Reload($"{ConnectionStringKey}=\"password=same,{_server.Endpoint}\"", "Unrelated=1");
 
         host.Log.Lines.ShouldBeEmpty();
-        host.Options.Credentials.For(host.Options.ConnectionString!).CanChange.ShouldBeFalse();
+        host.Options.Credentials.ForServer(host.Options.ConnectionString!).CanChange.ShouldBeFalse();
     }
 
     private static string GetConnectionString(RedisServer server, RotatingPassword password) =>

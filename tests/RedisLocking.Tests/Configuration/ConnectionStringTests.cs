@@ -15,7 +15,7 @@ public sealed class ConnectionStringTests
     [InlineData(" redis://cache:6379 \n", "cache:6379", null, null, false, null)]
     public void Redis_URL_is_parsed_into_its_parts(string text, string server, string? user, string? password, bool ssl, int? database)
     {
-        var options = ConnectionString.Read(text);
+        var options = ConnectionString.ParseOptions(text);
 
         GetServers(text).ShouldBe([server]);
         (options.User, options.Password, options.Ssl, options.DefaultDatabase).ShouldBe((user, password, ssl, database));
@@ -33,7 +33,7 @@ public sealed class ConnectionStringTests
     [InlineData("password=secret,127.0.0.1", "secret", "127.0.0.1:0")]
     public void Password_in_a_connection_string_is_parsed_completely(string text, string password, params string[] servers)
     {
-        ConnectionString.Read(text).Password.ShouldBe(password);
+        ConnectionString.ParseOptions(text).Password.ShouldBe(password);
         GetServers(text).ShouldBe(servers);
     }
 
@@ -47,7 +47,7 @@ public sealed class ConnectionStringTests
     [InlineData("redis://a?ssl=secret", "host:6379,option=value")]
     public void Error_for_an_invalid_connection_string_shows_the_format_but_not_the_password(string text, string expected)
     {
-        var exception = Should.Throw<FormatException>(() => ConnectionString.Read(text));
+        var exception = Should.Throw<FormatException>(() => ConnectionString.ParseOptions(text));
 
         exception.Message.ShouldContain(expected);
         exception.Message.ShouldNotContain("sec,");
@@ -70,7 +70,7 @@ public sealed class ConnectionStringTests
     [Fact]
     public void Sentinel_password_option_is_not_treated_as_a_misplaced_password()
     {
-        var options = ConnectionString.Read("sentinel1,sentinel2,serviceName=main");
+        var options = ConnectionString.ParseOptions("sentinel1,sentinel2,serviceName=main");
 
         MalformedServers.Remove(options, "sentinel1,serviceName=main,sentinelPassword=secret,sentinel2").ShouldBeFalse();
 
@@ -78,5 +78,5 @@ public sealed class ConnectionStringTests
     }
 
     // Port 0 means that the client uses the default port.
-    private static IEnumerable<string> GetServers(string text) => ConnectionString.Read(text).EndPoints.Select(EndPointFormatter.Format);
+    private static IEnumerable<string> GetServers(string text) => ConnectionString.ParseOptions(text).EndPoints.Select(EndPointFormatter.Format);
 }

@@ -63,7 +63,7 @@ internal static class Clients
     }
 
     /// <summary>Closes the connection that a <c>CLIENT LIST</c> line describes, such as <c>id=7 addr=127.0.0.1:50000</c>.</summary>
-    public static Task CloseAsync(this RedisServer server, string clientListLine)
+    public static Task KillConnectionAsync(this RedisServer server, string clientListLine)
     {
         var idField = clientListLine.Split(' ')[0];
         return server.CliAsync("CLIENT", "KILL", "ID", idField["id=".Length..]);

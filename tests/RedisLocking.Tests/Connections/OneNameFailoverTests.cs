@@ -127,7 +127,7 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
         await connection.UntilSpareReachesAsync(_redis.InitialPrimary);
 
         await _redis.FailoverAsync();
-        await _redis.InitialPrimary.CloseAsync($"id={id}");
+        await _redis.InitialPrimary.KillConnectionAsync($"id={id}");
 
         await connection.UntilSpareReachesAsync(_redis.InitialReplica);
     }

@@ -104,7 +104,7 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
         var id = (long)await spare.GetDatabase().ExecuteAsync("CLIENT", "ID");
 
         await _password.ChangeAsync();
-        await _server.CloseAsync($"id={id}");
+        await _server.KillConnectionAsync($"id={id}");
 
         await Eventually.BecomesTrueAsync(() => connection.Spare.ConnectedClient is { } next && next != spare, "another spare client is connected");
         connection.Current.ShouldBeSameAs(first);

@@ -112,7 +112,7 @@ public sealed class DeadlockSearchTests
     public async Task Deadlock_detection_needs_only_the_mutex_permissions()
     {
         await using var redis = await RestrictedRedis.StartAsync();
-        await redis.AllowOnlyAsync(DocumentedPermissions.For(DocumentedPermissions.Mutexes));
+        await redis.AllowOnlyAsync(DocumentedPermissions.GetRequiredRules(DocumentedPermissions.Mutexes));
 
         await ShouldHaveOneVictimAsync(() => new RedisLockProvider(CreateOptions(redis.Server.ConnectionString)));
     }

@@ -117,7 +117,7 @@ public sealed class WaitGraphTests
 
         bool CanAcquire(WaitRecord wait)
         {
-            var holderCount = waits.Count(other => other.Holds[0].Name == wait.Name);
+            var holderCount = waits.Count(other => other.HeldLeases[0].Name == wait.Name);
             return holderCount < wait.Permits;
         }
     }
@@ -141,7 +141,7 @@ public sealed class WaitGraphTests
         Rule = rule,
         IsPreferredVictim = isTry,
         Due = due * TimeSpan.FromSeconds(1),
-        Holds = [(holds, token ?? id)],
+        HeldLeases = [(holds, token ?? id)],
         Since = TimeSpan.FromSeconds(since ?? id),
         Confirmed = TimeSpan.FromSeconds(confirmed),
     };

@@ -9,7 +9,7 @@ namespace RedisLocking.Tests.DetachedLeases;
 public sealed class DetachLostReplyTests : LostReplyTestBase
 {
     [Theory]
-    [MemberData(nameof(LockKindData.All), MemberType = typeof(LockKindData))]
+    [MemberData(nameof(LockKindData.AllKinds), MemberType = typeof(LockKindData))]
     public async Task Detach_recovers_from_a_lost_reply(string kind)
     {
         var lease = await Peer.Locks.CreateLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
@@ -44,7 +44,7 @@ public sealed class DetachLostReplyTests : LostReplyTestBase
     }
 
     [Theory]
-    [MemberData(nameof(LockKindData.All), MemberType = typeof(LockKindData))]
+    [MemberData(nameof(LockKindData.AllKinds), MemberType = typeof(LockKindData))]
     public async Task Concurrent_release_and_detach_have_one_outcome_and_leave_the_lock_free(string kind)
     {
         for (var round = 0; round < 200; round++)

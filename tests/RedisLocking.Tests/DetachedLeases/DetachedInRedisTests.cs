@@ -64,7 +64,7 @@ public sealed class DetachedInRedisTests : DedicatedRedisTestBase
     }
 
     [Theory]
-    [MemberData(nameof(LockKindData.All), MemberType = typeof(LockKindData))]
+    [MemberData(nameof(LockKindData.AllKinds), MemberType = typeof(LockKindData))]
     public async Task Detached_lease_uses_the_requested_TTL_and_is_not_renewed_automatically(string kind)
     {
         var lease = await _peer.Locks.CreateLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();

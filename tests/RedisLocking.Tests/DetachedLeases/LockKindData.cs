@@ -3,7 +3,7 @@ namespace RedisLocking.Tests.DetachedLeases;
 /// <summary>Creates a lock of each kind from a string that can be used as theory data.</summary>
 internal static class LockKindData
 {
-    public static TheoryData<string> All => ["mutex", "reader", "writer", "permit"];
+    public static TheoryData<string> AllKinds => ["mutex", "reader", "writer", "permit"];
 
     public static IDistributedLock CreateLock(this ILockProvider locks, string kind, LockName name, LeaseOptions? options = null) => kind switch
     {

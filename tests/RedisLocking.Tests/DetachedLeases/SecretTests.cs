@@ -9,7 +9,7 @@ namespace RedisLocking.Tests.DetachedLeases;
 public sealed class SecretTests
 {
     [Theory]
-    [MemberData(nameof(LockKindData.All), MemberType = typeof(LockKindData))]
+    [MemberData(nameof(LockKindData.AllKinds), MemberType = typeof(LockKindData))]
     public async Task Logs_do_not_contain_the_handle_or_its_secret(string kind)
     {
         await using var server = await RedisServer.StartAsync();

@@ -42,7 +42,7 @@ internal sealed class ApplicationTelemetry : ILoggerFactory, ILogger
 
     public void Unblock() => _blocked.TrySetResult();
 
-    public void Throw() => _fault = Task.FromException(new IOException("The disk is full."));
+    public void StartThrowing() => _fault = Task.FromException(new IOException("The disk is full."));
 
     public ILogger CreateLogger(string categoryName) => this;
 

@@ -114,7 +114,7 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
     [Fact]
     public async Task Throwing_logger_and_metrics_listener_do_not_fail_any_call()
     {
-        _application.Throw();
+        _application.StartThrowing();
 
         var first = await _locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var second = _locks.Mutex("job").AcquireAsync(Ttl).AsTask();

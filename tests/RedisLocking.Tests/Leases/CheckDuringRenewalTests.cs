@@ -40,7 +40,7 @@ public sealed class CheckDuringRenewalTests : IDisposable
             new FakeStore(_clock, _host), "v1/a/1/x/1", new LeaseTerms(2 * Ttl, MaxHold: null), LeaseClock.GetDeadline(_clock.Now, 2 * Ttl));
         _store.Session = sessionEntry;
         _entry = new LockEntry(_store, "v1/a/1/x/2", new LeaseTerms(Ttl, MaxHold: null), LeaseClock.GetDeadline(_clock.Now, Ttl));
-        _entry.AssignTo(new RedisLease(_entry, new FencingToken(1), pass: 0));
+        _entry.AssignTo(new RedisLease(_entry, new FencingToken(1), leaseIndex: 0));
     }
 
     public void Dispose()

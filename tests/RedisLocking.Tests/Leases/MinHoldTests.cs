@@ -18,7 +18,7 @@ public sealed class MinHoldTests : LostReplyTestBase
     private static readonly LeaseOptions TenMinutes = new() { MinHold = TimeSpan.FromMinutes(10) };
 
     [Theory]
-    [MemberData(nameof(LockKindData.All), MemberType = typeof(LockKindData))]
+    [MemberData(nameof(LockKindData.AllKinds), MemberType = typeof(LockKindData))]
     public async Task Delayed_calls_with_the_lease_ID_do_not_change_the_MinHold_remainder(string kind)
     {
         var lease = await Peer.Locks.CreateLock(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithTestTimeout();

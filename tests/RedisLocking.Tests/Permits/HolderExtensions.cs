@@ -44,7 +44,7 @@ internal static class HolderExtensions
     public static Task ExpireAsync(this RedisServer server, string lockKey, string leaseId) => server.CliAsync("EVAL", ExpireScript, "1", lockKey, leaseId);
 
     /// <summary>Waits until the lock is held by exactly the specified leases.</summary>
-    public static Task UntilHeldAsAsync(this RedisServer server, string lockKey, params string[] leaseIds) =>
+    public static Task UntilHoldersAreAsync(this RedisServer server, string lockKey, params string[] leaseIds) =>
         Eventually.BecomesTrueAsync(
             async () =>
             {

@@ -22,7 +22,7 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeersTest
         await cancellation.CancelAsync();
 
         await Should.ThrowAsync<OperationCanceledException>(() => leaving.WithTestTimeout());
-        await UseAsync(WaitAsync(Elsewhere, kind));
+        await AwaitAndReleaseAsync(WaitAsync(Elsewhere, kind));
     }
 
     [Theory]
@@ -40,7 +40,7 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeersTest
 
         await Here.UntilJoinedAsync(times: 2, kind);
         waiting.IsCompleted.ShouldBeFalse();
-        (await UseAsync(Task.FromResult(otherHolder))).ShouldBeLessThan(await UseAsync(waiting));
+        (await AwaitAndReleaseAsync(Task.FromResult(otherHolder))).ShouldBeLessThan(await AwaitAndReleaseAsync(waiting));
     }
 
     [Theory]
@@ -59,7 +59,7 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeersTest
 
         await passed.UntilLostAsync(TimeSpan.FromSeconds(30));
         passed.FencingToken.ShouldBeLessThan(forced!.FencingToken);
-        (await UseAsync(waiting)).ShouldBeGreaterThan(forced.FencingToken);
+        (await AwaitAndReleaseAsync(waiting)).ShouldBeGreaterThan(forced.FencingToken);
     }
 
     [Theory]
@@ -96,7 +96,7 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeersTest
         await Task.WhenAll(holders.Select(holder => holder.DisposeAsync().AsTask())).WithTestTimeout();
 
         await using var second = await CreateLock(Here, "semaphore", permits: 2).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        await UseAsync(waiting);
+        await AwaitAndReleaseAsync(waiting);
     }
 
     [Fact]

@@ -15,7 +15,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
     {
         var holders = await Task.WhenAll(Enumerable.Range(0, permits).Select(_ => WaitAsync(Here, kind, permits)));
         var before = Here.Network.ScriptCalls;
-        var waiters = Enumerable.Range(0, 10_000).Select(_ => UseAsync(CreateLock(Here, kind, permits).AcquireAsync(LongWait).AsTask())).ToArray();
+        var waiters = Enumerable.Range(0, 10_000).Select(_ => AwaitAndReleaseAsync(CreateLock(Here, kind, permits).AcquireAsync(LongWait).AsTask())).ToArray();
         await Server.UntilQueuedAsync(Key, entries: permits);
 
         foreach (var holder in holders)
@@ -26,7 +26,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
         (Here.Network.ScriptCalls - before).ShouldBeLessThan(60);
         Here.CountHandoffs("local", kind).ShouldBeGreaterThan(9_990);
         await UntilFreeAsync();
-        (await UseAsync(WaitAsync(Elsewhere, kind, permits))).ShouldBeGreaterThan(tokens[^1]);
+        (await AwaitAndReleaseAsync(WaitAsync(Elsewhere, kind, permits))).ShouldBeGreaterThan(tokens[^1]);
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
 
         // Detaching issues a new token. The tokens reserved for the eight waiters remain, as do their queue entries, which the next waiters inherit.
         var detached = Elsewhere.Locks.Attach(await other.DetachAsync());
-        var later = Enumerable.Range(0, 4).Select(_ => UseAsync(WaitAsync(Here, "semaphore", permits: 2))).ToArray();
+        var later = Enumerable.Range(0, 4).Select(_ => AwaitAndReleaseAsync(WaitAsync(Here, "semaphore", permits: 2))).ToArray();
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => Task.WhenAll(leaving).WithTestTimeout());
         await holder.DisposeAsync();
@@ -94,7 +94,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
 
         holder = await other;
         afterBudget.IsCompleted.ShouldBeFalse();
-        (await UseAsync(Task.FromResult(holder))).ShouldBeLessThan(await UseAsync(afterBudget));
+        (await AwaitAndReleaseAsync(Task.FromResult(holder))).ShouldBeLessThan(await AwaitAndReleaseAsync(afterBudget));
     }
 
     [Theory]
@@ -138,7 +138,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
         List<Task<FencingToken>> waiters = [];
         foreach (var peer in (Peer[])[strict, strict, Elsewhere, strict])
         {
-            waiters.Add(UseAsync(WaitAsync(peer, "semaphore")));
+            waiters.Add(AwaitAndReleaseAsync(WaitAsync(peer, "semaphore")));
             await Server.UntilQueuedAsync(Key, entries: waiters.Count);
         }
 
@@ -169,7 +169,7 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
             sameOptions.IsCompleted.ShouldBeFalse();
         }
 
-        await UseAsync(sameOptions);
+        await AwaitAndReleaseAsync(sameOptions);
         Here.CountHandoffs("local", kind).ShouldBe(0);
     }
 
@@ -206,6 +206,6 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
 
         (await Server.GetHoldersAsync(Key)).ShouldBe([holders[1].LeaseId]);
         await holders[1].DisposeAsync();
-        await UseAsync(waiting);
+        await AwaitAndReleaseAsync(waiting);
     }
 }

@@ -25,8 +25,8 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
         (await Server.GetHoldersAsync(Key)).ShouldBe(readers.Select(reader => reader.LeaseId), ignoreOrder: true);
         var late = WaitAsync(Here, "read");
         await Server.UntilQueuedAsync(Key, entries: 2);
-        var tokens = await Task.WhenAll(reading.Select(UseAsync));
-        (await UseAsync(writing)).ShouldBeInRange(tokens.Max(), await UseAsync(late));
+        var tokens = await Task.WhenAll(reading.Select(AwaitAndReleaseAsync));
+        (await AwaitAndReleaseAsync(writing)).ShouldBeInRange(tokens.Max(), await AwaitAndReleaseAsync(late));
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
         Here.Network.PassReplies();
 
         await Task.WhenAll(reading);
-        (await Task.WhenAll(reading.Select(UseAsync))).ShouldBeUnique();
+        (await Task.WhenAll(reading.Select(AwaitAndReleaseAsync))).ShouldBeUnique();
         await UntilFreeAsync();
     }
 
@@ -48,7 +48,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
     {
         var holder = await WaitAsync(Here, "write");
         string[] kinds = ["write", "read", "write", "write", .. Enumerable.Repeat("read", 70), "write", "read", "write"];
-        var waiters = Array.ConvertAll(kinds, kind => UseAsync(WaitAsync(Here, kind)));
+        var waiters = Array.ConvertAll(kinds, kind => AwaitAndReleaseAsync(WaitAsync(Here, kind)));
         await Server.UntilQueuedAsync(Key, entries: 2);
 
         await holder.DisposeAsync();
@@ -67,7 +67,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
 
         await Task.WhenAll(waiters[..100]);
         waiters[100..].ShouldAllBe(waiter => !waiter.IsCompleted);
-        await Task.WhenAll(waiters.Select(UseAsync));
+        await Task.WhenAll(waiters.Select(AwaitAndReleaseAsync));
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
         await using var larger = await WaitAsync(Elsewhere, "semaphore", permits: 5);
 
         await Task.WhenAll(waiters);
-        await Task.WhenAll(waiters.Select(UseAsync));
+        await Task.WhenAll(waiters.Select(AwaitAndReleaseAsync));
     }
 
     [Theory]
@@ -101,7 +101,7 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
         (await Task.WhenAll(first, third).WithTestTimeout()).ShouldAllBe(lease => lease == null);
         (await Server.GetQueueEntriesAsync(Key)).ShouldBe(entries);
         await holder.DisposeAsync();
-        (await UseAsync(second)).ShouldBeLessThan(await UseAsync(other));
+        (await AwaitAndReleaseAsync(second)).ShouldBeLessThan(await AwaitAndReleaseAsync(other));
     }
 
     [Fact]

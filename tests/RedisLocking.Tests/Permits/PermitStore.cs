@@ -68,7 +68,7 @@ internal sealed class PermitStore : IAsyncDisposable
         var replies = await _store.RunAsync(
             PermitScripts.Default.Acquire,
             _ => [CounterKey, .. ids.Select(_ => (RedisKey)Keys.Lock), .. ids.Select(_ => (RedisKey)Keys.Queue)],
-            [TtlMilliseconds, TokenCount, HandoffWindowMilliseconds, _store.Channels, ProviderStartTime, QueueTtlMilliseconds, .. joiningIds]);
+            [TtlMilliseconds, TokenCount, HandoffWindowMilliseconds, _store.WakeChannelPrefix, ProviderStartTime, QueueTtlMilliseconds, .. joiningIds]);
 
         // The script packs its replies into one string of big-endian 64-bit integers.
         var packedReplies = (byte[])replies!;

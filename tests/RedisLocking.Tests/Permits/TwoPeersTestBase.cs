@@ -54,7 +54,7 @@ public abstract class TwoPeersTestBase(RedisServerFixture redis) : IAsyncLifetim
         CreateLock(peer, kind, permits, options).AcquireAsync(LongWait).AsTask().WithTestTimeout();
 
     /// <summary>Waits for the lease, releases it, and returns its fencing token.</summary>
-    private protected static async Task<FencingToken> UseAsync(Task<ILockLease> waiting)
+    private protected static async Task<FencingToken> AwaitAndReleaseAsync(Task<ILockLease> waiting)
     {
         await using var lease = await waiting;
         return lease.FencingToken;

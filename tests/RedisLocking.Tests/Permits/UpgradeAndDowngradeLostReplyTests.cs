@@ -50,7 +50,7 @@ public sealed class UpgradeAndDowngradeLostReplyTests : LostReplyTestBase
 
         Peer.Network.AcceptConnections();
 
-        await Server.UntilHeldAsAsync(Key, reader.LeaseId);
+        await Server.UntilHoldersAreAsync(Key, reader.LeaseId);
         reader.ThrowIfLost();
         (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await Server.UntilNothingIsLeftAsync();

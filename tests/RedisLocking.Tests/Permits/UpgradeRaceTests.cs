@@ -49,7 +49,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => upgrading.WithTestTimeout());
 
-        await Server.UntilHeldAsAsync(Key, reader.LeaseId);
+        await Server.UntilHoldersAreAsync(Key, reader.LeaseId);
         (await Server.GetRemainingTtlAsync(Key, reader.LeaseId))
             .ShouldBeGreaterThan(TimeSpan.FromSeconds(5), "a TTL as short as the handoff window would expire while the reader holds the lock");
         _b.Network.PassReplies();
@@ -63,7 +63,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         var upgrading = await HandOffWithoutMessageAsync(reader, CancellationToken.None, wait: TimeSpan.FromMilliseconds(200));
 
         _time.Advance(TimeSpan.FromMilliseconds(220));
-        await Server.UntilHeldAsAsync(Key, reader.LeaseId);
+        await Server.UntilHoldersAreAsync(Key, reader.LeaseId);
         _b.Network.PassReplies();
 
         (await upgrading.WithTestTimeout()).ShouldBeNull();
@@ -83,7 +83,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
         await using var writer = await upgrading.WithTestTimeout();
         writer.ShouldNotBeNull().FencingToken.ShouldBeGreaterThan(reader.FencingToken);
         writer.ThrowIfLost();
-        await Server.UntilHeldAsAsync(Key, writer.LeaseId);
+        await Server.UntilHoldersAreAsync(Key, writer.LeaseId);
         reader.Lost.IsCancellationRequested.ShouldBeFalse();
     }
 
@@ -127,7 +127,7 @@ public sealed class UpgradeRaceTests : DedicatedRedisTestBase
 
     private async Task ShouldStillHoldReadLockAsync(ILockLease reader)
     {
-        await Server.UntilHeldAsAsync(Key, reader.LeaseId);
+        await Server.UntilHoldersAreAsync(Key, reader.LeaseId);
         await using (await AcquireReaderAsync(_b))
         {
             // After this round trip, everything that was in flight to B has arrived.

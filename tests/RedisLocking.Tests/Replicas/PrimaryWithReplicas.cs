@@ -52,7 +52,7 @@ internal sealed class PrimaryWithReplicas : IAsyncDisposable
         async () => (await Primary.GetKeysAsync()).All(key => key is "locks:token" or "locks:acks"), "no lock is left");
 
     /// <summary>Waits until both replicas acknowledge a write.</summary>
-    public Task UntilReplicasFollowAsync() => Eventually.BecomesTrueAsync(
+    public Task UntilReplicasAcknowledgeAsync() => Eventually.BecomesTrueAsync(
         async () =>
         {
             await using var connection = await Primary.ConnectAsync();
@@ -81,6 +81,6 @@ internal sealed class PrimaryWithReplicas : IAsyncDisposable
             _servers.Add(replica);
         }
 
-        await UntilReplicasFollowAsync();
+        await UntilReplicasAcknowledgeAsync();
     }
 }

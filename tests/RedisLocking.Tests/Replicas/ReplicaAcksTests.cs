@@ -109,7 +109,7 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
         }
 
         _servers.Replicas[1].Resume();
-        await _servers.UntilReplicasFollowAsync();
+        await _servers.UntilReplicasAcknowledgeAsync();
         await using var lease = await _locks.Mutex("a").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
     }
 

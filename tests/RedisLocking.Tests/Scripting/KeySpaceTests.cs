@@ -44,14 +44,14 @@ public sealed class KeySpaceTests
     [InlineData("Zoë 🔒")]
     public void Token_counter_in_a_Cluster_is_in_the_slot_of_the_lock(string name)
     {
-        var token = (string)_keys.GetCounter(name, cluster: true)!;
+        var token = (string)_keys.GetCounter(name, isCluster: true)!;
 
         GetSlot(token).ShouldBe(GetSlot(_keys.ForLock(name).Lock));
         token.ShouldStartWith("locks:token:{");
     }
 
     [Fact]
-    public void Token_counter_on_a_single_server_is_one_key() => ((string)_keys.GetCounter("order:42", cluster: false)!).ShouldBe("locks:token");
+    public void Token_counter_on_a_single_server_is_one_key() => ((string)_keys.GetCounter("order:42", isCluster: false)!).ShouldBe("locks:token");
 
     private static int GetSlot(string key)
     {

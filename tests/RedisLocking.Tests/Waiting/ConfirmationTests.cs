@@ -81,7 +81,7 @@ public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeersTestBa
 
         (await younger.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
         await older.DisposeAsync();
-        await UseAsync(waiter);
+        await AwaitAndReleaseAsync(waiter);
     }
 
     private static void ConfigureTurns(RedisLockOptions options)

@@ -29,7 +29,7 @@ public sealed class FeaturePermissionTests : IAsyncLifetime
     [InlineData("administration", "administration")]
     public async Task Feature_works_with_only_its_documented_permissions(string feature, string row)
     {
-        await _redis.AllowOnlyAsync(DocumentedPermissions.For(row));
+        await _redis.AllowOnlyAsync(DocumentedPermissions.GetRequiredRules(row));
         await using var a = Providers.Open(_redis.Server);
         await using var b = Providers.Open(_redis.Server);
 

@@ -12,7 +12,7 @@ public sealed class HandedLeaseTests : LostReplyTestBase
 
     [Theory]
     [Tier.System]
-    [MemberData(nameof(LockKindData.All), MemberType = typeof(LockKindData))]
+    [MemberData(nameof(LockKindData.AllKinds), MemberType = typeof(LockKindData))]
     public async Task Pause_right_after_a_handoff_does_not_lose_the_lease(string kind)
     {
         var time = new ManualTime();

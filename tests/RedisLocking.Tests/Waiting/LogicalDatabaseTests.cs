@@ -50,7 +50,7 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
     }
 
     [Theory]
-    [MemberData(nameof(LockKindData.All), MemberType = typeof(LockKindData))]
+    [MemberData(nameof(LockKindData.AllKinds), MemberType = typeof(LockKindData))]
     public async Task Forced_release_revokes_only_the_lease_in_its_own_database(string kind)
     {
         await using var stagingHolder = await _staging.Locks.CreateLock(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();

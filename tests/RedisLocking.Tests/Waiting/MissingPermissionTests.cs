@@ -19,7 +19,7 @@ public sealed class MissingPermissionTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _redis = await RestrictedRedis.StartAsync();
-        await _redis.AllowOnlyAsync(DocumentedPermissions.Line);
+        await _redis.AllowOnlyAsync(DocumentedPermissions.SetUserRules);
     }
 
     public ValueTask DisposeAsync() => _redis.DisposeAsync();
@@ -81,7 +81,7 @@ public sealed class MissingPermissionTests : IAsyncLifetime
     }
 
     // A rule such as "+get" allows a command, whereas "+@read" allows a category.
-    private static IEnumerable<string> GetRequiredCommands() => DocumentedPermissions.Line
+    private static IEnumerable<string> GetRequiredCommands() => DocumentedPermissions.SetUserRules
         .Where(rule => rule.StartsWith('+') && rule[1] != '@')
         .Select(rule => rule[1..])
         .Except(UnrelatedCommands);

@@ -27,7 +27,7 @@ public sealed class PermissionTests : IAsyncLifetime
     [Tier.System]
     public async Task Documented_ACL_rules_are_necessary_and_sufficient()
     {
-        await _redis.AllowOnlyAsync(DocumentedPermissions.Line);
+        await _redis.AllowOnlyAsync(DocumentedPermissions.SetUserRules);
         await using (var a = Open())
         await using (var b = Open())
         {
@@ -42,7 +42,7 @@ public sealed class PermissionTests : IAsyncLifetime
 
         // A rule such as "+get" is necessary if the statistics have a line for its command ("cmdstat_get:") or for a subcommand ("cmdstat_get|").
         var statistics = (await Administrator.SendAsync("INFO", "commandstats")).Text!;
-        var unused = DocumentedPermissions.Line
+        var unused = DocumentedPermissions.SetUserRules
             .Where(rule => rule.StartsWith('+') && !rule.StartsWith("+@", StringComparison.Ordinal))
             .Where(rule => !Regex.IsMatch(statistics, $"^cmdstat_{rule[1..]}[:|]", RegexOptions.Multiline));
         unused.ShouldBeEmpty();
@@ -51,7 +51,7 @@ public sealed class PermissionTests : IAsyncLifetime
     [Fact]
     public async Task Waiters_without_channel_permission_find_their_handoffs_by_polling()
     {
-        await _redis.AllowOnlyAsync(DocumentedPermissions.Line.Where(rule => !rule.StartsWith('&')));
+        await _redis.AllowOnlyAsync(DocumentedPermissions.SetUserRules.Where(rule => !rule.StartsWith('&')));
         await using var a = Open();
         await using var b = Open();
         var holder = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
@@ -68,7 +68,7 @@ public sealed class PermissionTests : IAsyncLifetime
     [Tier.System]
     public async Task Waiter_without_channel_permission_does_not_resubscribe_after_every_poll()
     {
-        await _redis.AllowOnlyAsync(DocumentedPermissions.Line.Where(rule => !rule.StartsWith('&')));
+        await _redis.AllowOnlyAsync(DocumentedPermissions.SetUserRules.Where(rule => !rule.StartsWith('&')));
         await using var a = Open();
         await using var b = Open();
         await using var holder = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
@@ -87,7 +87,7 @@ public sealed class PermissionTests : IAsyncLifetime
     [Fact]
     public async Task ReplicaAcks_needs_only_the_additional_WAIT_permission()
     {
-        await _redis.AllowOnlyAsync(DocumentedPermissions.Line.Append("+wait"));
+        await _redis.AllowOnlyAsync(DocumentedPermissions.SetUserRules.Append("+wait"));
         await using var locks = Providers.Open(Server, options => options.ReplicaAcks = 1);
 
         foreach (var distributedLock in (IDistributedLock[])[locks.Mutex("order:42"), locks.ReadLock("catalog"), locks.Semaphore("smtp", 2)])
@@ -109,7 +109,7 @@ public sealed class PermissionTests : IAsyncLifetime
     [InlineData("pexpire")]
     public async Task Free_lock_is_acquired_or_a_missing_permission_is_reported(string missing)
     {
-        await _redis.AllowOnlyAsync(DocumentedPermissions.Line.Where(rule => rule != $"+{missing}"));
+        await _redis.AllowOnlyAsync(DocumentedPermissions.SetUserRules.Where(rule => rule != $"+{missing}"));
         await using var locks = Open();
 
         IDistributedLock[] everyKind =

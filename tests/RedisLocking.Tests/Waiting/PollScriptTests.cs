@@ -292,7 +292,7 @@ public sealed class PollScriptTests : IAsyncLifetime
             await PollAsync(CreateId(process, 1), joins: true);
         }
 
-        await _store.DetachAsync(_keys, HolderId, "v1/~detached/0/abc/", kind: "", Ttl, _clock.Now + Ttl);
+        await _store.DetachAsync(_keys, HolderId, "v1/~detached/0/abc/", idSuffix: "", Ttl, _clock.Now + Ttl);
 
         // Messages arrive before the reply to PING, so a single message followed by the pong shows that no other alert was sent.
         (await subscriber.SendAsync("PING")).Texts.ShouldBe(["message", $"{_prefix}:wake:obb", $"alert {CreateId("obb", 1)}"]);

@@ -32,7 +32,7 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeersTestBase(redis
     {
         await using var busy = await OpenAsync(turn.MaxTurn);
         var callers = await RequestWithRepliesHeldAsync(busy, kind);
-        var other = UseAsync(WaitAsync(Elsewhere, kind));
+        var other = AwaitAndReleaseAsync(WaitAsync(Elsewhere, kind));
         await Elsewhere.UntilJoinedAsync(kind: kind);
         await DeliverGrantAsync(busy, callers[0], turn.RoundTrip);
         callers.Add(WaitAsync(busy, kind));
@@ -64,7 +64,7 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeersTestBase(redis
         await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("GET", $"{Prefix}:token")).Number > token, "a call has reserved more tokens");
 
         foreach (var caller in callers)
-            await UseAsync(caller);
+            await AwaitAndReleaseAsync(caller);
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeersTestBase(redis
 
         lease.Entry.Tokens.Remaining.ShouldBeGreaterThanOrEqualTo(callers.Count - 1);
         foreach (var caller in callers)
-            await UseAsync(caller);
+            await AwaitAndReleaseAsync(caller);
     }
 
     [Theory]
@@ -104,7 +104,7 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeersTestBase(redis
         Time.Advance(new RedisLockOptions().LocalPassBudget);
 
         await first.DisposeAsync();
-        var other = UseAsync(WaitAsync(Elsewhere, kind));
+        var other = AwaitAndReleaseAsync(WaitAsync(Elsewhere, kind));
 
         foreach (var caller in callers.Skip(1))
         {

@@ -11,15 +11,15 @@ internal static class TruncationDetector
 {
     /// <summary>Determines whether the body is incomplete, based on its declared length, its JSON syntax, or the cancellation of the request.</summary>
     /// <param name="response">The captured response.</param>
-    /// <param name="length">The content length that the endpoint declared, if any.</param>
+    /// <param name="declaredLength">The content length that the endpoint declared, if any.</param>
     /// <param name="canceledBeforeStart">Whether the request was already canceled when the response started.</param>
     /// <param name="canceled">Whether the request was canceled at any time.</param>
-    public static bool IsTruncated(StoredResponse response, long? length, bool canceledBeforeStart, bool canceled)
+    public static bool IsTruncated(StoredResponse response, long? declaredLength, bool canceledBeforeStart, bool canceled)
     {
-        if (response.Body is not { } body || !StoredResponse.HasBody(response.Status))
+        if (response.Body is not { } body || !StoredResponse.StatusAllowsBody(response.Status))
             return false;
-        if (length is not null)
-            return body.Length < length;
+        if (declaredLength is not null)
+            return body.Length < declaredLength;
 
         var format = GetFormat(response);
         if (format is "JSON" && ContentCodings.Decode(response)?.Body is { } json)

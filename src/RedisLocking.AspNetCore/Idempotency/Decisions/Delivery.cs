@@ -41,8 +41,8 @@ internal enum ResponseProblem : byte
 }
 
 /// <summary>Describes how the first request with an idempotency key is completed.</summary>
-/// <param name="Reply">What the client receives.</param>
-/// <param name="Result">The result that is reported in metrics.</param>
+/// <param name="ClientResponse">What the client receives.</param>
+/// <param name="MetricResult">The result that is reported in metrics.</param>
 /// <param name="Problem">The problem to log.</param>
 /// <param name="AwaitsRelease">
 /// Whether the key's lock is released before the response is sent. That isn't necessary for a stored response, which a duplicate request can read
@@ -51,4 +51,4 @@ internal enum ResponseProblem : byte
 /// <param name="IsStoredAfterCommit">
 /// Whether the response is stored after a message's commit, so that a crash between the two would let the work run again.
 /// </param>
-internal readonly record struct Delivery(ClientResponse Reply, string Result, ResponseProblem Problem, bool AwaitsRelease, bool IsStoredAfterCommit);
+internal readonly record struct Delivery(ClientResponse ClientResponse, string MetricResult, ResponseProblem Problem, bool AwaitsRelease, bool IsStoredAfterCommit);

@@ -38,7 +38,7 @@ internal static class ResponseRules
     /// <summary>Determines what is sent, counted, and logged after the attempt to store the response.</summary>
     public static Delivery GetDelivery(ResponseState state, IdempotencyPolicy policy, RunOutcome outcome)
     {
-        var isFinal = outcome.Reply is not StoreReply.NotAttempted;
+        var isFinal = outcome.StoreReply is not StoreReply.NotAttempted;
         var isStoredSeparately = isFinal && state.WithData is StoredWithData.None;
         var clientResponse = ChooseClientResponse(outcome, isFinal, isStoredSeparately);
         var (result, problem) = ChooseReport(state, outcome, clientResponse);
@@ -52,7 +52,7 @@ internal static class ResponseRules
     {
         { IsAborted: true } or { IsForwarded: true, IsStopped: true } => ClientResponse.Abort,
         { IsForwarded: true } => ClientResponse.Nothing,
-        { Response: null } or { Reply: StoreReply.Rejected } => ClientResponse.Unavailable,
+        { Response: null } or { StoreReply: StoreReply.Rejected } => ClientResponse.Unavailable,
 
         // The response wasn't forwarded, so a missing body means that it was truncated. A retry helps only if nothing final was stored.
         { Response.Body: null } => isFinal ? ClientResponse.Gone : ClientResponse.Unavailable,
@@ -67,7 +67,7 @@ internal static class ResponseRules
             { Response: null } when state.Reason is DiscardReason.Outage => (IdempotencyResults.Unavailable, ResponseProblem.Outage),
             { Response: null } when outcome.IsLost || state.IsSuppressed => (IdempotencyResults.Lost, ResponseProblem.Outdated),
             { Response: null } => (IdempotencyResults.Executed, ResponseProblem.Aborted),
-            { Reply: StoreReply.Rejected } => (IdempotencyResults.Lost, ResponseProblem.Outdated),
+            { StoreReply: StoreReply.Rejected } => (IdempotencyResults.Lost, ResponseProblem.Outdated),
             _ when clientResponse is ClientResponse.Gone or ClientResponse.Unavailable => (IdempotencyResults.Executed, ResponseProblem.Truncated),
             _ => (IdempotencyResults.Executed, ResponseProblem.None),
         };

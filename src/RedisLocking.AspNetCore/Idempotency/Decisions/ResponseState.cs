@@ -71,14 +71,14 @@ internal readonly record struct ResponseState(ResponseStage Stage, DiscardReason
     public bool IsCommitted => Stage is ResponseStage.Committed or ResponseStage.CommittedBeforeHandler;
 
     /// <summary>Gets a value indicating whether the response, or only its status, was written in a fenced transaction.</summary>
-    public bool IsInTransaction => WithData is StoredWithData.FencedResponse or StoredWithData.FencedStatus;
+    public bool IsWrittenInTransaction => WithData is StoredWithData.FencedResponse or StoredWithData.FencedStatus;
 
     private bool IsConsistent
     {
         get
         {
             var isReasonValid = IsSuppressed == (Reason is DiscardReason.Outdated or DiscardReason.Outage);
-            var isStageValid = IsInTransaction
+            var isStageValid = IsWrittenInTransaction
                 ? Stage is ResponseStage.Committing or ResponseStage.Committed or ResponseStage.Suppressed
                 : Stage is not ResponseStage.Committing;
             return isReasonValid && isStageValid;
@@ -94,7 +94,7 @@ internal readonly record struct ResponseState(ResponseStage Stage, DiscardReason
 
     public ResponseState Discard() => IsSuppressed ? this : MoveTo(this with { Reason = DiscardReason.NoEffect });
 
-    public ResponseState MarkStoredByEndpoint() => IsInTransaction ? this : MoveTo(this with { WithData = StoredWithData.ByEndpoint });
+    public ResponseState MarkStoredByEndpoint() => IsWrittenInTransaction ? this : MoveTo(this with { WithData = StoredWithData.ByEndpoint });
 
     public ResponseState WriteInTransaction(bool hasBody) => MoveTo(this with
     {

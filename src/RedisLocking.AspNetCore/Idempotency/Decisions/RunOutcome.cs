@@ -16,8 +16,8 @@ internal enum StoreReply : byte
 
 /// <summary>Describes the outcome of the first request with an idempotency key.</summary>
 /// <param name="Response">The response, or null if the endpoint was canceled or its response was suppressed.</param>
-/// <param name="Reply">The result of the attempt to store the response.</param>
-internal readonly record struct RunOutcome(StoredResponse? Response, StoreReply Reply)
+/// <param name="StoreReply">The result of the attempt to store the response.</param>
+internal readonly record struct RunOutcome(StoredResponse? Response, StoreReply StoreReply)
 {
     /// <inheritdoc cref="RunLifetime.IsLost"/>
     public required bool IsLost { get; init; }

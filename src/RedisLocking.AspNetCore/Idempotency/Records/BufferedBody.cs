@@ -15,7 +15,7 @@ internal sealed class BufferedBody
     private static readonly Lazy<bool> HasTemporaryFiles = new(CanCreateTemporaryFile);
 
     private readonly Stream _stream;
-    private readonly long _start;
+    private readonly long _startPosition;
     private readonly int _maxBytes;
     private readonly CancellationToken _requestAborted;
     private int? _length; // Null until the whole body has been received.
@@ -23,7 +23,7 @@ internal sealed class BufferedBody
     private BufferedBody(Stream stream, int maxBytes, CancellationToken requestAborted)
     {
         _stream = stream;
-        _start = stream.Position;
+        _startPosition = stream.Position;
         _maxBytes = maxBytes;
         _requestAborted = requestAborted;
     }
@@ -42,7 +42,7 @@ internal sealed class BufferedBody
     /// <summary>Moves to the start of the body, and returns its stream. Read the stream directly only after <see cref="GetLengthAsync"/>.</summary>
     public Stream Rewind()
     {
-        _stream.Position = _start;
+        _stream.Position = _startPosition;
         return _stream;
     }
 
@@ -53,7 +53,7 @@ internal sealed class BufferedBody
         // After the whole body has been received, reading no longer depends on the client, so a disconnect doesn't cancel it.
         var cancellationToken = _length is null ? _requestAborted : CancellationToken.None;
         var bytesRead = await _stream.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
-        var totalBytes = _stream.Position - _start;
+        var totalBytes = _stream.Position - _startPosition;
         if (totalBytes > _maxBytes)
             throw BodyBytes.CreateTooLargeException(_maxBytes);
         if (bytesRead == 0)

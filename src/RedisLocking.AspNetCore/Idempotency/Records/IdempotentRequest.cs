@@ -13,7 +13,7 @@ namespace RedisLocking.AspNetCore.Idempotency;
 internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identity, RecordAddress Shared, RecordAddress Scoped)
 {
     /// <summary>Gets the origin that is stored with the response to this request.</summary>
-    public ResponseOrigin Origin { get; } = Identity.CreateOrigin(Convert.ToBase64String(Scoped.Content));
+    public ResponseOrigin Origin { get; } = Identity.CreateOrigin(Convert.ToBase64String(Scoped.RequestDigest));
 
     /// <summary>Gets a value indicating whether only the browser that sent the request can receive its stored response.</summary>
     public bool IsScopedToBrowser { get; private init; }
@@ -33,7 +33,7 @@ internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identit
         var identity = endpoint.Identity.Value;
         var keyMaterial = $"{caller.Length}:{caller}{request.Method} {route.Length}:{route}{clientKey}";
         string? browserCookie = null;
-        if (endpoint.Key is { IsInForm: true })
+        if (endpoint.KeyTemplate is { IsInForm: true })
         {
             // The antiforgery cookie identifies the browser.
             if (antiforgery.Cookie.Name is { } cookieName)

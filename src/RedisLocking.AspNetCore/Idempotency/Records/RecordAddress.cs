@@ -3,17 +3,17 @@ using System.Security.Cryptography;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>Identifies a record in the idempotency store, and contains the digest that the record has if it belongs to this request.</summary>
-internal sealed class RecordAddress(RecordKey key, byte[] content)
+internal sealed class RecordAddress(RecordKey key, byte[] requestDigest)
 {
     public LockName Name { get; } = new("idempotency:" + key.RecordName);
 
     /// <summary>Gets the digest of the request's path, query, and body.</summary>
-    public byte[] Content => content;
+    public byte[] RequestDigest => requestDigest;
 
     public AnswerToKeep CreateRecord(StoredResponse response, FencingToken token, TimeSpan keepFor)
     {
         var encryptedResponse = key.Encrypt(response.Serialize());
-        return new AnswerToKeep(Name, token, content, encryptedResponse, keepFor);
+        return new AnswerToKeep(Name, token, requestDigest, encryptedResponse, keepFor);
     }
 
     /// <summary>Returns the stored response, or null if there's no record or the record has no response.</summary>

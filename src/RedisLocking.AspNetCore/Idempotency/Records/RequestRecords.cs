@@ -12,8 +12,8 @@ namespace RedisLocking.AspNetCore.Idempotency;
 internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentRequest request, TimeSpan keepFor)
 {
     /// <summary>
-    /// Attempts to acquire the key's lock. Some stores return both records in the same round trip. Pass those to <see cref="BeginAsync"/> if the lock
-    /// was acquired, or else to <see cref="FindAsync"/>.
+    /// Attempts to acquire the key's lock. Some stores return both records in the same round trip. Pass those to <see cref="BeginAndGetVerdictAsync"/> if the lock
+    /// was acquired, or else to <see cref="GetVerdictWithoutLockAsync"/>.
     /// </summary>
     public async ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, TimeSpan wait, CancellationToken cancellationToken)
     {
@@ -32,7 +32,7 @@ internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentReque
     /// <param name="prefetched">The shared record and the endpoint-scoped record, in that order, or null if they must still be read.</param>
     /// <param name="cancellationToken">A cancellation token that cancels the calls to the store.</param>
     /// <exception cref="InvalidDataException">A stored response can't be read.</exception>
-    public async Task<Verdict> FindAsync(AnswerRecord?[]? prefetched, CancellationToken cancellationToken)
+    public async Task<Verdict> GetVerdictWithoutLockAsync(AnswerRecord?[]? prefetched, CancellationToken cancellationToken)
     {
         var records = prefetched;
         if (records is null)
@@ -53,20 +53,20 @@ internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentReque
     /// <param name="prefetched">The shared record and the endpoint-scoped record, in that order, or null if they must still be written.</param>
     /// <param name="cancellationToken">A cancellation token that cancels the calls to the store.</param>
     /// <exception cref="InvalidDataException">A stored response can't be read.</exception>
-    public async Task<Verdict> BeginAsync(FencingToken token, AnswerRecord?[]? prefetched, CancellationToken cancellationToken)
+    public async Task<Verdict> BeginAndGetVerdictAsync(FencingToken token, AnswerRecord?[]? prefetched, CancellationToken cancellationToken)
     {
         var records = prefetched;
         if (records is null)
         {
-            var beginShared = BeginRecordAsync(request.Shared, request.Shared.Content);
-            var beginScoped = BeginRecordAsync(request.Scoped, request.Scoped.Content);
+            var beginShared = BeginRecordAsync(request.Shared, request.Shared.RequestDigest);
+            var beginScoped = BeginRecordAsync(request.Scoped, request.Scoped.RequestDigest);
             records = await Task.WhenAll(beginShared, beginScoped).ConfigureAwait(false);
         }
 
         var sharedRecord = records[0]!;
         var scopedRecord = records[1]!;
         var verdict = Evaluate(sharedRecord, scopedRecord);
-        var isBegunWithOtherBytes = sharedRecord.Answer is null && !sharedRecord.IsOf(request.Shared.Content);
+        var isBegunWithOtherBytes = sharedRecord.Answer is null && !sharedRecord.IsOf(request.Shared.RequestDigest);
         if (verdict is null && isBegunWithOtherBytes)
         {
             // A request with different bytes completed without a response, or is paused. The store accepts the new fencing token only together with
@@ -92,14 +92,14 @@ internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentReque
     /// <summary>Returns the verdict, or null if this endpoint has no stored response and the key wasn't used for a different request.</summary>
     private Verdict? Evaluate(AnswerRecord? sharedRecord, AnswerRecord? scopedRecord)
     {
-        var isSameContent = scopedRecord?.IsOf(request.Scoped.Content) ?? true;
+        var isSameContent = scopedRecord?.IsOf(request.Scoped.RequestDigest) ?? true;
         if (request.Scoped.ReadResponse(scopedRecord) is { } scopedResponse)
             return isSameContent ? new Verdict.Replay(scopedResponse) : new Verdict.Reused();
 
-        var isSameBytes = sharedRecord?.IsOf(request.Shared.Content) ?? false;
+        var isSameBytes = sharedRecord?.IsOf(request.Shared.RequestDigest) ?? false;
         if (request.Shared.ReadResponse(sharedRecord) is { } response && !IsFromTwin(response))
         {
-            var isSameRequest = isSameBytes || response.Origin?.Content == request.Origin.Content;
+            var isSameRequest = isSameBytes || response.Origin?.RequestDigest == request.Origin.RequestDigest;
             return isSameRequest ? new Verdict.Replay(response) : new Verdict.Reused();
         }
 
@@ -110,7 +110,7 @@ internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentReque
 
     private bool IsFromTwin(StoredResponse response) => response.Origin is not null && request.Identity.IsTwin(response.Origin);
 
-    private RecordToBegin CreateRecordToBegin(RecordAddress recordAddress) => new(recordAddress.Name, recordAddress.Content, keepFor);
+    private RecordToBegin CreateRecordToBegin(RecordAddress recordAddress) => new(recordAddress.Name, recordAddress.RequestDigest, keepFor);
 
     private async Task<AnswerRecord?> FindRecordAsync(RecordAddress recordAddress, CancellationToken cancellationToken) =>
         await responseStore.FindAsync(recordAddress.Name, cancellationToken).ConfigureAwait(false);

@@ -26,7 +26,7 @@ internal sealed record StoredResponse(int Status, IReadOnlyList<KeyValuePair<str
 
     public ResponseOrigin? Origin { get; init; }
 
-    public static bool HasBody(int status) =>
+    public static bool StatusAllowsBody(int status) =>
         status is not (< StatusCodes.Status200OK or StatusCodes.Status204NoContent or StatusCodes.Status205ResetContent or StatusCodes.Status304NotModified);
 
     /// <summary>Returns the value of a header, or null if the response doesn't have it.</summary>
@@ -112,7 +112,7 @@ internal sealed record StoredResponse(int Status, IReadOnlyList<KeyValuePair<str
     {
         // If there's no body, write nothing, so that the application's status code pages can still write one.
         var response = context.Response;
-        if (body.IsEmpty || !HasBody(response.StatusCode))
+        if (body.IsEmpty || !StatusAllowsBody(response.StatusCode))
             return;
         response.ContentLength = body.Length;
         await response.Body.WriteAsync(body, CancellationToken.None).ConfigureAwait(false);

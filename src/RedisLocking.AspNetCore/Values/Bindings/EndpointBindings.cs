@@ -57,7 +57,7 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
     /// <summary>Gets a value indicating whether MVC filters run after the values are first read, and before they're checked.</summary>
     public bool IsCheckedAfterMvcFilters => IsMvc && endpoint.Metadata.GetMetadata<ArgumentCheckMetadata>() is not null;
 
-    public LockingOptions Locking => GetOptions<LockingOptions>();
+    public LockingOptions LockingOptions => GetOptions<LockingOptions>();
 
     private bool IsFastEndpoint => FastEndpoint.Find(endpoint) is not null;
 

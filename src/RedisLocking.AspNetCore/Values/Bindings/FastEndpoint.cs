@@ -15,12 +15,12 @@ internal sealed class FastEndpoint(object definition)
     private static readonly PropertyInfo? EndpointTypeProperty = Type.GetType("FastEndpoints.EndpointDefinition, FastEndpoints")?.GetProperty("EndpointType");
     private static readonly string[] MessageInterfaces = ["FastEndpoints.ICommandBase", "MediatR.IBaseRequest", "Mediator.IMessage"];
 
-    public Type? Class => EndpointTypeProperty?.GetValue(definition) as Type;
+    public Type? EndpointType => EndpointTypeProperty?.GetValue(definition) as Type;
 
-    public Type? Request => GetProperty(definition, "ReqDtoType") as Type;
+    public Type? RequestType => GetPropertyValue(definition, "ReqDtoType") as Type;
 
     /// <summary>Gets a value indicating whether a validation failure prevents the handler from running.</summary>
-    public bool StopsAtFailures => GetProperty(definition, "ThrowIfValidationFails") is true;
+    public bool StopsAtFailures => GetPropertyValue(definition, "ThrowIfValidationFails") is true;
 
     /// <summary>Gets the internal list of pre-processors. The public API can't add to it after the endpoint is mapped.</summary>
     public IList? PreProcessors =>
@@ -28,21 +28,21 @@ internal sealed class FastEndpoint(object definition)
 
     /// <summary>Gets the lock of the request class. Null if it has none, or if it's a message, whose pipeline acquires the lock.</summary>
     public LockedAttribute? RequestClassLock =>
-        Request?.GetCustomAttribute<LockedAttribute>(inherit: true) is { Templates.Count: > 0 } locked && !IsMessage(Request) ? locked : null;
+        RequestType?.GetCustomAttribute<LockedAttribute>(inherit: true) is { Templates.Count: > 0 } locked && !IsMessage(RequestType) ? locked : null;
 
     /// <summary>Returns the definition of the endpoint, or null if it isn't a FastEndpoints endpoint.</summary>
     public static FastEndpoint? Find(Endpoint endpoint) =>
         DefinitionType is not null && endpoint.Metadata.FirstOrDefault(DefinitionType.IsInstanceOfType) is { } definition ? new(definition) : null;
 
-    public static object? GetProperty(object? owner, string property) => owner?.GetType().GetProperty(property)?.GetValue(owner);
+    public static object? GetPropertyValue(object? owner, string property) => owner?.GetType().GetProperty(property)?.GetValue(owner);
 
     public static JsonSerializerOptions? FindJsonOptions(IServiceProvider services)
     {
         if (Type.GetType("FastEndpoints.Config, FastEndpoints") is not { } configType)
             return null;
 
-        var serializer = GetProperty(services.GetService(configType), "Serializer");
-        return GetProperty(serializer, "Options") as JsonSerializerOptions;
+        var serializer = GetPropertyValue(services.GetService(configType), "Serializer");
+        return GetPropertyValue(serializer, "Options") as JsonSerializerOptions;
     }
 
     /// <summary>
@@ -51,7 +51,7 @@ internal sealed class FastEndpoint(object definition)
     /// </summary>
     public IEnumerable<HandlerInput> GetInputs(JsonNamingPolicy? naming)
     {
-        var request = new HandlerInput(Name: "", Request ?? typeof(object), Source: "body") { Read = static arguments => arguments.Owner };
+        var request = new HandlerInput(Name: "", RequestType ?? typeof(object), Source: "body") { Read = static arguments => arguments.Owner };
         var properties = request.Type.GetProperties(BindingFlags.Instance | BindingFlags.Public);
         if (properties is [])
             return [];
@@ -74,8 +74,8 @@ internal sealed class FastEndpoint(object definition)
         // FastEndpoints parses any other property from a single value with its own parsers, so the result can't be predicted.
         var scalar = input with { Source = null, HasCustomBinder = true };
         if (FindAttribute(property, "FromHeader") is { } header)
-            return [scalar with { Source = "header", Name = GetProperty(header, "HeaderName") as string ?? input.Name }];
-        if (GetProperty(FindAttribute(property, "BindFrom"), "Name") is string name)
+            return [scalar with { Source = "header", Name = GetPropertyValue(header, "HeaderName") as string ?? input.Name }];
+        if (GetPropertyValue(FindAttribute(property, "BindFrom"), "Name") is string name)
             return [scalar with { Name = name }];
 
         var convertedName = naming?.ConvertName(input.Name) ?? input.Name;

@@ -12,11 +12,11 @@ namespace RedisLocking.AspNetCore.Values;
 /// <summary>Represents a parameter or property that's populated by model binding.</summary>
 /// <param name="Name">Its name in the request.</param>
 /// <param name="Type">Its declared type.</param>
-/// <param name="Source">A placeholder source, or <see cref="Other"/>. Null if model binding searches the route, the query string, and the form.</param>
+/// <param name="Source">A placeholder source, or <see cref="OtherSource"/>. Null if model binding searches the route, the query string, and the form.</param>
 internal sealed record HandlerInput(string Name, Type Type, string? Source)
 {
     /// <summary>The source of services and of other inputs that no placeholder can refer to.</summary>
-    public const string Other = "other";
+    public const string OtherSource = "other";
 
     /// <summary>Gets the function that returns the bound value. Null if the framework doesn't expose that value.</summary>
     public Func<BoundArguments, object?>? Read { get; init; }
@@ -59,7 +59,7 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
         IFromBodyMetadata => input.WithSource("body", name: null),
         SupplyParameterFromQueryAttribute query => input.WithSource("query", query.Name),
         SupplyParameterFromFormAttribute form => input.WithSource("form", form.Name),
-        IFromServiceMetadata => input.WithSource(Other, name: null),
+        IFromServiceMetadata => input.WithSource(OtherSource, name: null),
         IBinderTypeProviderMetadata { BinderType: not null } =>
             input.WithSource(input.Source, (attribute as IModelNameProvider)?.Name) with { HasCustomBinder = true },
         IModelNameProvider named => input.WithSource(input.Source, named.Name),
@@ -73,7 +73,7 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
     /// <returns>The match, or null if no input receives the value.</returns>
     public InputMatch? Find(string source, string key)
     {
-        if (Source is Other or "body")
+        if (Source is OtherSource or "body")
             return null;
 
         if (FindUnderName(source, key) is { } namedInput)
@@ -129,7 +129,7 @@ internal sealed record HandlerInput(string Name, Type Type, string? Source)
     // Matches keys that start with this input's name: Name, Name.Property, Name[0], or Name[0].Property.
     private HandlerInput? FindUnderName(string source, string key)
     {
-        if (Source is Other or "body" || !key.StartsWith(Name, StringComparison.OrdinalIgnoreCase))
+        if (Source is OtherSource or "body" || !key.StartsWith(Name, StringComparison.OrdinalIgnoreCase))
             return null;
 
         var suffix = key[Name.Length..];

@@ -60,7 +60,7 @@ internal static class HandlerInputs
         "Header" => "header",
         "Form" => "form",
         "Body" => "body",
-        _ => HandlerInput.Other,
+        _ => HandlerInput.OtherSource,
     };
 
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Binding.TrimmingJustification)]
@@ -69,7 +69,7 @@ internal static class HandlerInputs
 
     private static HandlerInput FromComponentProperty(PropertyInfo property)
     {
-        var source = property.IsDefined(typeof(ParameterAttribute)) ? "route" : HandlerInput.Other;
+        var source = property.IsDefined(typeof(ParameterAttribute)) ? "route" : HandlerInput.OtherSource;
         return new HandlerInput(property.Name, property.PropertyType, source).WithAttributes(property.GetCustomAttributes(inherit: true));
     }
 
@@ -82,7 +82,7 @@ internal static class HandlerInputs
             var type = parameter.ParameterInfo.ParameterType;
             var isText = parameter.HasBindAsync || parameter.HasTryParse || type == typeof(string) || type == typeof(string[]);
             var argument = arguments.Find(candidate => candidate.Type == type && candidate.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase));
-            var input = new HandlerInput(parameter.Name, type, Source: isText ? null : HandlerInput.Other)
+            var input = new HandlerInput(parameter.Name, type, Source: isText ? null : HandlerInput.OtherSource)
             {
                 Read = argument?.Read,
                 HasCustomBinder = parameter.HasBindAsync,

@@ -97,7 +97,7 @@ internal sealed class FeatureTester(Sandbox sandbox, DoctorClient client, IReadO
             await client.PingAsync();
             if (!timeout.IsCancellationRequested)
                 return TrialFailure.ToVerdict(error, isEssential);
-            var summary = $"The test did not complete within {DurationText.Rounded(timeLimit)}.";
+            var summary = $"The test did not complete within {DurationText.FormatRounded(timeLimit)}.";
             return scansAllKeys ? Verdict.Unknown($"{summary} It scans all keys of the server.", TimeoutAdvice) : Verdict.Failed(summary, TimeoutAdvice);
         }
     }

@@ -43,7 +43,7 @@ internal sealed class StoreTrials(Sandbox sandbox)
         Expect.That(afterTtl is null, "An entry outlived its TTL.");
 
         // In Redis Cluster, only the lock with the partition's name is in the same hash slot as the entries.
-        await using var lease = await Expect.AcquiredAsync(sandbox.First.Mutex(sandbox.RegisterLock(Sandbox.Partition)), cancellationToken);
+        await using var lease = await Expect.AcquiredAsync(sandbox.FirstProvider.Mutex(sandbox.RegisterLock(Sandbox.Partition)), cancellationToken);
         await Store.PutAsync(leased, 1, Lifetime.Of(lease), cancellationToken);
         var beforeRelease = await Store.GetAsync<int>(leased, cancellationToken);
         Expect.That(beforeRelease is not null, "An entry disappeared before its lease ended.");

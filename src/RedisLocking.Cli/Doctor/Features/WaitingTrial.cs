@@ -33,14 +33,14 @@ internal sealed class WaitingTrial(Sandbox sandbox, DoctorClient client)
     // The second-to-last segment of a lease ID identifies the channel of its provider, so acquire a lease only to read its ID.
     private async Task<RedisChannel> GetWaiterChannelAsync(LockName name, CancellationToken cancellationToken)
     {
-        await using var lease = await Expect.AcquiredAsync(sandbox.Second.Mutex(name), cancellationToken);
+        await using var lease = await Expect.AcquiredAsync(sandbox.SecondProvider.Mutex(name), cancellationToken);
         await Expect.ReleaseAsync(lease);
-        return RedisChannel.Literal(sandbox.Keys.WakeChannels + lease.LeaseId.Split('/')[^2]);
+        return RedisChannel.Literal(sandbox.Keys.WakeChannelPrefix + lease.LeaseId.Split('/')[^2]);
     }
 
     private async Task HandOffAsync(LockName name, CancellationToken cancellationToken)
     {
-        await using var held = await Expect.AcquiredAsync(sandbox.First.Mutex(name), cancellationToken);
+        await using var held = await Expect.AcquiredAsync(sandbox.FirstProvider.Mutex(name), cancellationToken);
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var waiting = WaitAndReleaseAsync(name, cancellation.Token);
         try
@@ -68,7 +68,7 @@ internal sealed class WaitingTrial(Sandbox sandbox, DoctorClient client)
 
     private async Task WaitAndReleaseAsync(LockName name, CancellationToken cancellationToken)
     {
-        await using var lease = await sandbox.Second.Mutex(name).AcquireAsync(Timeout.InfiniteTimeSpan, cancellationToken);
+        await using var lease = await sandbox.SecondProvider.Mutex(name).AcquireAsync(Timeout.InfiniteTimeSpan, cancellationToken);
         await Expect.ReleaseAsync(lease);
     }
 }

@@ -25,7 +25,7 @@ internal static class ClockCheck
         {
             var difference = leading.Offset.Ahead - lagging.Offset.Ahead;
             return Verdict.Warning(
-                $"The clock of {leading.Address} is {DurationText.Rounded(difference)} ahead of the clock of {lagging.Address}. "
+                $"The clock of {leading.Address} is {DurationText.FormatRounded(difference)} ahead of the clock of {lagging.Address}. "
                 + "After a failover, locks can expire early and fencing tokens can decrease.",
                 Advice);
         }
@@ -35,7 +35,7 @@ internal static class ClockCheck
         {
             var direction = offset.Ahead > TimeSpan.Zero ? "ahead of" : "behind";
             return Verdict.Warning(
-                $"The clock of {address} is {DurationText.Rounded(offset.Ahead.Duration())} {direction} this machine's. "
+                $"The clock of {address} is {DurationText.FormatRounded(offset.Ahead.Duration())} {direction} this machine's. "
                 + "If the server's clock jumps forward, locks expire early.",
                 Advice);
         }
@@ -45,7 +45,7 @@ internal static class ClockCheck
 
         var maxOffset = known.Max(node => node.Offset.MaxDifference);
         var subject = known.Count == 1 ? "The server is" : "All servers are";
-        return Verdict.Ok($"{subject} within {DurationText.Rounded(maxOffset)} of this machine.");
+        return Verdict.Ok($"{subject} within {DurationText.FormatRounded(maxOffset)} of this machine.");
     }
 
     private static Verdict CreateUnknownVerdict(Node node) =>

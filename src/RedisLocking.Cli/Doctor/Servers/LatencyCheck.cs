@@ -12,8 +12,8 @@ internal static class LatencyCheck
     {
         var slowest = primaries.MaxBy(GetMedian)!;
         var target = primaries.Count > 1 ? $" to {slowest.Address}, the slowest primary," : "";
-        var summary = $"A round trip{target} takes {DurationText.Rounded(GetMedian(slowest))} "
-            + $"(the longest of {slowest.RoundTrips.Count}: {DurationText.Rounded(slowest.RoundTrips[^1])}).";
+        var summary = $"A round trip{target} takes {DurationText.FormatRounded(GetMedian(slowest))} "
+            + $"(the longest of {slowest.RoundTrips.Count}: {DurationText.FormatRounded(slowest.RoundTrips[^1])}).";
         return GetMedian(slowest) > WarningThreshold
             ? Verdict.Warning(
                 $"{summary} Each acquire and each release takes at least that long.",

@@ -3,11 +3,11 @@ namespace RedisLocking.Cli.Doctor;
 /// <summary>Represents the result of testing one command on a primary.</summary>
 /// <param name="Feature">The feature that needs the command.</param>
 /// <param name="Command">The name of the command.</param>
-/// <param name="Pattern">The ACL rule for the command's key or channel, or null if it has neither.</param>
-/// <param name="Missing">
-/// The ACL rule that Redis reported as missing, either the command's rule or <paramref name="Pattern"/>. Null if the command is allowed.
+/// <param name="PatternRule">The ACL rule for the command's key or channel, or null if it has neither.</param>
+/// <param name="MissingRule">
+/// The ACL rule that Redis reported as missing, either the command's rule or <paramref name="PatternRule"/>. Null if the command is allowed.
 /// </param>
-internal sealed record TriedCommand(Permissions Feature, string Command, string? Pattern, string? Missing);
+internal sealed record TriedCommand(Permissions Feature, string Command, string? PatternRule, string? MissingRule);
 
 /// <summary>
 /// Represents the ACL rules that the user lacks on one primary. Redis reports only the first missing rule of a command, so one rule can hide another.
@@ -18,7 +18,7 @@ internal sealed class MissingRules(IReadOnlyList<TriedCommand> tried)
     private static readonly string[] FullAccessCommands = ["eval", "evalsha", "zpopmin", "lpop", "subscribe", "publish"];
 
     private readonly List<TriedCommand> _rejected =
-        [.. tried.Where(result => result.Missing is not null).DistinctBy(result => result.Missing, StringComparer.Ordinal)];
+        [.. tried.Where(result => result.MissingRule is not null).DistinctBy(result => result.MissingRule, StringComparer.Ordinal)];
 
     public bool IsEmpty => _rejected.Count == 0;
 
@@ -30,7 +30,7 @@ internal sealed class MissingRules(IReadOnlyList<TriedCommand> tried)
         get
         {
             var rulesByPurpose = _rejected
-                .GroupBy(result => result.Feature, result => result.Missing)
+                .GroupBy(result => result.Feature, result => result.MissingRule)
                 .Select(group => $"{string.Join(' ', group)} for {group.Key.Purpose}");
             return string.Join("; ", rulesByPurpose);
         }
@@ -39,10 +39,10 @@ internal sealed class MissingRules(IReadOnlyList<TriedCommand> tried)
     /// <summary>Returns the ACL commands that add all missing rules, including the rules that another error has hidden.</summary>
     public string GetAclCommands(string user)
     {
-        var rules = _rejected.ConvertAll(result => result.Missing!);
+        var rules = _rejected.ConvertAll(result => result.MissingRule!);
 
         // The client doesn't send UNSUBSCRIBE if SUBSCRIBE was rejected, so it couldn't be tested.
-        var isSubscribeRejected = tried.Any(result => result is { Command: "subscribe", Missing: not null });
+        var isSubscribeRejected = tried.Any(result => result is { Command: "subscribe", MissingRule: not null });
         if (isSubscribeRejected && !rules.Contains("+unsubscribe", StringComparer.Ordinal))
             rules.Add("+unsubscribe");
 
@@ -59,11 +59,11 @@ internal sealed class MissingRules(IReadOnlyList<TriedCommand> tried)
     private IEnumerable<string> GetUnverifiedPatterns(IEnumerable<string> missingRules)
     {
         var allowedPatterns = tried
-            .Where(result => result.Missing is null && FullAccessCommands.Contains(result.Command, StringComparer.Ordinal))
-            .Select(result => result.Pattern);
+            .Where(result => result.MissingRule is null && FullAccessCommands.Contains(result.Command, StringComparer.Ordinal))
+            .Select(result => result.PatternRule);
         return tried
-            .Where(result => result.Missing is not null)
-            .Select(result => result.Pattern)
+            .Where(result => result.MissingRule is not null)
+            .Select(result => result.PatternRule)
             .Except(allowedPatterns.Concat(missingRules), StringComparer.Ordinal)
             .OfType<string>();
     }

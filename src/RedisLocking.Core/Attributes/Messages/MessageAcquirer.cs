@@ -58,7 +58,7 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
 
     // Before version 0.4, two spellings of a value produced two different locks, so an application could nest them without ShareHeld.
     private static bool WasDifferentLegacyLock(LockName name, RequestNames names) =>
-        names.IsRespelled(name) || RunningRequest.InCurrentFlow().Any(request => request.Names?.IsRespelled(name) is true);
+        names.DiffersFromLegacyName(name) || RunningRequest.InCurrentFlow().Any(request => request.Names?.DiffersFromLegacyName(name) is true);
 
     private static bool IsHeldByWrapper(LockName name)
     {

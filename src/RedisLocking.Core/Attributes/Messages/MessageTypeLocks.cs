@@ -72,7 +72,7 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
     }
 
     /// <summary>Validates the fencing setup on first use. The startup check covers only MediatR requests, and runs only in a host.</summary>
-    public void ValidateSetupOnce(IServiceProvider scope)
+    public void ValidateFencingSetupOnce(IServiceProvider scope)
     {
         if (!_isSetupValidated)
             settings.Fenced!.CheckSetUp(scope);

@@ -30,7 +30,7 @@ internal sealed class RunningMessage : RunningRequest
         _locks = locks;
         _message = message;
         _callerToken = callerToken;
-        Token = callerToken;
+        HandlerCancellationToken = callerToken;
         MessageType = locks.Settings.Type;
         Policy = locks.Settings.Policy;
         IsFenced = locks.IsFenced;
@@ -42,7 +42,7 @@ internal sealed class RunningMessage : RunningRequest
     public bool IsWrapper => _locks.Settings.IsForInner;
 
     /// <summary>Gets the cancellation token for the handler. It's canceled when the sender's token is canceled or the lease is lost.</summary>
-    public CancellationToken Token { get; private set; }
+    public CancellationToken HandlerCancellationToken { get; private set; }
 
     private bool IsLost => Lease?.GetLostWithReplacements().IsCancellationRequested is true;
 
@@ -108,7 +108,7 @@ internal sealed class RunningMessage : RunningRequest
             if (_locks.Settings.Fenced is { } fenced)
                 result = await RunFencedAsync(fenced, work).ConfigureAwait(false);
             else
-                result = await work(Token).ConfigureAwait(false);
+                result = await work(HandlerCancellationToken).ConfigureAwait(false);
             RecordSuccess();
             return result;
         }
@@ -131,7 +131,7 @@ internal sealed class RunningMessage : RunningRequest
         {
             AddLease(names, lease);
             _handlerCancellation = CancellationTokenSource.CreateLinkedTokenSource(lease.GetLostWithReplacements(), _callerToken);
-            Token = _handlerCancellation.Token;
+            HandlerCancellationToken = _handlerCancellation.Token;
             await BeforeHandlerAsync(_callerToken).ConfigureAwait(false);
         }
 
@@ -157,19 +157,19 @@ internal sealed class RunningMessage : RunningRequest
     private Task<TResult> RunFencedAsync<TResult>(IFencedWork fenced, Func<CancellationToken, Task<TResult>> work)
     {
         if (Transaction?.Find(fenced) is { } open)
-            return open.JoinAsync(() => work(Token));
+            return open.RunOrPreventCommitAsync(() => work(HandlerCancellationToken));
 
-        _locks.ValidateSetupOnce(Scope!);
+        _locks.ValidateFencingSetupOnce(Scope!);
         var run = new FencedRun(fenced, Scope!, Transaction);
-        return run.RunAsync(Lease, additionalLease: null, WorkAndCommitAsync, Token);
+        return run.RunAsync(Lease, additionalLease: null, WorkAndCommitAsync, HandlerCancellationToken);
 
         async Task<TResult> WorkAndCommitAsync()
         {
-            var result = await work(Token).ConfigureAwait(false);
+            var result = await work(HandlerCancellationToken).ConfigureAwait(false);
 
             // The work of a successful handler is still committed if the HTTP client has disconnected.
-            var isCanceled = Token.IsCancellationRequested && !HttpCaller.HasClientDisconnected(Scope!);
-            await run.CommitAsync(response: null, isCanceled ? Token : CancellationToken.None).ConfigureAwait(false);
+            var isCanceled = HandlerCancellationToken.IsCancellationRequested && !HttpCaller.HasClientDisconnected(Scope!);
+            await run.CommitAsync(response: null, isCanceled ? HandlerCancellationToken : CancellationToken.None).ConfigureAwait(false);
 
             // Let the enclosing requests detect that this commit doesn't contain their stored response.
             foreach (var request in InCurrentFlow())
@@ -195,7 +195,7 @@ internal sealed class RunningMessage : RunningRequest
             sender?.EndTurn();
         }
 
-        var items = work().GetAsyncEnumerator(Token);
+        var items = work().GetAsyncEnumerator(HandlerCancellationToken);
         await using (items.ConfigureAwait(false))
         {
             while (await MoveNextAsync(items).ConfigureAwait(false))

@@ -22,7 +22,7 @@ internal sealed class LockSet(ILockProvider locks, LockPolicy policy)
             if (isSingleAttempt)
                 lease = await TryWithoutWaitAsync(target, cancellationToken).ConfigureAwait(false);
             else
-                lease = await WaitAsync(target, cancellationToken).ConfigureAwait(false);
+                lease = await AcquireWithWaitAsync(target, cancellationToken).ConfigureAwait(false);
             return lease is null ? new LockSetAttempt(Lease: null, distinctNames[0]) : new LockSetAttempt(lease, ConflictingName: null);
         }
         catch (LockConflictException conflict)
@@ -38,7 +38,7 @@ internal sealed class LockSet(ILockProvider locks, LockPolicy policy)
         {
             var lease = await target.TryAcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
             if (lease is null && MockedLock.IsGenerated(target))
-                return await MockedLock.TryAcquireWithOtherMethodAsync(target, cancellationToken).ConfigureAwait(false);
+                return await MockedLock.TryFallBackToAcquireAsync(target, cancellationToken).ConfigureAwait(false);
             return lease;
         }
         catch (Exception failure) when (MockedLock.IsNotSetUp(failure))
@@ -48,7 +48,7 @@ internal sealed class LockSet(ILockProvider locks, LockPolicy policy)
     }
 
     // Uses AcquireAsync, because only its exception identifies the lock that was held, and indicates whether a deadlock ended the wait.
-    private async ValueTask<ILockLease?> WaitAsync(IDistributedLock target, CancellationToken cancellationToken)
+    private async ValueTask<ILockLease?> AcquireWithWaitAsync(IDistributedLock target, CancellationToken cancellationToken)
     {
         ILockLease? lease;
         try

@@ -14,7 +14,7 @@ internal static class MockedLock
         failure is NotImplementedException or NotSupportedException || failure.GetType().Name is "MockException" or "ExpectationException";
 
     /// <summary>Returns the lease from <c>AcquireAsync</c>, or null if that method isn't configured to return one either.</summary>
-    public static async ValueTask<ILockLease?> TryAcquireWithOtherMethodAsync(IDistributedLock target, CancellationToken cancellationToken)
+    public static async ValueTask<ILockLease?> TryFallBackToAcquireAsync(IDistributedLock target, CancellationToken cancellationToken)
     {
         try
         {

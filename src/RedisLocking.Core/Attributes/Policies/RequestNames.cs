@@ -14,18 +14,18 @@ internal sealed class RequestNames(ValueRules rules)
     private const int MaxNamesWithLists = ILockProvider.MaxLocks / 2;
 
     // The first _currentNameCount elements are the current names, and the rest are legacy names.
-    private readonly List<LockName> _all = new(capacity: 1);
-    private int _currentCount;
+    private readonly List<LockName> _names = new(capacity: 1);
+    private int _currentNameCount;
 
     // The current names that differ from their legacy names. Both lists are null until they're needed.
-    private List<LockName>? _respelled;
+    private List<LockName>? _changedNames;
     private List<MissingValue>? _missingValues;
 
     /// <summary>Gets the current names in template order, followed by the legacy names. The list can contain duplicates.</summary>
-    public IReadOnlyList<LockName> All => _all;
+    public IReadOnlyList<LockName> All => _names;
 
     /// <summary>Gets the names without the legacy names.</summary>
-    public IEnumerable<LockName> Current => _all.Take(_currentCount);
+    public IEnumerable<LockName> Current => _names.Take(_currentNameCount);
 
     /// <summary>Gets a value indicating whether a template added no name because one of its values is missing, even if that value is optional.</summary>
     public bool HasSkippedTemplate { get; private set; }
@@ -37,18 +37,18 @@ internal sealed class RequestNames(ValueRules rules)
     public LockPlaceholder? FirstMissingPlaceholder => _missingValues?[0].Placeholder;
 
     /// <summary>Determines whether a previous version used a different name, or no name, instead of this one.</summary>
-    public bool IsRespelled(LockName name) => _respelled?.Contains(name) is true;
+    public bool DiffersFromLegacyName(LockName name) => _changedNames?.Contains(name) is true;
 
     /// <summary>Gets the lease for the handler. It excludes the legacy names, because upgrades and comparisons require the lease of a single lock.</summary>
     /// <param name="combinedLease">The lease of <see cref="All"/>.</param>
     public ILockLease GetHandlerLease(ILockLease combinedLease)
     {
-        if (_respelled is null || combinedLease.Parts.Count < 2)
+        if (_changedNames is null || combinedLease.Parts.Count < 2)
             return combinedLease;
 
         var currentLeases = combinedLease.Flatten()
-            .Where(lease => _all.IndexOf(lease.Name) < _currentCount)
-            .OrderBy(lease => _all.IndexOf(lease.Name))
+            .Where(lease => _names.IndexOf(lease.Name) < _currentNameCount)
+            .OrderBy(lease => _names.IndexOf(lease.Name))
             .ToArray();
         return currentLeases is [var only] ? only : new MultiLockLease(currentLeases);
     }
@@ -57,17 +57,17 @@ internal sealed class RequestNames(ValueRules rules)
     public void IncludePrevious(RequestNames previous)
     {
         // A name that binding has changed is treated as having a legacy name, which is the one from before binding.
-        _respelled = [.. Current.Where(name => !previous.Current.Contains(name) || previous.IsRespelled(name))];
+        _changedNames = [.. Current.Where(name => !previous.Current.Contains(name) || previous.DiffersFromLegacyName(name))];
 
         // Replace the legacy names.
-        _all.RemoveRange(_currentCount, _all.Count - _currentCount);
-        _all.AddRange(previous.All);
+        _names.RemoveRange(_currentNameCount, _names.Count - _currentNameCount);
+        _names.AddRange(previous.All);
     }
 
     public void Add(LockName name)
     {
-        _all.Insert(_currentCount, name);
-        _currentCount++;
+        _names.Insert(_currentNameCount, name);
+        _currentNameCount++;
     }
 
     /// <summary>Adds the names that the template produces for the values, unless the rules allow skipping it because a value is missing.</summary>
@@ -119,7 +119,7 @@ internal sealed class RequestNames(ValueRules rules)
             if (values[index].Elements is not { } elements)
                 continue;
 
-            var nameCount = _currentCount + ((long)combinations.Count * elements.Length);
+            var nameCount = _currentNameCount + ((long)combinations.Count * elements.Length);
             if (nameCount > MaxNamesWithLists)
                 throw new LockTemplateValueException(template.Placeholders[index], $"has too many elements: a request can lock at most {MaxNamesWithLists}");
 
@@ -149,7 +149,7 @@ internal sealed class RequestNames(ValueRules rules)
     {
         var legacyTexts = Array.ConvertAll(values, static value => value.LegacyText);
         var legacyName = TryFormat(template, legacyTexts);
-        var canFallBackToLegacyName = legacyName is not null && !Array.Exists(values, static value => value.IsOtherValue);
+        var canFallBackToLegacyName = legacyName is not null && !Array.Exists(values, static value => value.MayBeDifferentValues);
         LockName name;
         if (canFallBackToLegacyName)
             name = TryFormat(template, texts) ?? legacyName!;
@@ -160,17 +160,17 @@ internal sealed class RequestNames(ValueRules rules)
         if (legacyName is null || legacyName == name)
             return;
 
-        _respelled ??= [];
-        _respelled.Add(name);
-        _all.Add(legacyName);
+        _changedNames ??= [];
+        _changedNames.Add(name);
+        _names.Add(legacyName);
     }
 }
 
 /// <summary>Represents the value of a placeholder. Both strings are null if the request has no value.</summary>
 /// <param name="Text">The canonical text, as <see cref="ValueText"/> formats it.</param>
 /// <param name="LegacyText">The text that versions before 0.4 use.</param>
-/// <param name="IsOtherValue">Whether the two strings might be different values. The legacy text then can't replace an invalid canonical text.</param>
-internal readonly record struct PlaceholderValue(string? Text, string? LegacyText, bool IsOtherValue = false)
+/// <param name="MayBeDifferentValues">Whether the two strings might be different values. The legacy text then can't replace an invalid canonical text.</param>
+internal readonly record struct PlaceholderValue(string? Text, string? LegacyText, bool MayBeDifferentValues = false)
 {
     /// <summary>Gets the canonical text of each element if the value is a list of two or more, or null. <see cref="Text"/> is the first element.</summary>
     public string?[]? Elements { get; init; }

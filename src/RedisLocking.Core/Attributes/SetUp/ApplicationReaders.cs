@@ -17,7 +17,7 @@ internal static class ApplicationReaders
             .Any(declaration => declaration.Places.HasFlag(place));
 
     /// <summary>Returns the name of an assembly that appears to read the attribute, or null if there's none.</summary>
-    public static string? Find(AttributePlaces place, string attribute)
+    public static string? FindAssemblyName(AttributePlaces place, string attribute)
     {
         var reader = GetApplicationAssemblies().FirstOrDefault(assembly => AssemblyUses.Get(assembly) is { } uses && Reads(uses, place, attribute));
         return reader?.GetName().Name;

@@ -55,7 +55,7 @@ internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name
         if (RecommendedSetUp.IsRegistered(services))
             return error;
 
-        var readerAssembly = ApplicationReaders.Find(Place, Name);
+        var readerAssembly = ApplicationReaders.FindAssemblyName(Place, Name);
         if (readerAssembly is null)
             return error;
 

@@ -7,11 +7,11 @@ namespace RedisLocking.Core.Attributes.SetUp;
 /// throw while Redis is unavailable.
 /// </summary>
 /// <param name="key">The service key of the provider, if any.</param>
-/// <param name="callsApplication">Whether the application supplies the client, or has no connection string.</param>
-internal sealed class ProviderCreation(object? key, bool callsApplication)
+/// <param name="mayBlockOrFail">Whether the application supplies the client, or has no connection string.</param>
+internal sealed class ProviderCreation(object? key, bool mayBlockOrFail)
 {
     private readonly object? _key = key;
-    private volatile bool _mayBlock = callsApplication;
+    private volatile bool _mayBlockOrFail = mayBlockOrFail;
 
     /// <summary>
     /// Runs a startup step that resolves the provider or its store. The step is skipped if it would call or wait for the application's factory, and
@@ -19,7 +19,7 @@ internal sealed class ProviderCreation(object? key, bool callsApplication)
     /// </summary>
     public static void RunIfReady(IServiceProvider services, Action step, object? key = null)
     {
-        var isSkipped = Find(services, key) is { } creation && (creation._mayBlock || BuildTime.IsGeneratingDocument);
+        var isSkipped = Find(services, key) is { } creation && (creation._mayBlockOrFail || BuildTime.IsGeneratingDocument);
         if (!isSkipped)
             step();
     }
@@ -28,7 +28,7 @@ internal sealed class ProviderCreation(object? key, bool callsApplication)
     public static void OnConnected(IServiceProvider services, object? key)
     {
         var creation = Find(services, key);
-        creation?._mayBlock = false;
+        creation?._mayBlockOrFail = false;
     }
 
     private static ProviderCreation? Find(IServiceProvider services, object? key) =>

@@ -52,7 +52,7 @@ internal abstract class ApplicationTransactions(TimeProvider time)
     /// <summary>Gets a value indicating whether a database context of the scope has an open transaction.</summary>
     public abstract bool IsAnyOpen { get; }
 
-    public static ApplicationTransactions? From(IServiceProvider? scope) => (ApplicationTransactions?)Find(scope, typeof(ApplicationTransactions));
+    public static ApplicationTransactions? From(IServiceProvider? scope) => (ApplicationTransactions?)FindService(scope, typeof(ApplicationTransactions));
 
     /// <summary>
     /// Notifies the scope that a request has acquired a lease. Must be called in the request's async flow, before its handler runs. Throws if the
@@ -88,7 +88,7 @@ internal abstract class ApplicationTransactions(TimeProvider time)
         return leases;
     }
 
-    protected static object? Find(IServiceProvider? scope, Type type)
+    protected static object? FindService(IServiceProvider? scope, Type type)
     {
         try
         {

@@ -58,14 +58,14 @@ internal sealed class DeferredLeaseSet
     }
 
     /// <summary>Takes ownership of the lease of a single lock, and lends it to the request that acquired it.</summary>
-    public ILockLease TakeOverSingle(ILockLease single, LockPolicy policy)
+    public ILockLease TakeOverSingle(ILockLease lease, LockPolicy policy)
     {
         lock (_gate)
         {
             if (_hasEnded)
-                return single;
+                return lease;
 
-            var entry = new DeferredLease(single, LockAccess.From(policy));
+            var entry = new DeferredLease(lease, LockAccess.From(policy));
             _entries.Add(entry);
             return entry.Lend();
         }

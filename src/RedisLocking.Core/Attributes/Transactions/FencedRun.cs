@@ -10,11 +10,11 @@ namespace RedisLocking.Core.Attributes.Transactions;
 internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTransaction? outer = null)
 {
     // The handler runs as a nested request, so that the code of IFencedWork before and after the handler doesn't see the transaction.
-    private RunningRequest? _handler;
+    private RunningRequest? _handlerRequest;
 
-    private OpenTransaction? Transaction => _handler?.Transaction;
+    private OpenTransaction? Transaction => _handlerRequest?.Transaction;
 
-    private bool HasTransactionBegun => _handler is not null;
+    private bool HasTransactionBegun => _handlerRequest is not null;
 
     /// <summary>
     /// Begins and guards the transaction, and calls the handler. The transaction is rolled back unless the handler calls <see cref="CommitAsync"/>.
@@ -49,7 +49,7 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
             if (Transaction is { } completedTransaction)
             {
                 // The handler's request completes last, so that a task that outlives the handler encounters neither the transaction nor its locks.
-                await _handler!.RunAsync(() => ReleaseLeasesIfOutermostAsync(completedTransaction)).ConfigureAwait(false);
+                await _handlerRequest!.RunAsync(() => ReleaseLeasesIfOutermostAsync(completedTransaction)).ConfigureAwait(false);
                 await completedTransaction.AfterCommitCallbacks.CompleteAsync(completedTransaction.HasCommitted).ConfigureAwait(false);
             }
         }
@@ -57,9 +57,9 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
         async Task<TResult> RunGuardedAsync(IFencedTransaction database)
         {
             var transaction = new OpenTransaction(work, database, scope, outer);
-            _handler = new RunningRequest(nameof(handler));
-            _handler.Join(transaction);
-            _handler.Enter();
+            _handlerRequest = new RunningRequest(nameof(handler));
+            _handlerRequest.Join(transaction);
+            _handlerRequest.Enter();
             try
             {
                 if (guard is not null)
@@ -70,7 +70,7 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
             }
             finally
             {
-                await _handler.WaitForNestedAsync().ConfigureAwait(false);
+                await _handlerRequest.WaitForNestedAsync().ConfigureAwait(false);
             }
         }
     }
@@ -82,7 +82,7 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
     /// <inheritdoc cref="OpenTransaction.CommitAsync"/>
     public async Task CommitAsync(AnswerToKeep? response, CancellationToken cancellationToken)
     {
-        await _handler!.WaitForNestedAsync().ConfigureAwait(false);
+        await _handlerRequest!.WaitForNestedAsync().ConfigureAwait(false);
         await Transaction!.CommitAsync(response, cancellationToken).ConfigureAwait(false);
     }
 

@@ -97,7 +97,7 @@ internal sealed class OpenTransaction
     /// Runs the handler of a nested fenced request. Its writes can't be rolled back separately, so an exception from it prevents the commit, even if it's
     /// caught.
     /// </summary>
-    public async Task<TResult> JoinAsync<TResult>(Func<Task<TResult>> work)
+    public async Task<TResult> RunOrPreventCommitAsync<TResult>(Func<Task<TResult>> work)
     {
         try
         {
@@ -105,13 +105,13 @@ internal sealed class OpenTransaction
         }
         catch (Exception failure)
         {
-            Fail(failure);
+            PreventCommit(failure);
             throw;
         }
     }
 
     /// <summary>Prevents the commit, because a part of the work has failed.</summary>
-    public void Fail(Exception failure) => _failure ??= failure;
+    public void PreventCommit(Exception failure) => _failure ??= failure;
 
     /// <summary>Writes the stored response, if there is one, and commits.</summary>
     /// <exception cref="LockLostException">A lease was lost or rejected. Nothing is committed.</exception>

@@ -11,7 +11,7 @@ internal partial class RunningRequest
     private SemaphoreSlim? _turn;
 
     // This request's own wait for the semaphore, which starts when its handler has completed.
-    private Task? _lastTurn;
+    private Task? _completionTurn;
 
     // The enclosing request whose turn this request holds, if any.
     private RunningRequest? _sender;
@@ -69,7 +69,7 @@ internal partial class RunningRequest
     }
 
     /// <summary>Waits for the nested requests that the handler hasn't awaited. Requests that are sent later wait until this one has completed.</summary>
-    public Task WaitForNestedAsync() => _lastTurn ??= _turn!.WaitAsync();
+    public Task WaitForNestedAsync() => _completionTurn ??= _turn!.WaitAsync();
 
     // The transaction still holds the lock. Return the lease before waiting, because a request that is waiting for its turn might need it.
     private async ValueTask ReleaseInTurnAsync(ILockLease? lease)

@@ -10,7 +10,7 @@ internal sealed class WaitGraph
     {
         _waits = waits;
         _holders = waits
-            .SelectMany(wait => wait.Holds, (wait, hold) => (wait, hold))
+            .SelectMany(wait => wait.HeldLeases, (wait, hold) => (wait, hold))
             .ToLookup(pair => pair.hold.Name, pair => (pair.wait, pair.hold.Token));
     }
 
@@ -56,7 +56,7 @@ internal sealed class WaitGraph
         HashSet<(LockName Name, long Token)> countedLeases = [];
         while (blockedWaits.TryDequeue(out var blocked))
         {
-            foreach (var lease in blocked.Wait.Holds)
+            foreach (var lease in blocked.Wait.HeldLeases)
             {
                 if (!countedLeases.Add(lease))
                     continue;
@@ -87,7 +87,7 @@ internal sealed class WaitGraph
         }
     }
 
-    private static bool HoldsAny(WaitRecord wait, HashSet<LockName> locks) => wait.Holds.Any(lease => locks.Contains(lease.Name));
+    private static bool HoldsAny(WaitRecord wait, HashSet<LockName> locks) => wait.HeldLeases.Any(lease => locks.Contains(lease.Name));
 
     private static TimeSpan GetDueTimeForSorting(WaitRecord wait) => wait is { Rule: VictimRule.Late, Due: { } due } ? due : TimeSpan.MaxValue;
 
@@ -186,7 +186,7 @@ internal sealed class WaitGraph
             return holders;
 
         // A reader that waits to upgrade isn't blocked by its own read lease.
-        return holders.Where(holder => !wait.Holds.Contains((wait.Name, holder.Token)));
+        return holders.Where(holder => !wait.HeldLeases.Contains((wait.Name, holder.Token)));
     }
 
     /// <summary>Returns a shortest cycle that starts with the specified wait, or null if there is none.</summary>

@@ -25,7 +25,7 @@ internal sealed class WaitRecord
     public bool IsUpgrade { get; init; }
 
     /// <summary>Gets the leases that the caller holds. Each is identified by its lock name and fencing token.</summary>
-    public required IReadOnlyList<(LockName Name, long Token)> Holds { get; init; }
+    public required IReadOnlyList<(LockName Name, long Token)> HeldLeases { get; init; }
 
     /// <summary>Gets the time at which the wait started.</summary>
     public required TimeSpan Since { get; init; }
@@ -66,7 +66,7 @@ internal sealed class WaitRecord
         return wait - TimeSpan.FromMilliseconds(reserveMilliseconds);
     }
 
-    /// <summary>Returns the leases that a waiter still holds, for <see cref="Holds"/>.</summary>
+    /// <summary>Returns the leases that a waiter still holds, for <see cref="HeldLeases"/>.</summary>
     /// <param name="leases">The leases that the waiter held when the wait started.</param>
     /// <param name="wanted">The lock that it waits for.</param>
     /// <param name="readerId">
@@ -86,7 +86,7 @@ internal sealed class WaitRecord
     /// <summary>Converts the record to its public representation.</summary>
     public LockWait ToWait(TimeSpan now)
     {
-        var heldNames = Holds.Select(lease => lease.Name).Distinct();
+        var heldNames = HeldLeases.Select(lease => lease.Name).Distinct();
         var waited = now > Since ? now - Since : TimeSpan.Zero;
         return new LockWait(Name, [.. heldNames], Owner, Machine, ProcessId, waited);
     }

@@ -67,7 +67,7 @@ internal abstract class MultiLock : DistributedLock
         return Array.Exists(shared, static lease => lease is not null) ? shared : null;
     }
 
-    protected override ValueTask<ILockLease?> AcquireSharingAsync(
+    protected override ValueTask<ILockLease?> AcquireWithSharedPartsAsync(
         ILockLease?[] shared, TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         foreach (var part in Locks.Where((_, index) => shared[index] is null))

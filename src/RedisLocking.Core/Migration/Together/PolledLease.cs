@@ -51,11 +51,11 @@ internal abstract class PolledLease : IOldLease
     private TimeSpan Now => _time.GetElapsedTime(startingTimestamp: 0);
 
     /// <summary>Starts polling, and returns this lease.</summary>
-    /// <param name="requested">The timestamp at which the lock was requested from the old library.</param>
-    public IOldLease Start(long requested)
+    /// <param name="requestedAt">The timestamp at which the lock was requested from the old library.</param>
+    public IOldLease Start(long requestedAt)
     {
         // The libraries don't report when they sent the successful attempt of a wait. Assume that it was at most one interval ago.
-        var timeSinceRequest = _time.GetElapsedTime(requested);
+        var timeSinceRequest = _time.GetElapsedTime(requestedAt);
         var assumedAge = timeSinceRequest < _interval ? timeSinceRequest : _interval;
         lock (_gate)
         {

@@ -47,7 +47,7 @@ internal sealed class MySqlDatabase : SqlDatabase
     public override string UpdateMatchingRow => $"UPDATE {{table}} SET {AdvanceTime} WHERE {MatchesLease};\n{LockMatchingRow}";
 
     // No error aborts a whole transaction, and after a plain rollback, each later statement would autocommit.
-    public override string Abort => "ROLLBACK; START TRANSACTION READ ONLY";
+    public override string AbortStatement => "ROLLBACK; START TRANSACTION READ ONLY";
 
     public override ResponseStatements Responses { get; } = new(MySqlResponseStatements.Begin, MySqlResponseStatements.Store);
 
@@ -119,7 +119,7 @@ internal sealed class MySqlDatabase : SqlDatabase
         }
     }
 
-    public override Task AbortAsync(LocalTransaction transaction) => transaction.ExecuteAsync(Abort, [], CancellationToken.None);
+    public override Task AbortAsync(LocalTransaction transaction) => transaction.ExecuteAsync(AbortStatement, [], CancellationToken.None);
 
     // MySQL has no idle limit for a transaction, only for the connection. GREATEST allows multiple limits to be removed in any order.
     public override async Task<string?> LimitIdleTimeAsync(SqlSession session, TimeSpan limit, CancellationToken cancellationToken)

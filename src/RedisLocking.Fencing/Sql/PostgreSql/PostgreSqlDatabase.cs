@@ -13,7 +13,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     private const string NoSuchKey = "42P10";
     private const string UndefinedSchema = "3F000";
 
-    private static readonly string[] Parameters = ["@resource", "@token", "@lease_id"];
+    private static readonly string[] ParameterNames = ["@resource", "@token", "@lease_id"];
 
     public override string Name => nameof(SqlFenceDialect.PostgreSql);
 
@@ -49,7 +49,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     // A failed transaction accepts no more statements, and its commit becomes a rollback. However, ROLLBACK TO SAVEPOINT would make it usable again, so the
     // error is raised in a new transaction that has no savepoints. The driver treats both transactions as one, because it receives the transaction state only
     // after the last statement.
-    public override string Abort =>
+    public override string AbortStatement =>
         """
         ROLLBACK;
         BEGIN;
@@ -75,13 +75,13 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         var rows = await session.QueryAsync(sql, values, cancellationToken).ConfigureAwait(false);
         return [.. entries.Where((_, index) => rows[index] is null)];
 
-        string WithSuffix(string suffix) => Parameters.Aggregate(statements, (text, name) => text.Replace(name, name + suffix, StringComparison.Ordinal));
+        string WithSuffix(string suffix) => ParameterNames.Aggregate(statements, (text, name) => text.Replace(name, name + suffix, StringComparison.Ordinal));
     }
 
     public override async Task AbortAsync(LocalTransaction transaction)
     {
         // An error without a SQLSTATE comes from the driver, so the database hasn't received the statements.
-        var error = await transaction.ExecuteExpectingErrorAsync(Abort).ConfigureAwait(false);
+        var error = await transaction.ExecuteExpectingErrorAsync(AbortStatement).ConfigureAwait(false);
         if (error is not { SqlState: not null })
             await transaction.Connection.CloseAsync().ConfigureAwait(false);
     }

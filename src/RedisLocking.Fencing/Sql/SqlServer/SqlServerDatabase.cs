@@ -19,7 +19,7 @@ internal sealed class SqlServerDatabase : SqlDatabase
 
     // sp_getapplock reports a deadlock by returning -3. THROW can't raise error 1205, so this message distinguishes the deadlock from other errors with the
     // same number.
-    private const string KeyDeadlock = "RedisLocking could not lock a row: the wait was part of a deadlock. Run the transaction again.";
+    private const string KeyDeadlockMessage = "RedisLocking could not lock a row: the wait was part of a deadlock. Run the transaction again.";
 
     // The maximum lengths of nvarchar(n) and varbinary(n), and the parameter size that represents "max".
     private const int MaxStringSize = 4000;
@@ -33,7 +33,7 @@ internal sealed class SqlServerDatabase : SqlDatabase
     private const string DigestSeparator = "\\#";
 
     // Keeps the blocking transactions of AbortAsync alive, because SqlClient rolls back a transaction that is garbage collected.
-    private static readonly ConditionalWeakTable<DbConnection, DbTransaction> Blockers = [];
+    private static readonly ConditionalWeakTable<DbConnection, DbTransaction> BlockingTransactions = [];
 
     public override string Name => nameof(SqlFenceDialect.SqlServer);
 
@@ -54,7 +54,7 @@ internal sealed class SqlServerDatabase : SqlDatabase
 
     public override string FindNewerRow => $"SELECT token FROM {{table}} WITH (READUNCOMMITTED) WHERE {HasNewerToken}";
 
-    public override string? Abort => null;
+    public override string? AbortStatement => null;
 
     public override ResponseStatements Responses { get; } = new(SqlServerResponseStatements.Begin, SqlServerResponseStatements.Store);
 
@@ -72,7 +72,7 @@ internal sealed class SqlServerDatabase : SqlDatabase
         return $$"""
             DECLARE @status int, @lock nvarchar(255) = CONCAT(N'RedisLocking:', OBJECT_ID(N'{table}'), N':', {{keyHash}});
             EXEC @status = sp_getapplock @lock, 'Exclusive', 'Transaction';
-            IF @status = -3 THROW {{UserError}}, N'{{KeyDeadlock}}', 1;
+            IF @status = -3 THROW {{UserError}}, N'{{KeyDeadlockMessage}}', 1;
             IF @status < 0 THROW {{UserError}}, N'RedisLocking could not lock a row: the wait timed out or was cancelled. Run the transaction again.', 1;
             """;
     }
@@ -80,7 +80,7 @@ internal sealed class SqlServerDatabase : SqlDatabase
     public override bool IsMissingOrInvalidTable(DbException failure) => GetErrorNumber(failure) is UnknownTable or UnknownColumn;
 
     public override bool IsConflict(DbException failure) =>
-        GetErrorNumber(failure) is Deadlock || (GetErrorNumber(failure) is UserError && failure.Message.Contains(KeyDeadlock, StringComparison.Ordinal));
+        GetErrorNumber(failure) is Deadlock || (GetErrorNumber(failure) is UserError && failure.Message.Contains(KeyDeadlockMessage, StringComparison.Ordinal));
 
     // Without a size, SqlClient declares the length of the value, and SQL Server compiles a plan for each length. A size that is too small truncates the
     // value.
@@ -117,7 +117,7 @@ internal sealed class SqlServerDatabase : SqlDatabase
     {
         await transaction.RollbackAsync().ConfigureAwait(false);
         var blocker = await transaction.Connection.BeginTransactionAsync(CancellationToken.None).ConfigureAwait(false);
-        Blockers.AddOrUpdate(transaction.Connection, blocker);
+        BlockingTransactions.AddOrUpdate(transaction.Connection, blocker);
     }
 
     public override string SelectBatch(string key, string condition) =>

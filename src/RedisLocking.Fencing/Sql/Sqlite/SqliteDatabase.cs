@@ -9,7 +9,7 @@ internal sealed class SqliteDatabase : SqlDatabase
     private const string NowPlusMilliseconds = "strftime('%Y-%m-%d %H:%M:%f', 'now', (@milliseconds / 1000.0) || ' seconds')";
 
     // These errors share one error code, so they are identified by their messages, which are never localized.
-    private static readonly string[] OtherTableMessages = ["no such table", "no such column", "has no column named", "does not match any PRIMARY KEY"];
+    private static readonly string[] InvalidTableMessages = ["no such table", "no such column", "has no column named", "does not match any PRIMARY KEY"];
 
     public override string Name => nameof(SqlFenceDialect.Sqlite);
 
@@ -26,7 +26,7 @@ internal sealed class SqliteDatabase : SqlDatabase
 
     // After this statement, Microsoft.Data.Sqlite rejects all commands until the transaction is rolled back or disposed. After its own Rollback method, it
     // would autocommit each command.
-    public override string Abort => "ROLLBACK";
+    public override string AbortStatement => "ROLLBACK";
 
     public override ResponseStatements Responses { get; } = new(
         Begin:
@@ -54,13 +54,13 @@ internal sealed class SqliteDatabase : SqlDatabase
     public override string NowWithOffset => NowPlusMilliseconds;
 
     public override bool IsMissingOrInvalidTable(DbException failure) =>
-        Array.Exists(OtherTableMessages, text => failure.Message.Contains(text, StringComparison.Ordinal));
+        Array.Exists(InvalidTableMessages, text => failure.Message.Contains(text, StringComparison.Ordinal));
 
     public override async Task AbortAsync(LocalTransaction transaction)
     {
         try
         {
-            await transaction.ExecuteAsync(Abort, [], CancellationToken.None).ConfigureAwait(false);
+            await transaction.ExecuteAsync(AbortStatement, [], CancellationToken.None).ConfigureAwait(false);
         }
         catch (InvalidOperationException)
         {

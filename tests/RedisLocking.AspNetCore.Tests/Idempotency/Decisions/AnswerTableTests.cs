@@ -33,7 +33,7 @@ public sealed class AnswerTableTests
         string FormatSection(string title, string[] columns, Func<Outcome, string> getResult)
         {
             var tableRows = rows.Select(row => (GetFacts(row.Situation, row.Outcome), getResult(row.Outcome)));
-            return $"# {title}{DecisionTree.Write(columns, [.. tableRows])}\n";
+            return $"# {title}{DecisionTree.Format(columns, [.. tableRows])}\n";
         }
     }
 

@@ -4,14 +4,14 @@ namespace RedisLocking.AspNetCore.Tests.Idempotency;
 internal static class DecisionTree
 {
     /// <summary>Branches first on the fact that best predicts the result. Values with identical subtrees share a line.</summary>
-    public static string Write(string[] names, IReadOnlyCollection<(string[] Facts, string Result)> rows)
+    public static string Format(string[] names, IReadOnlyCollection<(string[] Facts, string Result)> rows)
     {
         if (rows.DistinctBy(row => row.Result).Count() == 1)
             return $" -> {rows.First().Result}";
 
         var column = FindBestPredictor(names.Length, rows);
         var rowsByValue = rows.GroupBy(row => row.Facts[column]);
-        var valuesBySubtree = rowsByValue.GroupBy(group => Write(names, [.. group]), group => group.Key).ToList();
+        var valuesBySubtree = rowsByValue.GroupBy(group => Format(names, [.. group]), group => group.Key).ToList();
 
         // If all values have the same subtree, the column doesn't affect the result and is omitted.
         if (valuesBySubtree.Count == 1)

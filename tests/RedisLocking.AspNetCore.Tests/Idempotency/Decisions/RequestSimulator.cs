@@ -116,7 +116,7 @@ internal sealed class RequestSimulator : IMeterFactory, ILogger<IdempotentRun>
     {
         if (situation.Start is not (StartKind.NoHandler or StartKind.OnceNoHandler))
         {
-            var canRun = await PendingResponse.Find(context)!.BeginHandlerAsync();
+            var canRun = await PendingResponse.Find(context)!.TryBeginHandlerAsync();
             if (!canRun)
                 return;
         }

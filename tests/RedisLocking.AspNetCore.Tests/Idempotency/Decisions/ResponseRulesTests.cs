@@ -68,15 +68,15 @@ public sealed class ResponseRulesTests
 
     [Fact]
     public void No_response_is_stored_after_a_failed_transaction() =>
-        Stored.ShouldAllBe(row => !row.State.IsSuppressed && (row.State.IsCommitted || !row.State.IsInTransaction));
+        Stored.ShouldAllBe(row => !row.State.IsSuppressed && (row.State.IsCommitted || !row.State.IsWrittenInTransaction));
 
     [Fact]
     public void Error_response_never_replaces_a_response_stored_in_the_transaction() =>
-        Stored.ShouldAllBe(row => !row.State.IsInTransaction || row.Response.Status < 400);
+        Stored.ShouldAllBe(row => !row.State.IsWrittenInTransaction || row.Response.Status < 400);
 
     [Fact]
     public void Discarded_response_is_stored_only_with_AtMostOnce_or_after_its_commit() =>
-        Stored.ShouldAllBe(row => row.State.Reason == DiscardReason.None || row.Policy.AtMostOnce || row.State.IsInTransaction);
+        Stored.ShouldAllBe(row => row.State.Reason == DiscardReason.None || row.Policy.AtMostOnce || row.State.IsWrittenInTransaction);
 
     [Fact]
     public void Rejection_before_the_handler_is_never_stored() =>
@@ -85,26 +85,26 @@ public sealed class ResponseRulesTests
 
     [Fact]
     public void Client_receives_only_a_complete_response_that_has_not_been_superseded() =>
-        Deliveries.Where(row => row.Delivery.Reply is ClientResponse.EndpointResponse or ClientResponse.WithdrawableResponse)
-            .Where(row => row.Outcome is { Response.Body: null } or { Response: null } or { Reply: StoreReply.Rejected }
+        Deliveries.Where(row => row.Delivery.ClientResponse is ClientResponse.EndpointResponse or ClientResponse.WithdrawableResponse)
+            .Where(row => row.Outcome is { Response.Body: null } or { Response: null } or { StoreReply: StoreReply.Rejected }
                 or { IsAborted: true } or { IsForwarded: true })
             .ShouldBeEmpty();
 
     [Fact]
     public void Nothing_is_appended_to_a_response_that_was_already_forwarded() =>
         Deliveries.Where(row => row.Outcome.IsForwarded)
-            .ShouldAllBe(row => row.Delivery.Reply == ClientResponse.Nothing || row.Delivery.Reply == ClientResponse.Abort);
+            .ShouldAllBe(row => row.Delivery.ClientResponse == ClientResponse.Nothing || row.Delivery.ClientResponse == ClientResponse.Abort);
 
     [Fact]
     public void Non_final_response_waits_for_the_key_release_and_is_never_410() =>
-        Deliveries.Where(row => row.Outcome.Reply is StoreReply.NotAttempted)
-            .ShouldAllBe(row => row.Delivery.AwaitsRelease && row.Delivery.Reply != ClientResponse.Gone);
+        Deliveries.Where(row => row.Outcome.StoreReply is StoreReply.NotAttempted)
+            .ShouldAllBe(row => row.Delivery.AwaitsRelease && row.Delivery.ClientResponse != ClientResponse.Gone);
 
     [Fact]
     public void Only_a_separately_stored_success_is_withdrawable_and_only_without_UseIdempotency() =>
-        Deliveries.Where(row => row.Delivery.Reply is ClientResponse.WithdrawableResponse)
+        Deliveries.Where(row => row.Delivery.ClientResponse is ClientResponse.WithdrawableResponse)
             .ShouldAllBe(row => row.Outcome.IsInnermost && row.Outcome.Response!.Status < 400
-                && row.Outcome.Reply != StoreReply.NotAttempted && row.State.WithData == StoredWithData.None);
+                && row.Outcome.StoreReply != StoreReply.NotAttempted && row.State.WithData == StoredWithData.None);
 
     [Fact]
     public void Message_commit_is_reported_only_if_a_crash_would_run_the_work_again() =>
@@ -116,7 +116,7 @@ public sealed class ResponseRulesTests
 
     [Fact]
     public void Every_rejection_and_every_result_other_than_executed_is_logged() =>
-        Deliveries.Where(row => row.Delivery is { Reply: ClientResponse.Gone or ClientResponse.Unavailable } or { Result: not IdempotencyResults.Executed })
+        Deliveries.Where(row => row.Delivery is { ClientResponse: ClientResponse.Gone or ClientResponse.Unavailable } or { MetricResult: not IdempotencyResults.Executed })
             .ShouldAllBe(row => row.Delivery.Problem != ResponseProblem.None);
 
     /// <summary>Finds every state that is reachable from the initial state, by a breadth-first search.</summary>

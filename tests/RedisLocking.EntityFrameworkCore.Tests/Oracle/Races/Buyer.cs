@@ -19,7 +19,7 @@ internal sealed class Buyer(Purchase purchase, RaceServer server, int orderId)
     public bool IsAboutToLock => NextStep == "lock";
 
     /// <summary>Gets a value indicating whether the request has called for its lock. It remains true after the release.</summary>
-    public bool HasLocked { get; private set; }
+    public bool HasRequestedLock { get; private set; }
 
     public bool HoldsLock => server.Locks.Held.Count > 0;
 
@@ -75,7 +75,7 @@ internal sealed class Buyer(Purchase purchase, RaceServer server, int orderId)
             }
 
             await PauseBeforeAsync("lock");
-            HasLocked = true;
+            HasRequestedLock = true;
             await _scope.GetRequiredService<IMessageLocks>().RunAsync(new Buy(), _scope, _ => HandleAsync());
             if (purchase.Write == WriteStyle.SaveAfterHandler)
             {

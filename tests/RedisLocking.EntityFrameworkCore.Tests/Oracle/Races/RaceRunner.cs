@@ -58,7 +58,7 @@ internal sealed class RaceRunner : IAsyncDisposable
         await using var older = new RaceServer(_olderLocks, _database, race.RecordsOnAcquire);
         await using var newer = new RaceServer(_newerLocks, _database, race.RecordsOnAcquire);
         var result = await RunAsync(race, older, newer);
-        if (Outcome.HasSqlState(result.Second, SqlStates.SerializationFailure))
+        if (Outcome.HasSqlState(result.SecondFailure, SqlStates.SerializationFailure))
             RejectedSnapshots++;
         if (result.LostUpdates == 0)
             return null;
@@ -87,7 +87,7 @@ internal sealed class RaceRunner : IAsyncDisposable
     // Determines whether the second request tries to lock before the first one has acquired it or while the first one holds it.
     private static bool IsAboutToOverlap(Buyer first, Buyer second)
     {
-        var isFirstYetToLock = !first.HasLocked && !first.IsDone;
+        var isFirstYetToLock = !first.HasRequestedLock && !first.IsDone;
         return second.IsAboutToLock && (first.HoldsLock || isFirstYetToLock);
     }
 
@@ -109,10 +109,10 @@ internal sealed class RaceRunner : IAsyncDisposable
         if (result.LostUpdates != 0)
             return $"The stock doesn't match the successful requests. {result}";
 
-        Exception?[] failures = [result.First, result.Second];
+        Exception?[] failures = [result.FirstFailure, result.SecondFailure];
         var databaseErrorCount = failures.Count(failure => IsExpectedDatabaseError(failure, result.HasOverlapped));
         var expectedFailureCount = databaseErrorCount;
-        if (result is { HasOverlapped: true, First: LockLostException })
+        if (result is { HasOverlapped: true, FirstFailure: LockLostException })
         {
             RejectedHolders++;
             expectedFailureCount++;
@@ -176,7 +176,7 @@ internal sealed class RaceRunner : IAsyncDisposable
         if (_database.Provider == Provider.Sqlite && (first.IsInTransaction || second.IsInTransaction))
             return first.IsInTransaction ? first : second;
 
-        var secondMustWait = second.IsAboutToLock && (!first.HasLocked || (first.HoldsLock && !race.LeaseExpires));
+        var secondMustWait = second.IsAboutToLock && (!first.HasRequestedLock || (first.HoldsLock && !race.LeaseExpires));
         var prefersSecond = ((race.Schedule >> step) & 1) == 1;
         return prefersSecond && !secondMustWait ? second : first;
     }
@@ -189,10 +189,10 @@ internal sealed class RaceRunner : IAsyncDisposable
         return _observer.Database.ExecuteSqlRawAsync(sql);
     }
 
-    private sealed record RaceResult(Exception? First, Exception? Second, int LostUpdates, bool HasOverlapped, List<string> Steps)
+    private sealed record RaceResult(Exception? FirstFailure, Exception? SecondFailure, int LostUpdates, bool HasOverlapped, List<string> Steps)
     {
         public override string ToString() =>
-            $"Lost updates: {LostUpdates}.\nSteps: {string.Join(", ", Steps)}\nFirst: {Describe(First)}\nSecond: {Describe(Second)}";
+            $"Lost updates: {LostUpdates}.\nSteps: {string.Join(", ", Steps)}\nFirst: {Describe(FirstFailure)}\nSecond: {Describe(SecondFailure)}";
 
         private static string Describe(Exception? failure) => failure is null ? "succeeded" : Outcome.Describe(failure);
     }

@@ -14,7 +14,7 @@ internal static class Allowances
         LogEventIds.UnguardedSql => visit is VisitKind.LaterHolder or VisitKind.LaterHolderAfterLoss,
 
         // Read locks and permits do not fence.
-        LogEventIds.ManyHolders => !acquisition.Request.IsExclusive,
+        LogEventIds.WriteUnderSharedLock => !acquisition.Request.IsExclusive,
 
         // Opening the connection records the token, which protects Dapper's reads. Its writes outside of a transaction aren't checked.
         LogEventIds.ConnectionOpened when visit != VisitKind.EarlierHolder || acquisition.HasDirectWrite => acquisition.HasDirectWrite,

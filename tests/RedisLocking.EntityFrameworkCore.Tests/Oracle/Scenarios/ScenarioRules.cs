@@ -14,7 +14,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 internal sealed class ScenarioRules(ScenarioRunner runner)
 {
     /// <summary>Gets the number of scenarios that were skipped because they also fail in the database with plain EF Core.</summary>
-    public int Invalid { get; private set; }
+    public int SkippedScenarios { get; private set; }
 
     /// <summary>Gets the number of waiters that have run.</summary>
     public int Waiters { get; private set; }
@@ -53,7 +53,7 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
             .Where(visit => visit.Kind != omittedKind)
             .GroupBy(visit => visit.Kind)
             .Select(group => group.ElementAt(seed / 2 % group.Count()));
-        var firstInTenant = visits.Where(visit => visit is { Kind: VisitKind.EarlierHolder, Place.Number: > 0 }).Take(1);
+        var firstInTenant = visits.Where(visit => visit is { Kind: VisitKind.EarlierHolder, Target.Number: > 0 }).Take(1);
         return onePerKind.Union(firstInTenant).OrderBy(visit => visit.Kind);
     }
 
@@ -70,7 +70,7 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
     }
 
     // A visitor needs the tables to exist from the beginning.
-    private static bool CanVisit(Scenario scenario, Visit visit) => !scenario.Has(Setup.TenantIsEmpty) || visit.Place.Number == 0;
+    private static bool CanVisit(Scenario scenario, Visit visit) => !scenario.Has(Setup.TenantIsEmpty) || visit.Target.Number == 0;
 
     private async Task<Violation?> CheckAsync(Scenario scenario, Func<Visit[], IEnumerable<Visit>> selectVisits)
     {
@@ -78,12 +78,12 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
         if (baselineRun.Results.Find(HasDatabaseError) is { } failedResult)
         {
             TestContext.Current.TestOutputHelper!.WriteLine($"Skipped, because the scenario also fails with plain EF Core:\n{scenario}{failedResult}");
-            Invalid++;
+            SkippedScenarios++;
             return null;
         }
 
         var uncontendedRun = await runner.RunAsync(scenario, hasFencing: true);
-        if (uncontendedRun.Compare(baselineRun) is { } difference)
+        if (uncontendedRun.DescribeDifference(baselineRun) is { } difference)
             return new Violation(scenario, Visit: null, "Without contention, the scenario's result differs from plain EF Core.", difference);
         if (uncontendedRun.LateRelease is { } lateRelease)
             return new Violation(scenario, Visit: null, "Without contention, a lock is still held after its work has completed.", lateRelease);
@@ -106,8 +106,8 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
         var kind = visitor.Visit.Kind;
         if (visitor.Failure is not null || (kind == VisitKind.Waiter && !visitor.HasRun))
             return new BrokenRule("The competing request failed or never ran.", Outcome.Describe(visitor.Failure));
-        if (visitedRun.LeftHeld.Count > 0)
-            return new BrokenRule("A lock is still held after the scenario.", string.Join(", ", visitedRun.LeftHeld));
+        if (visitedRun.LocksHeldAfterRun.Count > 0)
+            return new BrokenRule("A lock is still held after the scenario.", string.Join(", ", visitedRun.LocksHeldAfterRun));
 
         if (kind == VisitKind.Waiter)
             Waiters++;
@@ -123,7 +123,7 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
     // A visit may change the scenario's result only by causing a justified rejection.
     private BrokenRule? FindUnjustifiedDifference(Scenario scenario, ScenarioRun visitedRun, ScenarioRun baselineRun)
     {
-        var difference = visitedRun.Compare(baselineRun);
+        var difference = visitedRun.DescribeDifference(baselineRun);
         if (difference is null || IsRejectedForMissedCommit(visitedRun, baselineRun))
             return null;
 

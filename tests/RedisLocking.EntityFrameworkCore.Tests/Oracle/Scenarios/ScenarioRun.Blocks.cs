@@ -46,7 +46,7 @@ internal sealed partial class ScenarioRun
                 acquisition = new LockAcquisition(request, lease, openBefore: session.HoldsConnection ? session.Db : null);
                 Acquisitions.Add(acquisition);
                 session.IsInTransaction |= isFenced;
-                var inside = WithNewRow(frame with { Acquisitions = [.. frame.Acquisitions, acquisition] });
+                var inside = AssignNewRow(frame with { Acquisitions = [.. frame.Acquisitions, acquisition] });
                 ReachMoment($"when the lock '{request.Name}' is granted");
                 await RunAsync(isFenced ? [.. step.Body, Save] : step.Body, inside);
 
@@ -82,14 +82,14 @@ internal sealed partial class ScenarioRun
         {
             await RunAsync(step.Body, frame);
             if (step.Act == Act.Transaction)
-                await DoAsync(step, transaction.Commit, transaction.CommitAsync);
+                await InvokeAsync(step, transaction.Commit, transaction.CommitAsync);
             else
-                await DoAsync(step, transaction.Rollback, transaction.RollbackAsync);
+                await InvokeAsync(step, transaction.Rollback, transaction.RollbackAsync);
         }
         finally
         {
             frame.Session.IsInTransaction = false;
-            await DoAsync(step, transaction.Dispose, _ => transaction.DisposeAsync().AsTask());
+            await InvokeAsync(step, transaction.Dispose, _ => transaction.DisposeAsync().AsTask());
         }
     }
 
@@ -104,7 +104,7 @@ internal sealed partial class ScenarioRun
     private async Task WhileOpenAsync(ScenarioStep step, Frame frame)
     {
         var database = frame.Session.Db.Database;
-        await DoAsync(step, database.OpenConnection, database.OpenConnectionAsync);
+        await InvokeAsync(step, database.OpenConnection, database.OpenConnectionAsync);
         frame.Session.IsOpen = true;
         try
         {
@@ -113,7 +113,7 @@ internal sealed partial class ScenarioRun
         finally
         {
             frame.Session.IsOpen = false;
-            await DoAsync(step, database.CloseConnection, _ => database.CloseConnectionAsync());
+            await InvokeAsync(step, database.CloseConnection, _ => database.CloseConnectionAsync());
         }
     }
 
@@ -127,7 +127,7 @@ internal sealed partial class ScenarioRun
         _sessions.Add(session);
         try
         {
-            await RunAsync(step.Body, WithNewRow(frame with { Session = session }));
+            await RunAsync(step.Body, AssignNewRow(frame with { Session = session }));
         }
         finally
         {
@@ -146,8 +146,8 @@ internal sealed partial class ScenarioRun
         // Only the innermost lease is guarded, so no other lock protects this row.
         var acquisition = frame.Acquisitions[^1];
         await fence.GuardAsync(transaction, acquisition.Lease);
-        var row = WithNewRow(frame with { Acquisitions = [acquisition] }).Row;
-        await ScalarAsync(step, connection, transaction, GetUpdateSql(row));
+        var row = AssignNewRow(frame with { Acquisitions = [acquisition] }).Row;
+        await ExecuteScalarAsync(step, connection, transaction, GetUpdateSql(row));
         _isInSqlFence = true;
         try
         {
@@ -169,7 +169,7 @@ internal sealed partial class ScenarioRun
         {
             await using var scope = server.Services.CreateAsyncScope();
             var session = NewSession(scope.ServiceProvider.GetRequiredService<StoreDb>(), frame.Session.Database);
-            var inside = WithNewRow(new Frame(session, frame.Row, [], IsInBackground: true));
+            var inside = AssignNewRow(new Frame(session, frame.Row, [], IsInBackground: true));
             var failure = await Record.ExceptionAsync(() => RunAsync(step.Body, inside));
 
             // A context isn't thread-safe, so the request must not access this one.

@@ -20,7 +20,7 @@ internal sealed partial class ScenarioRun
 
     private static async Task<object?> EvaluateAsync<T>(ScenarioStep step, Func<T> run, Func<Task<T>> runAsync) => step.IsAsync ? await runAsync() : run();
 
-    private static async Task<object?> DoAsync(ScenarioStep step, Action run, Func<CancellationToken, Task> runAsync)
+    private static async Task<object?> InvokeAsync(ScenarioStep step, Action run, Func<CancellationToken, Task> runAsync)
     {
         if (step.IsAsync)
             await runAsync(CancellationToken.None);
@@ -34,7 +34,7 @@ internal sealed partial class ScenarioRun
 
     // The row count is ignored, because for each statement without one, the SQLite driver adds the count of the connection's last write.
     private static Task<object?> RunScriptAsync(ScenarioStep step, StoreDb db, string sql) =>
-        DoAsync(step, () => db.Database.ExecuteSqlRaw(sql), token => db.Database.ExecuteSqlRawAsync(sql, token));
+        InvokeAsync(step, () => db.Database.ExecuteSqlRaw(sql), token => db.Database.ExecuteSqlRawAsync(sql, token));
 
     private static async Task<Article> ReadAsync(ScenarioStep step, Frame frame, IQueryable<Article> articles)
     {
@@ -67,8 +67,8 @@ internal sealed partial class ScenarioRun
         try
         {
             if (wasClosed)
-                await DoAsync(step, connection.Open, connection.OpenAsync);
-            return await ScalarAsync(step, connection, transaction, sql);
+                await InvokeAsync(step, connection.Open, connection.OpenAsync);
+            return await ExecuteScalarAsync(step, connection, transaction, sql);
         }
         finally
         {
@@ -77,7 +77,7 @@ internal sealed partial class ScenarioRun
         }
     }
 
-    private static async Task<object?> ScalarAsync(ScenarioStep step, DbConnection connection, DbTransaction? transaction, string sql)
+    private static async Task<object?> ExecuteScalarAsync(ScenarioStep step, DbConnection connection, DbTransaction? transaction, string sql)
     {
         await using var command = connection.CreateCommand();
         command.Transaction = transaction;
@@ -137,7 +137,7 @@ internal sealed partial class ScenarioRun
             case Act.Throw:
                 throw new HandlerException();
             default:
-                return await (step.SwitchesTenant ? SwitchTenantAsync(step, frame) : CreateAsync(step, db));
+                return await (step.SwitchesTenant ? SwitchTenantAsync(step, frame) : RunSchemaStepAsync(step, db));
         }
     }
 
@@ -165,7 +165,7 @@ internal sealed partial class ScenarioRun
         }
     }
 
-    private async Task<object?> CreateAsync(ScenarioStep step, StoreDb db)
+    private async Task<object?> RunSchemaStepAsync(ScenarioStep step, StoreDb db)
     {
         var creator = db.GetService<IRelationalDatabaseCreator>();
         switch (step.Act)
@@ -176,7 +176,7 @@ internal sealed partial class ScenarioRun
                 return step.IsAsync ? (await tables.ToListAsync()).Count : tables.AsEnumerable().Count();
             case Act.Migrate:
                 CreateStore.Script.Value = CreateScript(db);
-                return await DoAsync(step, db.Database.Migrate, db.Database.MigrateAsync);
+                return await InvokeAsync(step, db.Database.Migrate, db.Database.MigrateAsync);
             case Act.RunCreateScript:
                 return await RunScriptAsync(step, db, CreateScript(db));
 
@@ -184,7 +184,7 @@ internal sealed partial class ScenarioRun
             case Act.EnsureCreated when main.Database.Provider != Provider.PostgreSql:
                 return await EvaluateAsync(step, db.Database.EnsureCreated, () => db.Database.EnsureCreatedAsync());
             default:
-                return await DoAsync(step, creator.CreateTables, creator.CreateTablesAsync);
+                return await InvokeAsync(step, creator.CreateTables, creator.CreateTablesAsync);
         }
     }
 }

@@ -34,7 +34,7 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
     public Dictionary<int, SortedDictionary<int, int>?> Changes { get; } = [];
 
     /// <summary>Gets the locks that were held after the run.</summary>
-    public IReadOnlyList<LockName> LeftHeld { get; private set; } = [];
+    public IReadOnlyList<LockName> LocksHeldAfterRun { get; private set; } = [];
 
     public Visitor? Visitor => visitor;
 
@@ -43,11 +43,11 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
 
     private bool HasUnusedRow => _lastRow < StoreDb.RowCount;
 
-    private static bool IsInScope => System.Transactions.Transaction.Current is not null;
+    private static bool IsInTransactionScope => System.Transactions.Transaction.Current is not null;
 
     private bool HoldsConnection => _sessions.Exists(session => session.HoldsConnection);
 
-    private bool HasTransaction => IsInScope || _isInSqlFence || _sessions.Exists(session => session.IsInTransaction);
+    private bool HasTransaction => IsInTransactionScope || _isInSqlFence || _sessions.Exists(session => session.IsInTransaction);
 
     private IEnumerable<ScenarioDatabase> UsedDatabases => scenario.AllSteps.Any(step => step.SwitchesTenant) ? [main, tenant] : [main];
 
@@ -62,18 +62,18 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
 
         if (visitor is not null)
             await visitor.EndAsync(this);
-        LeftHeld = server.Locks.Held;
+        LocksHeldAfterRun = server.Locks.Held;
         foreach (var database in UsedDatabases)
             Changes[database.Number] = database.ReadChanges();
     }
 
     /// <summary>Describes the first difference in the results or the rows. Returns null if there is none.</summary>
-    public string? Compare(ScenarioRun expected)
+    public string? DescribeDifference(ScenarioRun expected)
     {
         if (FindFirstDifference(expected) is { } difference)
             return $"expected: {difference.Expected}\nactual:   {difference.Actual}";
 
-        return Run.CompareRows(expected.DescribeRows(), DescribeRows());
+        return Run.DescribeRowDifference(expected.DescribeRows(), DescribeRows());
     }
 
     /// <summary>Returns the first pair of results that differ, or null if there is none. A result is null if its run had already stopped.</summary>
@@ -167,24 +167,24 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
         var mayWrite = !main.IsSqlite || !hasOtherTransaction;
 
         // A second open connection would need a distributed transaction in a scope, and would wait forever for a pool of one.
-        var allowsOnlyOneConnection = IsInScope || scenario.Has(Setup.PoolOfOne);
+        var allowsOnlyOneConnection = IsInTransactionScope || scenario.Has(Setup.PoolOfOne);
         var mayConnect = HasUnusedRow && !(HoldsConnection && allowsOnlyOneConnection);
-        var isInTransaction = session.IsInTransaction || IsInScope;
+        var isInTransaction = session.IsInTransaction || IsInTransactionScope;
         return step.Act switch
         {
             Act.SaveChanges or Act.ExecuteUpdate or Act.ExecuteSql or Act.DapperExecute => mayWrite,
             Act.ExecuteSqlWithOwnCommit or Act.Transaction or Act.TransactionRolledBack => mayWrite && !isInTransaction,
-            Act.QueryOnReadOnlyConnection => !IsInScope && main.ReadOnlyConnectionString is not null,
-            Act.SetConnectionString or Act.SetStringOfDbConnection => !session.HoldsConnection && !IsInScope,
+            Act.QueryOnReadOnlyConnection => !IsInTransactionScope && main.ReadOnlyConnectionString is not null,
+            Act.SetConnectionString or Act.SetStringOfDbConnection => !session.HoldsConnection && !IsInTransactionScope,
 
             // Npgsql doesn't reset a connection that was closed in a TransactionScope, so the setting would leak into a later scenario.
             Act.SetSearchPathOrUse or Act.SetSearchPathOrUseByDapper or Act.SetConfig =>
-                IsInScope ? main.Database.Provider != Provider.PostgreSql : session.HoldsConnection,
+                IsInTransactionScope ? main.Database.Provider != Provider.PostgreSql : session.HoldsConnection,
             Act.SetLocalSearchPath => isInTransaction,
             Act.TransactionScope => !HasTransaction && !HoldsConnection,
             Act.OpenConnection => !session.HoldsConnection,
             Act.ContextOfFactory or Act.ContextOfNewScope => mayConnect,
-            Act.BackgroundTaskThatSavesLater => mayConnect && !IsInScope,
+            Act.BackgroundTaskThatSavesLater => mayConnect && !IsInTransactionScope,
             Act.SqlFenceOnOwnConnection => CanUseSqlFence(frame),
             _ => LockedRequest.Find(step.Act) is not { } request || CanSend(request, frame),
         };
@@ -194,7 +194,7 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
     {
         var isInnermostLockExclusive = frame.Acquisitions is [.., { Request.IsExclusive: true }];
         var wouldWaitForSqliteWriter = main.IsSqlite && HasTransaction;
-        return HasUnusedRow && isInnermostLockExclusive && !_isInSqlFence && !IsInScope && !wouldWaitForSqliteWriter;
+        return HasUnusedRow && isInnermostLockExclusive && !_isInSqlFence && !IsInTransactionScope && !wouldWaitForSqliteWriter;
     }
 
     private bool CanSend(LockedRequest request, Frame frame)
@@ -236,7 +236,7 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
 
     private string GetConnectionString(ScenarioDatabase database) => database.GetConnectionString(scenario.Has(Setup.PoolOfOne));
 
-    private Frame WithNewRow(Frame frame)
+    private Frame AssignNewRow(Frame frame)
     {
         _lastRow++;
         foreach (var acquisition in frame.Acquisitions)

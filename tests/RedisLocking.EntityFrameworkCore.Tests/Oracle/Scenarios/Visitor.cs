@@ -21,7 +21,7 @@ internal enum VisitKind
 }
 
 /// <summary>Represents what happens to one of a scenario's locks at one moment.</summary>
-internal sealed record Visit(VisitKind Kind, int Moment, string Name, ScenarioDatabase Place)
+internal sealed record Visit(VisitKind Kind, int Moment, string Name, ScenarioDatabase Target)
 {
     public static IEnumerable<Visit> GetPossibleVisits(int moment, List<LockAcquisition> acquisitions, ScenarioDatabase[] databases, Server server) =>
         from acquisition in acquisitions
@@ -50,7 +50,7 @@ internal sealed class Visitor(Visit visit, Server server)
 {
     private readonly TaskCompletionSource _hasRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<bool> _mayWrite = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Task<bool> _earlierRequest = Task.FromResult(false);
+    private Task<bool> _previousHolderRequest = Task.FromResult(false);
     private SortedDictionary<int, int>? _seenChanges;
     private LockAcquisition[] _overtaken = [];
 
@@ -67,7 +67,7 @@ internal sealed class Visitor(Visit visit, Server server)
     /// <summary>Returns the requests that this one has interleaved with, which are those whose rows have changed since the visit.</summary>
     public IEnumerable<(LockAcquisition Acquisition, string Evidence)> FindInterleavedRequests(ScenarioRun run) =>
         from acquisition in _overtaken
-        let evidence = Run.CompareRows(acquisition.Describe(_seenChanges), acquisition.Describe(run.Changes[visit.Place.Number]))
+        let evidence = Run.DescribeRowDifference(acquisition.Describe(_seenChanges), acquisition.Describe(run.Changes[visit.Target.Number]))
         where evidence is not null
         select (acquisition, evidence);
 
@@ -76,8 +76,8 @@ internal sealed class Visitor(Visit visit, Server server)
         if (visit.Kind != VisitKind.EarlierHolder)
             return;
 
-        _earlierRequest = SeparateAsyncFlow.RunAsync(SendRequestAsync);
-        var firstCompleted = await Task.WhenAny(_hasRead.Task, _earlierRequest);
+        _previousHolderRequest = SeparateAsyncFlow.RunAsync(SendRequestAsync);
+        var firstCompleted = await Task.WhenAny(_hasRead.Task, _previousHolderRequest);
         await firstCompleted;
     }
 
@@ -86,27 +86,27 @@ internal sealed class Visitor(Visit visit, Server server)
         if (!IsDue(run, moment) || Failure is not null)
             return;
 
-        Moment = $"{visit.Kind} of '{visit.Name}' in database {visit.Place.Number}, {description}.";
+        Moment = $"{visit.Kind} of '{visit.Name}' in database {visit.Target.Number}, {description}.";
         if (visit.Kind is VisitKind.LossWithoutOtherHolder or VisitKind.LaterHolderAfterLoss)
             run.Server.Locks.Lose(visit.Name);
-        if (visit.Kind == VisitKind.LossWithoutOtherHolder || visit.Place.HasSqliteWriter)
+        if (visit.Kind == VisitKind.LossWithoutOtherHolder || visit.Target.HasSqliteWriter)
             return;
 
         // A previous holder has already started, and waits for this signal to write.
         var isPreviousHolder = visit.Kind == VisitKind.EarlierHolder;
         _mayWrite.TrySetResult(true);
-        var request = isPreviousHolder ? _earlierRequest : SeparateAsyncFlow.RunAsync(SendRequestAsync);
+        var request = isPreviousHolder ? _previousHolderRequest : SeparateAsyncFlow.RunAsync(SendRequestAsync);
         HasRun = request.GetAwaiter().GetResult();
         if (!HasRun)
             return;
 
         // The rows are read in a separate async flow, so that the scenario's TransactionScope doesn't apply.
-        var reading = SeparateAsyncFlow.RunAsync(() => Task.FromResult(visit.Place.ReadChanges()));
+        var reading = SeparateAsyncFlow.RunAsync(() => Task.FromResult(visit.Target.ReadChanges()));
         _seenChanges = reading.GetAwaiter().GetResult();
 
         var overtaken = run.Acquisitions.Where(acquisition => acquisition.Request.Name == visit.Name);
         if (isPreviousHolder)
-            overtaken = overtaken.Where(acquisition => acquisition.DatabasesRead.Contains(visit.Place.Number));
+            overtaken = overtaken.Where(acquisition => acquisition.DatabasesRead.Contains(visit.Target.Number));
         _overtaken = [.. overtaken];
     }
 
@@ -115,7 +115,7 @@ internal sealed class Visitor(Visit visit, Server server)
     {
         OnMoment(run, int.MaxValue, "at the end");
         _mayWrite.TrySetResult(false);
-        await _earlierRequest;
+        await _previousHolderRequest;
     }
 
     private bool IsDue(ScenarioRun run, int moment)
@@ -131,10 +131,10 @@ internal sealed class Visitor(Visit visit, Server server)
     {
         await using var scope = server.Services.CreateAsyncScope();
         var db = scope.ServiceProvider.GetRequiredService<StoreDb>();
-        db.Database.SetConnectionString(visit.Place.Database.ConnectionString);
+        db.Database.SetConnectionString(visit.Target.Database.ConnectionString);
         await db.Database.OpenConnectionAsync();
-        if (!visit.Place.IsSqlite)
-            await TestDatabase.ExecuteScalarAsync(db, Drivers.GetNoWaitSql(visit.Place.Database.Provider));
+        if (!visit.Target.IsSqlite)
+            await TestDatabase.ExecuteScalarAsync(db, Drivers.GetNoWaitSql(visit.Target.Database.Provider));
 
         try
         {

@@ -77,7 +77,7 @@ internal static class Startup
         }
     }
 
-    public static async Task AnswerAsync(HttpContext context, Exception exception)
+    public static async Task WriteErrorResponseAsync(HttpContext context, Exception exception)
     {
         #region guide-exceptions
         if (exception.ToLockProblem(context) is { } problem)

@@ -13,7 +13,7 @@ public sealed class DetainedRequest
     public Task Caught => _caught.Task;
 
     /// <summary>Gets a task that completes when the test requests the delivery.</summary>
-    internal Task Delivery => _delivery.Task;
+    internal Task DeliveryRequested => _delivery.Task;
 
     /// <summary>Gets or sets the task that completes when the server has run the request.</summary>
     internal Task Delivered { get; set; } = Task.CompletedTask;

@@ -104,9 +104,9 @@ internal sealed class ProxiedConnection : IDisposable
             var bytes = buffer.AsMemory(0, forwardCount);
             if (_triggeredTrap?.Detained is { } detained)
                 await DetainAsync(detained);
-            await _proxy.Commands.PassAsync(_dropped.Token);
-            await Requests.PassAsync(_dropped.Token);
-            await _freezeGate.PassAsync(_dropped.Token);
+            await _proxy.Commands.WaitUntilOpenAsync(_dropped.Token);
+            await Requests.WaitUntilOpenAsync(_dropped.Token);
+            await _freezeGate.WaitUntilOpenAsync(_dropped.Token);
             Volatile.Write(ref _awaitsReply, true);
             var outgoing = bytes;
             if (_rewriter is not null)
@@ -122,7 +122,7 @@ internal sealed class ProxiedConnection : IDisposable
     {
         _client.Close(timeout: 0);
         detained.SetCaught();
-        await detained.Delivery.WaitAsync(_dropped.Token);
+        await detained.DeliveryRequested.WaitAsync(_dropped.Token);
     }
 
     private async Task<int> ReadFromClientAsync(byte[] buffer)
@@ -170,9 +170,9 @@ internal sealed class ProxiedConnection : IDisposable
                 return;
 
             await DelayAsync(_proxy.DelayToClient);
-            await _proxy.Replies.PassAsync(_dropped.Token);
-            await Replies.PassAsync(_dropped.Token);
-            await _freezeGate.PassAsync(_dropped.Token);
+            await _proxy.Replies.WaitUntilOpenAsync(_dropped.Token);
+            await Replies.WaitUntilOpenAsync(_dropped.Token);
+            await _freezeGate.WaitUntilOpenAsync(_dropped.Token);
             if (_triggeredTrap is not null || _isClientCut)
                 continue;
 

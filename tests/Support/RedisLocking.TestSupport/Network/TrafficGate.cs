@@ -7,7 +7,7 @@ internal sealed class TrafficGate
     private TaskCompletionSource? _closed;
 
     /// <summary>Waits until the gate is open.</summary>
-    public Task PassAsync(CancellationToken cancellationToken) => Volatile.Read(ref _closed)?.Task.WaitAsync(cancellationToken) ?? Task.CompletedTask;
+    public Task WaitUntilOpenAsync(CancellationToken cancellationToken) => Volatile.Read(ref _closed)?.Task.WaitAsync(cancellationToken) ?? Task.CompletedTask;
 
     public void Close() => Interlocked.CompareExchange(ref _closed, new(TaskCreationOptions.RunContinuationsAsynchronously), null);
 

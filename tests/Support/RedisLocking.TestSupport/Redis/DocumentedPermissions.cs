@@ -11,10 +11,10 @@ public static partial class DocumentedPermissions
     private static readonly string Page = RepositoryRoot.Read("docs/operations/redis.md");
 
     /// <summary>Gets the rules of the documented <c>ACL SETUSER</c> command, which covers all lock types.</summary>
-    public static IReadOnlyList<string> Line { get; } = SetUserCommand().Match(Page).Groups["rules"].Value.Split(' ');
+    public static IReadOnlyList<string> SetUserRules { get; } = SetUserCommand().Match(Page).Groups["rules"].Value.Split(' ');
 
     /// <summary>Returns the rules in the row whose first cell starts with the feature name, ignoring case.</summary>
-    public static IReadOnlyList<string> Row(string feature)
+    public static IReadOnlyList<string> GetRowRules(string feature)
     {
         var table = Page[Page.IndexOf("| Feature | Permissions |", StringComparison.Ordinal)..];
         var rows = Rows().Matches(table)
@@ -26,7 +26,7 @@ public static partial class DocumentedPermissions
     }
 
     /// <summary>Returns all rules that the feature requires.</summary>
-    public static IReadOnlyList<string> For(string feature) => feature == Mutexes ? Row(Mutexes) : [.. Row(Mutexes), .. Row(feature)];
+    public static IReadOnlyList<string> GetRequiredRules(string feature) => feature == Mutexes ? GetRowRules(Mutexes) : [.. GetRowRules(Mutexes), .. GetRowRules(feature)];
 
     [GeneratedRegex("ACL SETUSER locks on >password (?<rules>.+)", RegexOptions.ExplicitCapture)]
     private static partial Regex SetUserCommand();

@@ -37,7 +37,7 @@ public sealed class RedisServer : IAsyncDisposable
     public static async Task<RedisServer> StartAsync(RedisServerOptions? options = null)
     {
         options ??= new RedisServerOptions();
-        await RedisSource.CheckAsync(options);
+        await RedisSource.RequireSupportedTestAsync(options);
         var server = new RedisServer(options);
         try
         {

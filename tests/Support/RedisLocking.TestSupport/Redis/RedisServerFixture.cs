@@ -4,5 +4,5 @@ namespace RedisLocking.TestSupport;
 public sealed class RedisServerFixture() : SharedServerFixture<RedisServer>(() => RedisServer.StartAsync())
 {
     /// <inheritdoc/>
-    protected override void CheckRunningTest() => RedisSource.CheckAsync(new RedisServerOptions()).GetAwaiter().GetResult();
+    protected override void CheckRunningTest() => RedisSource.RequireSupportedTestAsync(new RedisServerOptions()).GetAwaiter().GetResult();
 }

@@ -26,7 +26,7 @@ internal static class RedisSource
     private static string Image => ConfiguredImage ?? "redis:7.0";
 
     /// <summary>Fails a test whose tier doesn't allow Redis, and skips a test that the selected server doesn't support.</summary>
-    public static async Task CheckAsync(RedisServerOptions options)
+    public static async Task RequireSupportedTestAsync(RedisServerOptions options)
     {
         RunningTest.RequireTier(TestTier.Redis, "uses a Redis");
         var hasDefaultOptions = options is { Password: null, AppendOnly: false, ExtraArguments: [], SentinelConfiguration: null };

@@ -17,7 +17,7 @@ internal static partial class ScriptWrapper
 
     public static string Wrap(string script, IEnumerable<VendorRule> rules)
     {
-        var statements = string.Join(' ', rules.Select(rule => rule.InScript(script)).OfType<string>());
+        var statements = string.Join(' ', rules.Select(rule => rule.GetLuaGuard(script)).OfType<string>());
         if (statements.Length == 0)
             return script;
 

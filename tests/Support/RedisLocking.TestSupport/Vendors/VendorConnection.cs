@@ -26,7 +26,7 @@ internal sealed partial class VendorConnection(
             return request;
 
         var call = ParseCall(words);
-        var rejection = rules.Select(rule => rule.Check(call)).FirstOrDefault(error => error is not null);
+        var rejection = rules.Select(rule => rule.GetError(call)).FirstOrDefault(error => error is not null);
         if (rejection is not null)
         {
             _errors.Enqueue(rejection);

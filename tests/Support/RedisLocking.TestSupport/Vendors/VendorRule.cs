@@ -12,7 +12,7 @@ public sealed partial class VendorRule
     /// <summary>Gets a rule that requires a script to declare at least one key.</summary>
     public static VendorRule NoScriptWithoutKeys { get; } = new()
     {
-        Check = call => CommandKeys.IsScript(call.Name) && call.Keys.Count == 0 ? "ERR Lua scripts without any input keys are not supported." : null,
+        GetError = call => CommandKeys.IsScript(call.Name) && call.Keys.Count == 0 ? "ERR Lua scripts without any input keys are not supported." : null,
     };
 
     /// <summary>
@@ -31,15 +31,15 @@ public sealed partial class VendorRule
     /// Gets a rule that runs a script on the shard of its first key, assuming the worst case of one shard per slot. SCAN and KEYS see only that
     /// shard. A key in another slot appears to be missing, and a write to it isn't visible to other shards.
     /// </summary>
-    public static VendorRule OtherSlotsAreMissingInScripts { get; } = new() { InScript = _ => ScriptWrapper.CreateRule("one-shard.lua", "false") };
+    public static VendorRule OtherSlotsAreMissingInScripts { get; } = new() { GetLuaGuard = _ => ScriptWrapper.CreateRule("one-shard.lua", "false") };
 
     /// <summary>Gets a rule like <see cref="OtherSlotsAreMissingInScripts"/> that rejects access to keys in other slots.</summary>
-    public static VendorRule OtherSlotsAreRejectedInScripts { get; } = new() { InScript = _ => ScriptWrapper.CreateRule("one-shard.lua", "true") };
+    public static VendorRule OtherSlotsAreRejectedInScripts { get; } = new() { GetLuaGuard = _ => ScriptWrapper.CreateRule("one-shard.lua", "true") };
 
     /// <summary>Gets a rule that limits a script to the keys in KEYS, unless it starts with <c>--!df flags=allow-undeclared-keys</c>.</summary>
     public static VendorRule DeclaredKeysOnly { get; } = new()
     {
-        InScript = script =>
+        GetLuaGuard = script =>
         {
             var flags = DragonflyFlags().Match(script).Groups["flags"].Value.Split(',', ';');
             return flags.Contains("allow-undeclared-keys") ? null : ScriptWrapper.CreateRule("declared-keys.lua");
@@ -47,35 +47,35 @@ public sealed partial class VendorRule
     };
 
     /// <summary>Gets a function that returns the error for a rejected call, or null if the call is allowed.</summary>
-    internal Func<VendorCall, string?> Check { get; private init; } = _ => null;
+    internal Func<VendorCall, string?> GetError { get; private init; } = _ => null;
 
     /// <summary>Gets a function that returns the Lua code that enforces the rule in a given script, or null if none is needed.</summary>
-    internal Func<string, string?> InScript { get; private init; } = _ => null;
+    internal Func<string, string?> GetLuaGuard { get; private init; } = _ => null;
 
     /// <summary>Creates a rule that rejects commands as unknown, including in scripts.</summary>
     /// <param name="commands">The uppercase command names. <c>CLIENT</c> matches all subcommands, and <c>CLIENT ID</c> matches one.</param>
     public static VendorRule Reject(params string[] commands) => new()
     {
-        Check = call =>
+        GetError = call =>
         {
             if (commands.Contains(call.Name))
                 return $"ERR unknown command '{call.Name}'";
 
             return commands.Contains($"{call.Name} {call.Subcommand}") ? $"ERR unknown subcommand '{call.Subcommand}'" : null;
         },
-        InScript = _ => CreateRejectionRule(commands, "ERR Unknown Redis command called from script"),
+        GetLuaGuard = _ => CreateRejectionRule(commands, "ERR Unknown Redis command called from script"),
     };
 
     /// <summary>Creates a rule that rejects commands only in scripts.</summary>
     /// <inheritdoc cref="Reject" path="/param"/>
     public static VendorRule RejectInScripts(params string[] commands) => new()
     {
-        InScript = _ => CreateRejectionRule(commands, "ERR This Redis command is not allowed from script"),
+        GetLuaGuard = _ => CreateRejectionRule(commands, "ERR This Redis command is not allowed from script"),
     };
 
     private static VendorRule RequireOneShard<TShard>(Func<string, TShard> getShard) => new()
     {
-        Check = call =>
+        GetError = call =>
         {
             if (call is { IsInTransaction: false, Name: "DEL" or "EXISTS" or "MGET" or "MSET" or "TOUCH" or "UNLINK" })
                 return null;

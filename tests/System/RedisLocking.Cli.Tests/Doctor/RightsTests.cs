@@ -11,7 +11,7 @@ public sealed class RightsTests
         "lifetimes", "listing", "history",
     ];
 
-    private static IEnumerable<string> DocumentedRules => DocumentedFeatures.SelectMany(DocumentedPermissions.Row).Distinct();
+    private static IEnumerable<string> DocumentedRules => DocumentedFeatures.SelectMany(DocumentedPermissions.GetRowRules).Distinct();
 
     [Fact]
     public void Doctor_checks_every_documented_Redis_command() =>
@@ -30,7 +30,7 @@ public sealed class RightsTests
     [Fact]
     public async Task User_with_only_lock_permissions_gets_warnings_about_the_store()
     {
-        var (diagnosis, remainingKeys) = await ExamineAsync(DocumentedPermissions.Line);
+        var (diagnosis, remainingKeys) = await ExamineAsync(DocumentedPermissions.SetUserRules);
 
         diagnosis.ShouldHaveOnly(("persistence", Status.Warning), ("rights", Status.Warning), ("values", Status.Warning));
         diagnosis.GetCheck("rights").Advice!.ShouldContain("ACL SETUSER default ~store:* +hset");

@@ -19,7 +19,7 @@ internal sealed class ScriptedBackend(Func<int, Task<bool>> renew) : ILockBacken
 
     public Task<AcquiredLease?> AcquireAsync(LockRequest request, CancellationToken cancellationToken) => throw new NotSupportedException();
 
-    public Task<LeaseView?> FindAsync(string handle, CancellationToken cancellationToken) => throw new NotSupportedException();
+    public Task<LeaseView?> FindLeaseAsync(string handle, CancellationToken cancellationToken) => throw new NotSupportedException();
 
     public Task<bool> ReleaseAsync(string handle, CancellationToken cancellationToken) => throw new NotSupportedException();
 

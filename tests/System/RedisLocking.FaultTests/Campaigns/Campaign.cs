@@ -19,7 +19,7 @@ internal sealed class Campaign
 
     private static readonly TimeSpan CleanupPollInterval = TimeSpan.FromMilliseconds(100);
 
-    private const int MaxAttempts = 20;
+    private const int MaxInjectionAttempts = 20;
     private const int MaxCloseDelayMilliseconds = 600;
 
     private readonly CampaignPlan _plan;
@@ -49,7 +49,7 @@ internal sealed class Campaign
         var rules = new CampaignRules
         {
             Windows = _windows,
-            KeysAtEnd = await GetLeftoverKeysAsync(),
+            KeysAtEnd = await WaitForCleanupAsync(),
             MaxTokenLead = _environment.Servers.GetMaxTokenLead(_environment.HoldOff),
         };
         var channels = await _environment.Servers.GetChannelsAsync();
@@ -120,7 +120,7 @@ internal sealed class Campaign
             {
                 return await fault.InjectAsync(_environment, new Random(seed));
             }
-            catch (RedisErrorException moved) when (moved.Message.StartsWith("READONLY", StringComparison.Ordinal) && attempt < MaxAttempts)
+            catch (RedisErrorException error) when (error.Message.StartsWith("READONLY", StringComparison.Ordinal) && attempt < MaxInjectionAttempts)
             {
                 await Task.Delay(_plan.Pause);
             }
@@ -128,7 +128,7 @@ internal sealed class Campaign
     }
 
     // Waits for the remaining keys to expire, and returns those that still exist after the timeout.
-    private async Task<IReadOnlyList<string>> GetLeftoverKeysAsync()
+    private async Task<IReadOnlyList<string>> WaitForCleanupAsync()
     {
         var started = Clock.Now;
         while (true)

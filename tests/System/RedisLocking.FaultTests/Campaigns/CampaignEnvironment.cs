@@ -24,7 +24,7 @@ internal sealed class CampaignEnvironment : IAsyncDisposable
         _plan = plan;
         Servers = servers;
         _register = register;
-        _workers = new CampaignWorker[plan.Workers];
+        _workers = new CampaignWorker[plan.WorkerCount];
     }
 
     public CampaignServers Servers { get; }
@@ -37,12 +37,12 @@ internal sealed class CampaignEnvironment : IAsyncDisposable
 
     public static async Task<CampaignEnvironment> StartAsync(CampaignPlan plan)
     {
-        var servers = await plan.Servers();
+        var servers = await plan.StartServers();
         var register = await RedisServer.StartAsync();
         var environment = new CampaignEnvironment(plan, servers, register);
         try
         {
-            for (var index = 0; index < plan.Workers; index++)
+            for (var index = 0; index < plan.WorkerCount; index++)
                 environment._workers[index] = await environment.StartWorkerAsync();
             return environment;
         }

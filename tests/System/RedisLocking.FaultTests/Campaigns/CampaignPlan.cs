@@ -9,7 +9,7 @@ internal sealed record CampaignPlan
     public required string Topology { get; init; }
 
     /// <summary>Gets the function that starts the servers.</summary>
-    public required Func<Task<CampaignServers>> Servers { get; init; }
+    public required Func<Task<CampaignServers>> StartServers { get; init; }
 
     /// <summary>Gets the seed, which determines the faults, their order, and their durations.</summary>
     public required int Seed { get; init; }
@@ -32,7 +32,7 @@ internal sealed record CampaignPlan
     public CampaignFault? LastFault { get; init; }
 
     /// <summary>Gets the number of worker processes. The default is 4.</summary>
-    public int Workers { get; init; } = 4;
+    public int WorkerCount { get; init; } = 4;
 
     /// <summary>
     /// Gets the maximum lease TTL, which is also the session TTL and the hold-off. It's short so that many leases expire during a campaign. The

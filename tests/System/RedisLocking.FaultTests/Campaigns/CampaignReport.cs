@@ -9,7 +9,7 @@ internal sealed record CampaignReport(
     CampaignPlan Plan,
     Verdict Verdict,
     IReadOnlyList<HistoryEvent> Events,
-    IReadOnlyList<ResourceUsage> Processes,
+    IReadOnlyList<ResourceUsage> ResourceSamples,
     ServerStatistics Servers,
     IReadOnlyList<string> ChannelsAtEnd)
 {
@@ -48,7 +48,7 @@ internal sealed record CampaignReport(
     // Summarizes steady-state resource usage. The first quarter of each process's samples is skipped, because it includes JIT compilation and connecting.
     private string SummarizeProcesses()
     {
-        var settled = Processes
+        var settled = ResourceSamples
             .GroupBy(item => item.Process)
             .SelectMany(process => process.OrderBy(item => item.At).Skip(process.Count() / 4))
             .ToList();
@@ -67,7 +67,7 @@ internal sealed record CampaignReport(
 
     private static double GetMedianHeapMegabytes(List<ResourceUsage> samples)
     {
-        var medianBytes = samples.Select(item => item.Heap).Order().ElementAt(samples.Count / 2);
+        var medianBytes = samples.Select(item => item.HeapBytes).Order().ElementAt(samples.Count / 2);
         return medianBytes / 1024.0 / 1024.0;
     }
 }

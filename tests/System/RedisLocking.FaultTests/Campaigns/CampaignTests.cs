@@ -37,7 +37,7 @@ public sealed class CampaignTests(ITestOutputHelper output)
     public Task Fault_campaign_finds_no_undocumented_behavior(string topology) => ShouldBeCleanAsync(new CampaignPlan
     {
         Topology = topology,
-        Servers = CampaignTopologies.All[topology],
+        StartServers = CampaignTopologies.All[topology],
         Seed = FirstSeed + CampaignTopologies.All.Keys.ToList().IndexOf(topology),
         Length = TimeSpan.FromSeconds(7),
         FaultFilter = fault => fault is not (ProbedFault or BacklogAndFlush or ClosedProvider or ManyTtls),
@@ -50,7 +50,7 @@ public sealed class CampaignTests(ITestOutputHelper output)
     public Task Cluster_failover_with_replica_acks_and_a_hold_off_never_produces_two_holders() => ShouldBeCleanAsync(new CampaignPlan
     {
         Topology = "guarded Cluster",
-        Servers = ClusterServers.StartGuardedAsync,
+        StartServers = ClusterServers.StartGuardedAsync,
         Seed = FirstSeed,
         Length = TimeSpan.FromSeconds(15),
         FaultFilter = fault => fault is ClusterTakeover or ClusterFailover,
@@ -61,7 +61,7 @@ public sealed class CampaignTests(ITestOutputHelper output)
     public Task Session_lock_lost_in_a_failover_has_no_second_holder_when_a_hold_off_is_set() => ShouldBeCleanAsync(new CampaignPlan
     {
         Topology = "guarded pair",
-        Servers = GuardedPair.StartAsync,
+        StartServers = GuardedPair.StartAsync,
         Seed = FirstSeed,
         Length = TimeSpan.FromSeconds(9),
         FaultFilter = fault => fault is StaleReplicaPromotion,

@@ -24,7 +24,7 @@ internal static class LongCampaign
             var report = await Campaign.RunAsync(new CampaignPlan
             {
                 Topology = topology,
-                Servers = CampaignTopologies.All[topology],
+                StartServers = CampaignTopologies.All[topology],
                 Seed = settings.Seed,
                 Length = TimeSpan.FromMinutes(settings.Minutes) / topologies.Count,
                 FaultFilter = fault => settings.IncludesFault(fault.Name),

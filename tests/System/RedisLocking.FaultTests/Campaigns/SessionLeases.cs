@@ -12,6 +12,6 @@ internal static class SessionLeases
     public static async Task<bool> IsHeldBySessionAsync(RedisServer server, string key) =>
         (await server.CliAsync("EVAL", $"return {IsHeld} and 1 or 0", "1", key)).Number == 1;
 
-    public static Task DeleteUnlessHeldAsync(RedisServer server, string key) =>
+    public static Task DeleteUnlessHeldBySessionAsync(RedisServer server, string key) =>
         server.CliAsync("EVAL", $"return {IsHeld} and 0 or redis.call('DEL', KEYS[1])", "1", key);
 }

@@ -5,7 +5,7 @@ using RedisLocking.TestWorker;
 namespace RedisLocking.FaultTests.Elections;
 
 /// <summary>Runs one candidate in a process behind a dedicated proxy. The process can be restarted after it's killed.</summary>
-internal sealed class CandidateProcess(RedisServer server, string value, string list, TimeSpan ttl) : IAsyncDisposable
+internal sealed class CandidateProcess(RedisServer server, string value, string writeListKey, TimeSpan ttl) : IAsyncDisposable
 {
     private readonly TcpProxy _network = TcpProxy.Start(server.Port);
     private WorkerProcess? _process;
@@ -19,14 +19,14 @@ internal sealed class CandidateProcess(RedisServer server, string value, string 
     public async Task StartAsync()
     {
         _process = await WorkerProcess.StartAsync(string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{_network.Port}"));
-        await _process.SendAsync(string.Create(CultureInfo.InvariantCulture, $"elect billing {value} {list} {ttl.TotalMilliseconds}"));
+        await _process.SendAsync(string.Create(CultureInfo.InvariantCulture, $"elect billing {value} {writeListKey} {ttl.TotalMilliseconds}"));
     }
 
     /// <summary>Kills the process to simulate a crash.</summary>
     public async Task KillAsync()
     {
         await _process!.KillAsync();
-        await ReadAsync();
+        await ReadOutputAndDisposeProcessAsync();
     }
 
     public void Pause() => _process!.Pause();
@@ -50,7 +50,7 @@ internal sealed class CandidateProcess(RedisServer server, string value, string 
         await _network.DisposeAsync();
     }
 
-    private async Task ReadAsync()
+    private async Task ReadOutputAndDisposeProcessAsync()
     {
         while (await _process!.NextLineOrEndAsync() is { } line)
         {

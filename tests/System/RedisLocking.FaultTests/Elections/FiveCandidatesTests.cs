@@ -11,7 +11,7 @@ namespace RedisLocking.FaultTests.Elections;
 /// </summary>
 public sealed class FiveCandidatesTests(ITestOutputHelper output)
 {
-    private const string List = "written";
+    private const string WriteListKey = "written";
     private const int Seed = 13;
 
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(1);
@@ -27,15 +27,15 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
             ConnectionString = server.ConnectionString,
             OperationDeadline = TimeSpan.FromSeconds(30),
         });
-        await using var flaky = TcpProxy.Start(server.Port);
-        await using var flakyLocks = new RedisLockProvider(new RedisLockOptions { ConnectionString = $"127.0.0.1:{flaky.Port}" });
-        var candidates = Enumerable.Range(0, 5).Select(number => new CandidateProcess(server, $"{number}", List, Ttl)).ToList();
+        await using var flakyProxy = TcpProxy.Start(server.Port);
+        await using var flakyLocks = new RedisLockProvider(new RedisLockOptions { ConnectionString = $"127.0.0.1:{flakyProxy.Port}" });
+        var candidates = Enumerable.Range(0, 5).Select(number => new CandidateProcess(server, $"{number}", WriteListKey, Ttl)).ToList();
         await using var observer = new RecordingObserver(locks.Election("billing"));
         await using var flakyObserver = new RecordingObserver(flakyLocks.Election("billing"));
         await Task.WhenAll(candidates.Select(candidate => candidate.StartAsync()));
 
         var random = new Random(Seed);
-        var succession = Faults.ToDictionary(fault => fault, _ => new List<double>());
+        var successionTimes = Faults.ToDictionary(fault => fault, _ => new List<double>());
         for (var round = 0; round < Rounds; round++)
         {
             await Task.Delay(random.Next(50, 300));
@@ -47,13 +47,13 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
 
             // Disconnect one of the observers periodically. It must still receive the changes in order.
             if (round % 5 == 0)
-                flaky.DropConnections();
+                flakyProxy.DropConnections();
 
             try
             {
                 // Use the Redis timestamp, which comes from this machine's clock, so that the polling delay isn't measured.
                 var successor = await WaitForSuccessorAsync(locks, leader.FencingToken);
-                succession[fault].Add((successor.Since - started).TotalMilliseconds);
+                successionTimes[fault].Add((successor.Since - started).TotalMilliseconds);
             }
             catch (TimeoutException)
             {
@@ -67,7 +67,7 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
             await RecoverAsync(candidate, fault);
         }
 
-        foreach (var (fault, times) in succession)
+        foreach (var (fault, times) in successionTimes)
             output.WriteLine(FormatSuccessionTimes(fault, times));
 
         await Eventually.BecomesTrueAsync(
@@ -81,9 +81,9 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
         leaderTokens.ShouldBe(leaderTokens.Distinct());
 
         // A process that is killed right after it's elected, as the final leader can be, might not have reported its token.
-        var maxUnreported = succession["killed"].Count + 1;
+        var maxUnreported = successionTimes["killed"].Count + 1;
         leaderTokens.Count.ShouldBeGreaterThan(Rounds - maxUnreported);
-        var writtenReply = await server.CliAsync("LRANGE", List, "0", "-1");
+        var writtenReply = await server.CliAsync("LRANGE", WriteListKey, "0", "-1");
         var written = writtenReply.Texts.Select(token => long.Parse(token!, CultureInfo.InvariantCulture)).ToList();
         written.ShouldBe(written.Order());
         output.WriteLine(

@@ -19,7 +19,7 @@ internal sealed record Lease(Requested Request, Granted Granted, IReadOnlyList<H
     public TimeSpan From => Granted.At;
 
     /// <summary>Gets the earliest possible grant time. Redis granted the lease between this time and <see cref="From"/>.</summary>
-    public TimeSpan Earliest => Granted.NotBefore > Request.At ? Granted.NotBefore : Request.At;
+    public TimeSpan EarliestGrantTime => Granted.NotBefore > Request.At ? Granted.NotBefore : Request.At;
 
     /// <summary>Gets a value indicating whether the lease is known to have been held. A lease that was lost before it arrived was never held.</summary>
     public bool WasHeld => Until > From;

@@ -5,7 +5,7 @@ namespace RedisLocking.FaultTests.Histories;
 /// <summary>Verifies that the checker accepts random valid histories and detects errors that are injected into them.</summary>
 public sealed class RandomHistoryTests
 {
-    private const int Leases = 200;
+    private const int LeaseCount = 200;
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 50)];
 
@@ -16,7 +16,7 @@ public sealed class RandomHistoryTests
         var verdict = HistoryChecker.Check(CreateHistory(new Random(seed)));
 
         verdict.Violations.ShouldBeEmpty();
-        verdict.Counts.Grants.ShouldBe(Leases);
+        verdict.Counts.Grants.ShouldBe(LeaseCount);
     }
 
     [Theory]
@@ -24,9 +24,9 @@ public sealed class RandomHistoryTests
     public void Checker_detects_a_late_release(int seed) => CheckCorrupted(seed, (events, random) =>
     {
         // Simulate the next caller acquiring the lock before this release.
-        var at = random.Next(Leases - 1);
-        var next = events.OfType<Granted>().ElementAt(at + 1);
-        return Replace(events, events.OfType<Releasing>().ElementAt(at), releasing => releasing with { At = next.At + Ms(0.01) });
+        var index = random.Next(LeaseCount - 1);
+        var next = events.OfType<Granted>().ElementAt(index + 1);
+        return Replace(events, events.OfType<Releasing>().ElementAt(index), releasing => releasing with { At = next.At + Ms(0.01) });
     }).ShouldContain("one holder at a time");
 
     [Theory]
@@ -34,7 +34,7 @@ public sealed class RandomHistoryTests
     public void Checker_detects_a_decreasing_token(int seed) => CheckCorrupted(seed, (events, random) =>
     {
         // Skip the first acquisition, because it has no previous token to be compared with.
-        var target = events.OfType<Granted>().ElementAt(random.Next(1, Leases));
+        var target = events.OfType<Granted>().ElementAt(random.Next(1, LeaseCount));
         return Replace(events, target, granted => granted with { Token = 0 });
     }).ShouldContain("tokens increase in acquisition order");
 
@@ -42,9 +42,9 @@ public sealed class RandomHistoryTests
     [MemberData(nameof(Seeds))]
     public void Checker_detects_an_attempt_that_never_completes(int seed) => CheckCorrupted(seed, (events, random) =>
     {
-        var silent = events.OfType<Requested>().ElementAt(random.Next(Leases / 2));
-        var others = events.Where(historyEvent => (historyEvent as AttemptEvent)?.AttemptId != silent.AttemptId);
-        return [.. others, silent with { Wait = Ms(20) }];
+        var pending = events.OfType<Requested>().ElementAt(random.Next(LeaseCount / 2));
+        var others = events.Where(historyEvent => (historyEvent as AttemptEvent)?.AttemptId != pending.AttemptId);
+        return [.. others, pending with { Wait = Ms(20) }];
     }).ShouldContain("every wait ends");
 
     private static IEnumerable<string> CheckCorrupted(int seed, Func<IReadOnlyList<HistoryEvent>, Random, IReadOnlyList<HistoryEvent>> corrupt)
@@ -61,16 +61,16 @@ public sealed class RandomHistoryTests
     private static IReadOnlyList<HistoryEvent> CreateHistory(Random random)
     {
         var builder = new HistoryBuilder();
-        var redis = 0.0;
-        for (var token = 1; token <= Leases; token++)
+        var availableAt = 0.0;
+        for (var token = 1; token <= LeaseCount; token++)
         {
-            var requested = redis - (random.NextDouble() * 20) - 1;
-            var granted = redis + random.NextDouble();
+            var requested = availableAt - (random.NextDouble() * 20) - 1;
+            var granted = availableAt + random.NextDouble();
             var received = granted + random.NextDouble();
             var releasing = received + 0.1 + (random.NextDouble() * 5);
             var outcome = random.Next(10) == 0 ? ReleaseOutcome.Unknown : ReleaseOutcome.Ours;
             builder.Held($"p{random.Next(5)}", received, releasing, token, requested, outcome: outcome);
-            redis = releasing + random.NextDouble();
+            availableAt = releasing + random.NextDouble();
         }
 
         return builder.Events;

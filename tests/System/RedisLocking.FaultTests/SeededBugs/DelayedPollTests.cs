@@ -29,7 +29,7 @@ public sealed class DelayedPollTests
         await using var holder = run.OpenDirectly();
         var lease = (await run.TryAcquireAsync("a", holder, TimeSpan.Zero))!;
         DetainedRequest late;
-        await using (var waiter = run.OpenBehindNetwork())
+        await using (var waiter = run.OpenThroughProxy())
         {
             var waiting = run.TryAcquireAsync("b", waiter, TimeSpan.FromSeconds(3));
             await Eventually.BecomesTrueAsync(async () => (await run.Server.CliAsync("ZCARD", Queue)).Number == 1, "the other caller is waiting");

@@ -19,7 +19,7 @@ public sealed class LostFromReplyTests
     private static async Task<IEnumerable<string>> RunAsync(bool measuresFromReply)
     {
         await using var run = await SeededRun.StartAsync(Ttl);
-        await using var a = run.OpenBehindNetwork();
+        await using var a = run.OpenThroughProxy();
         await using var b = run.OpenDirectly();
         await a.Mutex("warm-up").RunAsync((_, _) => Task.CompletedTask);
         run.Network.HoldReplies();
@@ -42,12 +42,12 @@ public sealed class LostFromReplyTests
                 otherAcquiredAt ??= Clock.Now;
 
             if (measuresFromReply)
-                run.CheckLease(lease, isHeld: _ => Clock.Now < repliedAt + Ttl);
+                run.RecordIfStillHeld(lease, isHeld: _ => Clock.Now < repliedAt + Ttl);
             else
-                run.CheckLease(lease);
+                run.RecordIfStillHeld(lease);
         }
 
-        run.CheckLease((await other)!);
+        run.RecordIfStillHeld((await other)!);
         run.Network.PassRequests();
         return await run.CheckHistoryAsync();
     }

@@ -32,7 +32,7 @@ public sealed class PlainCounterTests(ITestOutputHelper output)
         var report = await Campaign.RunAsync(new CampaignPlan
         {
             Topology = name,
-            Servers = servers,
+            StartServers = servers,
             Faults = [new FlushedData()],
             Seed = 5,
             Length = TimeSpan.FromSeconds(4),

@@ -18,7 +18,7 @@ public sealed class ReleaseWithoutCompareTests
     private static async Task<IEnumerable<string>> RunAsync(RequestRewriter? bug)
     {
         await using var run = await SeededRun.StartAsync(Ttl, bug);
-        await using var a = run.OpenBehindNetwork();
+        await using var a = run.OpenThroughProxy();
         await using var b = run.OpenDirectly();
         await using var c = run.OpenDirectly();
         await a.Mutex("warm-up").RunAsync((_, _) => Task.CompletedTask);
@@ -36,8 +36,8 @@ public sealed class ReleaseWithoutCompareTests
         var third = await run.TryAcquireAsync("c", c, TimeSpan.Zero);
         await Task.Delay(5); // The checker only detects an overlap of nonzero length.
         if (third is not null)
-            run.CheckLease(third);
-        run.CheckLease(second);
+            run.RecordIfStillHeld(third);
+        run.RecordIfStillHeld(second);
         return await run.CheckHistoryAsync();
     }
 }

@@ -23,8 +23,8 @@ public sealed class RenewalThatCreatesTests
     private static async Task<IEnumerable<string>> RunAsync(RequestRewriter? bug)
     {
         await using var run = await SeededRun.StartAsync(Ttl, bug);
-        await using var a = run.OpenBehindNetwork();
-        await using var b = run.OpenBehindNetwork();
+        await using var a = run.OpenThroughProxy();
+        await using var b = run.OpenThroughProxy();
         var first = (await run.TryAcquireAsync("a", a, TimeSpan.Zero))!;
         await run.DeleteAsync();
         var second = (await run.TryAcquireAsync("b", b, TimeSpan.Zero))!;
@@ -32,8 +32,8 @@ public sealed class RenewalThatCreatesTests
         while (Clock.Now < started + (Ttl * 3))
         {
             await Task.Delay(10);
-            run.CheckLease(first);
-            run.CheckLease(second);
+            run.RecordIfStillHeld(first);
+            run.RecordIfStillHeld(second);
         }
 
         return await run.CheckHistoryAsync();

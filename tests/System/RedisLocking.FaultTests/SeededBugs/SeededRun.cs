@@ -36,7 +36,7 @@ internal sealed class SeededRun : IAsyncDisposable
 
     public static async Task<SeededRun> StartAsync(TimeSpan ttl, RequestRewriter? bug = null) => new(await RedisServer.StartAsync(), ttl, bug);
 
-    public RedisLockProvider OpenBehindNetwork() => Open(Network.Endpoint);
+    public RedisLockProvider OpenThroughProxy() => Open(Network.Endpoint);
 
     public RedisLockProvider OpenDirectly() => Open(Server.Endpoint);
 
@@ -68,7 +68,7 @@ internal sealed class SeededRun : IAsyncDisposable
     }
 
     /// <summary>Records that the lease is held if the holder considers it valid. By default, the lease itself is checked.</summary>
-    public void CheckLease(ILockLease lease, Func<ILockLease, bool>? isHeld = null)
+    public void RecordIfStillHeld(ILockLease lease, Func<ILockLease, bool>? isHeld = null)
     {
         var at = Clock.Now;
         isHeld ??= IsHeld;

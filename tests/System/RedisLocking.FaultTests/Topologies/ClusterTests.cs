@@ -17,9 +17,9 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         await using var locks = topology.Open();
         var names = await CreateNamePerPrimaryAsync();
 
-        await using (var all = await locks.AllOf([.. names.Select(name => locks.Mutex(name))]).AcquireAsync(LongWait))
+        await using (var multiLease = await locks.AllOf([.. names.Select(name => locks.Mutex(name))]).AcquireAsync(LongWait))
         {
-            all.Parts.Count.ShouldBe(3);
+            multiLease.Parts.Count.ShouldBe(3);
             var listed = new List<string>();
             await foreach (var info in locks.Administration.ListAllAsync())
                 listed.Add(info.Name.ToString());

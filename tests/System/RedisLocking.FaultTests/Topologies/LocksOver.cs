@@ -122,8 +122,8 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
             "the other process waits for the last one");
         await held.ReleaseAsync();
 
-        await using var all = await waiting.WithTestTimeout();
-        all.Parts.Count.ShouldBe(names.Length);
+        await using var multiLease = await waiting.WithTestTimeout();
+        multiLease.Parts.Count.ShouldBe(names.Length);
         (await TryAcquireAsync(Locks.Mutex(names[0]))).ShouldBeNull();
     }
 

@@ -22,8 +22,8 @@ public sealed class QuorumTests(ITestOutputHelper output)
         try
         {
             await providers[0].InitializeAsync();
-            var last = new ConcurrentDictionary<string, FencingToken>();
-            var granted = 0;
+            var lastTokens = new ConcurrentDictionary<string, FencingToken>();
+            var grantCount = 0;
             using var done = new CancellationTokenSource();
             var faults = InjectFaultsAsync(servers, done.Token);
 
@@ -32,22 +32,22 @@ public sealed class QuorumTests(ITestOutputHelper output)
 
             await done.CancelAsync();
             var faultCount = await faults;
-            output.WriteLine($"{granted} grants, {faultCount} times two servers were down");
+            output.WriteLine($"{grantCount} grants, {faultCount} times two servers were down");
             faultCount.ShouldBePositive();
 
             async Task AcquireRepeatedlyAsync(RedisQuorumLockProvider locks, string name)
             {
-                while (Volatile.Read(ref granted) < Acquisitions)
+                while (Volatile.Read(ref grantCount) < Acquisitions)
                 {
                     await using var lease = await locks.Mutex(name).AcquireAsync(LongWait);
 
                     // The lease is exclusive, so the stored token belongs to the previous holder.
-                    var before = last.GetValueOrDefault(name);
+                    var previousToken = lastTokens.GetValueOrDefault(name);
                     if (lease.Lost.IsCancellationRequested)
                         continue;
-                    lease.FencingToken.ShouldBeGreaterThan(before);
-                    last[name] = lease.FencingToken;
-                    Interlocked.Increment(ref granted);
+                    lease.FencingToken.ShouldBeGreaterThan(previousToken);
+                    lastTokens[name] = lease.FencingToken;
+                    Interlocked.Increment(ref grantCount);
                 }
             }
         }

@@ -14,12 +14,12 @@ public sealed class RejectedTransactionTests(MongoFixture mongo)
     [MemberData(nameof(Failures))]
     public async Task Writes_and_the_commit_fail_after_a_failed_guard(string failure, bool hasWrittenBefore)
     {
-        var shop = await CreateAsync();
+        var shop = await CreateShopAsync();
         using var session = await shop.BeginAsync();
         if (hasWrittenBefore)
             await shop.RecordAsync(session, 1);
 
-        await FailAsync(shop, session, failure);
+        await AssertGuardFailsAsync(shop, session, failure);
 
         await shop.RecordAsync(session, 2).ShouldThrowAsync<MongoException>();
         await shop.RecordAsync(session, 3).ShouldThrowAsync<MongoException>();
@@ -32,7 +32,7 @@ public sealed class RejectedTransactionTests(MongoFixture mongo)
     [InlineData(true)]
     public async Task WithTransaction_does_not_retry_a_rejected_transaction_and_the_session_can_be_reused(bool writesAfterwards)
     {
-        var shop = await CreateAsync();
+        var shop = await CreateShopAsync();
         using var session = await mongo.Client.StartSessionAsync();
         var attempts = 0;
 
@@ -41,7 +41,7 @@ public sealed class RejectedTransactionTests(MongoFixture mongo)
             attempts++;
             attempts.ShouldBe(1);
             await shop.RecordAsync(open, 1);
-            await FailAsync(shop, open, "rejected");
+            await AssertGuardFailsAsync(shop, open, "rejected");
             if (writesAfterwards)
                 await shop.RecordAsync(open, 2);
             return true;
@@ -56,7 +56,7 @@ public sealed class RejectedTransactionTests(MongoFixture mongo)
     [Fact]
     public async Task Guard_that_never_reached_the_server_also_fails_the_transaction()
     {
-        var direct = await CreateAsync();
+        var direct = await CreateShopAsync();
         await using var network = TcpProxy.Start(mongo.ReplicaSetPort);
         await network.RefuseConnectionsAsync();
         var shop = direct.WithClient(mongo.Connect(configure: settings =>
@@ -77,7 +77,7 @@ public sealed class RejectedTransactionTests(MongoFixture mongo)
     }
 
     // Creates a shop whose fence and response store have already recorded token 6, so token 5 is rejected.
-    private async Task<Shop> CreateAsync()
+    private async Task<Shop> CreateShopAsync()
     {
         var shop = await Shop.CreateAsync(mongo);
         await shop.WriteAsync(new TestLease(Shop.Order, 6));
@@ -85,7 +85,7 @@ public sealed class RejectedTransactionTests(MongoFixture mongo)
         return shop;
     }
 
-    private Task FailAsync(Shop shop, IClientSessionHandle session, string failure) => failure switch
+    private Task AssertGuardFailsAsync(Shop shop, IClientSessionHandle session, string failure) => failure switch
     {
         "rejected" => shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 5)).ShouldThrowAsync<LockLostException>(),
         "lost" => shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 7) { IsLost = true }).ShouldThrowAsync<LockLostException>(),

@@ -9,11 +9,11 @@ namespace RedisLocking.Samples.Tests;
 internal sealed class EditorPage : IAsyncDisposable
 {
     public const int TimeoutMilliseconds = 60_000;
-    private const string Heartbeats = "**/heartbeat";
+    private const string HeartbeatUrlPattern = "**/heartbeat";
 
     private readonly IBrowserContext _context;
     private readonly IPage _page;
-    private readonly ConcurrentQueue<int> _heartbeats = new();
+    private readonly ConcurrentQueue<int> _heartbeatStatuses = new();
 
     private EditorPage(IBrowserContext context, IPage page)
     {
@@ -22,7 +22,7 @@ internal sealed class EditorPage : IAsyncDisposable
         page.Response += (_, response) =>
         {
             if (response.Url.EndsWith("/heartbeat", StringComparison.Ordinal))
-                _heartbeats.Enqueue(response.Status);
+                _heartbeatStatuses.Enqueue(response.Status);
         };
     }
 
@@ -69,11 +69,11 @@ internal sealed class EditorPage : IAsyncDisposable
     public async Task WaitForHeartbeatsAsync(int count)
     {
         // The page stops sending heartbeats after a 410, which might have arrived before this call.
-        var before = _heartbeats.Count;
+        var before = _heartbeatStatuses.Count;
         await Eventually.BecomesTrueAsync(
-            () => _heartbeats.Count >= before + count || _heartbeats.Contains(410), "the heartbeats have completed", TestTimeouts.LongOperation);
-        _heartbeats.ShouldNotContain(410);
-        _heartbeats.Skip(before).ShouldAllBe(status => status == 204);
+            () => _heartbeatStatuses.Count >= before + count || _heartbeatStatuses.Contains(410), "the heartbeats have completed", TestTimeouts.LongOperation);
+        _heartbeatStatuses.ShouldNotContain(410);
+        _heartbeatStatuses.Skip(before).ShouldAllBe(status => status == 204);
     }
 
     /// <summary>Routes the page's further requests to another instance, as a load balancer might.</summary>
@@ -85,7 +85,7 @@ internal sealed class EditorPage : IAsyncDisposable
     });
 
     /// <summary>Blocks all further heartbeats, which simulates a computer that sleeps.</summary>
-    public Task StopHeartbeatsAsync() => _page.RouteAsync(Heartbeats, route => route.AbortAsync());
+    public Task StopHeartbeatsAsync() => _page.RouteAsync(HeartbeatUrlPattern, route => route.AbortAsync());
 
     public ValueTask DisposeAsync() => _context.DisposeAsync();
 }

@@ -11,21 +11,21 @@ internal static class MainJob
 
     private static readonly string Dotnet = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", "dotnet"));
 
-    private static readonly string Assembly = typeof(MainJob).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
+    private static readonly string AssemblyPath = typeof(MainJob).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
         .Single(metadata => metadata.Key == nameof(MainJob)).Value!;
 
-    public static Process Start(string[] arguments, string? path = null)
+    public static Process Start(string[] arguments, string? pathVariable = null)
     {
-        var start = new ProcessStartInfo(Dotnet, [Assembly, .. arguments]) { RedirectStandardOutput = true, RedirectStandardError = true };
-        if (path is not null)
-            start.Environment["PATH"] = path;
+        var start = new ProcessStartInfo(Dotnet, [AssemblyPath, .. arguments]) { RedirectStandardOutput = true, RedirectStandardError = true };
+        if (pathVariable is not null)
+            start.Environment["PATH"] = pathVariable;
         return Process.Start(start)!;
     }
 
     /// <summary>Runs the sample and waits for it to exit.</summary>
-    public static async Task<(int ExitCode, string Output, string Error)> RunAsync(string[] arguments, string? path = null)
+    public static async Task<(int ExitCode, string Output, string Error)> RunAsync(string[] arguments, string? pathVariable = null)
     {
-        using var process = Start(arguments, path);
+        using var process = Start(arguments, pathVariable);
         try
         {
             var output = process.StandardOutput.ReadToEndAsync();

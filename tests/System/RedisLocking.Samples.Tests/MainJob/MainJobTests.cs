@@ -5,7 +5,7 @@ namespace RedisLocking.Samples.Tests;
 
 public sealed class MainJobTests(RedisServerFixture redis)
 {
-    private const string NoPrograms = "/nonexistent";
+    private const string PathWithoutRedis = "/nonexistent";
 
     [Fact]
     public async Task Sample_registers_each_user_once_with_a_private_Redis()
@@ -23,7 +23,7 @@ public sealed class MainJobTests(RedisServerFixture redis)
     [Fact]
     public async Task Sample_registers_each_user_once_with_Garnet_when_Redis_is_not_installed()
     {
-        var (exitCode, output, error) = await MainJob.RunAsync(["--json", "--users=2", "--requests=40"], path: NoPrograms);
+        var (exitCode, output, error) = await MainJob.RunAsync(["--json", "--users=2", "--requests=40"], pathVariable: PathWithoutRedis);
 
         error.ShouldBe("");
         ShouldRegisterEachUserOnce(JsonSerializer.Deserialize<JsonElement>(output), "Garnet", servers: 2, users: 2, requests: 80);
@@ -46,7 +46,7 @@ public sealed class MainJobTests(RedisServerFixture redis)
     [Fact]
     public async Task Sample_prints_the_server_and_a_result_table()
     {
-        var (exitCode, output, _) = await MainJob.RunAsync(["--users", "1", "--requests", "10"], path: NoPrograms);
+        var (exitCode, output, _) = await MainJob.RunAsync(["--users", "1", "--requests", "10"], pathVariable: PathWithoutRedis);
 
         exitCode.ShouldBe(0);
         output.ShouldContain("Garnet serves at 127.0.0.1:");

@@ -10,10 +10,10 @@ public sealed class OfflineConcurrencyTests(RedisServerFixture redis) : PatternT
     public async Task Temporal_read_returns_the_value_at_a_previous_revision()
     {
         await StoreA.History.EnableAsync(new HistoryLimits());
-        var label = (await StoreA.PutAsync("price", 7)).ModifyRevision;
+        var revision = (await StoreA.PutAsync("price", 7)).ModifyRevision;
         await StoreB.PutAsync("price", 8);
 
-        (await StoreA.GetAsOfAsync<int>("price", label))!.Value.ShouldBe(7);
+        (await StoreA.GetAsOfAsync<int>("price", revision))!.Value.ShouldBe(7);
     }
 
     [Fact]

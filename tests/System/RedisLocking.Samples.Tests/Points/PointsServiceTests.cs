@@ -37,7 +37,7 @@ public sealed class PointsServiceTests(RedisServerFixture redis)
         using var response = await http.PutAsJsonAsync($"points/{Guid.NewGuid()}", new { points = -1 });
 
         response.StatusCode.ShouldBe(HttpStatusCode.BadRequest);
-        await response.ReadProblemTypeAsync();
+        await response.ValidateProblemAndReadTypeAsync();
     }
 
     [Fact]

@@ -16,12 +16,12 @@ public sealed class PausedServerTests(RedisServerFixture redis, PostgresServerFi
     private readonly string _schema = $"t{Guid.NewGuid():N}";
     private NpgsqlDataSource _database = null!;
 
-    private string Lock => $"{_keySpace}:locks:{{register:ada}}";
+    private string LockKey => $"{_keySpace}:locks:{{register:ada}}";
 
     public async ValueTask InitializeAsync()
     {
         _database = NpgsqlDataSource.Create($"{postgres.Server.ConnectionString};Search Path={_schema}");
-        await ReadAsync<object>($"CREATE SCHEMA {_schema}");
+        await ExecuteScalarAsync<object>($"CREATE SCHEMA {_schema}");
     }
 
     public ValueTask DisposeAsync() => _database.DisposeAsync();
@@ -33,8 +33,8 @@ public sealed class PausedServerTests(RedisServerFixture redis, PostgresServerFi
 
         other.ShouldBe(HttpStatusCode.Created);
         paused.ShouldBe(HttpStatusCode.ServiceUnavailable);
-        (await ReadAsync<long>("SELECT count(*) FROM users")).ShouldBe(1);
-        await Eventually.BecomesTrueAsync(async () => await ReadAsync<long>("SELECT count(*) FROM points_unsent") == 0, "the points are sent");
+        (await ExecuteScalarAsync<long>("SELECT count(*) FROM users")).ShouldBe(1);
+        await Eventually.BecomesTrueAsync(async () => await ExecuteScalarAsync<long>("SELECT count(*) FROM points_unsent") == 0, "the points are sent");
         (await redis.Server.CliAsync("HVALS", $"{_keySpace}:points")).Texts.ShouldBe(["100"]);
     }
 
@@ -45,7 +45,7 @@ public sealed class PausedServerTests(RedisServerFixture redis, PostgresServerFi
 
         other.ShouldBe(HttpStatusCode.Created);
         paused.ShouldBe(HttpStatusCode.Created);
-        (await ReadAsync<long>("SELECT count(*) FROM users")).ShouldBe(2);
+        (await ExecuteScalarAsync<long>("SELECT count(*) FROM users")).ShouldBe(2);
     }
 
     private async Task<(HttpStatusCode Paused, HttpStatusCode Other)> RegisterOnBothAsync(bool useFence)
@@ -56,14 +56,14 @@ public sealed class PausedServerTests(RedisServerFixture redis, PostgresServerFi
         await using var b = await StartAsync(useFence, $"{_schema}-b", thinkTime: "00:00:00");
         var paused = RegisterAsync(a);
         await Eventually.BecomesTrueAsync(
-            async () => await ReadAsync<bool>(
+            async () => await ExecuteScalarAsync<bool>(
                 $"SELECT EXISTS (SELECT FROM pg_stat_activity WHERE application_name = '{name}' AND state = 'idle' AND query LIKE '%FROM users WHERE name%')"),
             "the first instance holds the lock and has checked for the user");
         a.Pause();
         HttpStatusCode other;
         try
         {
-            await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("EXISTS", Lock)).Number == 0, "the lock has expired");
+            await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("EXISTS", LockKey)).Number == 0, "the lock has expired");
             other = await RegisterAsync(b);
         }
         finally
@@ -90,7 +90,7 @@ public sealed class PausedServerTests(RedisServerFixture redis, PostgresServerFi
         return response.StatusCode;
     }
 
-    private async Task<T?> ReadAsync<T>(string sql)
+    private async Task<T?> ExecuteScalarAsync<T>(string sql)
     {
         await using var command = _database.CreateCommand(sql);
         return (T?)await command.ExecuteScalarAsync();

@@ -49,7 +49,7 @@ public sealed class RegistrationApi : IAsyncDisposable
 internal static class ProblemResponseExtensions
 {
     /// <summary>Validates the common fields of a problem response, and returns its type.</summary>
-    public static async Task<string?> ReadProblemTypeAsync(this HttpResponseMessage response)
+    public static async Task<string?> ValidateProblemAndReadTypeAsync(this HttpResponseMessage response)
     {
         response.Content.Headers.ContentType!.MediaType.ShouldBe("application/problem+json");
         var problem = await response.Content.ReadFromJsonAsync<JsonElement>();

@@ -69,7 +69,7 @@ public abstract class RegistrationContract : IAsyncDisposable
         using var second = await Api.RegisterAsync(spelling);
 
         second.StatusCode.ShouldBe(HttpStatusCode.Conflict);
-        (await second.ReadProblemTypeAsync()).ShouldBe(Problems.AlreadyRegisteredType);
+        (await second.ValidateProblemAndReadTypeAsync()).ShouldBe(Problems.AlreadyRegisteredType);
         (await Api.FindUsersAsync(spelling)).ShouldHaveSingleItem();
     }
 
@@ -81,7 +81,7 @@ public abstract class RegistrationContract : IAsyncDisposable
             using var rejected = await Api.RegisterAsync("Grace");
             rejected.StatusCode.ShouldBe(HttpStatusCode.Conflict);
             rejected.Headers.RetryAfter!.Delta.ShouldBe(TimeSpan.FromSeconds(1));
-            (await rejected.ReadProblemTypeAsync()).ShouldBe(Problems.InProgressType);
+            (await rejected.ValidateProblemAndReadTypeAsync()).ShouldBe(Problems.InProgressType);
         }
 
         using var accepted = await Api.RegisterAsync("Grace");
@@ -117,7 +117,7 @@ public abstract class RegistrationContract : IAsyncDisposable
         using var response = await Api.RegisterAsync(name);
 
         response.StatusCode.ShouldBe(HttpStatusCode.BadRequest);
-        (await response.ReadProblemTypeAsync()).ShouldBe(Problems.InvalidUserNameType);
+        (await response.ValidateProblemAndReadTypeAsync()).ShouldBe(Problems.InvalidUserNameType);
         (await response.Content.ReadAsStringAsync()).ShouldContain("1 to 200 characters");
     }
 
@@ -133,7 +133,7 @@ public abstract class RegistrationContract : IAsyncDisposable
         using var response = await Api.Http.PostAsync("users", content);
 
         response.StatusCode.ShouldBe(HttpStatusCode.BadRequest);
-        await response.ReadProblemTypeAsync();
+        await response.ValidateProblemAndReadTypeAsync();
     }
 
     [Fact]
@@ -143,7 +143,7 @@ public abstract class RegistrationContract : IAsyncDisposable
 
         using var nameless = await Api.Http.GetAsync("users");
         nameless.StatusCode.ShouldBe(HttpStatusCode.BadRequest);
-        (await nameless.ReadProblemTypeAsync()).ShouldBe(Problems.InvalidUserNameType);
+        (await nameless.ValidateProblemAndReadTypeAsync()).ShouldBe(Problems.InvalidUserNameType);
         (await Api.GetPointsAsync(Guid.NewGuid())).ShouldBe(0);
     }
 

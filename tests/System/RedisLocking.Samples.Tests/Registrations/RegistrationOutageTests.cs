@@ -72,7 +72,7 @@ public sealed class RegistrationOutageTests
         using var response = await api.RegisterAsync(name);
         response.StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
         response.Headers.RetryAfter!.Delta.ShouldBe(TimeSpan.FromSeconds(1));
-        (await response.ReadProblemTypeAsync()).ShouldBe(Problems.UnavailableType);
+        (await response.ValidateProblemAndReadTypeAsync()).ShouldBe(Problems.UnavailableType);
     }
 
     private sealed class FailingHandler : HttpMessageHandler

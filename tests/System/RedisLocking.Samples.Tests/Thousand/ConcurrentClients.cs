@@ -54,7 +54,7 @@ internal sealed class ConcurrentClients(IReadOnlyList<ApiProcess> servers, int r
                 return new FinalResponse(HttpStatusCode.Created, registration!.Id);
             }
 
-            var problem = await response.ReadProblemTypeAsync();
+            var problem = await response.ValidateProblemAndReadTypeAsync();
             if (problem == Problems.AlreadyRegisteredType)
                 return new FinalResponse(HttpStatusCode.Conflict, UserId: null);
 

@@ -13,7 +13,7 @@ internal sealed class HeldLocks(RedisServer redis, string keySpace, TimeSpan ttl
     /// <summary>Returns the locks that one instance holds. Their values include its process ID.</summary>
     public Task<IReadOnlyList<string>> FindHeldByAsync(ApiProcess server) => FindAsync(string.Create(CultureInfo.InvariantCulture, $"/{server.Id}/"));
 
-    private async Task<IReadOnlyList<string>> FindAsync(string holder)
+    private async Task<IReadOnlyList<string>> FindAsync(string holderFragment)
     {
         await using var connection = await redis.ConnectAsync();
         var found = new List<string>();
@@ -27,11 +27,11 @@ internal sealed class HeldLocks(RedisServer redis, string keySpace, TimeSpan ttl
             foreach (var key in page.Items[1].Texts.Where(key => key?.EndsWith("}:answer", StringComparison.Ordinal) is not true))
             {
                 // A key without an expiry, or with a longer one, would be a lock that outlives its TTL.
-                var left = (await connection.SendAsync("PTTL", key!)).Number;
-                if (left != MissingKeyTtl)
-                    left.ShouldBeInRange(0, (long)ttl.TotalMilliseconds, key);
+                var remainingTtl = (await connection.SendAsync("PTTL", key!)).Number;
+                if (remainingTtl != MissingKeyTtl)
+                    remainingTtl.ShouldBeInRange(0, (long)ttl.TotalMilliseconds, key);
                 var reply = await connection.SendAsync("GET", key!);
-                if (reply.Text is { } value && value.Contains(holder, StringComparison.Ordinal))
+                if (reply.Text is { } value && value.Contains(holderFragment, StringComparison.Ordinal))
                     found.Add($"{key} = {value}");
             }
         }

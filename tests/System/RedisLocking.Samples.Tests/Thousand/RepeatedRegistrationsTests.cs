@@ -32,7 +32,7 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
         using var clients = new RetryingClients(site);
         using var stop = new CancellationTokenSource();
         var dropping = site.DropConnectionsAsync(stop.Token);
-        var killing = site.KillAsync(TimeSpan.FromSeconds(5), stop.Token);
+        var killing = site.KillPeriodicallyAsync(TimeSpan.FromSeconds(5), stop.Token);
         var receivedIds = new Dictionary<string, Guid?>();
 
         // Continue until at least one instance has been killed, even on a fast machine.

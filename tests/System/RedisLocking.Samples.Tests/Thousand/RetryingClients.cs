@@ -44,7 +44,7 @@ internal sealed class RetryingClients(UnreliableSite site) : IDisposable
                     return (await response.Content.ReadFromJsonAsync<RegistrationResponse>())!.Id;
 
                 // Another attempt might still be running, or a killed instance might still hold the lock.
-                var problemType = response.StatusCode == HttpStatusCode.Conflict ? await response.ReadProblemTypeAsync() : null;
+                var problemType = response.StatusCode == HttpStatusCode.Conflict ? await response.ValidateProblemAndReadTypeAsync() : null;
                 if (response.StatusCode == HttpStatusCode.ServiceUnavailable || problemType == Problems.InProgressType)
                 {
                     await Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.Next(100, 400)));

@@ -36,7 +36,7 @@ internal sealed class UnreliableSite(IReadOnlyDictionary<string, string> setting
     }
 
     /// <summary>Kills and restarts an instance at each interval until the token is canceled.</summary>
-    public async Task KillAsync(TimeSpan interval, CancellationToken cancellationToken)
+    public async Task KillPeriodicallyAsync(TimeSpan interval, CancellationToken cancellationToken)
     {
         using var timer = new PeriodicTimer(interval);
         while (!cancellationToken.IsCancellationRequested && await timer.WaitForNextTickAsync(CancellationToken.None))

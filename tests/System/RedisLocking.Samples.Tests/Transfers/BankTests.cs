@@ -19,7 +19,7 @@ public sealed class BankTests
         {
             var store = new InMemoryVersionedStore();
             var bank = await OpenAsync(store);
-            completed = await TryAsync(() => new Bank(new CrashingStore(store, killedAfter)).SendAsync("a", "b", 30));
+            completed = await TryCompleteAsync(() => new Bank(new CrashingStore(store, killedAfter)).SendAsync("a", "b", 30));
 
             (await bank.ReadAsync(Accounts)).Total.ShouldBe(200);
             await Task.WhenAll(bank.FinishAsync("a"), new Bank(store).FinishAsync("a"));
@@ -87,7 +87,7 @@ public sealed class BankTests
         return bank;
     }
 
-    private static async Task<bool> TryAsync(Func<Task> transfer)
+    private static async Task<bool> TryCompleteAsync(Func<Task> transfer)
     {
         try
         {

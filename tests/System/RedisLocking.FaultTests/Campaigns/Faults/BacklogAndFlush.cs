@@ -27,7 +27,7 @@ internal sealed class BacklogAndFlush : CampaignFault
         var worker = environment.Workers[random.Next(environment.Workers.Count)];
         var prefix = ProbeLocks.NewPrefix(random);
         await worker.SendAsync($"backlog {prefix}");
-        var backlog = ProbeLocks.FindStuckAsync(environment, worker, prefix);
+        var backlog = ProbeLocks.WaitForReleaseOrRecordStuckAsync(environment, worker, prefix);
         var readings = new List<CounterRead>();
         while (true)
         {

@@ -8,15 +8,15 @@ namespace RedisLocking.FaultTests.Campaigns.Faults;
 /// </summary>
 internal sealed class BadApplicationCode : ProbedFault
 {
-    private static readonly string[] Parts = ["logger", "meters", "activities", "lost"];
+    private static readonly string[] Components = ["logger", "meters", "activities", "lost"];
 
-    private readonly Func<Random, string> _command;
+    private readonly Func<Random, string> _createCommand;
     private readonly bool _isPartitioned;
 
-    private BadApplicationCode(string name, Func<Random, string> command, bool isPartitioned = false)
+    private BadApplicationCode(string name, Func<Random, string> createCommand, bool isPartitioned = false)
     {
         Name = name;
-        _command = command;
+        _createCommand = createCommand;
         _isPartitioned = isPartitioned;
     }
 
@@ -29,15 +29,15 @@ internal sealed class BadApplicationCode : ProbedFault
     public override string Name { get; }
 
     /// <summary>Returns a variant of this fault during which the worker can't reach Redis.</summary>
-    public BadApplicationCode InPartition() => new($"{Name} in a partition", _command, isPartitioned: true);
+    public BadApplicationCode InPartition() => new($"{Name} in a partition", _createCommand, isPartitioned: true);
 
     protected override async Task InjectIntoAsync(CampaignWorker worker, Random random)
     {
-        var parts = random.Next(2) == 0 ? string.Join(' ', Parts) : Parts[random.Next(Parts.Length)];
+        var components = random.Next(2) == 0 ? string.Join(' ', Components) : Components[random.Next(Components.Length)];
         var length = RandomDuration(random, 2500, 4500);
-        await worker.SendAsync($"plug {parts}");
+        await worker.SendAsync($"plug {components}");
         await KeepLeasesAsync(worker);
-        await worker.SendAsync(_command(random));
+        await worker.SendAsync(_createCommand(random));
         if (_isPartitioned)
             await PartitionAsync(worker, length);
         else

@@ -22,7 +22,7 @@ internal sealed class ClosedProvider : CampaignFault
         {
             var prefix = ProbeLocks.NewPrefix(random);
             await worker.SendAsync(FormattableString.Invariant($"close {prefix} {random.Next(100, 300)}"));
-            await ProbeLocks.FindStuckAsync(environment, worker, prefix);
+            await ProbeLocks.WaitForReleaseOrRecordStuckAsync(environment, worker, prefix);
         }
 
         worker.Access.DelayReplies(TimeSpan.Zero);

@@ -12,7 +12,7 @@ internal sealed class DeletedLock : CampaignFault
         var name = CampaignEnvironment.LockNames[random.Next(CampaignEnvironment.LockNames.Length)];
         var key = $"locks:{{{name}}}";
         var primary = await environment.Servers.GetPrimaryAsync(key);
-        await SessionLeases.DeleteUnlessHeldAsync(primary, key);
+        await SessionLeases.DeleteUnlessHeldBySessionAsync(primary, key);
         return key;
     }
 }

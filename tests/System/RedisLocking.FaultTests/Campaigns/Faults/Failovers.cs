@@ -105,11 +105,11 @@ internal sealed class MovedSlot(RedisCluster cluster) : CampaignFault
     public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
         var name = CampaignEnvironment.LockNames[random.Next(CampaignEnvironment.LockNames.Length)];
-        var other = random.Next(2);
+        var targetIndex = random.Next(2);
         var slot = await cluster.GetSlotAsync(name);
         var from = await cluster.GetPrimaryAsync(slot);
-        var others = (await environment.Servers.GetPrimariesAsync()).Where(node => node != from).ToList();
-        await cluster.MigrateSlotAsync(slot, others[other]);
+        var otherPrimaries = (await environment.Servers.GetPrimariesAsync()).Where(node => node != from).ToList();
+        await cluster.MigrateSlotAsync(slot, otherPrimaries[targetIndex]);
         return $"slot {slot}";
     }
 }

@@ -9,7 +9,7 @@ internal sealed class LatePacketsAfterCut : ProbedFault
 
     protected override async Task InjectIntoAsync(CampaignWorker worker, Random random)
     {
-        var connections = GetConnections(worker, random);
+        var connections = PickConnections(worker, random);
         foreach (var connection in connections)
             connection.HoldRequests();
 

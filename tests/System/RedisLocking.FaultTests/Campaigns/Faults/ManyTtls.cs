@@ -18,7 +18,7 @@ internal sealed class ManyTtls(string name) : CampaignFault
         var prefix = ProbeLocks.NewPrefix(random);
         worker.Access.DelayReplies(RandomDuration(random, 35, 55));
         await worker.SendAsync($"ttls {prefix}");
-        await ProbeLocks.FindStuckAsync(environment, worker, prefix);
+        await ProbeLocks.WaitForReleaseOrRecordStuckAsync(environment, worker, prefix);
         worker.Access.DelayReplies(TimeSpan.Zero);
         return worker.Name;
     }

@@ -3,15 +3,15 @@ namespace RedisLocking.FaultTests.Campaigns.Faults;
 /// <summary>Temporarily pauses the largest possible minority of a quorum, or kills and restarts those servers without their data.</summary>
 internal sealed class MinorityDown : CampaignFault
 {
-    private readonly bool _killed;
+    private readonly bool _killsServers;
 
-    private MinorityDown(bool killed) => _killed = killed;
+    private MinorityDown(bool killsServers) => _killsServers = killsServers;
 
-    public static MinorityDown Stopped { get; } = new(killed: false);
+    public static MinorityDown Stopped { get; } = new(killsServers: false);
 
-    public static MinorityDown Killed { get; } = new(killed: true);
+    public static MinorityDown Killed { get; } = new(killsServers: true);
 
-    public override string Name => _killed ? "minority restarted without its data" : "minority stopped";
+    public override string Name => _killsServers ? "minority restarted without its data" : "minority stopped";
 
     public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
@@ -22,7 +22,7 @@ internal sealed class MinorityDown : CampaignFault
         servers = servers[..minoritySize];
         foreach (var server in servers)
         {
-            if (_killed)
+            if (_killsServers)
                 await server.KillAsync();
             else
                 server.Pause();
@@ -31,7 +31,7 @@ internal sealed class MinorityDown : CampaignFault
         await Task.Delay(length);
         foreach (var server in servers)
         {
-            if (_killed)
+            if (_killsServers)
                 await server.RestartAsync();
             else
                 server.Resume();

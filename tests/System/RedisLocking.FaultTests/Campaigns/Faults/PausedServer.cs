@@ -8,10 +8,10 @@ internal sealed class PausedServer(TimeSpan maxDuration) : CampaignFault
 
     public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var serverIndex = random.Next();
+        var serverChoice = random.Next();
         var length = RandomDuration(random, 100, (int)maxDuration.TotalMilliseconds);
         var primaries = await environment.Servers.GetPrimariesAsync();
-        var server = primaries[serverIndex % primaries.Count];
+        var server = primaries[serverChoice % primaries.Count];
         server.Pause();
         await Task.Delay(length);
         server.Resume();

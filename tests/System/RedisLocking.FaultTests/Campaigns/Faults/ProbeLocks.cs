@@ -13,7 +13,7 @@ internal static class ProbeLocks
     public static string NewPrefix(Random random) => FormattableString.Invariant($"{CampaignRules.ProbePrefix}{random.Next()}-");
 
     /// <summary>Waits until the worker's calls for these locks have completed and none of the locks remain in Redis. Records a failure on timeout.</summary>
-    public static async Task FindStuckAsync(CampaignEnvironment environment, CampaignWorker worker, string prefix)
+    public static async Task WaitForReleaseOrRecordStuckAsync(CampaignEnvironment environment, CampaignWorker worker, string prefix)
     {
         var started = Clock.Now;
         while (!worker.HasExited)
@@ -21,15 +21,15 @@ internal static class ProbeLocks
             await Task.Delay(PollInterval);
             var haveCompleted = worker.HasProbed(prefix);
             var names = await environment.Servers.GetLockNamesAsync();
-            var left = names.Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).ToList();
-            if (haveCompleted && left.Count == 0)
+            var remaining = names.Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).ToList();
+            if (haveCompleted && remaining.Count == 0)
                 return;
             if (Clock.Now - started < SweepTimeout)
                 continue;
 
             if (!haveCompleted)
                 worker.Record(new Failed(Clock.Now, worker.Name, $"a call for a lock {prefix}* hangs"));
-            foreach (var name in left)
+            foreach (var name in remaining)
                 worker.Record(new Stuck(Clock.Now, worker.Name, name));
             return;
         }

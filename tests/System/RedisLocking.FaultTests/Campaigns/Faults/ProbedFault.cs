@@ -26,7 +26,7 @@ internal abstract class ProbedFault : CampaignFault
         await InjectIntoAsync(worker, random);
         await worker.SendAsync("heal");
         if (usesProbes)
-            await ProbeLocks.FindStuckAsync(environment, worker, prefix);
+            await ProbeLocks.WaitForReleaseOrRecordStuckAsync(environment, worker, prefix);
         return worker.Name;
     }
 
@@ -54,7 +54,7 @@ internal abstract class ProbedFault : CampaignFault
     }
 
     /// <summary>Returns the worker's open connections. For a quorum, returns the connections to either a minority or all of the servers.</summary>
-    protected static List<OpenConnection> GetConnections(CampaignWorker worker, Random random)
+    protected static List<OpenConnection> PickConnections(CampaignWorker worker, Random random)
     {
         var networks = random.Next(2) == 0 ? worker.Access.Networks : worker.Access.PickMinority(random);
         return [.. networks.SelectMany(network => network.GetOpenConnections())];

@@ -20,11 +20,11 @@ internal sealed class RestartedServer : CampaignFault
 
     public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var down = RandomDuration(random, 0, 800);
+        var downtime = RandomDuration(random, 0, 800);
         foreach (var server in environment.Servers.All)
         {
             await server.KillAsync();
-            await Task.Delay(down);
+            await Task.Delay(downtime);
             await server.RestartAsync();
         }
 

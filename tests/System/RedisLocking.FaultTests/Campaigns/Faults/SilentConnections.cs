@@ -23,7 +23,7 @@ internal sealed class SilentConnections : ProbedFault
     {
         if (random.Next(2) == 0)
             await KeepLeasesAsync(worker);
-        var connections = GetConnections(worker, random);
+        var connections = PickConnections(worker, random);
         foreach (var connection in connections)
             connection.HoldReplies();
         if (!_requestsArrive)

@@ -36,13 +36,13 @@ internal sealed class GuardedPair : CampaignServers
         var servers = new GuardedPair(await SingleEndpointRedis.StartAsync());
 
         // Initialize the empty server, so that the workers don't treat it as a server that has lost its data.
-        await using var first = new RedisLockProvider(new RedisLockOptions
+        await using var initializer = new RedisLockProvider(new RedisLockOptions
         {
             ConnectionString = servers._primary.ConnectionString,
             RestartHoldOff = TimeSpan.FromMinutes(1),
             OperationDeadline = TestTimeouts.ServerCall,
         });
-        await first.InitializeAsync();
+        await initializer.InitializeAsync();
         return servers;
     }
 
@@ -57,7 +57,7 @@ internal sealed class GuardedPair : CampaignServers
         await SingleEndpointRedis.FollowAsync(_replica, _primary);
     }
 
-    public override WorkerAccess Connect() => new(_redis.Proxy.Endpoint) { IsHeldOff = true };
+    public override WorkerAccess Connect() => new(_redis.Proxy.Endpoint) { SetsRestartHoldOff = true };
 
     public override Task<IReadOnlyList<RedisServer>> GetPrimariesAsync() => Task.FromResult<IReadOnlyList<RedisServer>>([_primary]);
 

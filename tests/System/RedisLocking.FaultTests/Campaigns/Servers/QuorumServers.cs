@@ -26,19 +26,19 @@ internal sealed class QuorumServers : CampaignServers
         var servers = new QuorumServers(started);
 
         // Initialize the empty servers, so that the workers don't treat them as servers that have lost their data.
-        await using var first = new RedisQuorumLockProvider(new RedisLockOptions
+        await using var initializer = new RedisQuorumLockProvider(new RedisLockOptions
         {
             Quorum = [.. servers._servers.Select(server => server.ConnectionString)],
             OperationDeadline = TestTimeouts.ServerCall,
         });
-        await first.InitializeAsync();
+        await initializer.InitializeAsync();
         return servers;
     }
 
     public override WorkerAccess Connect()
     {
         TcpProxy[] networks = [.. _servers.Select(server => TcpProxy.Start(server.Port))];
-        return new WorkerAccess(string.Join(';', networks.Select(network => network.Endpoint)), TrustedCertificateHash: null, networks) { IsHeldOff = true };
+        return new WorkerAccess(string.Join(';', networks.Select(network => network.Endpoint)), TrustedCertificateHash: null, networks) { SetsRestartHoldOff = true };
     }
 
     public override Task<IReadOnlyList<RedisServer>> GetPrimariesAsync() => Task.FromResult(All);

@@ -66,7 +66,7 @@ internal sealed class CampaignWorker : IAsyncDisposable
         string[] arguments =
         [
             "campaign", Format(seed), ConcurrentCallers, FormatMilliseconds(plan.Ttl), FormatMilliseconds(plan.MaxHoldTime), register.Endpoint,
-            $"{access.IsHeldOff}", Format(access.ReplicaAcks), $"{releasesInBackground}", .. trusted,
+            $"{access.SetsRestartHoldOff}", Format(access.ReplicaAcks), $"{releasesInBackground}", .. trusted,
         ];
         var process = await WorkerProcess.StartAsync(access.ConnectionString, arguments);
         return new CampaignWorker(name, process, access);

@@ -9,7 +9,7 @@ namespace RedisLocking.FaultTests.Campaigns.Workers;
 internal sealed record WorkerAccess(string ConnectionString, string? TrustedCertificateHash = null, params IReadOnlyList<TcpProxy> Networks) : IAsyncDisposable
 {
     /// <summary>Gets a value indicating whether the worker sets <c>RestartHoldOff</c>.</summary>
-    public bool IsHeldOff { get; init; }
+    public bool SetsRestartHoldOff { get; init; }
 
     /// <summary>Gets the value of the worker's <c>ReplicaAcks</c> option.</summary>
     public int ReplicaAcks { get; init; }

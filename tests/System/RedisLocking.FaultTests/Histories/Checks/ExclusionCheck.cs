@@ -39,7 +39,7 @@ internal sealed class ExclusionCheck(IReadOnlyList<FaultWindow> windows) : IHist
             return $"{both}, with one token for both";
 
         // A lease that was received later might have been granted first, but not if it was requested after the other lease was received.
-        if (earlier.Token > later.Token && earlier.From <= later.Earliest)
+        if (earlier.Token > later.Token && earlier.From <= later.EarliestGrantTime)
             return $"{both}, and the later grant has the smaller token";
 
         var end = earlier.Until < later.Until ? earlier.Until : later.Until;

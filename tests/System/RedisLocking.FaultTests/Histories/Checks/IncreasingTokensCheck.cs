@@ -25,9 +25,9 @@ internal sealed class IncreasingTokensCheck(IReadOnlyList<FaultWindow> windows) 
     {
         var arriving = new Queue<Lease>(leases);
         Lease? greatest = null;
-        foreach (var later in leases.OrderBy(lease => lease.Earliest))
+        foreach (var later in leases.OrderBy(lease => lease.EarliestGrantTime))
         {
-            while (arriving.TryPeek(out var arrived) && arrived.From < later.Earliest)
+            while (arriving.TryPeek(out var arrived) && arrived.From < later.EarliestGrantTime)
             {
                 arriving.Dequeue();
                 greatest = MaxByToken(greatest, arrived);

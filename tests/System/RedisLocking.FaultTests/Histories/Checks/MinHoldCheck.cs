@@ -20,10 +20,10 @@ internal sealed class MinHoldCheck(IReadOnlyList<FaultWindow> windows) : IHistor
                 if (released.Request.MinHold <= TimeSpan.Zero || !WasReleased(released))
                     continue;
 
-                var end = released.Earliest + released.Request.MinHold - Rounding;
+                var end = released.EarliestGrantTime + released.Request.MinHold - Rounding;
                 var meanwhile = leases.Skip(index + 1).TakeWhile(later => later.From < end);
                 var early = meanwhile.FirstOrDefault(later => later.Excludes(released) && later.Token > released.Token);
-                if (early is null || windows.Overlap(released.Earliest, early.From))
+                if (early is null || windows.Overlap(released.EarliestGrantTime, early.From))
                     continue;
 
                 var message = $"{early.Request.Process} got {released.Lock} before the MinHold of {released.Request.Process} had passed";

@@ -29,8 +29,8 @@ internal sealed class NoStuckLockCheck(TimeSpan tolerance) : IHistoryCheck
         foreach (var attempts in attemptsByLock)
         {
             // No other process uses a probe lock, so its only attempt must not find it held.
-            if (attempts.ToList() is [[Requested { IsProbe: true }, Rejected] only])
-                yield return Violation.Create(this, history, $"the only caller that ever requested {attempts.Key} was rejected", only);
+            if (attempts.ToList() is [[Requested { IsProbe: true }, Rejected] onlyAttempt])
+                yield return Violation.Create(this, history, $"the only caller that ever requested {attempts.Key} was rejected", onlyAttempt);
             else if (FindProlongedRejection(attempts) is { } excerpt)
                 yield return Violation.Create(this, history, $"{attempts.Key} was busy for more than {tolerance.TotalSeconds:0} s without a holder", excerpt);
         }

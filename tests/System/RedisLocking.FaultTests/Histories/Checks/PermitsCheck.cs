@@ -19,12 +19,12 @@ internal sealed class PermitsCheck(IReadOnlyList<FaultWindow> windows) : IHistor
                 held.Add(newest);
 
                 // Callers can temporarily disagree about the permit count. Use the largest count among the current holders.
-                var tooMany = held.Count - held.Max(lease => lease.As.MaxHolders);
-                if (tooMany <= 0)
+                var excessHolders = held.Count - held.Max(lease => lease.As.MaxHolders);
+                if (excessHolders <= 0)
                     continue;
 
                 // The permit count is exceeded until that many leases are no longer held.
-                var end = held.Select(lease => lease.Until).Order().ElementAt(tooMany - 1);
+                var end = held.Select(lease => lease.Until).Order().ElementAt(excessHolders - 1);
                 if (windows.Cover(newest.From, end))
                 {
                     DocumentedOverlapCount++;

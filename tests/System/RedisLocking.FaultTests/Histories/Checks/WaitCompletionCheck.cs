@@ -9,7 +9,7 @@ internal sealed class WaitCompletionCheck(TimeSpan tolerance) : IHistoryCheck
 
     public IEnumerable<Violation> Find(History history)
     {
-        ILookup<string, Fault> stops = history.Events.OfType<Fault>().Where(fault => fault.StallsProcess).ToLookup(fault => fault.Process);
+        ILookup<string, Fault> stalls = history.Events.OfType<Fault>().Where(fault => fault.StallsProcess).ToLookup(fault => fault.Process);
         foreach (var attempt in history.Attempts)
         {
             var request = (Requested)attempt[0];
@@ -17,8 +17,8 @@ internal sealed class WaitCompletionCheck(TimeSpan tolerance) : IHistoryCheck
             var exitTime = history.GetExitTime(request.Process);
             var observedUntil = exitTime < history.End ? exitTime : history.End;
             var end = result?.At ?? observedUntil;
-            var stopped = stops[request.Process].Aggregate(TimeSpan.Zero, (sum, stop) => sum + GetOverlap(stop, request.At, end));
-            if (end - request.At - stopped <= request.Wait + tolerance)
+            var stalledTime = stalls[request.Process].Aggregate(TimeSpan.Zero, (sum, stall) => sum + GetOverlap(stall, request.At, end));
+            if (end - request.At - stalledTime <= request.Wait + tolerance)
                 continue;
 
             var outcome = result is null ? "was still pending" : "completed";
@@ -31,10 +31,10 @@ internal sealed class WaitCompletionCheck(TimeSpan tolerance) : IHistoryCheck
         }
     }
 
-    private static TimeSpan GetOverlap(Fault stop, TimeSpan from, TimeSpan until)
+    private static TimeSpan GetOverlap(Fault stall, TimeSpan from, TimeSpan until)
     {
-        var start = stop.At > from ? stop.At : from;
-        var end = stop.Until < until ? stop.Until : until;
+        var start = stall.At > from ? stall.At : from;
+        var end = stall.Until < until ? stall.Until : until;
         return end > start ? end - start : TimeSpan.Zero;
     }
 }

@@ -4,7 +4,7 @@ using RedisLocking.Core.Locks.DetachedLeases;
 namespace RedisLocking.Testing.Leases;
 
 /// <summary>Represents a detached lease that hasn't been released, but might have expired.</summary>
-internal sealed class TestDetachedHold(DetachedGrant grant, TestStore store) : ITestHold
+internal sealed class HeldDetachedLease(DetachedGrant grant, TestStore store) : IHeldLease
 {
     private readonly IDetachedLease _inner = store.Inner.Attach(LeaseHandleFormat.Write([grant]));
 
@@ -24,6 +24,6 @@ internal sealed class TestDetachedHold(DetachedGrant grant, TestStore store) : I
         var attaching = _inner.HoldAsync().AsTask();
         if (attaching.IsCompletedSuccessfully)
             _ = LockLease.ReleaseUnusedAsync(attaching.Result).AsTask();
-        return store.EndDetached(LeaseId, LockEventKind.Lost);
+        return store.RecordDetachedLeaseEnd(LeaseId, LockEventKind.Lost);
     }
 }

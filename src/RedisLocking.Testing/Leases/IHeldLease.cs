@@ -1,7 +1,7 @@
 namespace RedisLocking.Testing.Leases;
 
 /// <summary>Represents a lock that the code under test holds, through a lease or a handle.</summary>
-internal interface ITestHold
+internal interface IHeldLease
 {
     LockName Name { get; }
 

@@ -1,7 +1,7 @@
 namespace RedisLocking.Matrix.Tests.Cells;
 
 /// <summary>Determines which combinations are valid. A rule describes what a framework supports, never what RedisLocking handles correctly.</summary>
-internal static class Rules
+internal static class CombinationRules
 {
     public static bool IsValid(ApplicationCell application) =>
         CanRoute(application) && CanAttach(application) && CanBind(application) && CanFilter(application);
@@ -122,7 +122,7 @@ internal static class Rules
     /// <summary>Determines whether one request can contain a different value in each of the two carriers.</summary>
     private static bool AreCompatible(Carrier carrier, Carrier secondCarrier)
     {
-        if (carrier is Carrier.None || carrier.IsTwice())
+        if (carrier is Carrier.None || carrier.IsSentTwice())
             return false;
 
         var needsTwoBodies = carrier.IsJson() ? secondCarrier.IsJson() || secondCarrier.IsForm() : carrier.IsForm() && secondCarrier.IsJson();

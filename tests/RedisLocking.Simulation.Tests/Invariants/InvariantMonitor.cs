@@ -7,7 +7,7 @@ namespace RedisLocking.Simulation.Tests.Invariants;
 /// Receives each worker's calls and results, and runs the invariant checks. A result is checked when it arrives, and the other invariants after each
 /// step.
 /// </summary>
-internal sealed class Referee(Run run)
+internal sealed class InvariantMonitor(Run run)
 {
     private readonly HolderChecker _holders = new(run);
     private readonly FencingTokenChecker _tokens = new(run);
@@ -44,7 +44,7 @@ internal sealed class Referee(Run run)
     public Attempt OnRequested(Worker worker, Request request, CancellationToken cancellation)
     {
         run.Trace?.Invoke($"{worker.Name} requests {request}");
-        var attempt = new Attempt(worker, request, run.Now, cancellation) { TokensBefore = Array.ConvertAll(request.Names, _tokens.GetLastToken) };
+        var attempt = new Attempt(worker, request, run.Now, cancellation) { LastTokensAtStart = Array.ConvertAll(request.Names, _tokens.GetLastToken) };
         Attempts.Add(attempt);
         OpenAttempts.Add(attempt);
         return attempt;
@@ -66,9 +66,9 @@ internal sealed class Referee(Run run)
 
     public Tenure OnDowngraded(Tenure writer, ILockLease reader) => OpenTenure(new Tenure(writer.Attempt, reader, reads: true, run.Now));
 
-    public void OnEnded(Attempt attempt)
+    public void OnAttemptCompleted(Attempt attempt)
     {
-        attempt.EndedAt = run.Now;
+        attempt.CompletedAt = run.Now;
         OpenAttempts.Remove(attempt);
     }
 
@@ -85,7 +85,7 @@ internal sealed class Referee(Run run)
     public void OnReleasing(Tenure tenure)
     {
         run.Trace?.Invoke($"{tenure.Attempt.Worker.Name} releases its {(tenure.Parts.All(part => part.IsHeld) ? "" : "lost ")}lease");
-        _holders.CheckWasKept(tenure);
+        _holders.CheckWasNotLost(tenure);
         _minHolds.OnReleasing(tenure);
         _waits.OnReleasing(tenure);
         CloseTenure(tenure);
@@ -107,7 +107,7 @@ internal sealed class Referee(Run run)
         if (OpenTenures.Find(open => open.Attempt.Worker == tenure.Attempt.Worker) is { } replaced)
         {
             CloseTenure(replaced);
-            replaced.EndedAt = run.Now;
+            replaced.ReleaseCompletedAt = run.Now;
         }
 
         Tenures.Add(tenure);
@@ -122,8 +122,8 @@ internal sealed class Referee(Run run)
 
     private void CloseTenure(Tenure tenure)
     {
-        tenure.ReleasedAt = run.Now;
-        tenure.ReleasedAfter = tenure.Process.RunningTime;
+        tenure.ReleaseStartedAt = run.Now;
+        tenure.RunningTimeAtRelease = tenure.Process.RunningTime;
         OpenTenures.Remove(tenure);
     }
 }

@@ -11,12 +11,12 @@ using RedisLocking.Matrix.Tests.Handlers;
 namespace RedisLocking.Matrix.Tests.Applications;
 
 /// <summary>Maps the handlers of an application. If <paramref name="usesLocking"/> is false, it omits only the RedisLocking calls.</summary>
-internal sealed class Mapping(Plan plan, Assembly handlers, CallCounts calls, bool usesLocking)
+internal sealed class HandlerMapper(Plan plan, Assembly handlers, CallCounts calls, bool usesLocking)
 {
     private const string ConventionalRoute = "{controller}/{action}/{itemId?}";
 
     // FastEndpoints stores its configuration in static fields, so only one FastEndpoints application can exist at a time.
-    private static readonly AsyncLocal<Mapping> CurrentFastEndpointsMapping = new();
+    private static readonly AsyncLocal<HandlerMapper> CurrentFastEndpointsMapping = new();
 
     private readonly ApplicationCell _application = plan.Application;
 

@@ -8,8 +8,8 @@ namespace RedisLocking.Quorum;
 /// </summary>
 /// <param name="call">The call that receives the result.</param>
 /// <param name="serverCount">The number of servers in the quorum.</param>
-/// <param name="onOthersWait">Receives whether another process is waiting for the lock, immediately before the call receives its reply.</param>
-internal sealed class QuorumCall(BatchedCall call, int serverCount, Action<bool>? onOthersWait = null) : IVoteCounter
+/// <param name="onDecided">Receives whether another process is waiting for the lock, immediately before the call receives its reply.</param>
+internal sealed class MajorityVote(BatchedCall call, int serverCount, Action<bool>? onDecided = null) : IVoteCounter
 {
     // The reply to a release if the server had the lease and another process is waiting.
     private const long HasWaitersReply = 2;
@@ -76,7 +76,7 @@ internal sealed class QuorumCall(BatchedCall call, int serverCount, Action<bool>
             return;
         }
 
-        onOthersWait?.Invoke(hasOtherWaiters);
+        onDecided?.Invoke(hasOtherWaiters);
         call.OnReply(hasYesMajority ? 1 : 0);
     }
 }

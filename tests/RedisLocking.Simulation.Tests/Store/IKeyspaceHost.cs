@@ -1,7 +1,7 @@
 namespace RedisLocking.Simulation.Tests.Store;
 
 /// <summary>Defines the services that a <see cref="Keyspace"/> needs from its server.</summary>
-internal interface IHost
+internal interface IKeyspaceHost
 {
     long Microseconds { get; }
 
@@ -15,5 +15,5 @@ internal interface IHost
     /// <summary>Called when the value of a key changes.</summary>
     /// <param name="key">The key.</param>
     /// <param name="entry">The new value, or null if the key was deleted.</param>
-    void OnChanged(string key, Entry? entry);
+    void OnChanged(string key, KeyEntry? entry);
 }

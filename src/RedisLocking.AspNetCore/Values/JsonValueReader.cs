@@ -9,14 +9,14 @@ namespace RedisLocking.AspNetCore.Values;
 /// Reads the value of a placeholder from a JSON body in the same way as model binding. It uses the same case sensitivity. If a property occurs twice,
 /// the last occurrence is used, even if it's an object.
 /// </summary>
-internal sealed class JsonValue
+internal sealed class JsonValueReader
 {
     private readonly LockPlaceholder _placeholder;
     private readonly string[] _names;
     private readonly bool _ignoresCase;
     private readonly JsonReaderOptions _options;
 
-    public JsonValue(LockPlaceholder placeholder, JsonSerializerOptions json)
+    public JsonValueReader(LockPlaceholder placeholder, JsonSerializerOptions json)
     {
         _placeholder = placeholder;
         _names = placeholder.Path.Split('.');

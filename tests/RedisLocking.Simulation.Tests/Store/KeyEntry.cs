@@ -6,7 +6,7 @@ namespace RedisLocking.Simulation.Tests.Store;
 /// <param name="Text">The string value, or null for a sorted set or a hash.</param>
 /// <param name="Members">The members of a sorted set, ordered by score.</param>
 /// <param name="ExpiresAt">The last millisecond in which the key exists.</param>
-internal sealed record Entry(string? Text, Member[] Members, long ExpiresAt)
+internal sealed record KeyEntry(string? Text, Member[] Members, long ExpiresAt)
 {
     public const long Never = long.MaxValue;
 

@@ -3,7 +3,7 @@ using System.Data.Common;
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle;
 
 /// <summary>Checks the invariants of every handler, without contention and with a second holder.</summary>
-internal sealed class Rules(Runner runner)
+internal sealed class FencingInvariants(Runner runner)
 {
     /// <summary>
     /// Gets the number of <c>[Fenced]</c> handlers that have committed. An implementation that rejects everything would otherwise pass the rules.
@@ -30,10 +30,10 @@ internal sealed class Rules(Runner runner)
         if (uncontendedRun.HeldLocks.Count > 0)
             return new Finding(handler, fencing, "Without contention, a lock is still held after the request.", string.Join(", ", uncontendedRun.HeldLocks));
 
-        if (fencing == Fencing.FencedAttribute && uncontendedRun.Request is { OuterLocks: > 0, FencedFailure: null })
+        if (fencing == Fencing.FencedAttribute && uncontendedRun.Request is { OuterLockCount: > 0, FencedFailure: null })
             FencedCommits++;
 
-        var pausePointCount = uncontendedRun.Request.Pause.PausePoints;
+        var pausePointCount = uncontendedRun.Request.Pause.PausePointCount;
         var pausePoints = Enumerable.Range(0, pausePointCount);
         if (seed is { } chosen)
             pausePoints = pausePoints.Where(point => point == chosen % pausePointCount);
@@ -67,13 +67,13 @@ internal sealed class Rules(Runner runner)
     {
         if (fencing == Fencing.FencedAttribute)
             return await AllowedDifferences.FindUnexpectedAsync(runner, handler, uncontendedRun, baselineRun);
-        if (uncontendedRun.Compare(baselineRun) is null)
+        if (uncontendedRun.DescribeDifference(baselineRun) is null)
             return null;
 
         // GuardOwnTransactions runs change detection when a locked request completes, to find unsaved changes.
         // A difference is therefore accepted if plain EF Core has the same result with that extra change detection.
         var modelRun = await runner.RunAsync(handler, new DetectChangesAfterLockMode());
-        return uncontendedRun.Compare(modelRun);
+        return uncontendedRun.DescribeDifference(modelRun);
     }
 
     private async Task<Finding?> CheckPausedAsync(Run uncontendedRun, Handler handler, Fencing fencing, int pausePoint)
@@ -91,7 +91,7 @@ internal sealed class Rules(Runner runner)
             return null;
         }
 
-        var difference = pausedRun.Compare(uncontendedRun);
+        var difference = pausedRun.DescribeDifference(uncontendedRun);
         return difference is null ? null : CreateFinding("A second holder changed the handler's result, but no LockLostException was thrown.", difference);
 
         Finding CreateFinding(string rule, string evidence) => new(handler, fencing, rule, $"{pausedRun.Request.Pause.Moment}\n{evidence}");

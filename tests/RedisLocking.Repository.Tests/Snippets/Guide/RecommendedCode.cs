@@ -9,7 +9,7 @@ using static RedisLocking.Repository.Tests.Snippets.Guide.ReadersCode;
 namespace RedisLocking.Repository.Tests.Snippets.Guide;
 
 /// <summary>The recommended code for tasks in the manual that are easy to get wrong.</summary>
-internal static class Right
+internal static class RecommendedCode
 {
     public static void Map(WebApplication app)
     {
@@ -87,7 +87,7 @@ internal static class Right
         #endregion
     }
 
-    public static async Task LookAsync(ILockProvider locks, CancellationToken ct)
+    public static async Task CheckAsync(ILockProvider locks, CancellationToken ct)
     {
         #region guide-look-right
         await locks.Mutex("import").TryRunAsync((lease, stop) => ImportAsync(stop), ct);

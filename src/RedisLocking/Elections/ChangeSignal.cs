@@ -9,7 +9,7 @@ namespace RedisLocking.Elections;
 /// change, or after an interval. The messages are only an optimization. If the subscription is missing without the client detecting
 /// it, a change is reported at most one interval late.
 /// </summary>
-internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel wheel, MonotonicClock clock, string channel) : IScheduled, IAsyncDisposable
+internal sealed class ChangeSignal(RedisConnection connection, TimingWheel wheel, MonotonicClock clock, string channel) : IScheduled, IAsyncDisposable
 {
     /// <summary>The maximum delay after a lost message.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
@@ -88,8 +88,8 @@ internal sealed class LeaderChangeSignal(RedisConnection connection, TimingWheel
                 return;
 
             // The client retains the handler of a failed subscription. Remove it first, so that handlers don't accumulate with each attempt.
-            if (_attemptedClient is { } tried)
-                await tried.UnsubscribeAsync(_channel, OnMessage, CommandFlags.FireAndForget).ConfigureAwait(false);
+            if (_attemptedClient is { } previousClient)
+                await previousClient.UnsubscribeAsync(_channel, OnMessage, CommandFlags.FireAndForget).ConfigureAwait(false);
             _attemptedClient = multiplexer;
             var isSubscribed = await multiplexer.TrySubscribeAsync(_channel, OnMessage).WaitAsync(Interval, clock.Provider).ConfigureAwait(false);
             if (!isSubscribed)
