@@ -135,7 +135,7 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
         (await _store.PutAsync("b", 1)).Value.ShouldBe(1);
 
         (await _store.GetAsync<int>("{g}:a")).ShouldBeNull();
-        (await _redis.SendAsync("EXISTS", "store:{g}:a", "store:revision:ends")).Number.ShouldBe(0);
+        (await _redis.SendAsync("EXISTS", "store:{g}:{g}:a", "store:revision:ends")).Number.ShouldBe(0);
         (await _redis.SendAsync("GET", "store:group:{g}")).Text.ShouldBe("text");
     }
 
