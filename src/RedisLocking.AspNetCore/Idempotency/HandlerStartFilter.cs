@@ -18,7 +18,8 @@ internal sealed class HandlerStartFilter : IAsyncActionFilter, IAsyncPageFilter,
     public int Order => int.MaxValue;
 
     /// <inheritdoc cref="PendingResponse.TryBeginHandlerAsync"/>
-    public static ValueTask<bool> TryBeginHandlerAsync(HttpContext context) => PendingResponse.Find(context)?.TryBeginHandlerAsync() ?? ValueTask.FromResult(true);
+    public static ValueTask<bool> TryBeginHandlerAsync(HttpContext context) =>
+        PendingResponse.Find(context)?.TryBeginHandlerAsync() ?? ValueTask.FromResult(true);
 
     /// <summary>Wraps the endpoint in a delegate that reports the start of the handler, unless a filter or the framework reports it.</summary>
     public static RequestDelegate Wrap(Endpoint endpoint, RequestDelegate run)

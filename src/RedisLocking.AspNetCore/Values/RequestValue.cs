@@ -169,7 +169,8 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
         }
     }
 
-    private sealed class JsonRequestValue(LockPlaceholder placeholder, HandlerValue handlerValue, JsonValueReader reader) : RequestValue(placeholder, handlerValue)
+    private sealed class JsonRequestValue(LockPlaceholder placeholder, HandlerValue handlerValue, JsonValueReader reader)
+        : RequestValue(placeholder, handlerValue)
     {
         public override PlaceholderValue Read(HttpContext context, RequestBody body)
         {

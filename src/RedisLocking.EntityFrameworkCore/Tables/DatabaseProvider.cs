@@ -69,7 +69,8 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     public string? TransactionProbe { get; init; }
 
     /// <summary>
-    /// Gets a statement that fails inside a transaction. It's used if there is no <see cref="TransactionProbe"/> and the driver doesn't detect a commit in raw SQL.
+    /// Gets a statement that fails inside a transaction.
+    /// It's used if there is no <see cref="TransactionProbe"/> and the driver doesn't detect a commit in raw SQL.
     /// </summary>
     public string? InverseTransactionProbe { get; init; }
 

@@ -45,7 +45,8 @@ internal sealed class LoadedValues
     }
 
     /// <summary>Takes snapshots of the values that a save will write. An in-place change remains unsaved if the save writes only other columns.</summary>
-    public void OnSaving(IEnumerable<EntityEntry> unsaved) => _snapshotsBeingSaved = [.. unsaved.SelectMany(entry => SnapshotContents(entry, GetWrittenMembers(entry)))];
+    public void OnSaving(IEnumerable<EntityEntry> unsaved) =>
+        _snapshotsBeingSaved = [.. unsaved.SelectMany(entry => SnapshotContents(entry, GetWrittenMembers(entry)))];
 
     public void OnSaved()
     {

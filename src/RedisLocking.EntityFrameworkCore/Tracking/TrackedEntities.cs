@@ -60,7 +60,8 @@ internal static class TrackedEntities
         return await reload.FindOutdatedAsync(history.Context.ChangeTracker.Entries(), cancellationToken).ConfigureAwait(false);
     }
 
-    private static async Task ReloadAsync(TrackingHistory history, HashSet<object>? entitiesToKeep, EntityReload.GuardState? guard, CancellationToken cancellationToken)
+    private static async Task ReloadAsync(
+        TrackingHistory history, HashSet<object>? entitiesToKeep, EntityReload.GuardState? guard, CancellationToken cancellationToken)
     {
         var tracker = history.Context.ChangeTracker;
         var cascadeDeleteTiming = tracker.CascadeDeleteTiming;

@@ -55,7 +55,8 @@ internal static class ElectionEndpoints
         return await acquiring.ServeAsync(context, requested.Name, request.ToAcquireParameters(options.Value.MaxWait));
     }
 
-    private static async Task<IResult> GetOrStreamLeaderAsync(HttpContext context, RequestedLock requested, ILockProvider locks, LeaderStream stream, BodyMemory memory)
+    private static async Task<IResult> GetOrStreamLeaderAsync(
+        HttpContext context, RequestedLock requested, ILockProvider locks, LeaderStream stream, BodyMemory memory)
     {
         if (!context.User.CanAccess(requested.Name.Value))
             return ServiceProblems.NameNotAllowed();

@@ -52,7 +52,8 @@ internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey 
         return stored is not null;
     }
 
-    public Task<Exception?> TryBeginAsync(TimeSpan ttl, CancellationToken cancellationToken) => CatchUnavailableAsync(records.BeginAsync(_entry, ttl, cancellationToken));
+    public Task<Exception?> TryBeginAsync(TimeSpan ttl, CancellationToken cancellationToken) =>
+        CatchUnavailableAsync(records.BeginAsync(_entry, ttl, cancellationToken));
 
     public Task<Exception?> TryFinishAsync<T>(T outcome, JsonTypeInfo<T> json, TimeSpan ttl)
     {

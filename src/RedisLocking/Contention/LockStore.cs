@@ -48,7 +48,8 @@ internal sealed class LockStore : ILockStore
         {
             Session = session,
         };
-        var release = new BatchedScript(scripts.Release, TakesToken: true, TakesQueue: true, CommonArgumentCount: 2, FillRelease, TakesLeader: scripts.TakesLeader);
+        var release = new BatchedScript(
+            scripts.Release, TakesToken: true, TakesQueue: true, CommonArgumentCount: 2, FillRelease, TakesLeader: scripts.TakesLeader);
         var keepAlive = new BatchedScript(scripts.KeepAlive, TakesToken: true, TakesQueue: true, CommonArgumentCount: 2, FillKeepAlive, RunsInBackground: true)
         {
             Session = session,

@@ -26,7 +26,11 @@ internal sealed class QuorumServer
             arguments[1] = waiterTtl;
         }));
         Extensions = CreateQueue(new BatchedScript(
-            QuorumScripts.Extend, TakesToken: true, TakesQueue: true, CommonArgumentCount: 1, static (terms, arguments) => arguments[0] = terms.TtlMilliseconds));
+            QuorumScripts.Extend,
+            TakesToken: true,
+            TakesQueue: true,
+            CommonArgumentCount: 1,
+            static (terms, arguments) => arguments[0] = terms.TtlMilliseconds));
         WriteBacks = CreateQueue(new BatchedScript(QuorumScripts.WriteBack, TakesToken: true, TakesQueue: false, CommonArgumentCount: 0, static (_, _) => { }));
         Renewals = CreateQueue(BatchedScript.ForRenewals(QuorumScripts.Renew));
         Releases = CreateQueue(new BatchedScript(

@@ -31,7 +31,8 @@ public sealed class PermissionTests : IAsyncLifetime
     [Fact]
     public async Task Listing_works_with_the_documented_permissions()
     {
-        await _redis.AllowOnlyAsync([.. DocumentedPermissions.GetRequiredRules("versioned values"), .. DocumentedPermissions.GetRowRules("listing versioned values")]);
+        await _redis.AllowOnlyAsync(
+            [.. DocumentedPermissions.GetRequiredRules("versioned values"), .. DocumentedPermissions.GetRowRules("listing versioned values")]);
         await using var store = CreateStore();
         await store.PutAsync("settings", 1);
 
@@ -51,7 +52,8 @@ public sealed class PermissionTests : IAsyncLifetime
             .Message.ShouldContain("lacks a permission");
         (await store.GetAsync<int>("settings")).ShouldBeNull();
 
-        await _redis.AllowOnlyAsync([.. DocumentedPermissions.GetRequiredRules("versioned values"), .. DocumentedPermissions.GetRowRules("lifetimes of versioned values")]);
+        await _redis.AllowOnlyAsync(
+            [.. DocumentedPermissions.GetRequiredRules("versioned values"), .. DocumentedPermissions.GetRowRules("lifetimes of versioned values")]);
         await using var locks = new RedisLockProvider(
             new RedisLockOptions { ConnectionString = _redis.Server.ConnectionString, OperationDeadline = TestTimeouts.ServerCall });
         await using var lease = await locks.Mutex("account").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
@@ -65,7 +67,8 @@ public sealed class PermissionTests : IAsyncLifetime
     [Fact]
     public async Task History_works_with_the_documented_permissions()
     {
-        await _redis.AllowOnlyAsync([.. DocumentedPermissions.GetRequiredRules("versioned values"), .. DocumentedPermissions.GetRowRules("history of versioned values")]);
+        await _redis.AllowOnlyAsync(
+            [.. DocumentedPermissions.GetRequiredRules("versioned values"), .. DocumentedPermissions.GetRowRules("history of versioned values")]);
         await using var store = CreateStore();
         await store.History.EnableAsync(new HistoryLimits { MaxVersions = 2, MaxAge = TimeSpan.FromHours(1), MaxAgeOfDeleted = TimeSpan.FromMinutes(1) });
 

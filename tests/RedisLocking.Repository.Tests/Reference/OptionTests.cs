@@ -17,8 +17,10 @@ public sealed partial class OptionTests
     {
         [typeof(RedisLockOptions)] = CreateValidator<RedisLockOptions>((services, options) => services.AddRedisLocking(other => Copy(options, other))),
         [typeof(InMemoryLockOptions)] = CreateValidator<InMemoryLockOptions>((services, options) => services.AddInMemoryLocking(other => Copy(options, other))),
-        [typeof(RedisStoreOptions)] = CreateValidator<RedisStoreOptions>((services, options) => services.AddRedisOptimisticStore(other => Copy(options, other))),
-        [typeof(DeadlockOptions)] = CreateValidator<InMemoryLockOptions>((services, options) => services.AddInMemoryLocking(other => Copy(options, other.Deadlocks))),
+        [typeof(RedisStoreOptions)] = CreateValidator<RedisStoreOptions>(
+            (services, options) => services.AddRedisOptimisticStore(other => Copy(options, other))),
+        [typeof(DeadlockOptions)] = CreateValidator<InMemoryLockOptions>(
+            (services, options) => services.AddInMemoryLocking(other => Copy(options, other.Deadlocks))),
         [typeof(LeaseOptions)] = _ => { }, // The property setters validate the values.
         [typeof(LockPolicy)] = _ => { },
         [typeof(IdempotencyPolicy)] = _ => { },
@@ -79,7 +81,8 @@ public sealed partial class OptionTests
         };
     }
 
-    private static object AddSmallestUnits(object value, int steps) => value is int number ? number + steps : (TimeSpan)value + TimeSpan.FromMilliseconds(steps);
+    private static object AddSmallestUnits(object value, int steps) =>
+        value is int number ? number + steps : (TimeSpan)value + TimeSpan.FromMilliseconds(steps);
 
     private static bool Accepts(Type type, string property, object value, Action<object> validate)
     {

@@ -24,7 +24,8 @@ internal static class JoinedScripts
             LoadDeclaredScripts(type);
 
         var loaded = (IDictionary)ScriptType.GetField("ByHash", Statics)!.GetValue(null)!;
-        List<(string, string)> scripts = [.. loaded.Values.Cast<object>().Select(script => (GetStringProperty(script, "Name"), GetStringProperty(script, "Text")))];
+        List<(string, string)> scripts =
+            [.. loaded.Values.Cast<object>().Select(script => (GetStringProperty(script, "Name"), GetStringProperty(script, "Text")))];
         foreach (var files in filesByAssembly)
         {
             foreach (var file in files)

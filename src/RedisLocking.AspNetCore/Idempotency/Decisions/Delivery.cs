@@ -51,4 +51,5 @@ internal enum ResponseProblem : byte
 /// <param name="IsStoredAfterCommit">
 /// Whether the response is stored after a message's commit, so that a crash between the two would let the work run again.
 /// </param>
-internal readonly record struct Delivery(ClientResponse ClientResponse, string MetricResult, ResponseProblem Problem, bool AwaitsRelease, bool IsStoredAfterCommit);
+internal readonly record struct Delivery(
+    ClientResponse ClientResponse, string MetricResult, ResponseProblem Problem, bool AwaitsRelease, bool IsStoredAfterCommit);

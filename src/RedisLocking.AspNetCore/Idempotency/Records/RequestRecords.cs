@@ -12,8 +12,8 @@ namespace RedisLocking.AspNetCore.Idempotency;
 internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentRequest request, TimeSpan keepFor)
 {
     /// <summary>
-    /// Attempts to acquire the key's lock. Some stores return both records in the same round trip. Pass those to <see cref="BeginAndGetVerdictAsync"/> if the lock
-    /// was acquired, or else to <see cref="GetVerdictWithoutLockAsync"/>.
+    /// Attempts to acquire the key's lock. Some stores return both records in the same round trip. Pass those to <see cref="BeginAndGetVerdictAsync"/>
+    /// if the lock was acquired, or else to <see cref="GetVerdictWithoutLockAsync"/>.
     /// </summary>
     public async ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, TimeSpan wait, CancellationToken cancellationToken)
     {

@@ -116,7 +116,9 @@ public sealed class ResponseRulesTests
 
     [Fact]
     public void Every_rejection_and_every_result_other_than_executed_is_logged() =>
-        Deliveries.Where(row => row.Delivery is { ClientResponse: ClientResponse.Gone or ClientResponse.Unavailable } or { MetricResult: not IdempotencyResults.Executed })
+        Deliveries
+            .Where(row => row.Delivery is { ClientResponse: ClientResponse.Gone or ClientResponse.Unavailable }
+                or { MetricResult: not IdempotencyResults.Executed })
             .ShouldAllBe(row => row.Delivery.Problem != ResponseProblem.None);
 
     /// <summary>Finds every state that is reachable from the initial state, by a breadth-first search.</summary>

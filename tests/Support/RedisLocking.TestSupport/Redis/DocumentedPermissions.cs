@@ -26,7 +26,8 @@ public static partial class DocumentedPermissions
     }
 
     /// <summary>Returns all rules that the feature requires.</summary>
-    public static IReadOnlyList<string> GetRequiredRules(string feature) => feature == Mutexes ? GetRowRules(Mutexes) : [.. GetRowRules(Mutexes), .. GetRowRules(feature)];
+    public static IReadOnlyList<string> GetRequiredRules(string feature) =>
+        feature == Mutexes ? GetRowRules(Mutexes) : [.. GetRowRules(Mutexes), .. GetRowRules(feature)];
 
     [GeneratedRegex("ACL SETUSER locks on >password (?<rules>.+)", RegexOptions.ExplicitCapture)]
     private static partial Regex SetUserCommand();

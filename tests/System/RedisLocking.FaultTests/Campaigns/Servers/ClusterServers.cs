@@ -34,7 +34,8 @@ internal sealed class ClusterServers : CampaignServers
     /// </summary>
     public static async Task<CampaignServers> StartGuardedAsync() => new ClusterServers(await RedisCluster.StartWithAutomaticFailoverAsync(), isGuarded: true);
 
-    public override WorkerAccess Connect() => new(_cluster.ConnectionString) { SetsRestartHoldOff = HasRestartHoldOff, ReplicaAcks = HasRestartHoldOff ? 1 : 0 };
+    public override WorkerAccess Connect() =>
+        new(_cluster.ConnectionString) { SetsRestartHoldOff = HasRestartHoldOff, ReplicaAcks = HasRestartHoldOff ? 1 : 0 };
 
     public override async Task<IReadOnlyList<RedisServer>> GetPrimariesAsync()
     {

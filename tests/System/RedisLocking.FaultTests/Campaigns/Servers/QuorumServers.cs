@@ -38,7 +38,8 @@ internal sealed class QuorumServers : CampaignServers
     public override WorkerAccess Connect()
     {
         TcpProxy[] networks = [.. _servers.Select(server => TcpProxy.Start(server.Port))];
-        return new WorkerAccess(string.Join(';', networks.Select(network => network.Endpoint)), TrustedCertificateHash: null, networks) { SetsRestartHoldOff = true };
+        return new WorkerAccess(
+            string.Join(';', networks.Select(network => network.Endpoint)), TrustedCertificateHash: null, networks) { SetsRestartHoldOff = true };
     }
 
     public override Task<IReadOnlyList<RedisServer>> GetPrimariesAsync() => Task.FromResult(All);
