@@ -83,12 +83,12 @@ internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, I
         fence.OnTransactionStarting();
     }
 
-    private static Task? BeforeCommitAsync(DbContext? context, CancellationToken cancellationToken)
+    private static Task BeforeCommitAsync(DbContext? context, CancellationToken cancellationToken)
     {
         if (context is null)
-            return null;
+            return Task.CompletedTask;
 
         var state = ContextState.GetOrCreate(context);
-        return state.Fence?.BeforeCommitAsync(state.IsExposed, cancellationToken);
+        return state.Fence?.BeforeCommitAsync(state.IsExposed, cancellationToken) ?? Task.CompletedTask;
     }
 }
