@@ -19,10 +19,10 @@ public sealed class CompleteListTests
         using var locks = Open(redis.ConnectionString);
         var names = await HoldAsync(locks, 30);
         await using var client = await ConnectAsync(redis.ConnectionString);
-        using var lister = Open(client);
+        using var applicationClientLocks = Open(client);
 
         (await ListAsync(locks)).ShouldBe(names, ignoreOrder: true);
-        (await ListAsync(lister)).ShouldBe(names, ignoreOrder: true);
+        (await ListAsync(applicationClientLocks)).ShouldBe(names, ignoreOrder: true);
     }
 
     [Fact]
@@ -92,15 +92,15 @@ public sealed class CompleteListTests
             new VendorProfile("failover", topology, hasInfo ? [] : [VendorRule.Reject("INFO")]), withReplicas: true);
         using var locks = Open(redis.ConnectionString);
         var names = await HoldAsync(locks, 200);
-        var first = await locks.Administration.ListAsync(size: 64);
+        var firstPage = await locks.Administration.ListAsync(size: 64);
 
         await redis.FailOverAsync();
         foreach (var proxy in redis.Proxies)
             proxy.DropConnections();
         await Eventually.BecomesTrueAsync(() => locks.IsGrantingAsync(), "the new primary is found");
 
-        var remainingNames = await ListAsync(locks, first.Next.ShouldNotBeNull());
-        var found = first.Locks.Select(info => info.Name.Value).Union(remainingNames);
+        var remainingNames = await ListAsync(locks, firstPage.Next.ShouldNotBeNull());
+        var found = firstPage.Locks.Select(info => info.Name.Value).Union(remainingNames);
         found.Where(name => name.StartsWith("order:", StringComparison.Ordinal)).ShouldBe(names, ignoreOrder: true);
     }
 
@@ -120,6 +120,8 @@ public sealed class CompleteListTests
         await using var server = await RedisServer.StartAsync();
         using var locks = Open(server.ConnectionString);
         var names = await HoldAsync(locks, 200);
+
+        // Scan the first page as a released version does. Its cursor is "-." followed by the cursor of SCAN.
         var scan = await server.CliAsync("SCAN", "0", "MATCH", "locks:{*}", "COUNT", "50");
         var scanCursor = scan.Items[0].Text;
         var scannedNames = scan.Items[1].Texts.Select(key => key!["locks:{".Length..^1]);

@@ -68,6 +68,8 @@ public sealed class ForcedReleaseTests : DedicatedRedisTestBase
         var lease = await _peer.Locks.CreateLock(kind, Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = _peer.Locks.CreateConflictingLock(kind, Name).AcquireAsync(LongWait).AsTask();
         var other = _administrator.Locks.CreateConflictingLock(kind, Name).AcquireAsync(LongWait).AsTask();
+
+        // A waiter for a mutex that its own process holds waits in the local queue, so it has no queue entry in Redis.
         await Server.UntilQueuedAsync(Key, entries: kind == "mutex" ? 1 : 2);
 
         var forced = (await _administrator.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout()).ShouldNotBeNull();

@@ -25,6 +25,7 @@ public sealed class LegacyForcedReleaseTests : DedicatedRedisTestBase
         await using var administrator = await Server.ConnectAsync();
         await administrator.SendAsync("SELECT", database.ToString(CultureInfo.InvariantCulture));
 
+        // Simulate a forced release by the first release, which deletes the key and publishes a v1 message.
         await administrator.SendAsync("DEL", Key);
         await PublishLegacyMessageAsync(administrator, lease);
 
@@ -52,15 +53,15 @@ public sealed class LegacyForcedReleaseTests : DedicatedRedisTestBase
     public async Task Forced_release_publishes_a_message_that_the_first_release_can_parse()
     {
         await using var peer = await OpenAsync(database: 3);
-        await using var holder = await Server.ConnectAsync();
-        await holder.SendAsync("SUBSCRIBE", Channel);
+        await using var subscriber = await Server.ConnectAsync();
+        await subscriber.SendAsync("SUBSCRIBE", Channel);
         await using var lease = await peer.Locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         var forced = (await peer.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout()).ShouldNotBeNull();
 
         // A Pub/Sub message consists of its type, its channel, and its payload.
-        var currentMessage = (await holder.ReadAsync()).Texts[2]!;
-        var legacyMessage = (await holder.ReadAsync()).Texts[2]!;
+        var currentMessage = (await subscriber.ReadAsync()).Texts[2]!;
+        var legacyMessage = (await subscriber.ReadAsync()).Texts[2]!;
         currentMessage.ShouldBe($"v2 3 {forced.FencingToken} {Key}");
         currentMessage.Split(' ', 3)[0].ShouldNotBe("v1");
         var parts = legacyMessage.Split(' ', 3);

@@ -22,8 +22,8 @@ public sealed class ListTests : DedicatedRedisTestBase
     public async Task Listing_omits_keys_that_are_not_locks()
     {
         await using var lease = await _peer.Locks.Mutex("order:1").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = Task.Run(() => _peer.Locks.ReadLock("order:2").AcquireAsync(TimeSpan.Zero).AsTask());
-        await using var reader = await waiting.WithTestTimeout();
+        var acquiringReader = Task.Run(() => _peer.Locks.ReadLock("order:2").AcquireAsync(TimeSpan.Zero).AsTask());
+        await using var reader = await acquiringReader.WithTestTimeout();
         foreach (var key in (string[])["locks:{order:3}", "locks:{}", "locks:{order:4}:queue", "locks:order:5}", "other:{order:6}"])
             await Server.CliAsync("SET", key, "foreign");
 
@@ -69,9 +69,9 @@ public sealed class ListTests : DedicatedRedisTestBase
         await HoldAsync("many", 50_000);
         await using var lease = await _peer.Locks.Mutex("rare").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        var first = await Administration.ListAsync("rare").WithTestTimeout();
+        var firstPage = await Administration.ListAsync("rare").WithTestTimeout();
 
-        first.Next.ShouldNotBeNull();
+        firstPage.Next.ShouldNotBeNull();
         (await Administration.ListAllAsync("rare").ToArrayAsync()).Select(info => info.Name.Value).Distinct().ShouldBe(["rare"]);
     }
 
@@ -79,14 +79,19 @@ public sealed class ListTests : DedicatedRedisTestBase
     public async Task FindAsync_omits_expired_holders_that_have_not_been_removed_yet()
     {
         await using var liveLease = await _peer.Locks.Semaphore("smtp", 5).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+
+        // Add a holder that expired long ago. The score is its expiration time in Unix milliseconds.
         await Server.CliAsync("ZADD", "locks:{smtp}", "1", "v1/dead/1/aaaaaaaaaaaa/1s5");
 
         var found = (await Administration.FindAsync("smtp").WithTestTimeout()).ShouldNotBeNull();
 
-        (found.HolderCount, found.Permits, found.Type).ShouldBe((1, 5, LockType.Semaphore));
+        found.HolderCount.ShouldBe(1);
+        found.Permits.ShouldBe(5);
+        found.Type.ShouldBe(LockType.Semaphore);
         found.Holders.ShouldHaveSingleItem().LeaseId.ShouldBe(liveLease.LeaseId);
     }
 
+    // Writes the keys of held mutexes named "prefix:1" through "prefix:count" in one call.
     private async Task HoldAsync(string prefix, int count) => await Server.CliAsync(
         "EVAL",
         "for i = 1, ARGV[2] do redis.call('SET', 'locks:{' .. ARGV[1] .. ':' .. i .. '}', 'v1/web-1/12/aaaaaaaaaaaa/' .. i, 'PX', 3600000) end",

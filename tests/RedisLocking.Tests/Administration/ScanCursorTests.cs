@@ -26,6 +26,7 @@ public sealed class ScanCursorTests
     [Fact]
     public void Scan_completes_only_the_slots_that_the_node_owned_throughout_the_scan()
     {
+        // Slots 1, 2, and 3 are pending. The node's slots change between the pages, and it owns only slot 1 the whole time.
         var cursor = new ScanCursor(SlotSet.Create(1, 2, 3)).BeginSteps(CreateNode(1, 2))!.EndSteps("17", CreateNode(1, 2));
 
         cursor = ScanCursor.Parse(cursor.ToString()).BeginSteps(CreateNode(1, 3))!;

@@ -35,6 +35,8 @@ public sealed class ConfigurationReloadTests : IAsyncLifetime
 
         await password.ChangeAsync();
         host.Reload($"{key}={GetConnectionString(_server, password)}");
+
+        // Close the existing connections, so that the client must log in again.
         await _server.CliAsync("CLIENT", "KILL", "USER", RotatingPassword.User);
 
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "locks can be acquired again");
@@ -71,6 +73,8 @@ public sealed class ConfigurationReloadTests : IAsyncLifetime
         var locks = host.GetProvider();
 
         host.Reload($"{ConnectionStringKey}={other.ConnectionString}");
+
+        // A later reload must not repeat the warning.
         host.Reload("Unrelated=1");
 
         host.Log.Lines.ShouldHaveSingleItem().ShouldContain("changed the Redis connection string. Restart the application");

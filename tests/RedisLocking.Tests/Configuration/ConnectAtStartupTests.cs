@@ -83,7 +83,8 @@ public sealed class ConnectAtStartupTests(RedisServerFixture redis) : IAsyncDisp
             .AddKeyedRedisLocking("a", _ => Connect())
             .AddKeyedSingleton("a", Substitute.For<ILockProvider>()));
 
-        (_network.Accepted, isFactoryCalled).ShouldBe((0, false));
+        _network.Accepted.ShouldBe(0);
+        isFactoryCalled.ShouldBeFalse();
 
         IConnectionMultiplexer Connect()
         {
@@ -105,11 +106,12 @@ public sealed class ConnectAtStartupTests(RedisServerFixture redis) : IAsyncDisp
     [Tier.System]
     public async Task Blocking_connection_factory_does_not_prevent_startup()
     {
-        var started = new TaskCompletionSource<IConnectionMultiplexer>();
+        var connectionSource = new TaskCompletionSource<IConnectionMultiplexer>();
 
-        using var host = await StartAsync(services => services.AddRedisLocking(_ => started.Task.GetAwaiter().GetResult()));
+        using var host = await StartAsync(services => services.AddRedisLocking(_ => connectionSource.Task.GetAwaiter().GetResult()));
 
-        started.SetCanceled();
+        // The host has started although the factory can't return. Unblock the factory.
+        connectionSource.SetCanceled();
     }
 
     [Fact]

@@ -18,7 +18,10 @@ public sealed class ConnectionStringTests
         var options = ConnectionString.ParseOptions(text);
 
         GetServers(text).ShouldBe([server]);
-        (options.User, options.Password, options.Ssl, options.DefaultDatabase).ShouldBe((user, password, ssl, database));
+        options.User.ShouldBe(user);
+        options.Password.ShouldBe(password);
+        options.Ssl.ShouldBe(ssl);
+        options.DefaultDatabase.ShouldBe(database);
     }
 
     [Theory]

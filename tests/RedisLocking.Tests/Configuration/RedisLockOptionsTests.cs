@@ -85,6 +85,8 @@ public sealed class RedisLockOptionsTests
     {
         var options = new RedisLockOptions { ConnectionString = "localhost" };
         await using var locks = new RedisLockProvider(options);
+
+        // This TTL is invalid, but the provider has its own copy of the options.
         options.Ttl = TimeSpan.Zero;
 
         locks.Mutex("a").ShouldNotBeNull();

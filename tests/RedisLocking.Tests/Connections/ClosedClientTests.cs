@@ -11,12 +11,12 @@ public sealed class ClosedClientTests
     public async Task Provider_can_be_disposed_after_the_application_closes_its_connection()
     {
         await using var server = await RedisServer.StartAsync();
-        var application = await ConnectionMultiplexer.ConnectAsync(server.ConnectionString);
-        var locks = new RedisLockProvider(application);
+        var applicationClient = await ConnectionMultiplexer.ConnectAsync(server.ConnectionString);
+        var locks = new RedisLockProvider(applicationClient);
         await using (await locks.Mutex("used").AcquireAsync(TimeSpan.FromSeconds(30)))
             await UntilSubscribedAsync(server);
 
-        await application.CloseAsync();
+        await applicationClient.CloseAsync();
 
         await locks.DisposeAsync().AsTask().WithTestTimeout();
     }
@@ -27,12 +27,12 @@ public sealed class ClosedClientTests
     public async Task Error_for_a_disposed_application_client_includes_the_remedy(bool wasUsed)
     {
         await using var server = await RedisServer.StartAsync();
-        var application = await ConnectionMultiplexer.ConnectAsync(server.ConnectionString);
-        await using var locks = new RedisLockProvider(application);
+        var applicationClient = await ConnectionMultiplexer.ConnectAsync(server.ConnectionString);
+        await using var locks = new RedisLockProvider(applicationClient);
         if (wasUsed)
             await locks.Mutex("used").RunAsync(TimeSpan.FromSeconds(30), (_, _) => Task.CompletedTask);
 
-        await application.DisposeAsync();
+        await applicationClient.DisposeAsync();
 
         (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("a").TryAcquireAsync().AsTask())).Message.ShouldContain("set ConnectionString");
     }
@@ -41,14 +41,16 @@ public sealed class ClosedClientTests
     public async Task Observer_is_notified_of_provider_disposal_even_if_the_connection_was_closed_first()
     {
         await using var server = await RedisServer.StartAsync();
-        var application = await ConnectionMultiplexer.ConnectAsync(server.ConnectionString);
-        var locks = new RedisLockProvider(application);
+        var applicationClient = await ConnectionMultiplexer.ConnectAsync(server.ConnectionString);
+        var locks = new RedisLockProvider(applicationClient);
         await using var changes = locks.Election("billing").ObserveAsync().GetAsyncEnumerator();
+
+        // Read the initial state, so that the next read waits for a change.
         (await changes.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
         await UntilSubscribedAsync(server);
 
         var next = changes.MoveNextAsync().AsTask();
-        await application.CloseAsync();
+        await applicationClient.CloseAsync();
         await locks.DisposeAsync().AsTask().WithTestTimeout();
 
         (await Should.ThrowAsync<LockUnavailableException>(() => next.WithTestTimeout())).Message.ShouldContain("The provider was closed");

@@ -12,6 +12,8 @@ public sealed class ConnectionLogTests
     {
         await using var server = await RedisServer.StartAsync();
         using var log = new RecordedLog(LogLevel.Information);
+
+        // A provider's first connection must not be logged as restored.
         for (var provider = 0; provider < 10; provider++)
             await UseProviderAsync();
         log.Count("is restored").ShouldBe(0);

@@ -46,6 +46,8 @@ public sealed class EvictionWarningTests : IDisposable
     public async Task Eviction_warning_is_reported_if_the_server_hides_its_memory_limit()
     {
         await using var server = await StartAsync("volatile-lru", "0");
+
+        // The proxy renames the maxmemory field in INFO replies, so the provider can't detect that the server has no limit.
         await using var proxy = ReplyEdits.StartProxy(server.Port, ("\nmaxmemory:", "\nsomething:"));
         await using var locks = Open(proxy.Endpoint);
 
@@ -89,6 +91,8 @@ public sealed class EvictionWarningTests : IDisposable
         await UntilWarnedAsync(locks);
 
         await server.CliAsync("CONFIG", "SET", "maxmemory-policy", "noeviction");
+
+        // The result of the eviction check is cached for 30 seconds.
         time.Advance(TimeSpan.FromSeconds(30));
 
         (await GetEvictionWarningAsync(locks).WithTestTimeout()).ShouldBeNull();

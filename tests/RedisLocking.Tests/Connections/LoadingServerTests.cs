@@ -23,6 +23,8 @@ public sealed class LoadingServerTests
         var loading = server.CliAsync("DEBUG", "RELOAD");
         await Eventually.BecomesTrueAsync(async () => !await locks.CanLockAsync(), "the server is loading");
         await locks.UntilUnavailableAsync("Redis is loading the dataset");
+
+        // A later call must still report the cause.
         await locks.UntilUnavailableAsync("Redis is loading the dataset");
 
         log.Lines.Where(line => line.Contains("failed: Loading", StringComparison.Ordinal)).ShouldBeEmpty();

@@ -59,6 +59,7 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
         await using var locks = Open(options => options.OperationDeadline = TimeSpan.FromMilliseconds(500));
         await Eventually.BecomesTrueAsync(() => locks.CanLockAsync(), "the provider is connected");
 
+        // The proxy represents the DNS name. It still points to the previous primary when the clients reconnect, and is updated only later.
         await _redis.SwapRolesAsync();
         await _redis.InitialPrimary.CliAsync("CLIENT", "KILL", "TYPE", "normal");
         await _redis.InitialPrimary.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
@@ -107,6 +108,8 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
     {
         await using var observer = Open();
         await using var changes = observer.Election("e").ObserveAsync().GetAsyncEnumerator();
+
+        // Read the initial state, so that the next read waits for a change.
         (await changes.MoveNextAsync().WithTestTimeout()).ShouldBeTrue();
 
         await _redis.FailoverWithStaleReplicaAsync();
@@ -122,8 +125,8 @@ public sealed class OneNameFailoverTests : IAsyncLifetime
     public async Task Spare_client_follows_a_main_client_that_reconnected_to_the_new_primary()
     {
         await using var connection = Clients.Connect(_redis.Proxy.Endpoint);
-        var first = await connection.OpenAsync();
-        var id = (long)await first.GetDatabase().ExecuteAsync("CLIENT", "ID");
+        var mainClient = await connection.OpenAsync();
+        var id = (long)await mainClient.GetDatabase().ExecuteAsync("CLIENT", "ID");
         await connection.UntilSpareReachesAsync(_redis.InitialPrimary);
 
         await _redis.FailoverAsync();

@@ -98,7 +98,7 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
     public async Task Spare_client_is_replaced_if_only_its_login_is_rejected()
     {
         await using var connection = Clients.Connect(ConnectionString, new ClientCredentials(PasswordFile: null, UseCurrentPassword(_password)));
-        var first = await connection.OpenAsync();
+        var mainClient = await connection.OpenAsync();
         await connection.UntilSpareReachesAsync(_server);
         var spare = connection.Spare!.ConnectedClient!;
         var id = (long)await spare.GetDatabase().ExecuteAsync("CLIENT", "ID");
@@ -107,7 +107,7 @@ public sealed class RotatingPasswordTests : IAsyncLifetime
         await _server.KillConnectionAsync($"id={id}");
 
         await Eventually.BecomesTrueAsync(() => connection.Spare.ConnectedClient is { } next && next != spare, "another spare client is connected");
-        connection.Current.ShouldBeSameAs(first);
+        connection.Current.ShouldBeSameAs(mainClient);
     }
 
     [Fact]

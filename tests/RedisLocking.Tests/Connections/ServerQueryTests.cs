@@ -14,6 +14,7 @@ public sealed class ServerQueryTests
     [Fact]
     public async Task Query_returns_its_reply_even_if_a_starved_pool_runs_the_timeout_first()
     {
+        // This continuation is registered before the query's, so the timeout elapses after the reply has arrived but before it's processed.
         var timeout = _call.Task.ContinueWith(
             _ => _time.Advance(ServerQuery.ReplyTimeout), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         var query = SendAsync();

@@ -54,12 +54,12 @@ public sealed class UnknownOutcomeTests : LostReplyTestBase
         await using var client = await ConnectAsync();
         var clock = new MonotonicClock(new ManualTime());
         var sent = 0;
-        var counted = UnreliableClient.Intercept(client, reply =>
+        var countingClient = UnreliableClient.Intercept(client, reply =>
         {
             sent++;
             return reply;
         });
-        await using var connection = RedisConnection.FromClient(counted, clock, NullLogger.Instance);
+        await using var connection = RedisConnection.FromClient(countingClient, clock, NullLogger.Instance);
         await connection.OpenAsync();
         var runner = new ScriptRunner(connection, new KeySpace("locks"), clock);
 

@@ -8,6 +8,7 @@ namespace RedisLocking.Tests.Connections;
 [Tier.System]
 public sealed class UnrecognizedClusterTests : IAsyncLifetime
 {
+    // The proxy renames the redis_mode field, and makes the server report more than one database.
     private readonly TcpProxy _proxy = ReplyEdits.StartProxy(serverPort: 0, ("redis_mode:", "other_mode:"), ("databases\r\n$1\r\n1", "databases\r\n$1\r\n9"));
     private RedisServer _node = null!;
 

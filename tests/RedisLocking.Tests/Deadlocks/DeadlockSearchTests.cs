@@ -47,6 +47,7 @@ public sealed class DeadlockSearchTests
         await using var locks = new RedisLockProvider(CreateOptions(server.ConnectionString), meterFactory: meters);
         var semaphore = locks.Semaphore("smtp", 1);
 
+        // The caller waits for the only permit, which it already holds. The second round shows that detection survived the exception.
         for (var deadlock = 0; deadlock < 2; deadlock++)
             (await semaphore.RunAsync(LongWait, (_, ct) => semaphore.TryAcquireAsync(LongWait, ct).AsTask()).WithTestTimeout()).ShouldBeNull();
     }
@@ -63,7 +64,7 @@ public sealed class DeadlockSearchTests
         var options = CreateOptions(server.ConnectionString);
         options.Deadlocks = new() { Detect = wait != "does not search", SearchAfter = wait == "is short" ? LongWait / 2 : SearchAfter };
         await using var locks = new RedisLockProvider(options);
-        var working = await HoldingFlow.StartAsync(() => locks.Mutex("b").AcquireAsync(LongWait));
+        var otherHolder = await HoldingFlow.StartAsync(() => locks.Mutex("b").AcquireAsync(LongWait));
         var holdsAnotherLock = wait is "is short" or "does not search";
         await using var held = holdsAnotherLock ? await locks.Mutex("a").AcquireAsync(LongWait) : null;
 
@@ -72,8 +73,10 @@ public sealed class DeadlockSearchTests
 
         var requested = wait == "is for the first of multiple locks" ? locks.AllOf("b", "c") : locks.Mutex("b");
         var waiting = requested.AcquireAsync(LongWait).AsTask();
+
+        // Wait long enough for a search to start if this wait could be a victim.
         await Task.Delay(8 * SearchAfter);
-        await working.DisposeAsync();
+        await otherHolder.DisposeAsync();
         await (await waiting.WithTestTimeout()).DisposeAsync();
 
         var commands = (await server.CliAsync("SLOWLOG", "GET", "128")).ToString();
@@ -85,6 +88,8 @@ public sealed class DeadlockSearchTests
     public async Task Deadlock_detection_skips_unreadable_reports()
     {
         await using var server = await RedisServer.StartAsync();
+
+        // The score is the expiration time of a report, which is far in the future here.
         foreach (var member in new[] { "text", "p {", "p []", """p {"version":2}""", """p {"version":1,"waits":[{"id":1,"lock":""}]}""" })
             await server.CliAsync("ZADD", ReportsKey, "9000000000000", member);
 
@@ -96,6 +101,8 @@ public sealed class DeadlockSearchTests
     {
         await using var server = await RedisServer.StartAsync();
         using var log = new RecordedLog(LogLevel.Warning);
+
+        // The reports are a sorted set, so every search fails while the key holds a string.
         await server.CliAsync("SET", ReportsKey, "of another program");
 
         var deadlock = ShouldHaveOneVictimAsync(() => new RedisLockProvider(CreateOptions(server.ConnectionString), loggerFactory: log));
@@ -135,6 +142,8 @@ public sealed class DeadlockSearchTests
     {
         await using RedisServer a = await RedisServer.StartAsync(), b = await RedisServer.StartAsync(), c = await RedisServer.StartAsync();
         var servers = new[] { a, b, c }.OrderBy(server => server.Endpoint, StringComparer.Ordinal).ToList();
+
+        // The reports are a sorted set, so the first server rejects every search while the key holds a string.
         await servers[0].CliAsync("SET", ReportsKey, "of another program");
         await using (var first = Open())
             await first.InitializeAsync();

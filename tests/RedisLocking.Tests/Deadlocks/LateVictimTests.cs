@@ -22,6 +22,8 @@ public sealed class LateVictimTests
         var (wait, blocker) = await CreateCycleAsync(server, locks, LateRule, LongWait);
 
         await Eventually.BecomesTrueAsync(() => log.Count("a caller in process 412 on web-1 holds 'b' and waits for 'a'") > 0, "the cycle is logged");
+
+        // Let the cycle persist, so that a duplicate log entry or a victim would have time to appear.
         await Task.Delay(TimeSpan.FromSeconds(1));
         await blocker.DisposeAsync();
 

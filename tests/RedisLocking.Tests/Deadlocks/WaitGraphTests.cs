@@ -43,7 +43,9 @@ public sealed class WaitGraphTests
         var cycle = FindCycles(CreateWait(1, "a", "b", rule: VictimRule.Late, isTry: true), CreateWait(2, "b", "a", rule: VictimRule.Late, due: 200))
             .ShouldHaveSingleItem();
 
-        (cycle.Victim.Id.Number, cycle.Due.TotalSeconds, cycle.IsDue(Now)).ShouldBe((1, 200, false));
+        cycle.Victim.Id.Number.ShouldBe(1);
+        cycle.Due.TotalSeconds.ShouldBe(200);
+        cycle.IsDue(Now).ShouldBeFalse();
     }
 
     [Theory]
@@ -69,7 +71,8 @@ public sealed class WaitGraphTests
     {
         var cycle = FindCycles(CreateWait(1, "a", "b", due: 300), CreateWait(2, "b", "a", rule: VictimRule.Late, isTry: true, due: 200)).ShouldHaveSingleItem();
 
-        (cycle.Victim.Id.Number, cycle.IsDue(Now)).ShouldBe((1, true));
+        cycle.Victim.Id.Number.ShouldBe(1);
+        cycle.IsDue(Now).ShouldBeTrue();
     }
 
     [Fact]
@@ -80,21 +83,21 @@ public sealed class WaitGraphTests
     public void Victims_in_random_graphs_are_necessary_and_sufficient_for_all_other_waits_to_finish()
     {
         var random = new Random(34);
-        var victims = 0;
+        var victimCount = 0;
         for (var round = 0; round < 500; round++)
         {
             var waits = Enumerable.Range(1, 8).Select(id => CreateRandomWait(random, id)).ToArray();
             random.Shuffle(waits);
 
-            var chosen = WaitGraph.FindCycles(waits, Now).Select(cycle => cycle.Victim).ToList();
+            var victims = WaitGraph.FindCycles(waits, Now).Select(cycle => cycle.Victim).ToList();
 
-            FindUnfinished([.. waits.Except(chosen)]).ShouldBeEmpty();
-            foreach (var victim in chosen)
-                FindUnfinished([.. waits.Except(chosen), victim]).ShouldContain(victim);
-            victims += chosen.Count;
+            FindUnfinished([.. waits.Except(victims)]).ShouldBeEmpty();
+            foreach (var victim in victims)
+                FindUnfinished([.. waits.Except(victims), victim]).ShouldContain(victim);
+            victimCount += victims.Count;
         }
 
-        victims.ShouldBeGreaterThan(100);
+        victimCount.ShouldBeGreaterThan(100);
     }
 
     private static WaitRecord CreateRandomWait(Random random, int id)

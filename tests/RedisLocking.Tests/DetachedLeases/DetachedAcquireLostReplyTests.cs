@@ -41,7 +41,7 @@ public sealed class DetachedAcquireLostReplyTests : LostReplyTestBase
     {
         var holders = 0;
         var lastToken = 0L;
-        var total = 0;
+        var acquisitionCount = 0;
         await Task.WhenAll(Enumerable.Range(0, 16).Select(async number =>
         {
             var locks = number % 2 == 0 ? Peer.Locks : Others.Locks;
@@ -62,7 +62,7 @@ public sealed class DetachedAcquireLostReplyTests : LostReplyTestBase
             }
         })).WaitAsync(TimeSpan.FromMinutes(2));
 
-        total.ShouldBe(16 * 50);
+        acquisitionCount.ShouldBe(16 * 50);
         await Server.UntilNothingIsLeftAsync();
 
         async Task HoldAsync(FencingToken token)
@@ -70,7 +70,7 @@ public sealed class DetachedAcquireLostReplyTests : LostReplyTestBase
             Interlocked.Increment(ref holders).ShouldBe(1);
             token.Value.ShouldBeGreaterThan(lastToken);
             lastToken = token.Value;
-            total++;
+            acquisitionCount++;
             await Task.Yield();
             Interlocked.Decrement(ref holders);
         }

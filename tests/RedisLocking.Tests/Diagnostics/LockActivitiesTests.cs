@@ -55,9 +55,9 @@ public sealed class LockActivitiesTests(RedisServerFixture redis)
             Sample = (ref _) => ActivitySamplingResult.AllDataAndRecorded,
         };
         ActivitySource.AddActivityListener(listener);
-        await using var first = Providers.Open(redis.Server, options => options.KeyPrefix = prefix);
-        await using var second = Providers.Open(redis.Server, options => options.KeyPrefix = prefix);
-        await (await second.Mutex("connect").AcquireAsync(TimeSpan.Zero)).DisposeAsync();
+        await using var holderLocks = Providers.Open(redis.Server, options => options.KeyPrefix = prefix);
+        await using var waiterLocks = Providers.Open(redis.Server, options => options.KeyPrefix = prefix);
+        await (await waiterLocks.Mutex("connect").AcquireAsync(TimeSpan.Zero)).DisposeAsync();
         Activity? waiterSpan = null;
         using var waiterSpanListener = new ActivityListener
         {
@@ -72,11 +72,13 @@ public sealed class LockActivitiesTests(RedisServerFixture redis)
         ActivitySource.AddActivityListener(waiterSpanListener);
 
         var holderSpan = source.StartActivity("the holder's request").ShouldNotBeNull();
-        var lease = await first.Mutex(name).AcquireAsync(TimeSpan.Zero);
+        var lease = await holderLocks.Mutex(name).AcquireAsync(TimeSpan.Zero);
         holderSpan.Stop();
+
+        // The waiter must not inherit the holder's trace from this async flow.
         Activity.Current = null;
         await UntilTracedAsync(prefix, name);
-        var next = second.Mutex(name).AcquireAsync(TimeSpan.FromMinutes(5)).AsTask();
+        var next = waiterLocks.Mutex(name).AcquireAsync(TimeSpan.FromMinutes(5)).AsTask();
         await Eventually.BecomesTrueAsync(async () => (await redis.Server.CliAsync("EXISTS", $"{prefix}:{{{name}}}:queue")).Number == 1, "a caller is waiting");
         await lease.DisposeAsync();
         var nextLease = await next.WithTestTimeout();

@@ -30,6 +30,7 @@ public sealed class LockMetricsTests : IAsyncLifetime
     [Fact]
     public async Task Acquisitions_waits_holds_and_leases_held_are_measured_by_result()
     {
+        // Produce each result once: granted, conflict, canceled, and finally unavailable.
         var lease = await _locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
         _measured.Sum("redislocking.leases.held", MutexTag).ShouldBe(1);
         (await _locks.Mutex("a").TryAcquireAsync()).ShouldBeNull();
@@ -62,6 +63,7 @@ public sealed class LockMetricsTests : IAsyncLifetime
     [Fact]
     public async Task A_lost_lease_is_counted_once_with_its_reason()
     {
+        // Lose one lease for each reason: Redis rejects its renewal, MaxHold elapses, or it expires while Redis is paused.
         var deleted = await _locks.Mutex("deleted").AcquireAsync(TimeSpan.Zero);
         await _server.CliAsync("DEL", "locks:{deleted}");
         await deleted.UntilLostAsync(TimeSpan.FromSeconds(20));
@@ -90,8 +92,12 @@ public sealed class LockMetricsTests : IAsyncLifetime
 
         await lease.RenewAsync();
         await lease.ReleaseAsync();
+
+        // The lease has been released, so Redis rejects the second renewal and the second release.
         await lease.RenewAsync();
         await lease.ReleaseAsync();
+
+        // Without a server, both calls are counted as "unavailable".
         await _server.KillAsync();
         await Task.WhenAll(Should.ThrowAsync<LockUnavailableException>(() => lease.RenewAsync().AsTask()),
             Should.ThrowAsync<LockUnavailableException>(() => lease.ReleaseAsync().AsTask()));

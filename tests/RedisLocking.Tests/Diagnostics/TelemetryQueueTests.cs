@@ -38,6 +38,7 @@ public sealed class TelemetryQueueTests : IDisposable
             excess: 7);
         await metrics.FlushAsync().WithTestTimeout();
 
+        // Every decrement is counted: the one that blocked the listener, a full queue, and the excess of seven.
         _application.Measured.Sum("redislocking.leases.held", "redislocking.lock.kind=mutex").ShouldBe(-(TelemetryQueue.Capacity + 8));
         _application.Measured.Count("redislocking.hold.duration", "redislocking.lock.kind=mutex").ShouldBeInRange(1, TelemetryQueue.Capacity);
     }

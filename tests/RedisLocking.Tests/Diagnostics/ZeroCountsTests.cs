@@ -21,15 +21,15 @@ public sealed class ZeroCountsTests(RedisServerFixture redis)
     public void Listener_that_starts_after_the_provider_receives_zero_for_each_counter_series(string counter, string? tag, string values)
     {
         using var factory = new Measurements();
-        using var unused = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString }, meterFactory: factory);
-        using var late = new Measurements(factory);
+        using var locks = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString }, meterFactory: factory);
+        using var lateListener = new Measurements(factory);
 
         Collect(factory);
 
         var name = $"redislocking.{counter}";
-        late.Tags(name).ShouldBe(Kinds.SelectMany(kind => values.Split(' ').Select(value => FormatTags(kind, tag, value))), ignoreOrder: true);
-        late.Tags(name).SelectMany(tags => late.Values(name, tags)).ShouldAllBe(value => value == 0);
-        late.Values("redislocking.sweeps", "").ShouldBe([0]);
+        lateListener.Tags(name).ShouldBe(Kinds.SelectMany(kind => values.Split(' ').Select(value => FormatTags(kind, tag, value))), ignoreOrder: true);
+        lateListener.Tags(name).SelectMany(tags => lateListener.Values(name, tags)).ShouldAllBe(value => value == 0);
+        lateListener.Values("redislocking.sweeps", "").ShouldBe([0]);
     }
 
     private static string FormatTags(string kind, string? tag, string value) => tag is null

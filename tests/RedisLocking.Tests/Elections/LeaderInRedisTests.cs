@@ -26,9 +26,13 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
 
         (await Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token", LockKey, LeaderKey], ignoreOrder: true);
         (await Server.CliAsync("GET", LockKey)).Text.ShouldBe(leadership.LeaseId);
+
+        // The suffix "e" marks the lease ID of a leader.
         leadership.LeaseId.ShouldEndWith("e");
         (await Server.CliAsync("HMGET", LeaderKey, "id", "token", "value", "revision"))
             .Texts.ShouldBe([leadership.LeaseId, $"{leadership.FencingToken}", "server-1", "1"]);
+
+        // The hash outlives the lock by another TTL, which is 30 seconds by default.
         (await Server.CliAsync("PTTL", LeaderKey)).Number.ShouldBeInRange(50_000, 60_000);
     }
 
@@ -66,6 +70,7 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         // Shorten the TTL, so that a check that rewrote the key would increase it again.
         await Server.CliAsync("PEXPIRE", LockKey, "1800000");
 
+        // A leader checks its leadership once per second.
         await Task.Delay(2500);
 
         leadership.ThrowIfLost();
@@ -129,9 +134,9 @@ public sealed class LeaderInRedisTests(RedisServerFixture redis)
         await using var leadership = await locks.Election("billing").CampaignAsync("1").WithTestTimeout();
         await leadership.ProclaimAsync("2").AsTask().WithTestTimeout();
 
-        var late = await RunProclaimScriptAsync(leadership.LeaseId, leadership.FencingToken, revision: 1, value: "1");
+        var lateReply = await RunProclaimScriptAsync(leadership.LeaseId, leadership.FencingToken, revision: 1, value: "1");
 
-        late.Number.ShouldBe(1);
+        lateReply.Number.ShouldBe(1);
         (await locks.Election("billing").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("2");
     }
 

@@ -32,6 +32,7 @@ public sealed class ObservingTests
         await using var changes = Observe(locks);
         (await ReadNextLeaderAsync(changes)).ShouldBeNull();
 
+        // Write the keys of a leader that has no process to renew them.
         await server.CliAsync("SET", LockKey, "v1/gone/1/random/1e");
         await server.CliAsync("HSET", LockKey + ":leader", "id", "v1/gone/1/random/1e", "token", "5", "since", "1", "revision", "1", "value", "a");
         (await ReadNextLeaderAsync(changes))!.Value.ShouldBe("a");
@@ -60,10 +61,11 @@ public sealed class ObservingTests
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(server, options => options.OperationDeadline = TimeSpan.FromMilliseconds(500));
         await using var others = Providers.Open(server);
-        var before = await others.Election("billing").CampaignAsync("before").WithTestTimeout();
+        var previousLeader = await others.Election("billing").CampaignAsync("before").WithTestTimeout();
         await using var changes = Observe(locks);
         (await ReadNextLeaderAsync(changes))!.Value.ShouldBe("before");
 
+        // The outage lasts longer than the observer's operation deadline.
         await server.KillAsync();
         await Task.Delay(TimeSpan.FromSeconds(1));
         await server.RestartAsync();
@@ -74,7 +76,7 @@ public sealed class ObservingTests
         var change = await ReadNextLeaderAsync(changes);
         change ??= await ReadNextLeaderAsync(changes);
         change!.Value.ShouldBe("after");
-        change.FencingToken.ShouldBeGreaterThan(before.FencingToken);
+        change.FencingToken.ShouldBeGreaterThan(previousLeader.FencingToken);
     }
 
     [Fact]
@@ -85,13 +87,15 @@ public sealed class ObservingTests
         await server.KillAsync();
         await using var locks = Providers.Open(server, options => options.OperationDeadline = TimeSpan.FromMilliseconds(500));
         await using var changes = Observe(locks);
-        var first = ReadNextLeaderAsync(changes);
+        var firstRead = ReadNextLeaderAsync(changes);
+
+        // The read must remain pending for longer than the operation deadline.
         await Task.Delay(TimeSpan.FromSeconds(1));
-        first.IsCompleted.ShouldBeFalse();
+        firstRead.IsCompleted.ShouldBeFalse();
 
         await server.RestartAsync();
 
-        (await first).ShouldBeNull();
+        (await firstRead).ShouldBeNull();
     }
 
     [Fact]

@@ -38,8 +38,8 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
     public async Task A_thousand_observers_make_as_few_Redis_calls_as_one()
     {
         var first = await ObserveAsync("a");
-        var calls = _proxy.ScriptCalls;
-        var subscriptions = await CountCallsAsync("subscribe");
+        var callsBefore = _proxy.ScriptCalls;
+        var subscriptionsBefore = await CountCallsAsync("subscribe");
         _proxy.HoldReplies();
         var others = Enumerable.Range(0, 999).Select(_ => ObserveAsync("a")).ToList();
         _proxy.PassReplies();
@@ -56,8 +56,8 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         }
 
         // Expect one or two reads for the new observers, one for each round, and one more if the client reports its second connection late.
-        (_proxy.ScriptCalls - calls).ShouldBeInRange(7, 9);
-        (await CountCallsAsync("subscribe")).ShouldBe(subscriptions);
+        (_proxy.ScriptCalls - callsBefore).ShouldBeInRange(7, 9);
+        (await CountCallsAsync("subscribe")).ShouldBe(subscriptionsBefore);
     }
 
     [Fact]
@@ -93,10 +93,11 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         _proxy.PassReplies();
 
         await using var joined = await late;
-        var first = await Should.ThrowAsync<LockUnavailableException>(next);
-        var second = await Should.ThrowAsync<LockUnavailableException>(ReadNextValueAsync(slow));
-        (first.IsOtherKind, second.IsOtherKind).ShouldBe((true, true));
-        first.ShouldNotBeSameAs(second);
+        var waitingFailure = await Should.ThrowAsync<LockUnavailableException>(next);
+        var slowFailure = await Should.ThrowAsync<LockUnavailableException>(ReadNextValueAsync(slow));
+        waitingFailure.IsOtherKind.ShouldBeTrue();
+        slowFailure.IsOtherKind.ShouldBeTrue();
+        waitingFailure.ShouldNotBeSameAs(slowFailure);
     }
 
     [Fact]
@@ -155,6 +156,8 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         await using var slow = await ObserveAsync("a");
         await SetLeaderSilentlyAsync("b");
         await using var fast = await ObserveAsync("b");
+
+        // Simulate an outage by denying scripts, so that the next read fails.
         await Server.CliAsync("ACL", "SETUSER", "default", "-evalsha");
         await NotifyAsync();
         await Eventually.BecomesTrueAsync(() => _log.Count("is currently unknown") == 1, "the failed read was logged");
@@ -215,7 +218,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
     [Fact]
     public async Task Resources_are_released_when_the_last_observer_leaves()
     {
-        var name = await Task.Run(async () =>
+        var nameReference = await Task.Run(async () =>
         {
             // Copy the string, because a literal is interned and can't be collected.
             LockName billing = new string("billing");
@@ -228,7 +231,7 @@ public sealed class SharedObservingTests : DedicatedRedisTestBase
         });
 
         // The reader, its timer, and its subscription would each keep the name alive.
-        await UntilCollectedAsync(name);
+        await UntilCollectedAsync(nameReference);
         await Eventually.BecomesTrueAsync(
             async () => (await Server.CliAsync("PUBSUB", "NUMSUB", Channel)).Items[1].Number == 0, "the subscription was removed");
     }

@@ -32,6 +32,8 @@ public sealed class FailbackTests : IAsyncLifetime
         await locks.InitializeAsync().WithTestTimeout();
         await TakeOverAsync(_b, from: _a);
         await using var unreplicatedLease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+
+        // An acquire attempt on B writes B's own hold-off marker, which A then replicates.
         if (isOtherServerUsed)
             await ShouldBeHeldOffAsync(_b);
 
@@ -39,6 +41,8 @@ public sealed class FailbackTests : IAsyncLifetime
 
         await ShouldBeHeldOffAsync(_a);
         (await _a.CliAsync("EXISTS", "locks:token:member")).Number.ShouldBe(0, "earlier releases check only this key");
+
+        // After the hold-off, the first call admits the server. The second verifies that it remains a member.
         await ExpireHoldOffAsync(_a);
         await AcquireAndReleaseAsync(_a);
         await AcquireAndReleaseAsync(_a);
@@ -47,6 +51,7 @@ public sealed class FailbackTests : IAsyncLifetime
     [Fact]
     public async Task Hold_off_that_expired_before_the_failover_does_not_apply_after_the_failback()
     {
+        // The first attempt on an unused server starts a hold-off. B then replicates A's expired marker, before a call admits A.
         await ShouldBeHeldOffAsync(_a);
         await ExpireHoldOffAsync(_a);
         await TakeOverAsync(_b, from: _a);
@@ -65,10 +70,12 @@ public sealed class FailbackTests : IAsyncLifetime
         await locks.InitializeAsync().WithTestTimeout();
         var idAfterPromotion = await GetReplicationFieldAsync(_a, "master_replid");
 
+        // A primary without replicas changes its replication ID when it frees its backlog.
         await _a.CliAsync("CONFIG", "SET", "repl-backlog-ttl", "1");
         await Eventually.BecomesTrueAsync(async () => await GetReplicationFieldAsync(_a, "master_replid") != idAfterPromotion, "the backlog is freed");
         await AcquireAndReleaseAsync(_a);
 
+        // It changes the ID again when a replica connects and it creates a new backlog.
         var idAfterBacklogFreed = await GetReplicationFieldAsync(_a, "master_replid");
         await ReplicateAsync(_b, _a);
         (await GetReplicationFieldAsync(_a, "master_replid")).ShouldNotBe(idAfterBacklogFreed);
@@ -80,11 +87,13 @@ public sealed class FailbackTests : IAsyncLifetime
     {
         await TakeOverAsync(_a, from: _b);
         var runId = RedisInfo.ParseFields(await _a.CliAsync("INFO", "server"))["run_id"];
-        await _a.CliAsync("MSET", "locks:token", "5", "locks:token:member", runId);
+        await AdmitAsEarlierReleaseAsync(_a, runId);
 
         await AcquireAndReleaseAsync(_a);
 
         (await _a.CliAsync("GET", "locks:token:member")).Text.ShouldBe(runId);
+
+        // A later failback must still start a hold-off.
         await TakeOverAsync(_b, from: _a);
         await TakeOverAsync(_a, from: _b);
         await ShouldBeHeldOffAsync(_a);
@@ -113,6 +122,10 @@ public sealed class FailbackTests : IAsyncLifetime
             },
             "the replica has the data");
     }
+
+    /// <summary>Writes the token counter and the member marker as earlier releases do. They write no promotion marker.</summary>
+    private static async Task AdmitAsEarlierReleaseAsync(RedisServer server, string runId) =>
+        await server.CliAsync("MSET", "locks:token", "5", "locks:token:member", runId);
 
     private static async Task<string> GetReplicationFieldAsync(RedisServer server, string field) =>
         RedisInfo.ParseFields(await server.CliAsync("INFO", "replication"))[field];

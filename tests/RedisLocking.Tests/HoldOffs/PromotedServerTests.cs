@@ -25,6 +25,7 @@ public sealed class PromotedServerTests
         lease.ThrowIfLost();
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
+        // Initializing the server ends its hold-off.
         await others.InitializeAsync().WithTestTimeout();
         await using var after = await others.Mutex("order:42").AcquireAsync(TimeSpan.FromSeconds(30)).WithTestTimeout();
         after.FencingToken.ShouldBeGreaterThan(lease.FencingToken);

@@ -35,6 +35,8 @@ public sealed class RestartHoldOffTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = await OpenInitializedAsync(server);
+
+        // Initializing the server a second time must change nothing.
         await locks.InitializeAsync().WithTestTimeout();
 
         foreach (var distributedLock in CreateEveryKind(locks))
@@ -48,6 +50,8 @@ public sealed class RestartHoldOffTests
         await using var locks = await OpenInitializedAsync(server);
         await using var holder = await locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await using var writer = await locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+
+        // Without its member marker, the server is held off although it still has the locks.
         await server.CliAsync("DEL", "locks:token:member");
 
         await using var reader = await writer.DowngradeAsync().WithTestTimeout();
@@ -159,6 +163,8 @@ public sealed class RestartHoldOffTests
                 await (await waiting).DisposeAsync();
             else
                 waiting.Exception!.InnerException.ShouldBeOfType<LockUnavailableException>();
+
+            // Ensure that the server is admitted again before the next round.
             await (await others.Mutex("c").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
         }
     }

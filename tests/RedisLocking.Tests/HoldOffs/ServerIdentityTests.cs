@@ -123,14 +123,14 @@ public sealed class ServerIdentityTests : IAsyncLifetime
         server.IsConnected.Returns(true);
         server.ExecuteAsync("INFO").ReturnsForAnyArgs(RedisResult.Create((RedisValue)info));
         var runner = new ScriptRunner(RedisConnection.FromClient(client, clock, NullLogger.Instance), new KeySpace("locks"), clock);
-        var withoutInfo = RedisScript.LoadGranting(HoldOffDuration, "HoldOffs/firstuse.lua");
-        await using var real = await ConnectionMultiplexer.ConnectAsync(_redis.ConnectionString);
+        var script = RedisScript.LoadGranting(HoldOffDuration, "HoldOffs/firstuse.lua");
+        await using var realClient = await ConnectionMultiplexer.ConnectAsync(_redis.ConnectionString);
 
         var failure = await Should.ThrowAsync<StoreFailure>(() => runner.Identity.RunAsync(
             client,
             "locks:token",
             [],
-            arguments => real.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(withoutInfo, ["locks:token"], arguments)),
+            arguments => realClient.GetDatabase().ExecuteAsync("EVAL", ScriptRunner.GetEvalArguments(script, ["locks:token"], arguments)),
             clock.Now + ReplyTimeout));
 
         failure.Message.ShouldContain("INFO has no run_id");

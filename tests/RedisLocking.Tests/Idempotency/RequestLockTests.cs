@@ -77,6 +77,8 @@ public sealed class RequestLockTests(RedisServerFixture redis) : IAsyncLifetime
         await using var lease = (await TryAcquireAsync(Records)).Lease.ShouldNotBeNull();
 
         (await _others.Mutex("key").TryAcquireAsync()).ShouldBeNull();
+
+        // The lock has the default TTL of 30 seconds, whereas the record is retained for a day.
         (await redis.Server.CliAsync("TTL", $"{_prefix}:{{key}}")).Number.ShouldBeInRange(1, 30);
         (await redis.Server.CliAsync("TTL", $"{_prefix}:{{own}}:answer")).Number.ShouldBeInRange(80_000, 86_400);
     }

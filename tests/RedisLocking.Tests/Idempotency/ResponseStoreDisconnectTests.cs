@@ -42,11 +42,11 @@ public sealed class ResponseStoreDisconnectTests : DedicatedRedisTestBase
     [InlineData(6)]
     public async Task Delayed_duplicate_call_does_not_overwrite_a_newer_response(long laterToken)
     {
-        var first = _network.DetainNextRequestContaining(Key);
+        var delayedCall = _network.DetainNextRequestContaining(Key);
         await StoreResponseAsync(5, Response);
         await StoreResponseAsync(laterToken, LaterResponse);
 
-        await first.DeliverAsync().WithTestTimeout();
+        await delayedCall.DeliverAsync().WithTestTimeout();
 
         (await FindResponseAsync()).ShouldBe(LaterResponse);
     }
@@ -54,11 +54,13 @@ public sealed class ResponseStoreDisconnectTests : DedicatedRedisTestBase
     [Fact]
     public async Task Delayed_BeginAsync_call_does_not_extend_the_record()
     {
-        var first = _network.DetainNextRequestContaining(Key);
+        var delayedCall = _network.DetainNextRequestContaining(Key);
         await _locks.Answers.BeginAsync("a", new(5), Request, Day).WithTestTimeout();
+
+        // Shorten the TTL from a day to an hour, so that an extension would be visible.
         await Server.CliAsync("EXPIRE", Key, "3600");
 
-        await first.DeliverAsync().WithTestTimeout();
+        await delayedCall.DeliverAsync().WithTestTimeout();
 
         (await Server.CliAsync("TTL", Key)).Number.ShouldBeInRange(1, 3600);
     }

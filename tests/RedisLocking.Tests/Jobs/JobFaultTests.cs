@@ -58,6 +58,7 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
         (await Records.CompleteAsync(lease, Monday, CancellationToken.None).WithTestTimeout()).ShouldBeTrue();
         await cut.WithTestTimeout();
 
+        // A duplicate completion must succeed even if the lease no longer holds the lock.
         await Server.CliAsync("DEL", LockKey);
         (await Records.CompleteAsync(lease, Monday, CancellationToken.None).WithTestTimeout()).ShouldBeTrue();
         (await GetStatusAsync()).Attempts.ShouldBe(1);
@@ -71,23 +72,27 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
         await Records.BeginAsync(JobLease.From(first), Monday, maxAttempts: 3, scheduler: null, CancellationToken.None);
         var waiting = mutex.AcquireAsync(Timeout.InfiniteTimeSpan).AsTask();
         await first.ReleaseAsync();
-        var late = JobLease.From(first);
+        var previousLease = JobLease.From(first);
         var second = JobLease.From(await waiting.WithTestTimeout());
-        second.LeaseId.ShouldBe(late.LeaseId + ".1");
+
+        // The suffix shows that the lock was passed within the process, so both leases share one lock entry.
+        second.LeaseId.ShouldBe(previousLease.LeaseId + ".1");
         (await Records.BeginAsync(second, Monday, maxAttempts: 3, scheduler: null, CancellationToken.None)).ShouldBe(JobStart.Started(2));
 
-        await Should.ThrowAsync<LockLostException>(() => Records.BeginAsync(late, Monday, maxAttempts: 3, scheduler: null, CancellationToken.None).AsTask());
-        (await Records.CompleteAsync(late, Monday, CancellationToken.None)).ShouldBeFalse();
-        await Records.CancelAsync(late, attempt: 2, CancellationToken.None);
+        await Should.ThrowAsync<LockLostException>(
+            () => Records.BeginAsync(previousLease, Monday, maxAttempts: 3, scheduler: null, CancellationToken.None).AsTask());
+        (await Records.CompleteAsync(previousLease, Monday, CancellationToken.None)).ShouldBeFalse();
+        await Records.CancelAsync(previousLease, attempt: 2, CancellationToken.None);
 
         (await GetStatusAsync()).Attempts.ShouldBe(2);
         (await Records.CompleteAsync(second, Monday, CancellationToken.None)).ShouldBeTrue();
-        (await Records.CompleteAsync(late, Monday, CancellationToken.None)).ShouldBeFalse();
+        (await Records.CompleteAsync(previousLease, Monday, CancellationToken.None)).ShouldBeFalse();
     }
 
     [Fact]
     public async Task Duplicate_cancellation_reverts_only_one_attempt()
     {
+        // The first attempt fails. The second is started directly, and then canceled twice.
         await Should.ThrowAsync<IOException>(() => _locks.Job("report").RunOnceAsync(Monday, (_, _) => throw new IOException()));
         var lease = await AcquireAsync();
         await Records.BeginAsync(lease, Monday, maxAttempts: 3, scheduler: null, CancellationToken.None);
@@ -101,10 +106,12 @@ public sealed class JobFaultTests : DedicatedRedisTestBase
     [Fact]
     public async Task Completion_succeeds_when_a_failover_lost_the_start_record()
     {
+        // The job deletes its own record, as if a failover had lost it during the run.
         (await _locks.Job("report").RunOnceAsync(Monday, (_, _) => Server.CliAsync("DEL", RecordKey)).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
 
         var status = await GetStatusAsync();
-        (status.LastStarted, status.LastCompleted).ShouldBe((Monday, Monday));
+        status.LastStarted.ShouldBe(Monday);
+        status.LastCompleted.ShouldBe(Monday);
     }
 
     [Fact]

@@ -11,6 +11,7 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
 {
     private const string RecordKey = "locks:{report}:job";
 
+    // A record stores an occurrence in Unix seconds: 1704074400 is Monday, and 1704160800 is Tuesday.
     private static readonly DateTimeOffset Monday = DateTimeOffset.FromUnixTimeSeconds(1704074400);
     private static readonly DateTimeOffset Tuesday = Monday.AddDays(1);
     private static readonly JobScheduler Shop = new("Shop");
@@ -59,7 +60,9 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
         await CompleteAsVersion1Async("1704160800");
 
         var status = await Job.GetStatusAsync().WithTestTimeout();
-        (status.LastCompleted, status.StartedBy, status.Scheduler).ShouldBe((Tuesday, null, Shop));
+        status.LastCompleted.ShouldBe(Tuesday);
+        status.StartedBy.ShouldBeNull();
+        status.Scheduler.ShouldBe(Shop);
     }
 
     [Fact]
@@ -87,6 +90,8 @@ public sealed class JobRecordTests : DedicatedRedisTestBase
         }).WithTestTimeout();
 
         (await waiting.WithTestTimeout()).ShouldBe(JobOutcome.AlreadyCompleted);
+
+        // Billing gets a second warning, this time without waiting. Shop, which started the occurrence, gets none.
         await billing.RunOnceAsync(Monday, Succeed).WithTestTimeout();
         await Job.RunOnceAsync(Monday, Succeed).WithTestTimeout();
         await _locks.DisposeAsync();

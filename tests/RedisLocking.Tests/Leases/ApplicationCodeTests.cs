@@ -128,13 +128,13 @@ public sealed class ApplicationCodeTests : IAsyncDisposable
     {
         var session = await _locks.OpenSessionAsync().WithTestTimeout();
         var lostTokens = await HoldAsync(100, name => session.Mutex(name));
-        var calls = _network.ScriptCalls;
+        var callsBefore = _network.ScriptCalls;
         _application.Block();
 
         var closing = session.CloseAsync().AsTask();
 
         await Task.WhenAll(lostTokens.Select(token => token.WaitForCancellationAsync()));
-        _network.ScriptCalls.ShouldBe(calls);
+        _network.ScriptCalls.ShouldBe(callsBefore);
         _application.Unblock();
         (await closing.WithTestTimeout()).ShouldBeTrue();
     }

@@ -204,13 +204,13 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     {
         await using var other = await Waiting.Peer.OpenAsync(Server);
         var lease = (await TryAcquireAsync("mutex"))!;
-        var wait = SeparateAsyncFlow.RunAsync(() => other.Locks.Mutex(Name).AcquireAsync(TimeSpan.FromMinutes(1)).AsTask());
+        var waiting = SeparateAsyncFlow.RunAsync(() => other.Locks.Mutex(Name).AcquireAsync(TimeSpan.FromMinutes(1)).AsTask());
         await other.UntilJoinedAsync();
 
         await lease.DisposeAsync();
 
         await Should.ThrowAsync<LockConflictException>(() => _locks.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout());
-        await (await wait.WithTestTimeout()).DisposeAsync();
+        await (await waiting.WithTestTimeout()).DisposeAsync();
     }
 
     [Fact]
@@ -260,6 +260,8 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
         await lease.DisposeAsync();
 
         var closing = isSynchronous ? Task.Run(_locks.Dispose) : _locks.DisposeAsync().AsTask();
+
+        // Allow time for the provider to close if it didn't wait for the release.
         await Task.Delay(50);
         _network.PassRequests();
 

@@ -18,6 +18,8 @@ public sealed class BlockedThreadPoolTests
         await using var worker = await StartAsync(server, "own");
         await Eventually.BecomesTrueAsync(async () => HasSpareClient((await server.CliAsync("CLIENT", "LIST")).Text!), "the client for renewals is connected");
         await BlockAsync(worker);
+
+        // The worker holds "two" as part of the multi-lock that it reports as "both".
         await server.CliAsync("DEL", "locks:{run}", "locks:{two}");
 
         var lost = new List<string>();
@@ -46,16 +48,16 @@ public sealed class BlockedThreadPoolTests
             acquiredAt[name == "one" ? "both" : name] = TimeProvider.System.GetTimestamp();
         }
 
-        Dictionary<string, long> lost = [];
-        while (lost.Count < 4)
+        Dictionary<string, long> lostAt = [];
+        while (lostAt.Count < 4)
         {
             var line = await worker.NextLineAsync();
             if (line.Split(' ') is not ["lost", var name, var at])
                 break;
-            lost[name] = long.Parse(at, CultureInfo.InvariantCulture);
+            lostAt[name] = long.Parse(at, CultureInfo.InvariantCulture);
         }
         foreach (var (name, at) in acquiredAt)
-            lost[name].ShouldBeLessThan(at, name);
+            lostAt[name].ShouldBeLessThan(at, name);
     }
 
     private static Task<WorkerProcess> StartAsync(RedisServer server, string client) =>

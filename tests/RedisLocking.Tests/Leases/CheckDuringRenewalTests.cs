@@ -56,6 +56,8 @@ public sealed class CheckDuringRenewalTests : IDisposable
     {
         RequestCheck();
         _store.SentCount.ShouldBe(1);
+
+        // The first call is still in flight, so the second check must wait for it.
         RequestCheck();
         _store.SentCount.ShouldBe(1);
 
@@ -63,6 +65,8 @@ public sealed class CheckDuringRenewalTests : IDisposable
         _time.Advance(TimerDelay);
 
         _store.SentCount.ShouldBe(2);
+
+        // No further check is due after the second call completes.
         CompleteRenewal(hasReply);
         _time.Advance(TimerDelay);
         _store.SentCount.ShouldBe(2);

@@ -36,6 +36,8 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
 
         (await GetWrittenValueAsync()).ShouldBe(lease.FencingToken.ToString());
+
+        // The guard pins the lock, which appends "+" to its value.
         (await Server.CliAsync("GET", Key)).Text.ShouldBe(lease.LeaseId + "+");
         (await lease.ReleaseAsync()).ShouldBeTrue();
         (await Server.CliAsync("EXISTS", Key)).Number.ShouldBe(0);
@@ -134,17 +136,17 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
         await using var third = Open();
         await using var lease = await AcquireAsync(locks);
         using var cancellation = new CancellationTokenSource();
-        var before = others.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
+        var earlyWaiter = others.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
         await Server.UntilQueuedAsync(Key);
         var transaction = await CreateGuardedAsync(lease);
-        var after = third.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
+        var lateWaiter = third.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
         await Server.UntilQueuedAsync(Key, entries: 2);
 
         (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
 
         await cancellation.CancelAsync();
-        await Should.ThrowAsync<OperationCanceledException>(() => before.WithTestTimeout());
-        await Should.ThrowAsync<OperationCanceledException>(() => after.WithTestTimeout());
+        await Should.ThrowAsync<OperationCanceledException>(() => earlyWaiter.WithTestTimeout());
+        await Should.ThrowAsync<OperationCanceledException>(() => lateWaiter.WithTestTimeout());
     }
 
     [Fact]
@@ -169,15 +171,15 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     {
         await using var locks = Open();
         var lease = await AcquireAsync(locks);
-        var next = locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
-        var late = await CreateGuardedAsync(lease);
+        var waiting = locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
+        var lateTransaction = await CreateGuardedAsync(lease);
 
         await lease.ReleaseAsync();
-        await using var held = await next.WithTestTimeout();
+        await using var nextLease = await waiting.WithTestTimeout();
 
-        held.LeaseId.ShouldNotStartWith(lease.LeaseId);
-        (await late.ExecuteAsync().WithTestTimeout()).ShouldBeFalse();
-        (await ExecuteGuardedAsync(held)).ShouldBeTrue();
+        nextLease.LeaseId.ShouldNotStartWith(lease.LeaseId);
+        (await lateTransaction.ExecuteAsync().WithTestTimeout()).ShouldBeFalse();
+        (await ExecuteGuardedAsync(nextLease)).ShouldBeTrue();
     }
 
     [Fact]
@@ -185,9 +187,9 @@ public sealed class GuardedTransactionTests(RedisServerFixture redis) : IAsyncLi
     {
         await using var locks = Open();
         var first = await AcquireAsync(locks);
-        var next = locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
+        var waiting = locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await first.ReleaseAsync();
-        await using var passed = await next.WithTestTimeout();
+        await using var passed = await waiting.WithTestTimeout();
         passed.LeaseId.ShouldStartWith(first.LeaseId);
 
         (await ExecuteGuardedAsync(passed)).ShouldBeTrue();

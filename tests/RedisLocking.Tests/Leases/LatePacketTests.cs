@@ -66,6 +66,7 @@ public sealed class LatePacketTests : LostReplyTestBase
         var writer = await reader.TryUpgradeAsync(TimeSpan.Zero).WithTestTimeout();
         var before = await Server.CountScriptsRunAsync();
 
+        // A handoff message has the form "v1 TOKEN WINDOW_MS LEASE_ID LOCK_KEY".
         await Server.CliAsync("PUBLISH", Peer.WakeChannel, $"v1 {reader.FencingToken} 1000 {reader.LeaseId} {Key}");
         await Server.UntilScriptRunAsync(before);
 
@@ -78,9 +79,12 @@ public sealed class LatePacketTests : LostReplyTestBase
         await using var lease = (RedisLease)await Peer.Locks.Mutex("job").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await lease.PinAsync().WithTestTimeout();
 
+        // Run a poll for the holder's ID. Its arguments are the ID, TTL, token count, join mode (0 for a later poll), handoff window, wake channel prefix,
+        // and queue TTL.
         await Server.CliAsync(
             "EVAL", MutexScripts.Default.Poll.Text, "3", Key, $"{Key}:queue", "locks:token", lease.LeaseId, "60000", "1", "0", "1000", "locks:wake:", "30000");
 
+        // The trailing "+" shows that the lock is still pinned.
         (await Server.CliAsync("GET", Key)).Text.ShouldBe($"{lease.LeaseId}+");
     }
 

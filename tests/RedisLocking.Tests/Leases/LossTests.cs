@@ -72,17 +72,18 @@ public sealed class LossTests
         await using var server = await RedisServer.StartAsync();
         await using var locks = Open(server);
         var blocked = await locks.Mutex("blocked").AcquireAsync(TimeSpan.Zero);
-        using var release = new ManualResetEventSlim();
-        await using var registration = blocked.Lost.Register(() => release.Wait(TimeSpan.FromSeconds(30)));
+        using var unblock = new ManualResetEventSlim();
+        await using var registration = blocked.Lost.Register(() => unblock.Wait(TimeSpan.FromSeconds(30)));
         await using var other = await locks.Mutex("other").AcquireAsync(TimeSpan.Zero);
 
+        // The first lease is lost and its callback blocks. The other lease must still be renewed for two TTLs.
         await server.CliAsync("DEL", "locks:{blocked}");
         await Task.Delay(Ttl * 2);
 
         blocked.Lost.IsCancellationRequested.ShouldBeTrue();
         other.ThrowIfLost();
         (await other.ReleaseAsync()).ShouldBeTrue();
-        release.Set();
+        unblock.Set();
     }
 
     [Fact]
@@ -91,7 +92,7 @@ public sealed class LossTests
         await using var server = await RedisServer.StartAsync();
         await using var locks = Open(server);
         await using var lease = await locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
-        using var release = new ManualResetEventSlim();
+        using var unblock = new ManualResetEventSlim();
         var isBlocking = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // Use another thread, because a reply that arrives before the await would block the test thread.
@@ -103,14 +104,14 @@ public sealed class LossTests
             other.ThrowIfLost();
         }
 
-        release.Set();
+        unblock.Set();
         await blocking;
 
         async Task BlockAfterAcquireAsync()
         {
             await using var held = await locks.Mutex("b").AcquireAsync(TimeSpan.Zero);
             isBlocking.SetResult();
-            release.Wait(TimeSpan.FromSeconds(30)).ShouldBeTrue();
+            unblock.Wait(TimeSpan.FromSeconds(30)).ShouldBeTrue();
         }
     }
 

@@ -27,6 +27,8 @@ public sealed class MinHoldTests : LostReplyTestBase
         var id = lease.LeaseId;
         var hourInMilliseconds = "3600000";
         string[] keyArguments = ["3", Key, $"{Key}:queue", "locks:token"];
+
+        // Call each script with the ID of the released lease. "1000" is the handoff window in milliseconds.
         string[][] calls =
         [
             [scripts.Renew.Text, "1", Key, hourInMilliseconds, id],
@@ -52,13 +54,13 @@ public sealed class MinHoldTests : LostReplyTestBase
     {
         var lease = await Peer.Locks.CreateLock(kind, "job", TenMinutes).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var detached = isDetached ? Peer.Locks.Attach(await lease.DetachAsync().WithTestTimeout()) : null;
-        var lost = Peer.Network.DetainNextRequestContaining(ReleasedMarker);
+        var lostRelease = Peer.Network.DetainNextRequestContaining(ReleasedMarker);
 
         await Should.ThrowAsync<LockUnavailableException>(() => (detached?.ReleaseAsync() ?? lease.ReleaseAsync()).WithTestTimeout());
 
         await Eventually.BecomesTrueAsync(() => Peer.Locks.SweepCount == 0, "the release was retried");
         await ShouldKeepRemainderAsync();
-        await lost.DeliverAsync().WithTestTimeout();
+        await lostRelease.DeliverAsync().WithTestTimeout();
         await ShouldKeepRemainderAsync();
     }
 
@@ -128,6 +130,7 @@ public sealed class MinHoldTests : LostReplyTestBase
     [Fact]
     public async Task Token_that_is_ahead_of_the_clock_does_not_extend_the_MinHold_of_a_handle()
     {
+        // A handle measures its MinHold from its fencing token, so move the token counter far ahead of the clock.
         await Server.CliAsync("SET", "locks:token", "8000000000000000");
         var handle = await Peer.Locks.Mutex("job", TenMinutes).TryAcquireDetachedAsync(TimeSpan.Zero).WithTestTimeout();
 

@@ -26,6 +26,7 @@ public sealed class MixedTtlTests
             await server.CliAsync("PEXPIRE", $"locks:{{n{number}}}", "600000");
         }
 
+        // Make every renewal due while replies are held back, so that the renewals are batched.
         peer.Network.HoldReplies();
         time.Advance(ttls[^1] / 3);
         peer.Network.PassReplies();

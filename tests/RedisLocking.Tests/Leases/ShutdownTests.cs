@@ -53,6 +53,8 @@ public sealed class ShutdownTests(RedisServerFixture redis)
         await using var held = await other.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var locks = Open();
         var waiter = locks.Mutex("order:42").TryAcquireAsync(TimeSpan.FromMinutes(5)).AsTask();
+
+        // Allow time for the caller to start waiting.
         await Task.Delay(50);
 
         await locks.DisposeAsync();

@@ -83,14 +83,14 @@ public sealed class MultiLockCallTests : DedicatedRedisTestBase
         await using var third = await _others.Locks.Mutex("c").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         _peer.Network.HoldReplies();
         var before = _peer.Network.ScriptCalls;
-        var three = _peer.Locks.AllOf("a", "b", "c").TryAcquireAsync().AsTask();
+        var multiLockAttempt = _peer.Locks.AllOf("a", "b", "c").TryAcquireAsync().AsTask();
         await Eventually.BecomesTrueAsync(() => _peer.Network.ScriptCalls > before, "the call was sent");
 
-        var single = _peer.Locks.Mutex("a").TryAcquireAsync().AsTask();
+        var singleLockAttempt = _peer.Locks.Mutex("a").TryAcquireAsync().AsTask();
         _peer.Network.PassReplies();
 
-        (await three.WithTestTimeout()).ShouldBeNull();
-        await using var lease = (await single.WithTestTimeout()).ShouldNotBeNull();
+        (await multiLockAttempt.WithTestTimeout()).ShouldBeNull();
+        await using var lease = (await singleLockAttempt.WithTestTimeout()).ShouldNotBeNull();
     }
 
     [Fact]

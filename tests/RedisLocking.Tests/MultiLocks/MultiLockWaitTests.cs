@@ -44,12 +44,13 @@ public sealed class MultiLockWaitTests : DedicatedRedisTestBase
     [InlineData("b", "c")]
     public async Task Lock_kind_mismatch_fails_only_the_waiting_caller(string first, string last)
     {
+        // "b" is held as an election, so requesting it as a mutex fails. If "a" comes first, the caller waits for it before it reaches "b".
         await using var leadership = await _locks.Election("b").CampaignAsync("leader").WithTestTimeout();
-        var early = first == "a" ? await _locks.Mutex("a").AcquireAsync(TimeSpan.Zero).WithTestTimeout() : null;
+        var holderOfA = first == "a" ? await _locks.Mutex("a").AcquireAsync(TimeSpan.Zero).WithTestTimeout() : null;
         var waiting = _locks.AllOf(first, last).AcquireAsync(WaitTimeout).AsTask();
 
-        if (early is not null)
-            (await early.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        if (holderOfA is not null)
+            (await holderOfA.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
         (await Should.ThrowAsync<LockUnavailableException>(() => waiting.WithTestTimeout())).Message.ShouldContain("election");
         await UntilFreeAsync(first == "a" ? "a" : "c");

@@ -94,6 +94,8 @@ public sealed class ForeignLockTests(RedisServerFixture redis)
         failure.Name.Value.ShouldBe("order:42");
         failure.Message.ShouldContain("order:42");
         (await Server.CliAsync("TYPE", Key)).Text.ShouldBe(command == "SET" ? "string" : "list");
+
+        // The missing counter shows that no fencing token was issued.
         (await Server.CliAsync("EXISTS", $"{_prefix}:token")).Number.ShouldBe(0);
     }
 

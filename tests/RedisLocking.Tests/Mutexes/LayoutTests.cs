@@ -38,6 +38,8 @@ public sealed class LayoutTests(RedisServerFixture redis)
         }));
 
         (await Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);
+
+        // A TTL of -1 means that the counter never expires.
         (await Server.CliAsync("TTL", $"{_prefix}:token")).Number.ShouldBe(-1);
     }
 

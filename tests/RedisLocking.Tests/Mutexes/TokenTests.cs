@@ -35,17 +35,17 @@ public sealed class TokenTests
         await using var server = await RedisServer.StartAsync();
         await using var locks = Providers.Open(server);
         var mutex = locks.Mutex("order:42");
-        var before = await AcquireTokenAsync(mutex);
+        var initialToken = await AcquireTokenAsync(mutex);
 
         await server.KillAsync();
         await server.RestartAsync();
         (await server.CliAsync("DBSIZE")).Number.ShouldBe(0);
-        var restarted = await AcquireTokenAsync(mutex);
+        var tokenAfterRestart = await AcquireTokenAsync(mutex);
         await server.CliAsync("DEL", "locks:token");
-        var deleted = await AcquireTokenAsync(mutex);
+        var tokenAfterDeletion = await AcquireTokenAsync(mutex);
 
-        restarted.ShouldBeGreaterThan(before);
-        deleted.ShouldBeGreaterThan(restarted);
+        tokenAfterRestart.ShouldBeGreaterThan(initialToken);
+        tokenAfterDeletion.ShouldBeGreaterThan(tokenAfterRestart);
     }
 
     [Fact]

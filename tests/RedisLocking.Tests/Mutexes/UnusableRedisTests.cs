@@ -151,6 +151,8 @@ public sealed class UnusableRedisTests
         await using var server = await RedisServer.StartAsync();
         await using var locks = Open(server.Endpoint, TimeSpan.FromSeconds(6));
         await locks.WarmUpAsync();
+
+        // The server has no replica, so it now rejects every write with NOREPLICAS.
         await server.CliAsync("CONFIG", "SET", "min-replicas-to-write", "1");
         await server.CliAsync("CONFIG", "RESETSTAT");
         var acquire = locks.Mutex("order:42").TryAcquireAsync().AsTask();
@@ -225,6 +227,8 @@ public sealed class UnusableRedisTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var locks = Open(server.Endpoint);
+
+        // The server has no replica, so it rejects every write until the setting is reverted.
         await server.CliAsync("CONFIG", "SET", "min-replicas-to-write", "1");
         await ShouldBeUnavailableAsync(locks);
         await server.CliAsync("CONFIG", "SET", "min-replicas-to-write", "0");

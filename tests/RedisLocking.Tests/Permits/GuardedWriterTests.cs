@@ -25,15 +25,17 @@ public sealed class GuardedWriterTests(RedisServerFixture redis) : IAsyncLifetim
         var writer = await locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         (await (await CreateGuardedAsync(writer)).ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
 
+        // Callers that start to wait after the guard don't abort the transaction.
         var transaction = await CreateGuardedAsync(writer);
         var waiting = others.ReadLock("catalog").AcquireAsync(TimeSpan.FromMinutes(5)).AsTask();
         (await others.WriteLock("catalog").TryAcquireAsync(TimeSpan.FromMilliseconds(300)).WithTestTimeout()).ShouldBeNull();
         (await transaction.ExecuteAsync().WithTestTimeout()).ShouldBeTrue();
 
-        var late = await CreateGuardedAsync(writer);
+        // A transaction that is executed after the release is aborted.
+        var lateTransaction = await CreateGuardedAsync(writer);
         await writer.ReleaseAsync();
         await using var reader = await waiting.WithTestTimeout();
-        (await late.ExecuteAsync().WithTestTimeout()).ShouldBeFalse();
+        (await lateTransaction.ExecuteAsync().WithTestTimeout()).ShouldBeFalse();
         await Should.ThrowAsync<LockLostException>(() => CreateGuardedAsync(writer));
     }
 

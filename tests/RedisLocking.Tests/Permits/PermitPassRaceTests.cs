@@ -33,6 +33,8 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeersTest
         var holder = await WaitAsync(Here, kind);
         var waiting = WaitAsync(Here, kind);
         await Here.UntilJoinedAsync(kind: kind);
+
+        // Simulate a server that has lost the lock and its queue, after which another process acquires the lock.
         await Server.CliAsync("DEL", Key, Key + ":queue");
         var otherHolder = await WaitAsync(Elsewhere, kind);
 
@@ -40,7 +42,9 @@ public sealed class PermitPassRaceTests(RedisServerFixture redis) : TwoPeersTest
 
         await Here.UntilJoinedAsync(times: 2, kind);
         waiting.IsCompleted.ShouldBeFalse();
-        (await AwaitAndReleaseAsync(Task.FromResult(otherHolder))).ShouldBeLessThan(await AwaitAndReleaseAsync(waiting));
+        var otherHolderToken = await AwaitAndReleaseAsync(Task.FromResult(otherHolder));
+        var waiterToken = await AwaitAndReleaseAsync(waiting);
+        otherHolderToken.ShouldBeLessThan(waiterToken);
     }
 
     [Theory]

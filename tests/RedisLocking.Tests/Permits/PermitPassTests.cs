@@ -94,7 +94,9 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
 
         holder = await other;
         afterBudget.IsCompleted.ShouldBeFalse();
-        (await AwaitAndReleaseAsync(Task.FromResult(holder))).ShouldBeLessThan(await AwaitAndReleaseAsync(afterBudget));
+        var otherProcessToken = await AwaitAndReleaseAsync(Task.FromResult(holder));
+        var afterBudgetToken = await AwaitAndReleaseAsync(afterBudget);
+        otherProcessToken.ShouldBeLessThan(afterBudgetToken);
     }
 
     [Theory]
@@ -104,6 +106,8 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
     {
         var other = await CreateLock(Elsewhere, "semaphore", permits: 2).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var holder = await WaitAsync(Here, "semaphore", permits: 2);
+
+        // An attempt with another size changes the size of the semaphore, even though it fails to acquire a permit.
         if (newSize is { } size)
             (await CreateLock(Elsewhere, "semaphore", size).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
 
@@ -187,6 +191,8 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
 
         await using var lease = await waiting;
         longBudgetPeer.CountHandoffs("local", "semaphore").ShouldBe(1);
+
+        // The first holder's MaxHold has elapsed after this step, but the second holder's hasn't.
         Time.Advance(TimeSpan.FromSeconds(18));
         lease.ThrowIfLost();
         Time.Advance(TimeSpan.FromSeconds(2));
@@ -199,6 +205,8 @@ public sealed class PermitPassTests(RedisServerFixture redis) : TwoPeersTestBase
         var holders = await Task.WhenAll(WaitAsync(Here, "semaphore", permits: 2), WaitAsync(Here, "semaphore", permits: 2));
         var waiting = WaitAsync(Here, "semaphore", permits: 2);
         await Here.UntilJoinedAsync(kind: "semaphore");
+
+        // An attempt with a smaller size changes the size of the semaphore, even though it fails to acquire a permit.
         (await CreateLock(Here, "semaphore", permits: 1).TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         EndTurn();
 

@@ -15,6 +15,8 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
         // A lock that was acquired without waiting isn't passed within the process.
         var holder = await CreateLock(Elsewhere, "write").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var reading = Enumerable.Range(0, 300).Select(index => WaitAsync(Here, "read", options: new LeaseOptions { Owner = $"{index / 7}" })).ToArray();
+
+        // A process has at most 64 queue entries for its readers.
         await Server.UntilQueuedAsync(Key, entries: 64);
         var writing = WaitAsync(Elsewhere, "write");
         await Server.UntilQueuedAsync(Key, entries: 65);
@@ -23,10 +25,12 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
 
         var readers = await Task.WhenAll(reading);
         (await Server.GetHoldersAsync(Key)).ShouldBe(readers.Select(reader => reader.LeaseId), ignoreOrder: true);
-        var late = WaitAsync(Here, "read");
+        var lateReader = WaitAsync(Here, "read");
         await Server.UntilQueuedAsync(Key, entries: 2);
-        var tokens = await Task.WhenAll(reading.Select(AwaitAndReleaseAsync));
-        (await AwaitAndReleaseAsync(writing)).ShouldBeInRange(tokens.Max(), await AwaitAndReleaseAsync(late));
+        var readerTokens = await Task.WhenAll(reading.Select(AwaitAndReleaseAsync));
+        var writerToken = await AwaitAndReleaseAsync(writing);
+        var lateReaderToken = await AwaitAndReleaseAsync(lateReader);
+        writerToken.ShouldBeInRange(readerTokens.Max(), lateReaderToken);
     }
 
     [Fact]
@@ -101,7 +105,9 @@ public sealed class PermitQueueTests(RedisServerFixture redis) : TwoPeersTestBas
         (await Task.WhenAll(first, third).WithTestTimeout()).ShouldAllBe(lease => lease == null);
         (await Server.GetQueueEntriesAsync(Key)).ShouldBe(entries);
         await holder.DisposeAsync();
-        (await AwaitAndReleaseAsync(second)).ShouldBeLessThan(await AwaitAndReleaseAsync(other));
+        var secondToken = await AwaitAndReleaseAsync(second);
+        var otherProcessToken = await AwaitAndReleaseAsync(other);
+        secondToken.ShouldBeLessThan(otherProcessToken);
     }
 
     [Fact]

@@ -91,6 +91,8 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
     public async Task Reader_behind_a_dead_writer_acquires_the_lock()
     {
         await _store.AcquireAsync(ReaderA);
+
+        // The writer joins the queue while it's subscribed, and counts as dead once its subscription is gone.
         await using (await _store.SubscribeAsync("bbb"))
             (await _store.PollAsync(WriterB)).Status.ShouldBe(AcquireStatus.Queued);
         await Eventually.BecomesTrueAsync(
@@ -269,6 +271,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
         for (var reader = 2; reader <= 300; reader++)
             await Server.CliAsync("ZADD", _store.Keys.Queue, $"{reader}", PermitStore.CreateLeaseId("many", $"{reader}r"));
 
+        // One call admits at most 256 waiters.
         await _store.ReleaseAsync(WriterA);
         (await _store.GetHoldersAsync()).Length.ShouldBe(256);
         await _store.PollAsync(PermitStore.CreateLeaseId("many", "300r"), joins: false);

@@ -66,21 +66,23 @@ public sealed class ReadWriteWaitingTests(ITestOutputHelper output) : DedicatedR
     [Fact]
     public async Task Paused_writer_misses_its_handoff_window_and_rejoins_the_queue_when_it_resumes()
     {
-        await using var stopped = await WorkerProcess.StartAsync(Server);
+        await using var pausedWriter = await WorkerProcess.StartAsync(Server);
         var holder = await _a.Locks.WriteLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        await stopped.SendAsync("acquire catalog 300000 30000 write");
+
+        // The command is "acquire NAME WAIT_MS TTL_MS KIND".
+        await pausedWriter.SendAsync("acquire catalog 300000 30000 write");
         await Server.UntilQueuedAsync(Key);
         var waiting = Enumerable.Range(0, 3).Select(_ => _c.Locks.ReadLock("catalog").AcquireAsync(LongWait).AsTask()).ToArray();
         await Server.UntilQueuedAsync(Key, entries: 4);
 
-        stopped.Pause();
+        pausedWriter.Pause();
         var startedAt = TimeProvider.System.GetTimestamp();
         await holder.DisposeAsync();
         var readers = await Task.WhenAll(waiting).WithTestTimeout();
         MeasureAndLog(startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(10));
 
-        stopped.Resume();
-        var line = stopped.NextLineAsync();
+        pausedWriter.Resume();
+        var line = pausedWriter.NextLineAsync();
         await Server.UntilQueuedAsync(Key);
         line.IsCompleted.ShouldBeFalse();
         foreach (var reader in readers)

@@ -49,7 +49,8 @@ public sealed class SemaphoreScriptTests(RedisServerFixture redis) : IAsyncLifet
 
         var reply = await _store.ExtendAsync(holder);
 
-        (reply.IsHeld, reply.OthersWait).ShouldBe((true, othersWait));
+        reply.IsHeld.ShouldBeTrue();
+        reply.OthersWait.ShouldBe(othersWait);
     }
 
     [Fact]

@@ -66,6 +66,7 @@ public sealed class SoleHolderTests(RedisServerFixture redis) : IAsyncLifetime
         await _store.AcquireAsync(WriterA);
         await Server.CliAsync("PERSIST", _store.Keys.Lock);
 
+        // A conflict returns the negated time until the holder expires, which now exceeds the holder's original TTL.
         (await _store.AcquireAsync(ReaderA)).ShouldBeLessThan(-60_000);
         (await _store.ReleaseAsync(WriterA)).ShouldBe(1);
         (await _store.AcquireAsync(ReaderA)).ShouldBeGreaterThan(0);

@@ -19,6 +19,8 @@ public sealed class LateVoteTests
     public async Task Each_attempt_after_a_split_vote_uses_a_new_lease_ID()
     {
         await using var five = await FiveServers.StartAsync();
+
+        // Give each server a different holder, so that every vote is split, and record every command in the slow log.
         foreach (var server in five.Servers)
         {
             await server.CliAsync("SET", Key, $"v1/other/1/{server.Port}/1");
@@ -34,6 +36,8 @@ public sealed class LateVoteTests
             .Select(entry => entry.Items[3].Texts.ToArray()) // The fourth field of a slow log entry is the command with its arguments.
             .Where(command => command[0] == "EVALSHA" && command.Contains(Key))
             .Select(command => command[^1]);
+
+        // The provider makes at most ten attempts.
         ids.Distinct().Count().ShouldBe(10);
     }
 
@@ -54,6 +58,7 @@ public sealed class LateVoteTests
         using var rejoin = new ServerRejoin([server], clock, holdOff: TimeSpan.FromMinutes(1));
         var extension = new QuorumAcquisition(call, [server, server, server], clock, isExtension: true, rejoin);
 
+        // One vote arrives before the extension times out and one after it, so the extension fails without a majority.
         extension.OnReply(new QuorumRequest(call, server, extension, QuorumRequestKind.Grant, id), reply: 1);
         extension.TimeOut();
         extension.OnReply(new QuorumRequest(call, server, extension, QuorumRequestKind.Grant, id), reply: 1);

@@ -48,22 +48,24 @@ public sealed class QuorumTests
         await using var servers = await FiveServers.StartAsync(initialized: false);
         var staging = Open(database: 1);
         var production = Open(database: 2);
-        var waiter = Open(database: 2);
+        var productionWaiterLocks = Open(database: 2);
         await staging.InitializeAsync();
         await production.InitializeAsync();
         var stagingLease = await staging.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var productionLease = await production.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var stagingWaiter = Open(database: 1).Mutex("order:42").AcquireAsync(LongWait).AsTask();
-        var waiting = waiter.Mutex("order:42").AcquireAsync(LongWait).AsTask();
+        var productionWaiter = productionWaiterLocks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
+
+        // Allow time for both callers to start waiting.
         await Task.Delay(TimeSpan.FromSeconds(1));
 
         await stagingLease.ReleaseAsync().WithTestTimeout();
         await (await stagingWaiter.WithTestTimeout()).DisposeAsync();
-        waiting.IsCompleted.ShouldBeFalse();
+        productionWaiter.IsCompleted.ShouldBeFalse();
         productionLease.ThrowIfLost();
 
         await productionLease.ReleaseAsync().WithTestTimeout();
-        await using var next = await waiting.WithTestTimeout();
+        await using var next = await productionWaiter.WithTestTimeout();
 
         RedisQuorumLockProvider Open(int database) =>
             servers.Open(options => options.Quorum = [.. options.Quorum.Select(server => $"{server},defaultDatabase={database}")]);

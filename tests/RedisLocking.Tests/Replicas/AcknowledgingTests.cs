@@ -70,6 +70,8 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     public async Task Caller_whose_wait_expires_during_acknowledgment_still_acquires_the_lock()
     {
         var waiting = await StartUnacknowledgedAcquireAsync(TimeSpan.FromMilliseconds(50));
+
+        // Let the wait expire while the acknowledgment is held back.
         await Task.Delay(TimeSpan.FromMilliseconds(200));
         waiting.IsCompleted.ShouldBeFalse();
 

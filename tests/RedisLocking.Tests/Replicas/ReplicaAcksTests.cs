@@ -116,13 +116,13 @@ public sealed class ReplicaAcksTests : IAsyncLifetime
     [Fact]
     public async Task Unacknowledged_handoff_fails_its_waiter_and_the_next_waiter_acquires_the_lock()
     {
-        await using var holding = Providers.Open(_servers.Primary);
-        await using var next = Providers.Open(_servers.Primary);
-        var holder = await holding.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var holderLocks = Providers.Open(_servers.Primary);
+        await using var nextWaiterLocks = Providers.Open(_servers.Primary);
+        var holder = await holderLocks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await using var shortTimeout = OpenWithReplicaTimeout(milliseconds: 50); // Fail quickly, because the handoff window is short.
         var waiting = shortTimeout.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
         await _servers.Primary.UntilQueuedAsync("locks:{order:42}", entries: 1);
-        var behind = next.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
+        var behind = nextWaiterLocks.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
         await _servers.Primary.UntilQueuedAsync("locks:{order:42}", entries: 2);
         _servers.Replicas[0].Pause();
 

@@ -95,6 +95,7 @@ public sealed class BatchSchedulerTests : DedicatedRedisTestBase
         StartAcquires(ImmediateCalls + 1);
         GetBatchSizes("acquire").Length.ShouldBe(ImmediateCalls);
 
+        // This is the maximum time for which the scheduler delays a call to build a batch.
         _time.Advance(TimeSpan.FromMicroseconds(250));
         StartAcquires(1);
 

@@ -60,6 +60,8 @@ public sealed class ClockTests : IAsyncLifetime
     {
         await using var living = await _locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var dead = await SeparateAsyncFlow.RunAsync(() => _locks.Semaphore("smtp", 2).AcquireAsync(TimeSpan.Zero).AsTask());
+
+        // A detached lease isn't renewed, so it expires like the lease of a dead process.
         await dead.DetachAsync(TimeSpan.FromSeconds(1)).WithTestTimeout();
 
         await using var next = await SeparateAsyncFlow.RunAsync(

@@ -14,6 +14,8 @@ public sealed class FlushTests
         var time = new ManualTime();
         await using var peer = await Peer.OpenAsync(server, time: time);
         List<ILockLease> leases = [];
+
+        // After 32 consecutive slow replies, the scheduler treats the network as slow.
         for (var round = 0; round < 32; round++)
         {
             peer.Network.HoldReplies();

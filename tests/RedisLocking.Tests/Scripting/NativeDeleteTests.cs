@@ -36,12 +36,15 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     {
         _delete.Command = command;
         var locks = await OpenUsingNativeDeleteAsync();
-        var deleteCalls = _delete.Calls;
-        var scriptCalls = Network.ScriptCalls;
+        var deletesBefore = _delete.Calls;
+        var scriptCallsBefore = Network.ScriptCalls;
 
         await AcquireAndReleaseAsync(locks);
 
-        (_delete.Calls - deleteCalls, Network.ScriptCalls - scriptCalls).ShouldBe((1, 2));
+        (_delete.Calls - deletesBefore).ShouldBe(1);
+
+        // The proxy counts the native delete as a script call too.
+        (Network.ScriptCalls - scriptCallsBefore).ShouldBe(2);
     }
 
     [Fact]
@@ -81,15 +84,15 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     public async Task Native_delete_is_disabled_only_after_a_permanent_error(string error, int expected)
     {
         var locks = await OpenUsingNativeDeleteAsync();
-        var deleteCalls = _delete.Calls;
-        var probes = _delete.CommandInfoCalls;
+        var deletesBefore = _delete.Calls;
+        var probesBefore = _delete.CommandInfoCalls;
         _delete.Error = error;
 
         for (var round = 0; round < 3; round++)
             await AcquireAndReleaseAsync(locks);
 
         // After READONLY, the search for a primary can repeat the probe, whose trial also counts as a call.
-        (_delete.Calls - deleteCalls).ShouldBeInRange(expected, expected + _delete.CommandInfoCalls - probes);
+        (_delete.Calls - deletesBefore).ShouldBeInRange(expected, expected + _delete.CommandInfoCalls - probesBefore);
     }
 
     [Fact]
@@ -118,7 +121,8 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         for (var round = 0; round < 5; round++)
             await AcquireAndReleaseAsync(locks);
 
-        (_delete.CommandInfoCalls, _delete.Calls).ShouldBe((1, 1));
+        _delete.CommandInfoCalls.ShouldBe(1);
+        _delete.Calls.ShouldBe(1);
     }
 
     [Fact]
@@ -157,19 +161,21 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         var locks = await OpenUsingNativeDeleteAsync();
         await using var other = await Peer.OpenAsync(redis.Server, _prefix);
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var wait = SeparateAsyncFlow.RunAsync(() => other.Locks.Mutex("order:42").AcquireAsync(TimeSpan.FromMinutes(1)).AsTask());
+        var waiting = SeparateAsyncFlow.RunAsync(() => other.Locks.Mutex("order:42").AcquireAsync(TimeSpan.FromMinutes(1)).AsTask());
         await other.UntilJoinedAsync();
-        var deleteCalls = _delete.Calls;
+        var deletesBefore = _delete.Calls;
 
         (await lease.ReleaseAsync()).ShouldBeTrue();
 
         (await locks.Mutex("order:42").TryAcquireAsync()).ShouldBeNull();
-        await (await wait.WithTestTimeout()).ReleaseAsync();
+        await (await waiting.WithTestTimeout()).ReleaseAsync();
+
+        // The native delete missed because the lock had a waiter, so the following releases use the script before it's tried again.
         for (var round = 0; round < NativeDelete.SkipCountAfterMiss; round++)
             await AcquireAndReleaseAsync(locks);
-        _delete.Calls.ShouldBe(deleteCalls + 1);
+        _delete.Calls.ShouldBe(deletesBefore + 1);
         await AcquireAndReleaseAsync(locks);
-        _delete.Calls.ShouldBe(deleteCalls + 2);
+        _delete.Calls.ShouldBe(deletesBefore + 2);
     }
 
     [Fact]
@@ -184,15 +190,15 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         await Eventually.BecomesTrueAsync(
             async () => (await redis.Server.CliAsync("PUBSUB", "CHANNELS", channel)).Items.Count == 1, "the provider is subscribed");
         var held = await other.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var wait = SeparateAsyncFlow.RunAsync(() => locks.Mutex("order:42").AcquireAsync(TimeSpan.FromMinutes(1)).AsTask());
+        var waiting = SeparateAsyncFlow.RunAsync(() => locks.Mutex("order:42").AcquireAsync(TimeSpan.FromMinutes(1)).AsTask());
         await Eventually.BecomesTrueAsync(async () => await other.Locks.Administration.FindAsync("order:42") is { Waiters: 1 }, "the waiter is in the queue");
         await held.ReleaseAsync();
-        var lease = await wait.WithTestTimeout();
-        var deleteCalls = _delete.Calls;
+        var lease = await waiting.WithTestTimeout();
+        var deletesBefore = _delete.Calls;
 
         (await lease.ReleaseAsync()).ShouldBeTrue();
 
-        _delete.Calls.ShouldBe(deleteCalls);
+        _delete.Calls.ShouldBe(deletesBefore);
     }
 
     [Fact]
@@ -200,12 +206,12 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     {
         var locks = await OpenUsingNativeDeleteAsync();
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var deleteCalls = _delete.Calls;
+        var deletesBefore = _delete.Calls;
         _time.Advance(TimeSpan.FromMilliseconds(50));
 
         (await lease.ReleaseAsync()).ShouldBeTrue();
 
-        _delete.Calls.ShouldBe(deleteCalls);
+        _delete.Calls.ShouldBe(deletesBefore);
     }
 
     [Theory]
@@ -217,11 +223,11 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
         var lease = await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         await redis.Server.CliAsync("DEL", Key);
         await redis.Server.CliAsync(write, Key, "v1/other/1/x/1");
-        var deleteCalls = _delete.Calls;
+        var deletesBefore = _delete.Calls;
 
         (await lease.ReleaseAsync()).ShouldBeFalse();
 
-        _delete.Calls.ShouldBe(deleteCalls + 1);
+        _delete.Calls.ShouldBe(deletesBefore + 1);
         (await redis.Server.GetKeysAsync(_prefix)).ShouldContain(Key);
     }
 
@@ -243,16 +249,16 @@ public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposab
     public async Task Native_delete_is_used_for_session_locks_but_not_for_leaders_or_permits()
     {
         var locks = await OpenUsingNativeDeleteAsync();
-        var deleteCalls = _delete.Calls;
+        var deletesBefore = _delete.Calls;
 
         (await (await locks.Election("billing").CampaignAsync("first")).ResignAsync()).ShouldBeTrue();
         (await (await locks.Semaphore("pool", 2).AcquireAsync(TimeSpan.Zero)).ReleaseAsync()).ShouldBeTrue();
-        _delete.Calls.ShouldBe(deleteCalls);
+        _delete.Calls.ShouldBe(deletesBefore);
 
         await using (var session = await locks.OpenSessionAsync())
         {
             (await (await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero)).ReleaseAsync()).ShouldBeTrue();
-            _delete.Calls.ShouldBe(deleteCalls + 1);
+            _delete.Calls.ShouldBe(deletesBefore + 1);
         }
 
         (await redis.Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);

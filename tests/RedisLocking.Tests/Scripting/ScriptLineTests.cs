@@ -66,6 +66,7 @@ public sealed class ScriptLineTests
         await using var connection = RedisConnection.Create(server.ConnectionString, clock, NullLogger.Instance);
         var runner = new ScriptRunner(connection, new KeySpace("locks"), clock);
 
+        // The seventh argument must be a number, so this string causes a Lua error.
         var failure = await Should.ThrowAsync<StoreFailure>(
             () => runner.RunAsync(ForceScript, _ => ["locks:{job}"], [0, 0, 0, 0, 0, 0, "no deadline"], clock.Now + TimeSpan.FromSeconds(30)));
 
@@ -76,6 +77,7 @@ public sealed class ScriptLineTests
     [Fact]
     public async Task Error_in_a_batch_includes_the_file_and_line()
     {
+        // The acquire script calls PTTL for a held lock, which fails because the command is renamed.
         await using var server = await RedisServer.StartAsync(new RedisServerOptions { ExtraArguments = ["--rename-command", "PTTL", "RENAMED"] });
         await using var locks = new RedisLockProvider(
             new RedisLockOptions { ConnectionString = server.ConnectionString, OperationDeadline = TimeSpan.FromSeconds(30) });

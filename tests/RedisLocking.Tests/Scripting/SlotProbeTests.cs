@@ -93,10 +93,10 @@ public sealed class SlotProbeTests
     {
         var cluster = new ClusterDetection();
         var client = Substitute.For<IConnectionMultiplexer>();
-        var late = new TaskCompletionSource<RedisResult>();
+        var lateReply = new TaskCompletionSource<RedisResult>();
         var probe = new SlotProbe(cluster, new KeySpace("locks"));
         var accepted = Task.FromResult(RedisResult.Create((RedisValue)1));
-        client.GetDatabase().ExecuteAsync("EVAL", Arg.Any<ICollection<object>>(), Arg.Any<CommandFlags>()).Returns(late.Task, accepted);
+        client.GetDatabase().ExecuteAsync("EVAL", Arg.Any<ICollection<object>>(), Arg.Any<CommandFlags>()).Returns(lateReply.Task, accepted);
         cluster.SetResult(isCluster: true);
 
         // Request a probe for two successive servers. The first reply, which indicates hash slots, arrives after the second request.
@@ -106,7 +106,7 @@ public sealed class SlotProbeTests
             probe.Refresh(client);
         }
 
-        await Task.Run(() => late.SetException(new RedisServerException("CROSSSLOT")));
+        await Task.Run(() => lateReply.SetException(new RedisServerException("CROSSSLOT")));
 
         await Eventually.BecomesTrueAsync(
             () =>

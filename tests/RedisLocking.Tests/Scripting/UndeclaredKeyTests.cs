@@ -74,6 +74,8 @@ public sealed class UndeclaredKeyTests
     public async Task Denied_session_key_is_an_error_rather_than_a_conflict()
     {
         await using var redis = await RestrictedRedis.StartAsync();
+
+        // The holder's ID refers to a session (after the "@"), whose key the following rules don't allow.
         await redis.Administrator.SendAsync("SET", "locks:{order}", "v1/web/1/aaaaaaaaaaaa/1@0123456789abcdef01234567");
         await redis.AllowOnlyAsync(["+@all", "&*", "~locks:{*", "~locks:token*"]);
         using var locks = Open(redis.Server.ConnectionString);

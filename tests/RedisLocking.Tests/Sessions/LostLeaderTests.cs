@@ -28,6 +28,8 @@ public sealed class LostLeaderTests : DedicatedRedisTestBase
         var campaign = _elsewhere.Locks.Election("billing").CampaignAsync("second").AsTask();
 
         await Server.DeleteSessionAsync();
+
+        // An acquire attempt makes the process detect the loss before its next renewal.
         await Should.ThrowAsync<LockLostException>(async () => await session.Mutex("any").TryAcquireAsync().WithTestTimeout());
         await leadership.Lost.WaitForCancellationAsync();
         Should.Throw<LockLostException>(leadership.ThrowIfLost).Message.ShouldContain("its session is over");

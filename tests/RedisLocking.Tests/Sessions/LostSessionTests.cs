@@ -83,16 +83,16 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
     {
         var session = await _here.Locks.OpenSessionAsync(ShortTtl).AsTask().WithTestTimeout();
         var lease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var key = await Server.GetSessionKeyAsync();
+        var sessionKey = await Server.GetSessionKeyAsync();
 
-        var late = _here.Network.DetainNextRequestContaining(key);
-        await late.Caught.WithTestTimeout();
+        var delayedRenewal = _here.Network.DetainNextRequestContaining(sessionKey);
+        await delayedRenewal.Caught.WithTestTimeout();
         await _here.DisconnectAsync();
-        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", key)).Number == 0, "the session has expired");
+        await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("EXISTS", sessionKey)).Number == 0, "the session has expired");
         await using var next = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        await late.DeliverAsync().WithTestTimeout();
+        await delayedRenewal.DeliverAsync().WithTestTimeout();
 
-        (await Server.CliAsync("EXISTS", key)).Number.ShouldBe(0);
+        (await Server.CliAsync("EXISTS", sessionKey)).Number.ShouldBe(0);
         await session.Lost.WaitForCancellationAsync();
         Should.Throw<LockLostException>(lease.ThrowIfLost);
         next.ThrowIfLost();
@@ -105,7 +105,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
         var holder = await _elsewhere.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var unreachableWaiter = session.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
         await Server.UntilQueuedAsync("locks:{order:42}");
-        var key = await Server.GetSessionKeyAsync();
+        var sessionKey = await Server.GetSessionKeyAsync();
         await using var third = await Peer.OpenAsync(Server);
         var next = third.Locks.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
         await Server.UntilQueuedAsync("locks:{order:42}", entries: 2);
@@ -115,7 +115,7 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
         _here.Network.HoldReplies();
         await holder.DisposeAsync();
         await Server.UntilHeldByAsync("locks:{order:42}", _here);
-        await Server.CliAsync("DEL", key);
+        await Server.CliAsync("DEL", sessionKey);
 
         await using var lease = await next.WithTestTimeout();
         lease.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
@@ -160,6 +160,8 @@ public sealed class LostSessionTests : DedicatedRedisTestBase
         var second = first == outside ? inside : outside;
         await (await first).DisposeAsync();
         await (await second.WithTestTimeout()).DisposeAsync();
+
+        // Only the ID of a session's lease contains "@", followed by the session ID.
         (await inside).LeaseId.ShouldContain("@");
         (await outside).LeaseId.ShouldNotContain("@");
     }

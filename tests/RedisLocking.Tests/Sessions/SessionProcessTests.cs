@@ -76,22 +76,24 @@ public sealed class SessionProcessTests(ITestOutputHelper output)
     {
         await using var server = await RedisServer.StartAsync();
         await using var peer = await Peer.OpenAsync(server);
-        await using var stopped = await WorkerProcess.StartAsync(server);
-        var tokens = await HoldAsync(stopped);
-        stopped.Pause();
+        await using var pausedWorker = await WorkerProcess.StartAsync(server);
+        var tokens = await HoldAsync(pausedWorker);
+        pausedWorker.Pause();
 
         var leases = new ILockLease[LockCount];
         for (var number = 0; number < LockCount; number++)
             leases[number] = await peer.Locks.Mutex($"order:{number}").AcquireAsync(LongWait).WithTestTimeout();
-        stopped.Resume();
+        pausedWorker.Resume();
 
         for (var number = 0; number < LockCount; number++)
-            (await stopped.NextLineAsync()).ShouldBe("lost");
-        await stopped.SendAsync("release");
+            (await pausedWorker.NextLineAsync()).ShouldBe("lost");
+        await pausedWorker.SendAsync("release");
         for (var number = 0; number < LockCount; number++)
-            (await stopped.NextLineAsync()).ShouldBe("released false");
-        await stopped.SendAsync("acquire order:99 0 0 session");
-        (await stopped.NextLineAsync()).ShouldBe("lost");
+            (await pausedWorker.NextLineAsync()).ShouldBe("released false");
+
+        // The lost session can't acquire another lock.
+        await pausedWorker.SendAsync("acquire order:99 0 0 session");
+        (await pausedWorker.NextLineAsync()).ShouldBe("lost");
         for (var number = 0; number < LockCount; number++)
         {
             leases[number].FencingToken.ShouldBeGreaterThan(tokens[number]);

@@ -22,12 +22,15 @@ public sealed class SessionWithSlotsTests
 
         // Released versions look up a session key if the ID contains this marker.
         lease.LeaseId.ShouldNotContain("@");
+
+        // Wait for longer than the TTL, so that only renewals keep the lease alive.
         await Task.Delay(ShortTtl * 1.2);
         lease.ThrowIfLost();
         (await others.Mutex("order").TryAcquireAsync()).ShouldBeNull();
         (await others.Administration.ListAllAsync().ToListAsync()).ShouldHaveSingleItem().Holders[0].ExpiresIn.ShouldNotBeNull()
             .ShouldBeLessThanOrEqualTo(ShortTtl);
 
+        // Simulate a crash: the provider stops renewing the lease without releasing it.
         locks.Dispose();
 
         (await others.Mutex("order").AcquireAsync(LongDuration).WithTestTimeout()).FencingToken.ShouldBeGreaterThan(lease.FencingToken);
@@ -114,8 +117,8 @@ public sealed class SessionWithSlotsTests
         await using var redis = await VendorRedis.StartAsync(VendorProfile.RedisCloudSharded);
 
         // The process first connects directly to one shard, where it detects no hash slots.
-        await using var address = TcpProxy.Start(redis.Primaries[0].Port);
-        using var locks = Open(address.Endpoint);
+        await using var proxy = TcpProxy.Start(redis.Primaries[0].Port);
+        using var locks = Open(proxy.Endpoint);
         using var others = Open(redis.ConnectionString);
         var session = await locks.OpenSessionAsync(LongDuration);
         ILockLease[] leases = [await session.Mutex("closed").AcquireAsync(TimeSpan.Zero), await session.Mutex("forced").AcquireAsync(TimeSpan.Zero)];
@@ -128,8 +131,8 @@ public sealed class SessionWithSlotsTests
         (await others.Administration.ForceReleaseAsync("forced")).ShouldNotBeNull();
 
         // Switch the process to the sharded endpoint.
-        address.ServerPort = redis.Port;
-        address.DropConnections();
+        proxy.ServerPort = redis.Port;
+        proxy.DropConnections();
         await Eventually.BecomesTrueAsync(() => locks.IsGrantingAsync(), "the process has detected the hash slots");
 
         await session.Lost.WaitForCancellationAsync();
@@ -137,8 +140,8 @@ public sealed class SessionWithSlotsTests
         (await Should.ThrowAsync<LockLostException>(async () => await session.Mutex("other").TryAcquireAsync())).Message.ShouldContain("hash slots");
         await session.DisposeAsync();
         await Eventually.BecomesTrueAsync(async () => await others.Administration.FindAsync("closed") is null, "the lock is released");
-        await using var next = await locks.OpenSessionAsync(LongDuration);
-        await next.AllOf(next.Mutex("closed"), next.Mutex("forced")).AcquireAsync(TimeSpan.Zero);
+        await using var newSession = await locks.OpenSessionAsync(LongDuration);
+        await newSession.AllOf(newSession.Mutex("closed"), newSession.Mutex("forced")).AcquireAsync(TimeSpan.Zero);
     }
 
     private static RedisLockProvider Open(string connectionString) =>

@@ -74,6 +74,7 @@ public sealed class TimingWheelTests : IDisposable
         foreach (var entry in entries)
             _wheel.Schedule(entry, TimeSpan.FromMilliseconds(20));
 
+        // The second call verifies that canceling an entry that isn't scheduled has no effect.
         _wheel.Cancel(entries[1]);
         _wheel.Cancel(entries[1]);
         Advance(TimeSpan.FromMilliseconds(30));

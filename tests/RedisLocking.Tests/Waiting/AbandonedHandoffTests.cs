@@ -59,6 +59,8 @@ public sealed class AbandonedHandoffTests : DedicatedRedisTestBase
         using var cancellation = new CancellationTokenSource();
         var leaving = await _b.JoinSlowlyAsync(() => _b.Locks.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token));
         var next = await HandOffWithoutMessageAsync(holder);
+
+        // Advance past the poll interval of 250 ms, so that B polls and accepts the handoff.
         _time.Advance(TimeSpan.FromMilliseconds(300));
         await Eventually.BecomesTrueAsync(async () => (await Server.CliAsync("PTTL", Key)).Number > 5_000, "the poll has extended the lock to the full TTL");
 
@@ -83,6 +85,8 @@ public sealed class AbandonedHandoffTests : DedicatedRedisTestBase
                 return _b.Network.ScriptCalls > callsBefore;
             },
             "a poll was sent");
+
+        // The wait expires while the reply to the poll is held back.
         _time.Advance(TimeSpan.FromMilliseconds(500));
         leaving.IsCompleted.ShouldBeFalse();
         _b.Network.PassReplies();

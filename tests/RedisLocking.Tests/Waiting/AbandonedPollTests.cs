@@ -30,6 +30,8 @@ public sealed class AbandonedPollTests : DedicatedRedisTestBase
         await _b.UntilJoinedAsync();
         _b.Network.HoldReplies();
         var before = _b.Network.ScriptCalls;
+
+        // The next poll is due after 250 ms. The wait then expires at 300 ms, while the reply is held back.
         _time.Advance(TimeSpan.FromMilliseconds(270));
         await Eventually.BecomesTrueAsync(() => _b.Network.ScriptCalls > before, "the waiter has polled again");
         _time.Advance(TimeSpan.FromMilliseconds(60));
@@ -45,7 +47,7 @@ public sealed class AbandonedPollTests : DedicatedRedisTestBase
     public async Task Join_that_is_overtaken_by_its_own_leave_is_removed_again()
     {
         var options = new LeaseOptions { Ttl = TimeSpan.FromMinutes(10), MaxHold = TimeSpan.FromMinutes(10) };
-        var lost = await _b.Locks.Mutex("order:42", options).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var lostLease = await _b.Locks.Mutex("order:42", options).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
         var waiting = _b.Locks.Mutex("order:42", options).AcquireAsync(LongWait, cancellation.Token).AsTask();
 
@@ -54,8 +56,10 @@ public sealed class AbandonedPollTests : DedicatedRedisTestBase
         await Server.CliAsync("SCRIPT", "LOAD", MutexScripts.Default.Leave.Text);
         _b.Network.HoldReplies();
         var before = _b.Network.ScriptCalls;
+
+        // MaxHold elapses, so the holder loses its lease and the local waiter requests the lock from Redis.
         _time.Advance(TimeSpan.FromMinutes(10));
-        lost.Lost.IsCancellationRequested.ShouldBeTrue();
+        lostLease.Lost.IsCancellationRequested.ShouldBeTrue();
         await Eventually.BecomesTrueAsync(() => _b.Network.ScriptCalls > before, "the lost lock is requested");
         before = _b.Network.ScriptCalls;
         await cancellation.CancelAsync();
@@ -68,7 +72,7 @@ public sealed class AbandonedPollTests : DedicatedRedisTestBase
         await Server.UntilScriptRunAsync(scriptsRun);
         await Server.UntilQueuedAsync(Key, entries: 0);
         (await Server.CliAsync("PTTL", Key)).Number.ShouldBeGreaterThan(570_000, "the queue entry was removed and did not expire");
-        (await Server.CliAsync("GET", Key)).Text!.TrimEnd('+').ShouldBe(lost.LeaseId);
+        (await Server.CliAsync("GET", Key)).Text!.TrimEnd('+').ShouldBe(lostLease.LeaseId);
     }
 
     [Fact]

@@ -71,9 +71,12 @@ public sealed class ConfirmationTests(RedisServerFixture redis) : TwoPeersTestBa
         var younger = await WaitAsync(Here, "semaphore", permits: 2);
         older = await PassPermitAsync(older, expectedJoinCount: 1);
         younger = await PassPermitAsync(younger, expectedJoinCount: 2);
+
+        // Simulate a server that has lost the younger permit, which another process then acquires.
         await Server.CliAsync("ZREM", Key, ((RedisLease)younger).Entry.Id);
         await using var competitor = await WaitAsync(Elsewhere, "semaphore", permits: 2);
 
+        // Passing the older permit gets a reply within the budget, but the younger permit's last confirmation becomes older than the budget.
         Time.Advance(0.75 * Budget);
         older = await PassPermitAsync(older, expectedJoinCount: 3);
         var waiter = WaitAsync(Here, "semaphore", permits: 2);

@@ -31,6 +31,8 @@ public sealed class HandOffTests(RedisServerFixture redis)
         b.CountHandoffs("remote").ShouldBe(1);
         lease.FencingToken.ShouldBeGreaterThan(holder.FencingToken);
         (await Server.CliAsync("GET", Key)).Text.ShouldBe(lease.LeaseId);
+
+        // The TTL is far above the one-second handoff window, so the waiter has extended it.
         (await Server.CliAsync("PTTL", Key)).Number.ShouldBeGreaterThan(5_000);
         lease.ThrowIfLost();
     }
@@ -177,6 +179,8 @@ public sealed class HandOffTests(RedisServerFixture redis)
         await cancellation.CancelAsync();
 
         await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
+
+        // The two remaining keys are the lock and the token counter.
         await Eventually.BecomesTrueAsync(async () => (await Server.GetKeysAsync(_prefix)).Length == 2, "the queue is gone");
         (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         (await Server.GetKeysAsync(_prefix)).ShouldBe([$"{_prefix}:token"]);

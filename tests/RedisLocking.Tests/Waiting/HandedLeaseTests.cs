@@ -23,6 +23,7 @@ public sealed class HandedLeaseTests : LostReplyTestBase
         await holder.DisposeAsync();
         var lease = await waiting.WithTestTimeout();
 
+        // Simulate a pause that is much longer than the handoff window, during which no request reaches Redis.
         next.Network.HoldRequests();
         time.Advance(Ttl / 4);
 

@@ -26,15 +26,15 @@ public sealed class LateJoinTests : DedicatedRedisTestBase
     public async Task Join_that_arrives_after_its_waiter_rejoined_with_another_ID_is_swept()
     {
         var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var late = _b.Network.DetainNextRequestContaining($"{Key}:queue");
+        var delayedJoin = _b.Network.DetainNextRequestContaining($"{Key}:queue");
         var waiting = _b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
-        await late.Caught.WithTestTimeout();
+        await delayedJoin.Caught.WithTestTimeout();
         await Server.UntilQueuedAsync(Key);
         await holder.DisposeAsync();
         await (await waiting.WithTestTimeout()).DisposeAsync();
         (await Server.GetKeysAsync()).ShouldBe(["locks:token"]);
 
-        await ShouldAcquireAndBeSweptAsync(late);
+        await ShouldAcquireAndBeSweptAsync(delayedJoin);
     }
 
     [Fact]
@@ -42,27 +42,27 @@ public sealed class LateJoinTests : DedicatedRedisTestBase
     {
         var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         using var cancellation = new CancellationTokenSource();
-        var late = _b.Network.DetainNextRequestContaining($"{Key}:queue");
+        var delayedJoin = _b.Network.DetainNextRequestContaining($"{Key}:queue");
         var waiting = _b.Locks.Mutex("order:42").AcquireAsync(LongWait, cancellation.Token).AsTask();
-        await late.Caught.WithTestTimeout();
+        await delayedJoin.Caught.WithTestTimeout();
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => waiting.WithTestTimeout());
         await holder.DisposeAsync();
         await Server.UntilQueuedAsync(Key, entries: 0);
 
-        await ShouldAcquireAndBeSweptAsync(late);
+        await ShouldAcquireAndBeSweptAsync(delayedJoin);
     }
 
     [Fact]
     public async Task Join_that_arrives_late_behind_a_holder_does_not_change_the_queue_order()
     {
         var holder = await _a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var late = _b.Network.DetainNextRequestContaining($"{Key}:queue");
+        var delayedJoin = _b.Network.DetainNextRequestContaining($"{Key}:queue");
         var waiting = _b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
-        await late.Caught.WithTestTimeout();
+        await delayedJoin.Caught.WithTestTimeout();
         var queuedId = (await Server.UntilQueuedAsync(Key))[0];
 
-        await late.DeliverAsync().WithTestTimeout();
+        await delayedJoin.DeliverAsync().WithTestTimeout();
         await holder.DisposeAsync();
 
         await using var lease = await waiting.WithTestTimeout();
@@ -71,10 +71,10 @@ public sealed class LateJoinTests : DedicatedRedisTestBase
         lease.ThrowIfLost();
     }
 
-    private async Task ShouldAcquireAndBeSweptAsync(DetainedRequest late)
+    private async Task ShouldAcquireAndBeSweptAsync(DetainedRequest delayedJoin)
     {
         var before = await GetLastTokenAsync();
-        await late.DeliverAsync().WithTestTimeout();
+        await delayedJoin.DeliverAsync().WithTestTimeout();
 
         // A token was issued, so the late join acquired the lock. Its TTL is an hour, so only the sweep can free it.
         (await GetLastTokenAsync()).ShouldBeGreaterThan(before);

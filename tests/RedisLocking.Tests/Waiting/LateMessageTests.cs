@@ -20,7 +20,7 @@ public sealed class LateMessageTests
         await using var b = await Peer.OpenAsync(server);
         await using var c = await Peer.OpenAsync(server);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var late = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
+        var lateWaiter = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await server.UntilQueuedAsync(Key);
         b.Network.HoldReplies();
         await server.UntilScriptRunAsync();
@@ -28,16 +28,16 @@ public sealed class LateMessageTests
         await server.UntilHeldByAsync(Key, b);
 
         // B's handoff window expires while its message is still in flight, and C acquires the lock.
-        var other = await c.Locks.Mutex("order:42").AcquireAsync(LongWait).WithTestTimeout();
+        var otherLease = await c.Locks.Mutex("order:42").AcquireAsync(LongWait).WithTestTimeout();
         b.Network.PassReplies();
 
         await Eventually.BecomesTrueAsync(() => b.Measured.Sum("redislocking.claims.expired", "redislocking.lock.kind=mutex") == 1, "the late message arrived");
         await server.UntilQueuedAsync(Key);
-        late.IsCompleted.ShouldBeFalse();
-        other.ThrowIfLost();
-        (await other.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
-        await using var lease = await late.WithTestTimeout();
-        lease.FencingToken.ShouldBeGreaterThan(other.FencingToken);
+        lateWaiter.IsCompleted.ShouldBeFalse();
+        otherLease.ThrowIfLost();
+        (await otherLease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        await using var lease = await lateWaiter.WithTestTimeout();
+        lease.FencingToken.ShouldBeGreaterThan(otherLease.FencingToken);
     }
 
     [Fact]

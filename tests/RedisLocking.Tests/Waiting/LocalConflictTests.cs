@@ -87,6 +87,7 @@ public sealed class LocalConflictTests : DedicatedRedisTestBase
     [Fact]
     public async Task Duplicates_during_the_first_attempt_share_its_failure()
     {
+        // A key of the wrong type makes the acquire script fail.
         await Server.CliAsync("RPUSH", Key, "foreign list");
 
         var (duplicates, requests) = await AcquireConcurrentlyAsync(50);

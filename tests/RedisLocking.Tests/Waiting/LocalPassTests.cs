@@ -78,6 +78,8 @@ public sealed class LocalPassTests(RedisServerFixture redis)
         await using var lease = await waiting.WithTestTimeout();
 
         Should.Throw<LockLostException>(passed.ThrowIfLost).Message.ShouldContain("was released");
+
+        // Releasing the passed lease again returns the original result, and must not release its successor.
         (await passed.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await passed.DisposeAsync();
 
@@ -150,10 +152,12 @@ public sealed class LocalPassTests(RedisServerFixture redis)
     [Tier.System]
     public async Task MaxHold_restarts_for_each_holder_of_a_passed_mutex()
     {
-        var maxHold = new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) };
+        var options = new LeaseOptions { MaxHold = TimeSpan.FromSeconds(2) };
         await using var here = await OpenAsync();
-        var holder = await here.Locks.Mutex("order:42", maxHold).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var waiting = here.Locks.Mutex("order:42", maxHold).AcquireAsync(LongWait).AsTask();
+        var holder = await here.Locks.Mutex("order:42", options).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var waiting = here.Locks.Mutex("order:42", options).AcquireAsync(LongWait).AsTask();
+
+        // The first holder uses half of MaxHold, so the next holder would have only one second left if the limit didn't restart.
         await Task.Delay(TimeSpan.FromSeconds(1));
         var startedAt = TimeProvider.System.GetTimestamp();
         await holder.DisposeAsync();

@@ -67,41 +67,41 @@ public sealed class LogicalDatabaseTests : DedicatedRedisTestBase
     [Fact]
     public async Task Election_is_led_and_observed_only_in_its_own_database()
     {
-        await using var stagingHolder = await _staging.Locks.Election(Name).CampaignAsync("staged").WithTestTimeout();
-        await using var productionHolder = await _production.Locks.Election(Name).CampaignAsync("real").WithTestTimeout();
-        await using var observed = _production.Locks.Election(Name).ObserveAsync().GetAsyncEnumerator();
-        (await observed.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
-        observed.Current.Leader!.Value.ShouldBe("real");
+        await using var stagingLeader = await _staging.Locks.Election(Name).CampaignAsync("staged").WithTestTimeout();
+        await using var productionLeader = await _production.Locks.Election(Name).CampaignAsync("real").WithTestTimeout();
+        await using var changes = _production.Locks.Election(Name).ObserveAsync().GetAsyncEnumerator();
+        (await changes.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
+        changes.Current.Leader!.Value.ShouldBe("real");
 
-        await stagingHolder.ProclaimAsync("staged again").AsTask().WithTestTimeout();
+        await stagingLeader.ProclaimAsync("staged again").AsTask().WithTestTimeout();
         await _staging.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout();
-        await stagingHolder.Lost.WaitForCancellationAsync();
+        await stagingLeader.Lost.WaitForCancellationAsync();
         await DrainProductionMessagesAsync();
-        productionHolder.ThrowIfLost();
-        await productionHolder.ProclaimAsync("real again").AsTask().WithTestTimeout();
+        productionLeader.ThrowIfLost();
+        await productionLeader.ProclaimAsync("real again").AsTask().WithTestTimeout();
 
-        (await observed.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
-        observed.Current.Leader!.Value.ShouldBe("real again");
+        (await changes.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
+        changes.Current.Leader!.Value.ShouldBe("real again");
     }
 
     [Fact]
     [Tier.System]
     public async Task Closing_a_session_affects_only_its_own_database()
     {
-        var stagingHolder = await _staging.Locks.OpenSessionAsync(Ttl).AsTask().WithTestTimeout();
-        await using var productionHolder = await _production.Locks.OpenSessionAsync(Ttl).AsTask().WithTestTimeout();
-        await using var staging42 = await stagingHolder.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        await using var staging43 = await stagingHolder.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        await using var production42 = await productionHolder.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        await using var production43 = await productionHolder.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var stagingSession = await _staging.Locks.OpenSessionAsync(Ttl).AsTask().WithTestTimeout();
+        await using var productionSession = await _production.Locks.OpenSessionAsync(Ttl).AsTask().WithTestTimeout();
+        await using var staging42 = await stagingSession.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var staging43 = await stagingSession.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var production42 = await productionSession.Mutex(Name).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var production43 = await productionSession.Mutex("order:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         await _staging.Locks.Administration.ForceReleaseAsync(Name).WithTestTimeout();
-        (await stagingHolder.CloseAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
+        (await stagingSession.CloseAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
 
         await DrainProductionMessagesAsync();
         production42.ThrowIfLost();
         production43.ThrowIfLost();
-        productionHolder.Lost.IsCancellationRequested.ShouldBeFalse();
+        productionSession.Lost.IsCancellationRequested.ShouldBeFalse();
     }
 
     /// <summary>Waits until production has received a new forced release, and therefore all previous ones.</summary>

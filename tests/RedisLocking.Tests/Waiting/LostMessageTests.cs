@@ -49,6 +49,8 @@ public sealed class LostMessageTests(ITestOutputHelper output)
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         var queuedId = (await server.UntilQueuedAsync(Key))[0];
+
+        // Drop B's subscription. Its next poll changes the score of its queue entry from 1.5 (subscribed) to 1 (not subscribed).
         await b.Network.RefuseConnectionsAsync();
         await server.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
         await Eventually.BecomesTrueAsync(

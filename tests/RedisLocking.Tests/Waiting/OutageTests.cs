@@ -35,7 +35,7 @@ public sealed class OutageTests
         await using var b = await Peer.OpenAsync(server, time: new ManualTime());
         await using var c = await Peer.OpenAsync(server, time: new ManualTime());
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var closed = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
+        var closingWaiter = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await b.UntilJoinedAsync();
         var next = c.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await server.UntilQueuedAsync(Key, entries: 2);
@@ -47,7 +47,7 @@ public sealed class OutageTests
 
         // C's clock is frozen, so only a handoff message can serve it.
         await using var lease = await next.WithTestTimeout();
-        await Should.ThrowAsync<LockUnavailableException>(() => closed.WithTestTimeout());
+        await Should.ThrowAsync<LockUnavailableException>(() => closingWaiter.WithTestTimeout());
         b.Network.PassReplies();
         await closing;
     }
@@ -94,18 +94,20 @@ public sealed class OutageTests
         await using var b = await Peer.OpenAsync(server);
         await using var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = b.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
-        var before = await server.UntilQueuedAsync(Key);
+        var entriesBeforeRestart = await server.UntilQueuedAsync(Key);
         await b.DisconnectAsync();
         await server.RestartAsync();
+
+        // Simulate another caller that acquires the lock before B can reconnect.
         await server.CliAsync("SET", Key, "v1/other/1/zzz/1", "PX", "60000");
         b.Network.AcceptConnections();
 
-        var after = await server.UntilQueuedAsync(Key);
-        after.ShouldNotBe(before);
+        var entriesAfterRestart = await server.UntilQueuedAsync(Key);
+        entriesAfterRestart.ShouldNotBe(entriesBeforeRestart);
         waiting.IsCompleted.ShouldBeFalse();
         await server.CliAsync("DEL", Key);
         await using var lease = await waiting.WithTestTimeout();
-        lease.LeaseId.ShouldBe(after[0]);
+        lease.LeaseId.ShouldBe(entriesAfterRestart[0]);
     }
 
     [Fact]

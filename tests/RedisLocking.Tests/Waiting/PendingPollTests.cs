@@ -18,6 +18,8 @@ public sealed class PendingPollTests
         var waiting = waiters.Mutex("order:42").TryAcquireAsync(TimeSpan.FromSeconds(1)).AsTask();
         await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("EXISTS", "locks:{order:42}:queue")).Number == 1, "the waiter is queued");
         proxy.HoldReplies();
+
+        // Let the one-second wait expire while the reply to a poll is held back.
         await Task.Delay(TimeSpan.FromSeconds(2));
         waiting.IsCompleted.ShouldBeFalse("the reply has not arrived yet");
         proxy.PassReplies();

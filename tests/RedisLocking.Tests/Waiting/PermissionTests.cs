@@ -90,6 +90,7 @@ public sealed class PermissionTests : IAsyncLifetime
         await _redis.AllowOnlyAsync(DocumentedPermissions.SetUserRules.Append("+wait"));
         await using var locks = Providers.Open(Server, options => options.ReplicaAcks = 1);
 
+        // The server has no replica. Each call fails only because no replica acknowledges it, which shows that WAIT has run.
         foreach (var distributedLock in (IDistributedLock[])[locks.Mutex("order:42"), locks.ReadLock("catalog"), locks.Semaphore("smtp", 2)])
         {
             var failure = await Should.ThrowAsync<LockUnavailableException>(() => distributedLock.TryAcquireAsync().WithTestTimeout());

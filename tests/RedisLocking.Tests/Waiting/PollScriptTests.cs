@@ -58,6 +58,8 @@ public sealed class PollScriptTests : IAsyncLifetime
         reply.Status.ShouldBe(AcquireStatus.Granted);
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(CreateId("aaa", 1));
         (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeInRange(30_000, 60_000);
+
+        // The reply has the first of the five reserved tokens, and the counter has the last.
         (await Server.CliAsync("GET", $"{_prefix}:token")).Number.ShouldBe(reply.Number + 4);
         (await Server.CliAsync("EXISTS", _keys.Queue)).Number.ShouldBe(0);
     }
@@ -75,6 +77,8 @@ public sealed class PollScriptTests : IAsyncLifetime
             () => first.Number.ShouldBeInRange(30_000, 60_000),
             () => first.WaitersAhead.ShouldBe(0));
         second.WaitersAhead.ShouldBe(1);
+
+        // A trailing "+" marks a lock that has waiters.
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(HolderId + "+");
         (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeGreaterThan(30_000);
     }
@@ -173,6 +177,7 @@ public sealed class PollScriptTests : IAsyncLifetime
         await PollAsync(CreateId("aaa", 1), joins: true);
         await Server.CliAsync("DEL", _keys.Lock);
 
+        // The first poll removes 64 of the 70 dead waiters. The second removes the rest and acquires the lock.
         (await PollAsync(CreateId("aaa", 1), joins: false)).WaitersAhead.ShouldBe(6);
         (await Server.CliAsync("EXISTS", _keys.Lock)).Number.ShouldBe(0);
         (await PollAsync(CreateId("aaa", 1), joins: false)).Status.ShouldBe(AcquireStatus.Granted);
@@ -203,6 +208,8 @@ public sealed class PollScriptTests : IAsyncLifetime
         {
             await PollAsync(CreateId("aaa", 1), joins);
             (await Server.CliAsync("PTTL", _keys.Queue)).Number.ShouldBeInRange(20_000, 30_000);
+
+            // Shorten the TTL, so that the next poll must reset it.
             await Server.CliAsync("PEXPIRE", _keys.Queue, "5000");
         }
     }

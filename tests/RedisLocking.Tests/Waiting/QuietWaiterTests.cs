@@ -46,20 +46,22 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     [InlineData("write")]
     public async Task Paused_first_waiter_delays_a_quiet_waiter_only_for_the_handoff_window(string kind)
     {
-        await using var stopped = await Peer.OpenAsync(Server, time: new ManualTime());
+        await using var pausedPeer = await Peer.OpenAsync(Server, time: new ManualTime());
         var held = await CreateLock(_holder, kind).AcquireAsync(TimeSpan.Zero);
-        _ = CreateLock(stopped, kind).AcquireAsync(LongDuration).AsTask();
-        await stopped.UntilJoinedAsync(kind: kind);
+        _ = CreateLock(pausedPeer, kind).AcquireAsync(LongDuration).AsTask();
+        await pausedPeer.UntilJoinedAsync(kind: kind);
         var waiting = CreateLock(_quiet, kind).AcquireAsync(LongDuration).AsTask();
         await UntilQuietAsync(kind);
 
-        stopped.Network.HoldReplies();
+        pausedPeer.Network.HoldReplies();
         await held.DisposeAsync();
+
+        // The handoff window expires on the clock of Redis, so it needs real time.
         await Task.Delay(WaitTimes.HandoffWindow);
 
         await using var lease = await AdvanceUntilAcquiredAsync(waiting, TimeSpan.FromSeconds(1.01));
         lease.FencingToken.ShouldBeGreaterThan(held.FencingToken);
-        await stopped.DisconnectAsync();
+        await pausedPeer.DisconnectAsync();
     }
 
     [Theory]
@@ -76,6 +78,8 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         await UntilQuietAsync(kind);
 
         await held.DisposeAsync();
+
+        // The MinHold expires on the clock of Redis, so it needs real time.
         await Task.Delay(Step);
 
         await using var lease = await AdvanceUntilAcquiredAsync(waiting, Step);
@@ -89,8 +93,8 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     {
         await CreateLock(_holder, kind).AcquireAsync(TimeSpan.Zero);
         await using var leavingPeer = await Peer.OpenAsync(Server, time: new ManualTime());
-        using var leaving = new CancellationTokenSource();
-        _ = CreateLock(leavingPeer, kind).AcquireAsync(LongDuration, leaving.Token).AsTask();
+        using var cancellation = new CancellationTokenSource();
+        _ = CreateLock(leavingPeer, kind).AcquireAsync(LongDuration, cancellation.Token).AsTask();
         await leavingPeer.UntilJoinedAsync(kind: kind);
 
         // Add 15 simulated waiters, so that the quiet waiter is the 17th in the queue until the first one leaves.
@@ -100,7 +104,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         var waiting = CreateLock(_quiet, kind).AcquireAsync(LongDuration).AsTask();
         await UntilQuietAsync(kind);
 
-        await leaving.CancelAsync();
+        await cancellation.CancelAsync();
         await Server.UntilQueuedAsync(Key, entries: 16);
 
         // Remove the simulated waiters and the holder without a message, so that only a poll can find the lock free.
@@ -139,6 +143,8 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         // The next keep-alive finds a lease with at most three seconds left.
         await Server.CliAsync("PEXPIRE", Key, "3000");
         await UntilNextCallAsync();
+
+        // Expire the lease now instead of waiting for three seconds of real time.
         await Server.CliAsync("PEXPIRE", Key, "0");
 
         _time.Advance(TimeSpan.FromSeconds(3.01));
@@ -155,6 +161,8 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         await using var orphan = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
         await UntilQuietAsync();
+
+        // Delete the session's key, as if the session had expired.
         await Server.CliAsync("DEL", (await Server.GetKeysAsync("locks:session")).Single());
 
         await using var other = await Peer.OpenAsync(Server);
@@ -195,6 +203,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         var waiting = _quiet.Locks.Mutex("order:42").AcquireAsync(LongDuration).AsTask();
         await UntilQuietAsync();
 
+        // Free the lock without a message, and then drop the waiter's subscription.
         await Server.CliAsync("FLUSHALL");
         await Server.CliAsync("CLIENT", "KILL", "TYPE", "pubsub");
         await Server.UntilSubscribedAsync(_quiet);
@@ -255,8 +264,8 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
     public async Task Waiters_of_many_locks_share_their_calls()
     {
         const int Locks = 1000;
-        await using var held = await _holder.Locks.OpenSessionAsync();
-        await Task.WhenAll(Enumerable.Range(0, Locks).Select(number => held.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask()));
+        await using var holderSession = await _holder.Locks.OpenSessionAsync();
+        await Task.WhenAll(Enumerable.Range(0, Locks).Select(number => holderSession.Mutex($"order:{number}").AcquireAsync(TimeSpan.Zero).AsTask()));
         _ = Enumerable.Range(0, Locks).Select(number => _quiet.Locks.Mutex($"order:{number}").AcquireAsync(LongDuration).AsTask()).ToList();
         await _quiet.UntilJoinedAsync(Locks);
         var before = _quiet.Network.ScriptCalls;

@@ -18,28 +18,28 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
         await using var c = await Peer.OpenAsync(server);
-        await using var stopped = await WorkerProcess.StartAsync(server);
+        await using var pausedWorker = await WorkerProcess.StartAsync(server);
         var holder = await a.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        await stopped.SendAsync("acquire order:42 300000 30000");
+        await pausedWorker.SendAsync("acquire order:42 300000 30000");
         await server.UntilQueuedAsync(Key);
         var next = c.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await server.UntilQueuedAsync(Key, entries: 2);
 
-        stopped.Pause();
+        pausedWorker.Pause();
         var startedAt = TimeProvider.System.GetTimestamp();
         await holder.DisposeAsync();
         var lease = await next.WithTestTimeout();
         MeasureAndLog("served after", startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(5));
 
-        stopped.Resume();
-        var line = stopped.NextLineAsync();
+        pausedWorker.Resume();
+        var line = pausedWorker.NextLineAsync();
         await server.UntilQueuedAsync(Key);
         line.IsCompleted.ShouldBeFalse();
         lease.ThrowIfLost();
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         ParseToken(await line).ShouldBeGreaterThan(lease.FencingToken);
-        await stopped.SendAsync("release");
-        (await stopped.NextLineAsync()).ShouldBe("released true");
+        await pausedWorker.SendAsync("release");
+        (await pausedWorker.NextLineAsync()).ShouldBe("released true");
     }
 
     [Fact]
@@ -48,24 +48,24 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
         await using var server = await RedisServer.StartAsync();
         await using var a = await Peer.OpenAsync(server);
         await using var c = await Peer.OpenAsync(server);
-        await using var stopped = await WorkerProcess.StartAsync(server);
+        await using var pausedWorker = await WorkerProcess.StartAsync(server);
         var leader = await a.Locks.Election("order:42").CampaignAsync("a").WithTestTimeout();
-        await stopped.SendAsync("campaign order:42 b 30000");
+        await pausedWorker.SendAsync("campaign order:42 b 30000");
         await server.UntilQueuedAsync(Key);
         var next = c.Locks.Election("order:42").CampaignAsync("c").AsTask();
         await server.UntilQueuedAsync(Key, entries: 2);
 
-        stopped.Pause();
+        pausedWorker.Pause();
         var startedAt = TimeProvider.System.GetTimestamp();
         (await leader.ResignAsync().WithTestTimeout()).ShouldBeTrue();
         var successor = await next.WithTestTimeout();
         MeasureAndLog("led after", startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(5));
 
-        stopped.Resume();
+        pausedWorker.Resume();
         await server.UntilQueuedAsync(Key);
         (await a.Locks.Election("order:42").GetLeaderAsync().WithTestTimeout()).ShouldNotBeNull().Value.ShouldBe("c");
         (await successor.ResignAsync().WithTestTimeout()).ShouldBeTrue();
-        ParseToken(await stopped.NextLineAsync()).ShouldBeGreaterThan(successor.FencingToken);
+        ParseToken(await pausedWorker.NextLineAsync()).ShouldBeGreaterThan(successor.FencingToken);
     }
 
     [Fact]
@@ -83,6 +83,8 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
         var startedAt = TimeProvider.System.GetTimestamp();
 
         await using var lease = await next.WithTestTimeout();
+
+        // Allow for the TTL of two seconds, plus five seconds for a busy machine.
         MeasureAndLog("served after", startedAt).ShouldBeLessThan(TimeSpan.FromSeconds(2 + 5));
         lease.FencingToken.ShouldBeGreaterThan(token);
     }
@@ -92,17 +94,17 @@ public sealed class StoppedProcessTests(ITestOutputHelper output)
     {
         await using var server = await RedisServer.StartAsync();
         await using var c = await Peer.OpenAsync(server);
-        await using var stopped = await WorkerProcess.StartAsync(server);
-        await stopped.SendAsync("acquire order:42 0 2000");
-        var token = ParseToken(await stopped.NextLineAsync());
-        stopped.Pause();
+        await using var pausedWorker = await WorkerProcess.StartAsync(server);
+        await pausedWorker.SendAsync("acquire order:42 0 2000");
+        var token = ParseToken(await pausedWorker.NextLineAsync());
+        pausedWorker.Pause();
 
         await using var lease = await c.Locks.Mutex("order:42").AcquireAsync(LongWait).WithTestTimeout();
-        stopped.Resume();
+        pausedWorker.Resume();
 
-        (await stopped.NextLineAsync()).ShouldBe("lost");
-        await stopped.SendAsync("release");
-        (await stopped.NextLineAsync()).ShouldBe("released false");
+        (await pausedWorker.NextLineAsync()).ShouldBe("lost");
+        await pausedWorker.SendAsync("release");
+        (await pausedWorker.NextLineAsync()).ShouldBe("released false");
         lease.FencingToken.ShouldBeGreaterThan(token);
         (await server.CliAsync("GET", Key)).Text!.TrimEnd('+').ShouldBe(lease.LeaseId);
     }

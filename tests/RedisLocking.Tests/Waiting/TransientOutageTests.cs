@@ -65,6 +65,8 @@ public sealed class TransientOutageTests : LostReplyTestBase
     public async Task Wait_that_expires_during_an_outage_throws_instead_of_reporting_a_conflict()
     {
         await using var locks = await OpenAsync();
+
+        // Simulate a holder in another process.
         await Server.CliAsync("SET", Key, "v1/other/1/zzz/1");
         var longWaiter = locks.Mutex("job").TryAcquireAsync(Ttl).AsTask();
         await Server.UntilQueuedAsync(Key);
@@ -81,6 +83,8 @@ public sealed class TransientOutageTests : LostReplyTestBase
     public async Task Infinite_wait_fails_when_the_outage_exceeds_MaxOutage(bool isKilled)
     {
         await using var locks = await OpenAsync(maxOutage: Deadline * 4);
+
+        // Simulate a holder in another process.
         await Server.CliAsync("SET", Key, "v1/other/1/zzz/1");
         var waiting = locks.Mutex("job").TryAcquireAsync(Timeout.InfiniteTimeSpan).AsTask();
         await Server.UntilQueuedAsync(Key);

@@ -74,10 +74,10 @@ public sealed class TurnTests(RedisServerFixture redis) : TwoPeersTestBase(redis
         var holder = await WaitAsync(Elsewhere, "mutex");
         var callers = Enumerable.Range(0, 20).Select(_ => WaitAsync(busy, "mutex")).ToList();
         await busy.UntilJoinedAsync();
-        var calls = busy.Network.ScriptCalls;
+        var callsBefore = busy.Network.ScriptCalls;
         busy.Network.HoldRequests();
         await holder.DisposeAsync();
-        await Eventually.BecomesTrueAsync(() => busy.Network.ScriptCalls > calls, "the process polls for its handoff");
+        await Eventually.BecomesTrueAsync(() => busy.Network.ScriptCalls > callsBefore, "the process polls for its handoff");
         Time.Advance(TimeSpan.FromMilliseconds(3));
         busy.Network.PassRequests();
 
