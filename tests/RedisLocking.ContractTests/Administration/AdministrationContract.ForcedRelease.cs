@@ -23,7 +23,9 @@ public abstract partial class AdministrationContract<TFixture>
 
         forced.Name.ShouldBe(new LockName("document:42"));
         forced.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
-        (forced.Holders.ShouldHaveSingleItem().LeaseId, forced.Holders[0].Owner).ShouldBe((lease.LeaseId, "ada"));
+        var holder = forced.Holders.ShouldHaveSingleItem();
+        holder.LeaseId.ShouldBe(lease.LeaseId);
+        holder.Owner.ShouldBe("ada");
         await lease.Lost.WaitForCancellationAsync();
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("is lost: an administrator");
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
@@ -38,6 +40,8 @@ public abstract partial class AdministrationContract<TFixture>
     {
         var lease = await Locks.Lock(kind, "document:42", new LeaseOptions { Owner = "ada" }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var detached = Locks.Attach(await lease.DetachAsync(TimeSpan.FromSeconds(10)).WithTestTimeout());
+
+        // Hold the detached lease and detach it again, and then hold it through the other provider.
         var heldLocally = await detached.HoldAsync().WithTestTimeout();
         var handle = await heldLocally.DetachAsync().WithTestTimeout();
         var held = await OtherLocks.Attach(handle).HoldAsync().WithTestTimeout();
@@ -45,7 +49,9 @@ public abstract partial class AdministrationContract<TFixture>
         var forced = (await Administration.ForceReleaseAsync("document:42").WithTestTimeout()).ShouldNotBeNull();
 
         forced.FencingToken.ShouldBeGreaterThan(detached.FencingToken);
-        (forced.Holders.ShouldHaveSingleItem().IsDetached, forced.Holders[0].Owner).ShouldBe((true, "ada"));
+        var holder = forced.Holders.ShouldHaveSingleItem();
+        holder.IsDetached.ShouldBeTrue();
+        holder.Owner.ShouldBe("ada");
         await held.Lost.WaitForCancellationAsync();
         Should.Throw<LockLostException>(held.ThrowIfLost).Message.ShouldContain("is lost: an administrator");
         (await held.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
@@ -72,6 +78,8 @@ public abstract partial class AdministrationContract<TFixture>
         await using var next = await waiting.WithTestTimeout();
         next.FencingToken.ShouldBeGreaterThan(forced.FencingToken);
         next.ThrowIfLost();
+
+        // The release of the revoked lease must not affect the next holder.
         await lease.Lost.WaitForCancellationAsync();
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
         next.ThrowIfLost();
@@ -120,6 +128,8 @@ public abstract partial class AdministrationContract<TFixture>
         await Eventually.BecomesTrueAsync(
             async () => (await Administration.FindAsync("document:42").WithTestTimeout()) is { Waiters: 1 },
             "one caller is waiting");
+
+        // An ID that matches no holder releases nothing.
         (await Administration.ForceReleaseFromAsync("document:42", lease.LeaseId + "x").WithTestTimeout()).ShouldBeNull();
         lease.ThrowIfLost();
 

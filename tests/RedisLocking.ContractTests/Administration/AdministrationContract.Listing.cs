@@ -26,7 +26,7 @@ public abstract partial class AdministrationContract<TFixture>
 
         found.ShouldBe(names, ignoreOrder: true);
         (await ListNamesAsync("document:24")).ShouldBe(["document:24", .. Enumerable.Range(240, 10).Select(number => $"document:{number}")], ignoreOrder: true);
-        (await ListNamesAsync("")).Count.ShouldBe(252);
+        (await ListNamesAsync("")).Count.ShouldBe(names.Count + 2, "the reader and the permit are also listed");
         (await ListNamesAsync("Document:")).ShouldBeEmpty();
     }
 
@@ -41,10 +41,18 @@ public abstract partial class AdministrationContract<TFixture>
         page.Next.ShouldBeNull();
         page.Locks.Count.ShouldBe(2);
         var catalog = page.Locks.Single(info => info.Name == "catalog");
-        (catalog.Type, catalog.HolderCount, catalog.Permits).ShouldBe((LockType.ReadWrite, 1, null));
-        (catalog.Holders.ShouldHaveSingleItem().Owner, catalog.Holders[0].Mode, catalog.Holders[0].LeaseId).ShouldBe(("ada", LockMode.Write, writer.LeaseId));
+        catalog.Type.ShouldBe(LockType.ReadWrite);
+        catalog.HolderCount.ShouldBe(1);
+        catalog.Permits.ShouldBeNull();
+        var catalogHolder = catalog.Holders.ShouldHaveSingleItem();
+        catalogHolder.Owner.ShouldBe("ada");
+        catalogHolder.Mode.ShouldBe(LockMode.Write);
+        catalogHolder.LeaseId.ShouldBe(writer.LeaseId);
+
         var smtp = page.Locks.Single(info => info.Name == "smtp");
-        (smtp.Type, smtp.HolderCount, smtp.Permits).ShouldBe((LockType.Semaphore, 1, 7));
+        smtp.Type.ShouldBe(LockType.Semaphore);
+        smtp.HolderCount.ShouldBe(1);
+        smtp.Permits.ShouldBe(7);
     }
 
     [Theory]
@@ -68,7 +76,9 @@ public abstract partial class AdministrationContract<TFixture>
             "the lock is listed");
 
         var info = found.ShouldHaveSingleItem();
-        (info.Name.Value, info.HolderCount, info.Waiters).ShouldBe(("document:42", 1, 1));
+        info.Name.Value.ShouldBe("document:42");
+        info.HolderCount.ShouldBe(1);
+        info.Waiters.ShouldBe(1);
         (await Administration.ListWaitedForAsync("document:42").WithTestTimeout()).Locks.Count.ShouldBe(1);
         (await Administration.ListWaitedForAsync("order:").WithTestTimeout()).Locks.ShouldBeEmpty();
         await cancellation.CancelAsync();
@@ -122,6 +132,8 @@ public abstract partial class AdministrationContract<TFixture>
             var page = await Administration.ListAsync(cursor: cursor, size: 10).WithTestTimeout();
             found.AddRange(page.Locks.Select(info => info.Name.Value));
             cursor = page.Next;
+
+            // Change the set of held locks between two pages.
             await (await OtherLocks.Mutex($"released:{round}").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
             await OtherLocks.Mutex($"added:{round}").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         }

@@ -32,9 +32,17 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
 
         var info = (await OtherAdministration.FindAsync("document:42").WithTestTimeout()).ShouldNotBeNull();
 
-        (info.Name.Value, info.Type, info.HolderCount, info.Waiters, info.Permits).ShouldBe(("document:42", type, 1, 0, permits));
+        info.Name.Value.ShouldBe("document:42");
+        info.Type.ShouldBe(type);
+        info.HolderCount.ShouldBe(1);
+        info.Waiters.ShouldBe(0);
+        info.Permits.ShouldBe(permits);
         var holder = info.Holders.ShouldHaveSingleItem();
-        (holder.LeaseId, holder.Owner, holder.ProcessId, holder.IsDetached, holder.Mode).ShouldBe((lease.LeaseId, "ada", Environment.ProcessId, false, mode));
+        holder.LeaseId.ShouldBe(lease.LeaseId);
+        holder.Owner.ShouldBe("ada");
+        holder.ProcessId.ShouldBe(Environment.ProcessId);
+        holder.IsDetached.ShouldBeFalse();
+        holder.Mode.ShouldBe(mode);
         holder.Machine.ShouldBe(Environment.MachineName);
         holder.Since.ShouldNotBeNull();
         holder.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(1), LongTtl);
@@ -42,10 +50,15 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
         // Detaching the lease keeps the owner and the mode, but the holder gets a new ID and no longer belongs to a process.
         var detached = Locks.Attach(await lease.DetachAsync().WithTestTimeout());
         var detachedInfo = (await OtherAdministration.FindAsync("document:42").WithTestTimeout()).ShouldNotBeNull();
-        (detachedInfo.Type, detachedInfo.HolderCount, detachedInfo.Permits).ShouldBe((type, 1, permits));
+        detachedInfo.Type.ShouldBe(type);
+        detachedInfo.HolderCount.ShouldBe(1);
+        detachedInfo.Permits.ShouldBe(permits);
         var detachedHolder = detachedInfo.Holders.ShouldHaveSingleItem();
-        (detachedHolder.Owner, detachedHolder.Machine, detachedHolder.ProcessId, detachedHolder.IsDetached, detachedHolder.Mode)
-            .ShouldBe(("ada", null, null, true, mode));
+        detachedHolder.Owner.ShouldBe("ada");
+        detachedHolder.Machine.ShouldBeNull();
+        detachedHolder.ProcessId.ShouldBeNull();
+        detachedHolder.IsDetached.ShouldBeTrue();
+        detachedHolder.Mode.ShouldBe(mode);
         detachedHolder.LeaseId.ShouldNotBe(lease.LeaseId);
         detachedHolder.Since.ShouldNotBeNull().ShouldBeGreaterThanOrEqualTo(holder.Since.Value);
         detachedHolder.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(1), LongTtl);
@@ -61,18 +74,19 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
     [Fact]
     public async Task Holders_are_listed_in_order_of_expiration()
     {
-        await using var hours = await Locks.ReadLock("catalog", new LeaseOptions { Ttl = TimeSpan.FromHours(5) }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        await using var minutes = await OtherLocks.ReadLock("catalog", new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) })
+        await using var hoursLease = await Locks.ReadLock("catalog", new LeaseOptions { Ttl = TimeSpan.FromHours(5) })
+            .AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await using var minutesLease = await OtherLocks.ReadLock("catalog", new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) })
             .AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var dayLease = await Locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var day = await dayLease.DetachAsync(TimeSpan.FromHours(24)).WithTestTimeout();
+        var dayHandle = await dayLease.DetachAsync(TimeSpan.FromHours(24)).WithTestTimeout();
 
         var info = (await Administration.FindAsync("catalog").WithTestTimeout()).ShouldNotBeNull();
 
         info.HolderCount.ShouldBe(3);
-        info.Holders.Select(holder => holder.LeaseId).Take(2).ShouldBe([minutes.LeaseId, hours.LeaseId]);
+        info.Holders.Select(holder => holder.LeaseId).Take(2).ShouldBe([minutesLease.LeaseId, hoursLease.LeaseId]);
         info.Holders[2].IsDetached.ShouldBeTrue();
-        (await Locks.Attach(day).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        (await Locks.Attach(dayHandle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]
@@ -83,7 +97,9 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
 
         var info = (await OtherAdministration.FindAsync("smtp").WithTestTimeout()).ShouldNotBeNull();
 
-        (info.HolderCount, info.Holders.Count, info.Permits).ShouldBe((103, ILockAdministration.MaxHolders, 200));
+        info.HolderCount.ShouldBe(103);
+        info.Holders.Count.ShouldBe(ILockAdministration.MaxHolders);
+        info.Permits.ShouldBe(200);
         var forced = (await Administration.ForceReleaseAsync("smtp").WithTestTimeout()).ShouldNotBeNull();
         forced.Holders.Count.ShouldBe(ILockAdministration.MaxHolders);
         (await Administration.FindAsync("smtp").WithTestTimeout()).ShouldBeNull();
@@ -106,7 +122,9 @@ public abstract partial class AdministrationContract<TFixture>(TFixture fixture)
             },
             "one caller is waiting");
         var waiter = info!.Queue.ShouldHaveSingleItem();
-        (waiter.Owner, waiter.Machine, waiter.ProcessId).ShouldBe((null, Environment.MachineName, Environment.ProcessId));
+        waiter.Owner.ShouldBeNull();
+        waiter.Machine.ShouldBe(Environment.MachineName);
+        waiter.ProcessId.ShouldBe(Environment.ProcessId);
         LockMode? expectedMode = kind is HeldAs.Reader or HeldAs.Writer ? LockMode.Write : null;
         waiter.Mode.ShouldBe(expectedMode);
 

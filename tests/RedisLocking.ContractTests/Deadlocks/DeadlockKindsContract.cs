@@ -17,10 +17,10 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     {
         var older = await HoldAsync(Locks.Lock(held, "a"));
         var younger = await HoldAsync(OtherLocks.Lock(held, "b"));
-        var first = WaitAndReleaseAsync(older, Locks.Lock(wanted, "b", new LeaseOptions { Owner = "billing" }));
+        var olderWait = WaitAndReleaseAsync(older, Locks.Lock(wanted, "b", new LeaseOptions { Owner = "billing" }));
         await WaitUntilListedAsync(1);
 
-        var victim = (await GetVictimsAsync(first, WaitAndReleaseAsync(younger, OtherLocks.Lock(wanted, "a")))).ShouldHaveSingleItem();
+        var victim = (await GetVictimsAsync(olderWait, WaitAndReleaseAsync(younger, OtherLocks.Lock(wanted, "a")))).ShouldHaveSingleItem();
 
         victim.Name.Value.ShouldBe("a");
         victim.Message.ShouldBe(
@@ -34,16 +34,18 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         const string specialName = "a \"b\" {c} \\ ü 😀";
         var waiting = await HoldAsync(Locks.Mutex(specialName));
         var working = await HoldAsync(OtherLocks.Mutex("b"));
-        var finished = WaitAndReleaseAsync(waiting, Locks.Mutex("b", new LeaseOptions { Owner = specialName }));
+        var pendingWait = WaitAndReleaseAsync(waiting, Locks.Mutex("b", new LeaseOptions { Owner = specialName }));
 
         var wait = (await WaitUntilListedAsync(1))[0];
 
-        (wait.Name.Value, wait.Owner, wait.ProcessId).ShouldBe(("b", specialName, Environment.ProcessId));
+        wait.Name.Value.ShouldBe("b");
+        wait.Owner.ShouldBe(specialName);
+        wait.ProcessId.ShouldBe(Environment.ProcessId);
         wait.Holds.ShouldBe([specialName]);
         wait.Waited.ShouldBeGreaterThanOrEqualTo(SearchAfter);
         wait.Holders.ShouldHaveSingleItem().LeaseId.ShouldBe(working.Lease.LeaseId);
         await working.DisposeAsync();
-        (await GetVictimsAsync(finished)).ShouldBeEmpty();
+        (await GetVictimsAsync(pendingWait)).ShouldBeEmpty();
         await WaitUntilListedAsync(0);
     }
 
@@ -71,6 +73,7 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         await WaitUntilListedAsync(2);
         await AdvanceDetectionIntervalsAsync();
 
+        // The cycle is complete only when the holder of the second permit also waits.
         (await GetVictimsAsync(WaitAndReleaseAsync(second, Locks.Mutex("a")))).ShouldHaveSingleItem();
         (await GetVictimsAsync(previousWaits)).ShouldBeEmpty();
     }
@@ -118,13 +121,14 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
     {
         var upgrading = await HoldAsync(Locks.AllOf(Locks.ReadLock("catalog"), Locks.Mutex("a")));
         var other = await HoldAsync(OtherLocks.ReadLock("catalog"));
-        var first = WaitAndReleaseAsync(other, OtherLocks.Mutex("a"));
+        var otherWait = WaitAndReleaseAsync(other, OtherLocks.Mutex("a"));
         await WaitUntilListedAsync(1);
 
-        (await AdvanceUntilAsync(upgrading.Start(() => upgrading.Lease.Parts[0].TryUpgradeAsync(Timeout.InfiniteTimeSpan)))).ShouldBeNull();
+        var upgrade = upgrading.Start(() => upgrading.Lease.Parts[0].TryUpgradeAsync(Timeout.InfiniteTimeSpan));
+        (await AdvanceUntilAsync(upgrade)).ShouldBeNull();
 
         (await upgrading.Lease.ReleaseAsync()).ShouldBeTrue();
-        (await GetVictimsAsync(first)).ShouldBeEmpty();
+        (await GetVictimsAsync(otherWait)).ShouldBeEmpty();
     }
 
     [TimedFact]
@@ -145,14 +149,14 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         var other = await HoldAsync(OtherLocks.Mutex("c"));
         var acquiringAll = Locks.AllOf("a", "b", "c").AcquireAsync(LongWait).AsTask();
         (await WaitUntilListedAsync(1))[0].Holds.ShouldBe(["a"]);
-        var second = WaitAndReleaseAsync(other, OtherLocks.Mutex("a"));
+        var otherWait = WaitAndReleaseAsync(other, OtherLocks.Mutex("a"));
         await WaitUntilListedAsync(2);
 
         // AllOf now acquires "b" and waits for "c", whose holder waits for "a".
         await working.DisposeAsync();
 
         (await Should.ThrowAsync<LockDeadlockException>(AdvanceUntilAsync(acquiringAll))).Name.Value.ShouldBe("c");
-        (await GetVictimsAsync(second)).ShouldBeEmpty();
+        (await GetVictimsAsync(otherWait)).ShouldBeEmpty();
         (await Administration.FindAsync("b")).ShouldBeNull();
     }
 
@@ -162,13 +166,13 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         var waiting = await HoldAsync(Locks.Mutex("a"));
         var working = await HoldAsync(OtherLocks.Mutex("lock:99"));
         var hundredLocks = Locks.AllOf([.. Enumerable.Range(0, 100).Select(index => Locks.Mutex($"lock:{index}"))]);
-        var finished = WaitAndReleaseAsync(waiting, hundredLocks);
+        var pendingWait = WaitAndReleaseAsync(waiting, hundredLocks);
 
         // The caller holds "a" and the first 99 locks.
         (await WaitUntilListedAsync(1))[0].Holds.Count.ShouldBe(100);
 
         await working.DisposeAsync();
-        (await GetVictimsAsync(finished)).ShouldBeEmpty();
+        (await GetVictimsAsync(pendingWait)).ShouldBeEmpty();
     }
 
     [TimedFact]
@@ -177,10 +181,12 @@ public abstract class DeadlockKindsContract<TFixture>(TFixture fixture) : Deadlo
         await using var session = await Locks.OpenSessionAsync();
         var inSession = await HoldAsync(session.Mutex("a"));
         var other = await HoldAsync(OtherLocks.Mutex("b"));
-        var first = WaitAndReleaseAsync(other, OtherLocks.Mutex("a"));
+        var otherWait = WaitAndReleaseAsync(other, OtherLocks.Mutex("a"));
         await WaitUntilListedAsync(1);
 
-        (await GetVictimsAsync(first, WaitAndReleaseAsync(inSession, session.Mutex("b")))).ShouldHaveSingleItem().Name.Value.ShouldBe("b");
+        var victims = await GetVictimsAsync(otherWait, WaitAndReleaseAsync(inSession, session.Mutex("b")));
+
+        victims.ShouldHaveSingleItem().Name.Value.ShouldBe("b");
         session.Lost.IsCancellationRequested.ShouldBeFalse();
     }
 }

@@ -86,7 +86,8 @@ public abstract class LateVictimContract<TFixture>(TFixture fixture) : DeadlockC
         var waiting = OtherLocks.AllOf([.. names.Select(name => OtherLocks.Mutex(name))]).AcquireAsync(TimeSpan.FromSeconds(3)).AsTask();
 
         var deadlock = await Should.ThrowAsync<LockDeadlockException>(AdvanceUntilAsync(waiting));
-        (deadlock.Name.Value, deadlock.IsVictim).ShouldBe((names[0], false));
+        deadlock.Name.Value.ShouldBe(names[0]);
+        deadlock.IsVictim.ShouldBeFalse();
         deadlock.Cycle.Select(wait => wait.Name.Value).ShouldBe(["a", "b"], ignoreOrder: true);
 
         // Resolve the cycle before it gets a victim.

@@ -27,7 +27,8 @@ public sealed class VictimTimeTests
         await Eventually.BecomesTrueAsync(() => log.Count("holds 'a' and waits for 'b'. The wait for lock 'a' will be aborted in") == 1, "the cycle is logged");
         time.Advance(TimeSpan.FromMilliseconds(dueMilliseconds - 1000));
 
-        (await Should.ThrowAsync<LockDeadlockException>(younger.WithTestTimeout())).Cycle[0].Waited.ShouldBe(TimeSpan.FromMilliseconds(dueMilliseconds));
+        var deadlock = await Should.ThrowAsync<LockDeadlockException>(younger.WithTestTimeout());
+        deadlock.Cycle[0].Waited.ShouldBe(TimeSpan.FromMilliseconds(dueMilliseconds));
         await second.DisposeAsync();
         await using var lease = await older.WithTestTimeout();
         time.ArmedTimers.ShouldBe(0);

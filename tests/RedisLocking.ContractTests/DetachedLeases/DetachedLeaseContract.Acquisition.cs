@@ -10,7 +10,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
     [OfferedKinds]
     public async Task Lock_acquired_as_a_detached_lease_is_held_until_its_handle_releases_it(HeldAs kind)
     {
-        var last = default(FencingToken);
+        var lastToken = default(FencingToken);
         for (var round = 0; round < 3; round++)
         {
             var handle = await Locks.Lock(kind, "document:42", new LeaseOptions { Ttl = LongTtl, Owner = "job-7" })
@@ -20,8 +20,8 @@ public abstract partial class DetachedLeaseContract<TFixture>
             detached.Name.ShouldBe(new LockName("document:42"));
             detached.Owner.ShouldBe("job-7");
             detached.Ttl.ShouldBe(LongTtl);
-            detached.FencingToken.ShouldBeGreaterThan(last);
-            last = detached.FencingToken;
+            detached.FencingToken.ShouldBeGreaterThan(lastToken);
+            lastToken = detached.FencingToken;
             foreach (var locks in new[] { Locks, OtherLocks })
             {
                 (await locks.ConflictingLock(kind, "document:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
@@ -34,7 +34,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
         }
 
         await using var next = await OtherLocks.ConflictingLock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        next.FencingToken.ShouldBeGreaterThan(last);
+        next.FencingToken.ShouldBeGreaterThan(lastToken);
     }
 
     [Theory]

@@ -24,6 +24,8 @@ public abstract partial class DetachedLeaseContract<TFixture>
         (await OtherLocks.Mutex("a").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         (await OtherLocks.ReadLock("b").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         (await OtherLocks.WriteLock("c").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
+
+        // Releasing the original lease has no effect, so the handle can still release the locks.
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         (await detached.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await ShouldBeInvalidAsync(detached);

@@ -50,6 +50,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var detached = Locks.Attach(await lease.DetachAsync(ShortTtl).WithTestTimeout());
 
+        // The two intervals exceed the TTL together, so the lease would remain valid only if the check renewed it.
         await Provider.PassAsync(0.6 * ShortTtl);
         await detached.CheckAsync().WithTestTimeout();
         await Provider.PassAsync(0.6 * ShortTtl);

@@ -47,7 +47,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
         var original = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var handle = await original.DetachAsync(LongTtl).WithTestTimeout();
         var otherLease = await Locks.Lock(kind, "document:43").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var other = await otherLease.DetachAsync(LongTtl).WithTestTimeout();
+        var otherHandle = await otherLease.DetachAsync(LongTtl).WithTestTimeout();
 
         var forged = Locks.Attach(HandleForger.ReplaceText(handle, "document:42", "document:43"));
         forged.Name.ShouldBe(new LockName("document:43"));
@@ -55,7 +55,7 @@ public abstract partial class DetachedLeaseContract<TFixture>
 
         (await Locks.Attach(handle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         (await OtherLocks.ConflictingLock(kind, "document:43").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
-        (await Locks.Attach(other).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        (await Locks.Attach(otherHandle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Theory]
@@ -65,13 +65,13 @@ public abstract partial class DetachedLeaseContract<TFixture>
         await using var otherStore = CreateIsolatedProvider();
         await otherStore.ConnectAsync();
         var foreignLease = await otherStore.Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var foreign = await foreignLease.DetachAsync(LongTtl).WithTestTimeout();
+        var foreignHandle = await foreignLease.DetachAsync(LongTtl).WithTestTimeout();
         var lease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
-        await ShouldBeInvalidAsync(Locks.Attach(foreign));
+        await ShouldBeInvalidAsync(Locks.Attach(foreignHandle));
 
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
-        (await otherStore.Locks.Attach(foreign).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        (await otherStore.Locks.Attach(foreignHandle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Theory]
@@ -79,15 +79,15 @@ public abstract partial class DetachedLeaseContract<TFixture>
     public async Task Successive_leases_of_a_lock_have_different_handles(HeldAs kind)
     {
         var firstLease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var first = await firstLease.DetachAsync(LongTtl).WithTestTimeout();
-        (await Locks.Attach(first).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        var firstHandle = await firstLease.DetachAsync(LongTtl).WithTestTimeout();
+        (await Locks.Attach(firstHandle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         var secondLease = await Locks.Lock(kind, "document:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var second = await secondLease.DetachAsync(LongTtl).WithTestTimeout();
+        var secondHandle = await secondLease.DetachAsync(LongTtl).WithTestTimeout();
 
-        HandleForger.GetSecret(second).ShouldNotBe(HandleForger.GetSecret(first));
-        Locks.Attach(second).FencingToken.ShouldBeGreaterThan(Locks.Attach(first).FencingToken);
-        await ShouldBeInvalidAsync(Locks.Attach(first));
-        (await Locks.Attach(second).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
+        HandleForger.GetSecret(secondHandle).ShouldNotBe(HandleForger.GetSecret(firstHandle));
+        Locks.Attach(secondHandle).FencingToken.ShouldBeGreaterThan(Locks.Attach(firstHandle).FencingToken);
+        await ShouldBeInvalidAsync(Locks.Attach(firstHandle));
+        (await Locks.Attach(secondHandle).ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]

@@ -19,10 +19,15 @@ public abstract partial class DetachedLeaseContract<TFixture>
         await Provider.PassAsync(1.3 * ttl);
 
         held.ThrowIfLost();
-        (held.Name, held.FencingToken).ShouldBe((detached.Name, detached.FencingToken));
+        held.Name.ShouldBe(detached.Name);
+        held.FencingToken.ShouldBe(detached.FencingToken);
+
+        // A held detached lease can be detached again, but not with a different TTL.
         (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => held.DetachAsync(LongTtl).WithTestTimeout())).ParamName.ShouldBe("ttl");
         (await held.DetachAsync().WithTestTimeout()).ShouldBe(handle);
         Should.Throw<LockLostException>(held.ThrowIfLost).Message.ShouldContain("detached");
+
+        // Releasing the lease that was detached again has no effect, so its handle can still be held.
         (await held.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await held.DisposeAsync();
 
@@ -54,6 +59,8 @@ public abstract partial class DetachedLeaseContract<TFixture>
         var handle = await lease.DetachAsync(TimeSpan.FromSeconds(3)).WithTestTimeout();
         var first = await Locks.Attach(handle).HoldAsync().WithTestTimeout();
         var second = await OtherLocks.Attach(handle).HoldAsync().WithTestTimeout();
+
+        // A holder that detaches again must not affect the other two.
         var third = await Locks.Attach(handle).HoldAsync().WithTestTimeout();
         (await third.DetachAsync().WithTestTimeout()).ShouldBe(handle);
 

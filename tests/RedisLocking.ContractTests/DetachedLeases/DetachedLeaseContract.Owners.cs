@@ -17,8 +17,11 @@ public abstract partial class DetachedLeaseContract<TFixture>
         var detached = OtherLocks.Attach(await lease.DetachAsync(LongTtl).WithTestTimeout());
         var after = (await OtherAdministration.FindAsync("document:42").WithTestTimeout()).ShouldNotBeNull().Holders.ShouldHaveSingleItem();
 
-        (before.Owner, detached.Owner, after.Owner).ShouldBe((owner, owner, owner));
-        (before.IsDetached, after.IsDetached).ShouldBe((false, true));
+        before.Owner.ShouldBe(owner);
+        detached.Owner.ShouldBe(owner);
+        after.Owner.ShouldBe(owner);
+        before.IsDetached.ShouldBeFalse();
+        after.IsDetached.ShouldBeTrue();
         (await detached.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }
 

@@ -45,9 +45,10 @@ public abstract partial class ElectionContract<TFixture>
             .Message.ShouldContain("already leads election 'billing'");
 
         using var cancellation = new CancellationTokenSource();
-        var waiting = OtherLocks.Election("billing");
-        var campaign = waiting.CampaignAsync("c", cancellation.Token).AsTask();
-        (await Should.ThrowAsync<InvalidOperationException>(() => waiting.CampaignAsync("d").WithTestTimeout())).Message.ShouldContain("already campaigning");
+        var waitingCandidate = OtherLocks.Election("billing");
+        var campaign = waitingCandidate.CampaignAsync("c", cancellation.Token).AsTask();
+        (await Should.ThrowAsync<InvalidOperationException>(() => waitingCandidate.CampaignAsync("d").WithTestTimeout()))
+            .Message.ShouldContain("already campaigning");
         await cancellation.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => campaign.WithTestTimeout());
     }

@@ -54,8 +54,11 @@ public abstract partial class ElectionContract<TFixture>
 
         var detached = OtherLocks.Attach(handle);
         var leader = (await OtherLocks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldNotBeNull();
-        (leader.Value, leader.FencingToken).ShouldBe(("server-1", detached.FencingToken));
+        leader.Value.ShouldBe("server-1");
+        leader.FencingToken.ShouldBe(detached.FencingToken);
         leader.FencingToken.ShouldBeGreaterThan(leadership.FencingToken);
+
+        // Renewing, holding and detaching again change neither the value nor the token.
         (await detached.RenewAsync().WithTestTimeout()).ShouldBeTrue();
         var held = await detached.HoldAsync().WithTestTimeout();
         await held.DetachAsync().WithTestTimeout();

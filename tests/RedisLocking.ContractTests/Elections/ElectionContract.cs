@@ -22,11 +22,13 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
         foreach (var locks in new[] { Locks, OtherLocks })
         {
             var leader = (await locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldNotBeNull();
-            (leader.Value, leader.FencingToken).ShouldBe(("server-1", leadership.FencingToken));
+            leader.Value.ShouldBe("server-1");
+            leader.FencingToken.ShouldBe(leadership.FencingToken);
             leader.Since.ShouldBeGreaterThan(DateTimeOffset.UnixEpoch);
         }
 
-        (leadership.Name, leadership.Value).ShouldBe((new LockName("billing"), "server-1"));
+        leadership.Name.ShouldBe(new LockName("billing"));
+        leadership.Value.ShouldBe("server-1");
         leadership.Lost.IsCancellationRequested.ShouldBeFalse();
         leadership.ThrowIfLost();
     }
@@ -97,6 +99,8 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
 
         (await Locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
         (await OtherLocks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldBeNull();
+
+        // Resigning again returns the result of the first resignation.
         (await leadership.ResignAsync().WithTestTimeout()).ShouldBeTrue();
     }
 
@@ -129,7 +133,8 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
         await first.DisposeAsync();
 
         await using var second = (await candidate.TryCampaignAsync("second", TimeSpan.Zero).WithTestTimeout()).ShouldNotBeNull();
-        (second.Value, second.FencingToken > first.FencingToken).ShouldBe(("second", true));
+        second.Value.ShouldBe("second");
+        second.FencingToken.ShouldBeGreaterThan(first.FencingToken);
         (await Locks.Election("billing").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("second");
     }
 
@@ -177,8 +182,10 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
     public async Task Elections_with_different_names_are_independent()
     {
         await using var billing = await Locks.Election("billing").CampaignAsync("a").WithTestTimeout();
-        await using var leader = await Locks.Election("billing:leader").CampaignAsync("b").WithTestTimeout();
-        await using var mutex = await Locks.Mutex("{billing}:leader").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+
+        // These names resemble the Redis key that stores the leader of "billing".
+        await using var similarElection = await Locks.Election("billing:leader").CampaignAsync("b").WithTestTimeout();
+        await using var similarMutex = await Locks.Mutex("{billing}:leader").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         (await OtherLocks.Election("billing").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("a");
         (await OtherLocks.Election("billing:leader").GetLeaderAsync().WithTestTimeout())!.Value.ShouldBe("b");
@@ -190,7 +197,9 @@ public abstract partial class ElectionContract<TFixture>(TFixture fixture) : Pro
         await using var leadership = await Locks.Election("billing", new LeaseOptions { Owner = "server-1" }).CampaignAsync("a").WithTestTimeout();
 
         var seen = (await OtherAdministration.FindAsync("billing").WithTestTimeout()).ShouldNotBeNull();
-        (seen.Type, seen.HolderCount, seen.Holders[0].Owner).ShouldBe((LockType.Election, 1, "server-1"));
+        seen.Type.ShouldBe(LockType.Election);
+        seen.HolderCount.ShouldBe(1);
+        seen.Holders[0].Owner.ShouldBe("server-1");
     }
 
     private Task WaitForCandidatesAsync(int count) => Eventually.BecomesTrueAsync(

@@ -74,7 +74,8 @@ public abstract class FlowRulesContract<TFixture>(TFixture fixture)
 
         var exception = await Should.ThrowAsync<LockOrderException>(() => Locks.Mutex(first).AcquireAsync(LongWait).WithTestTimeout());
 
-        (exception.Name.Value, exception.Held.Value).ShouldBe((first, second));
+        exception.Name.Value.ShouldBe(first);
+        exception.Held.Value.ShouldBe(second);
         await using var withoutWait = (await Locks.Mutex(first).TryAcquireAsync()).ShouldNotBeNull();
     }
 

@@ -122,9 +122,9 @@ public abstract class SameFlowContract<TFixture>(TFixture fixture) : ProviderCon
     public Task Accessor_returns_the_lease_of_the_running_work() =>
         Locks.AllOf("stock:7", "order:42").RunAsync((lease, _) =>
         {
-            var flow = new LockLeaseAccessor();
-            flow.Lease.ShouldBeSameAs(lease);
-            flow.Find("order:42").ShouldBeSameAs(lease.Parts[1]);
+            var accessor = new LockLeaseAccessor();
+            accessor.Lease.ShouldBeSameAs(lease);
+            accessor.Find("order:42").ShouldBeSameAs(lease.Parts[1]);
             return Task.CompletedTask;
         }).WithTestTimeout();
 

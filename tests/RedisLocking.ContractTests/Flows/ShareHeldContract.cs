@@ -51,9 +51,17 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
         {
             heldLeaseLost = (await Locks.AllOf(partition, Locks.Mutex("message:1")).AcquireAsync(TimeSpan.Zero, ct)).Lost;
             var both = await Locks.AllOf(partition, Locks.Mutex("message:2")).AcquireAsync(TimeSpan.Zero, ct);
-            if (!readsLostBeforeRelease)
+            if (readsLostBeforeRelease)
+            {
+                releasedLeaseLost = both.Lost;
+            }
+            else
+            {
                 await both.DisposeAsync();
-            releasedLeaseLost = both.Lost;
+                releasedLeaseLost = both.Lost;
+            }
+
+            // In the second case, the lease is already released and this call has no effect.
             await both.DisposeAsync();
         }).WithTestTimeout();
 
@@ -121,6 +129,7 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
                 },
                 ct);
 
+            // If another caller holds "b", the call fails without affecting the shared lease of "a".
             await using var competingLease = await SeparateAsyncFlow.RunAsync(() => OtherLocks.Mutex("b").AcquireAsync(LongWait).AsTask());
             (await both.TryRunAsync(DoNothingAsync, ct)).ShouldBeFalse();
             outer.ThrowIfLost();
@@ -182,6 +191,8 @@ public abstract class ShareHeldContract<TFixture>(TFixture fixture) : ProviderCo
             () => Locks.Mutex("order:42").RunAsync((_, ct) => throttled.RunAsync(DoNothingAsync, ct)).WithTestTimeout());
 
         exception.Message.ShouldContain("MinHold of 00:01:00");
+
+        // An outer lease that has the same MinHold is shared.
         await throttled.RunAsync(LongWait, (_, ct) => throttled.RunAsync(DoNothingAsync, ct)).WithTestTimeout();
     }
 

@@ -28,6 +28,8 @@ public abstract class ResponseStoreContract<TFixture>(TFixture fixture) : Provid
         (await Store.KeepAsync(new(Name, new(5), Request, Response, Day)).WithTestTimeout()).ShouldBeTrue();
 
         AssertRecord(await OtherStore.FindAsync(Name).WithTestTimeout(), token: 5, Request, Response);
+
+        // Later requests receive the stored record, whether or not they have the same content.
         AssertRecord(await OtherStore.BeginAsync(Name, new(6), Request, Day).WithTestTimeout(), token: 5, Request, Response);
         AssertRecord(await OtherStore.BeginAsync(Name, new(7), OtherRequest, Day).WithTestTimeout(), token: 5, Request, Response);
     }
@@ -50,6 +52,8 @@ public abstract class ResponseStoreContract<TFixture>(TFixture fixture) : Provid
         (await Store.KeepAsync(new(Name, new(5), Request, Response, Day)).WithTestTimeout()).ShouldBeFalse();
         AssertRecord(await Store.FindAsync(Name).WithTestTimeout(), token: 6, Request, response: null);
         (await OtherStore.KeepAsync(new(Name, new(6), Request, OtherResponse, Day)).WithTestTimeout()).ShouldBeTrue();
+
+        // The previous request also can't overwrite the response that the next request stored.
         (await Store.KeepAsync(new(Name, new(5), Request, Response, Day)).WithTestTimeout()).ShouldBeFalse();
         AssertRecord(await Store.BeginAsync(Name, new(5), Request, Day).WithTestTimeout(), token: 6, Request, OtherResponse);
     }

@@ -15,7 +15,8 @@ public abstract partial class JobContract<TFixture>
 
         await Should.ThrowAsync<IOException>(first.Outcome);
         var second = await takeover;
-        (second.Run.Occurrence, second.Run.Attempt).ShouldBe((Monday, 2));
+        second.Run.Occurrence.ShouldBe(Monday);
+        second.Run.Attempt.ShouldBe(2);
         second.Work.SetResult();
         (await second.Outcome.WithTestTimeout()).ShouldBe(JobOutcome.Completed);
     }
@@ -39,6 +40,7 @@ public abstract partial class JobContract<TFixture>
     [Fact]
     public async Task Occurrence_is_given_up_after_MaxAttempts_across_instances_and_the_next_one_starts_fresh()
     {
+        // Use up the default of three attempts.
         foreach (var job in new[] { Job, OtherJob, Job })
             await Should.ThrowAsync<IOException>(() => job.RunOnceAsync(Monday, Fail));
 

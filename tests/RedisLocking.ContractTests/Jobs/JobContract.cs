@@ -20,6 +20,7 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     {
         (await Job.RunOnceAsync(Monday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
 
+        // The same instant in another time zone is the same occurrence.
         (await OtherJob.RunOnceAsync(Monday.ToOffset(TimeSpan.FromHours(9)), MustNotRun).WithTestTimeout()).ShouldBe(JobOutcome.AlreadyCompleted);
         (await OtherJob.RunOnceAsync(Tuesday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
         (await Job.RunOnceAsync(Monday, MustNotRun).WithTestTimeout()).ShouldBe(JobOutcome.Superseded);
@@ -74,7 +75,9 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
         await Should.ThrowAsync<IOException>(() => Job.RunOnceAsync(Tuesday, Fail));
 
         var after = await OtherJob.GetStatusAsync().WithTestTimeout();
-        (after.LastStarted, after.Attempts, after.LastCompleted).ShouldBe((Tuesday, 1, Monday));
+        after.LastStarted.ShouldBe(Tuesday);
+        after.Attempts.ShouldBe(1);
+        after.LastCompleted.ShouldBe(Monday);
         after.LastSuccess.ShouldNotBeNull().ShouldBeInRange(before.Now, after.Now);
     }
 
@@ -82,13 +85,18 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     public async Task First_registration_time_is_kept_and_does_not_count_as_a_run()
     {
         var first = await Job.RegisterAsync().WithTestTimeout();
-        (first.Registered, first.LastStarted, first.LastSuccess).ShouldBe((first.Now, null, null));
+        first.Registered.ShouldBe(first.Now);
+        first.LastStarted.ShouldBeNull();
+        first.LastSuccess.ShouldBeNull();
+
+        // Let time pass, so that a second registration would have a different time.
         await Provider.PassAsync(TimeSpan.FromMilliseconds(5));
 
         (await OtherJob.RunOnceAsync(Monday, Succeed).WithTestTimeout()).ShouldBe(JobOutcome.Completed);
 
         var second = await OtherJob.RegisterAsync().WithTestTimeout();
-        (second.Registered, second.LastCompleted).ShouldBe((first.Now, Monday));
+        second.Registered.ShouldBe(first.Now);
+        second.LastCompleted.ShouldBe(Monday);
     }
 
     [Fact]
@@ -101,7 +109,9 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
 
         var status = await OtherJob.GetStatusAsync().WithTestTimeout();
 
-        (status.Scheduler, status.ScheduledSince, status.StartedBy).ShouldBe((shop, Monday, billing));
+        status.Scheduler.ShouldBe(shop);
+        status.ScheduledSince.ShouldBe(Monday);
+        status.StartedBy.ShouldBe(billing);
     }
 
     [Fact]
@@ -129,15 +139,17 @@ public abstract partial class JobContract<TFixture>(TFixture fixture) : Provider
     [Fact]
     public async Task The_work_finds_its_lease_through_the_accessor()
     {
-        (ILockLease? Given, ILockLease? Found) seen = default;
+        ILockLease? leaseOfRun = null;
+        ILockLease? leaseOfAccessor = null;
 
         await Job.RunOnceAsync(Monday, (run, _) =>
         {
-            seen = (run.Lease, new LockLeaseAccessor().Lease);
+            leaseOfRun = run.Lease;
+            leaseOfAccessor = new LockLeaseAccessor().Lease;
             return Task.CompletedTask;
         }).WithTestTimeout();
 
-        seen.Found.ShouldNotBeNull().ShouldBeSameAs(seen.Given);
+        leaseOfAccessor.ShouldNotBeNull().ShouldBeSameAs(leaseOfRun);
     }
 
     [Fact]

@@ -10,22 +10,22 @@ public abstract partial class EveryKindContract<TFixture>
     [OfferedKinds]
     public async Task A_lease_that_was_held_for_its_MaxHold_is_lost_and_leaves_the_lock_to_a_waiter(HeldAs kind)
     {
-        var lost = await Locks.Lock(kind, "order:42", new LeaseOptions { MaxHold = MaxHold }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var notified = lost.Lost.WaitForCancellationAsync();
+        var lease = await Locks.Lock(kind, "order:42", new LeaseOptions { MaxHold = MaxHold }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        var notified = lease.Lost.WaitForCancellationAsync();
         var waiting = OtherLocks.ConflictingLock(kind, "order:42").AcquireAsync(LongWait).AsTask();
 
         await Provider.PassAsync(MaxHold);
 
         await notified;
-        var loss = Should.Throw<LockLostException>(lost.ThrowIfLost);
+        var loss = Should.Throw<LockLostException>(lease.ThrowIfLost);
         loss.Name.ShouldBe(new LockName("order:42"));
         loss.Message.ShouldContain("order:42");
         loss.Message.ShouldContain("MaxHold");
         await using var next = await waiting.WithTestTimeout();
-        (await lost.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
-        await lost.DisposeAsync();
+        (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
+        await lease.DisposeAsync();
         next.ThrowIfLost();
-        next.FencingToken.ShouldBeGreaterThan(lost.FencingToken);
+        next.FencingToken.ShouldBeGreaterThan(lease.FencingToken);
         (await Locks.Lock(kind, "order:42").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
     }
 
@@ -48,12 +48,12 @@ public abstract partial class EveryKindContract<TFixture>
     [OfferedKinds]
     public async Task Disposed_provider_rejects_acquisitions(HeldAs kind)
     {
-        var before = Locks.Lock(kind, "order:42");
+        var existingLock = Locks.Lock(kind, "order:42");
         await Provider.DisposeLocksAsync();
 
         Should.Throw<ObjectDisposedException>(() => Locks.Lock(kind, "order:42"));
-        await Should.ThrowAsync<ObjectDisposedException>(() => before.TryAcquireAsync().WithTestTimeout());
-        await Should.ThrowAsync<ObjectDisposedException>(() => before.AcquireAsync(LongWait).WithTestTimeout());
+        await Should.ThrowAsync<ObjectDisposedException>(() => existingLock.TryAcquireAsync().WithTestTimeout());
+        await Should.ThrowAsync<ObjectDisposedException>(() => existingLock.AcquireAsync(LongWait).WithTestTimeout());
     }
 
     [Theory]
@@ -61,11 +61,11 @@ public abstract partial class EveryKindContract<TFixture>
     public async Task Disposed_provider_notifies_its_holders_and_lets_them_release(HeldAs kind)
     {
         var lease = await Locks.Lock(kind, "order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var lost = lease.Lost.WaitForCancellationAsync();
+        var notified = lease.Lost.WaitForCancellationAsync();
 
         var disposing = Provider.DisposeLocksAsync().AsTask();
 
-        await lost;
+        await notified;
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("provider");
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await disposing.WithTestTimeout();

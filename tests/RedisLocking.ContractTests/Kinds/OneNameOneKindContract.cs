@@ -23,7 +23,8 @@ public abstract class OneNameOneKindContract<TFixture>(TFixture fixture) : Provi
             immediate.Name.ShouldBe(new LockName("order:42"));
             immediate.Message.ShouldContain($"'order:42' {expectedMessage}: a name stands for one kind of lock");
             waited.Message.ShouldContain(expectedMessage);
-            (immediate.IsOtherKind, waited.IsOtherKind).ShouldBe((true, true));
+            immediate.IsOtherKind.ShouldBeTrue();
+            waited.IsOtherKind.ShouldBeTrue();
         }
 
         holder.ThrowIfLost();

@@ -77,6 +77,8 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
         await detached.ReleaseAsync().WithTestTimeout();
 
         var remainder = (await Administration.FindAsync("report").WithTestTimeout()).ShouldNotBeNull().Holders.ShouldHaveSingleItem();
+
+        // Two short waits have elapsed since the acquisition. The factor 1.9 leaves a tolerance for timer precision.
         remainder.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(55), LongHold.MinHold!.Value - (1.9 * ShortWait));
     }
 
@@ -128,7 +130,8 @@ public abstract class MinHoldFeaturesContract<TFixture>(TFixture fixture) : MinH
             .RunAsync((_, _) => Task.CompletedTask).WithTestTimeout();
 
         var remainder = (await OtherAdministration.FindAsync("report").WithTestTimeout()).ShouldNotBeNull().Holders.ShouldHaveSingleItem();
-        (remainder.Owner, remainder.ProcessId).ShouldBe(("night shift", Environment.ProcessId));
+        remainder.Owner.ShouldBe("night shift");
+        remainder.ProcessId.ShouldBe(Environment.ProcessId);
         remainder.LeaseId.ShouldContain("/released-");
         remainder.ExpiresIn.ShouldNotBeNull().ShouldBeInRange(TimeSpan.FromMinutes(55), LongHold.MinHold!.Value);
 

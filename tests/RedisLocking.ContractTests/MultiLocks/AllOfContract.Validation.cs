@@ -37,10 +37,11 @@ public abstract partial class AllOfContract<TFixture>
     [Fact]
     public void AllOf_rejects_a_lock_of_another_provider()
     {
-        using var others = new InMemoryLockProvider();
+        using var otherProvider = new InMemoryLockProvider();
 
-        Should.Throw<ArgumentException>(() => Locks.AllOf(Locks.Mutex("a"), others.Mutex("b"))).Message.ShouldContain("Lock 'b' belongs to another provider");
-        Should.Throw<ArgumentException>(() => Locks.AllOf(Locks.Mutex("a"), others.AllOf("b", "c")))
+        Should.Throw<ArgumentException>(() => Locks.AllOf(Locks.Mutex("a"), otherProvider.Mutex("b")))
+            .Message.ShouldContain("Lock 'b' belongs to another provider");
+        Should.Throw<ArgumentException>(() => Locks.AllOf(Locks.Mutex("a"), otherProvider.AllOf("b", "c")))
             .Message.ShouldContain("Lock 'b' belongs to another provider");
     }
 

@@ -75,12 +75,12 @@ public abstract partial class AllOfContract<TFixture>
     [Theory]
     [InlineData(0)]
     [InlineData(1000)]
-    public async Task AllOf_with_a_canceled_token_acquires_nothing(int wait)
+    public async Task AllOf_with_a_canceled_token_acquires_nothing(int waitMilliseconds)
     {
         var canceled = new CancellationToken(canceled: true);
 
         await Should.ThrowAsync<OperationCanceledException>(
-            () => Locks.AllOf("a", "b").TryAcquireAsync(TimeSpan.FromMilliseconds(wait), canceled).WithTestTimeout());
+            () => Locks.AllOf("a", "b").TryAcquireAsync(TimeSpan.FromMilliseconds(waitMilliseconds), canceled).WithTestTimeout());
 
         await Provider.ShouldBeFreeAsync(["a", "b"]);
     }

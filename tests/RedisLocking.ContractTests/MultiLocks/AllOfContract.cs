@@ -14,7 +14,8 @@ public abstract partial class AllOfContract<TFixture>(TFixture fixture) : Provid
 
         lease.Name.ShouldBe(new LockName("b"));
         lease.Parts.Select(part => part.Name.Value).ShouldBe(["b", "a", "c"]);
-        (lease.LeaseId, lease.FencingToken).ShouldBe((lease.Parts[0].LeaseId, lease.Parts[0].FencingToken));
+        lease.LeaseId.ShouldBe(lease.Parts[0].LeaseId);
+        lease.FencingToken.ShouldBe(lease.Parts[0].FencingToken);
         lease.Parts.Select(part => part.LeaseId).ShouldBeUnique();
         lease.Lost.IsCancellationRequested.ShouldBeFalse();
         lease.ThrowIfLost();
@@ -29,6 +30,7 @@ public abstract partial class AllOfContract<TFixture>(TFixture fixture) : Provid
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await using var next = await OtherLocks.AllOf("a", "b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
+        // Releasing the previous lease again must not affect the next holder.
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await lease.DisposeAsync();
 
@@ -78,17 +80,17 @@ public abstract partial class AllOfContract<TFixture>(TFixture fixture) : Provid
     [Fact]
     public async Task Disposed_provider_rejects_AllOf_and_notifies_its_holder()
     {
-        var before = Locks.AllOf("a", "b");
+        var existingLock = Locks.AllOf("a", "b");
         var lease = await Locks.AllOf("c", "d").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var lost = lease.Lost.WaitForCancellationAsync();
+        var notified = lease.Lost.WaitForCancellationAsync();
 
         var disposing = Provider.DisposeLocksAsync().AsTask();
 
-        await lost;
+        await notified;
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await disposing.WithTestTimeout();
         Should.Throw<ObjectDisposedException>(() => Locks.AllOf("a", "b"));
-        await Should.ThrowAsync<ObjectDisposedException>(() => before.TryAcquireAsync().WithTestTimeout());
-        await Should.ThrowAsync<ObjectDisposedException>(() => before.AcquireAsync(LongWait).WithTestTimeout());
+        await Should.ThrowAsync<ObjectDisposedException>(() => existingLock.TryAcquireAsync().WithTestTimeout());
+        await Should.ThrowAsync<ObjectDisposedException>(() => existingLock.AcquireAsync(LongWait).WithTestTimeout());
     }
 }

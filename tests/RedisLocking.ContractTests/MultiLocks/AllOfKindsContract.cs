@@ -41,6 +41,8 @@ public abstract class AllOfKindsContract<TFixture>(TFixture fixture) : ProviderC
         var holder = await OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = Locks.AllOf("c", "b", "a").AcquireAsync(LongWait).AsTask();
         await Provider.WaitUntilHeldAsync("a");
+
+        // While AllOf holds "a" and waits for "b", another caller acquires "c" as a different kind of lock.
         await using var otherKind = await OtherLocks.Semaphore("c", 2).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
 
         await holder.DisposeAsync();

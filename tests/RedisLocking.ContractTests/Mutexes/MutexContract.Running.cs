@@ -57,21 +57,24 @@ public abstract partial class MutexContract<TFixture>
     [TimedFact]
     public async Task RunAsync_overloads_return_the_result_and_honor_the_wait()
     {
-        var mine = Locks.Mutex("nightly-report");
-        var other = OtherLocks.Mutex("nightly-report");
-        (await mine.RunAsync((_, _) => Task.FromResult(42)).WithTestTimeout()).ShouldBe(42);
+        var mutex = Locks.Mutex("nightly-report");
+        var otherMutex = OtherLocks.Mutex("nightly-report");
+        (await mutex.RunAsync((_, _) => Task.FromResult(42)).WithTestTimeout()).ShouldBe(42);
 
-        var holder = await mine.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        await Should.ThrowAsync<LockConflictException>(() => other.RunAsync((_, _) => Task.FromResult(42)).WithTestTimeout());
-        var tooLate = other.TryRunAsync(ShortWait, (_, _) => Task.CompletedTask);
+        // While the lock is held, a call without a wait throws, and a call whose wait elapses returns false.
+        var holder = await mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+        await Should.ThrowAsync<LockConflictException>(() => otherMutex.RunAsync((_, _) => Task.FromResult(42)).WithTestTimeout());
+        var shortAttempt = otherMutex.TryRunAsync(ShortWait, (_, _) => Task.CompletedTask);
         await Provider.PassAsync(ShortWait);
-        (await tooLate.WithTestTimeout()).ShouldBeFalse();
-        var result = other.RunAsync(LongWait, (_, _) => Task.FromResult("done"));
-        var ran = other.TryRunAsync(LongWait, (_, _) => Task.CompletedTask);
+        (await shortAttempt.WithTestTimeout()).ShouldBeFalse();
+
+        // Calls that are still waiting run after the release.
+        var waitingRun = otherMutex.RunAsync(LongWait, (_, _) => Task.FromResult("done"));
+        var waitingAttempt = otherMutex.TryRunAsync(LongWait, (_, _) => Task.CompletedTask);
         await holder.DisposeAsync();
 
-        (await result.WithTestTimeout()).ShouldBe("done");
-        (await ran.WithTestTimeout()).ShouldBeTrue();
+        (await waitingRun.WithTestTimeout()).ShouldBe("done");
+        (await waitingAttempt.WithTestTimeout()).ShouldBeTrue();
     }
 
     [Fact]

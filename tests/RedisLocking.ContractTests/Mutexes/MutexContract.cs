@@ -61,6 +61,7 @@ public abstract partial class MutexContract<TFixture>(TFixture fixture) : Provid
         var lostBeforeRelease = lease.Lost;
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
+        // Let MaxHold elapse, which would signal Lost if the lease were still held.
         await Provider.PassAsync(2 * MaxHold);
 
         lostBeforeRelease.IsCancellationRequested.ShouldBeFalse();

@@ -39,6 +39,8 @@ public abstract partial class UpgradeContract<TFixture>
         Should.Throw<LockLostException>(writer.ThrowIfLost).Message.ShouldContain("'catalog' was downgraded");
         lost.IsCancellationRequested.ShouldBeFalse();
         reader.ThrowIfLost();
+
+        // The lock now admits other readers, but no writer.
         await (await AcquireReadLockAsync(OtherLocks)).DisposeAsync();
         (await OtherLocks.WriteLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();

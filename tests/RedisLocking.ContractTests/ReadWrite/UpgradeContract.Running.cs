@@ -82,9 +82,9 @@ public abstract partial class UpgradeContract<TFixture>
     {
         await using var writer = await reader.UpgradeAsync(TimeSpan.Zero, ct);
 
-        var shared = await Locks.WriteLock("catalog", new() { ShareHeld = true }).RunAsync((lease, _) => Task.FromResult(lease.LeaseId), ct);
+        var sharedLeaseId = await Locks.WriteLock("catalog", new() { ShareHeld = true }).RunAsync((lease, _) => Task.FromResult(lease.LeaseId), ct);
 
-        shared.ShouldBe(writer.LeaseId);
+        sharedLeaseId.ShouldBe(writer.LeaseId);
     }).WithTestTimeout();
 
     [Theory]

@@ -30,15 +30,15 @@ public abstract partial class UpgradeContract<TFixture>
         var other = await AcquireReadLockAsync(OtherLocks);
         var upgrading = reader.UpgradeAsync(LongWait).AsTask();
         await WaitUntilUpgradeIsQueuedAsync();
-        var late = OtherLocks.ReadLock("catalog").AcquireAsync(LongWait).AsTask();
+        var reading = OtherLocks.ReadLock("catalog").AcquireAsync(LongWait).AsTask();
 
         (await Locks.ReadLock("catalog").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         await other.DisposeAsync();
 
         var writer = await upgrading.WithTestTimeout();
-        late.IsCompleted.ShouldBeFalse();
+        reading.IsCompleted.ShouldBeFalse();
         await writer.DisposeAsync();
-        await using var later = await late.WithTestTimeout();
+        await using var laterReader = await reading.WithTestTimeout();
     }
 
     [Fact]
@@ -105,6 +105,8 @@ public abstract partial class UpgradeContract<TFixture>
 
         await Should.ThrowAsync<OperationCanceledException>(() => upgrading.WithTestTimeout());
         reader.ThrowIfLost();
+
+        // The canceled upgrade no longer blocks new readers.
         await (await AcquireReadLockAsync(OtherLocks)).DisposeAsync();
         (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }

@@ -36,6 +36,7 @@ public abstract partial class UpgradeContract<TFixture>(TFixture fixture) : Prov
         var lost = reader.Lost;
         var writer = await reader.UpgradeAsync(TimeSpan.Zero).WithTestTimeout();
 
+        // Releasing the read lease, even repeatedly, must not affect the write lease.
         (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         (await reader.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
         await reader.DisposeAsync();

@@ -60,6 +60,7 @@ public abstract partial class SemaphoreContract<TFixture>(TFixture fixture) : Pr
         foreach (var holder in await AcquirePermitsAsync(100, size: 100))
             (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
+        // The second round can acquire every permit only if the first round has freed them all.
         foreach (var holder in await AcquirePermitsAsync(100, size: 100))
             (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
     }

@@ -15,10 +15,12 @@ public abstract partial class SessionContract<TFixture>
         (await OtherLocks.Mutex("a").TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
 
+        // While "b" is held, the attempt fails and leaves "a" free.
         var holder = await OtherLocks.Mutex("b").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         (await both.TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
         await (await OtherLocks.Mutex("a").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
 
+        // A call with a wait acquires both locks after "b" is released.
         var waiting = both.AcquireAsync(LongWait).AsTask();
         await Provider.PassAsync(ShortWait);
         await holder.DisposeAsync();

@@ -42,6 +42,8 @@ public abstract partial class SessionContract<TFixture>
         await session.CloseAsync().WithTestTimeout();
 
         await using var next = await OtherLocks.Mutex("order:2").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+
+        // A repeated release returns the same result as the first one.
         (await stillInUse.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
         (await stillInUse.ReleaseAsync().WithTestTimeout()).ShouldBeFalse();
         (await releasedInTime.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
@@ -67,6 +69,8 @@ public abstract partial class SessionContract<TFixture>
         await using var holder = await OtherLocks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var session = await OpenAsync();
         var first = session.Mutex("order:42").AcquireAsync(LongWait).AsTask();
+
+        // Let each caller start to wait before the next step.
         await Provider.PassAsync(ShortWait);
         var second = Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await Provider.PassAsync(ShortWait);

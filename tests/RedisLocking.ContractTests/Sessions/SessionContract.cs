@@ -35,15 +35,15 @@ public abstract partial class SessionContract<TFixture>(TFixture fixture) : Prov
     {
         await using var session = await OpenAsync();
         await using var other = await OpenAsync(OtherLocks);
-        FencingToken last = default;
+        FencingToken lastToken = default;
 
-        foreach (var holder in CreateMutexes())
+        foreach (var mutex in CreateMutexes())
         {
-            await using var lease = await holder.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+            await using var lease = await mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
             foreach (var competitor in CreateMutexes())
                 (await competitor.TryAcquireAsync().WithTestTimeout()).ShouldBeNull();
-            lease.FencingToken.ShouldBeGreaterThan(last);
-            last = lease.FencingToken;
+            lease.FencingToken.ShouldBeGreaterThan(lastToken);
+            lastToken = lease.FencingToken;
         }
 
         IDistributedLock[] CreateMutexes() => [session.Mutex("order:42"), other.Mutex("order:42"), Locks.Mutex("order:42"), OtherLocks.Mutex("order:42")];
@@ -55,17 +55,17 @@ public abstract partial class SessionContract<TFixture>(TFixture fixture) : Prov
         await using var session = await OpenAsync();
         await using var other = await OpenAsync(OtherLocks);
         var holder = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        var last = holder.FencingToken;
+        var lastToken = holder.FencingToken;
 
-        foreach (var next in new[] { other.Mutex("order:42"), Locks.Mutex("order:42"), session.Mutex("order:42") })
+        foreach (var mutex in new[] { other.Mutex("order:42"), Locks.Mutex("order:42"), session.Mutex("order:42") })
         {
-            var waiting = next.AcquireAsync(LongWait).AsTask();
+            var waiting = mutex.AcquireAsync(LongWait).AsTask();
             await Provider.PassAsync(ShortWait);
             waiting.IsCompleted.ShouldBeFalse();
             (await holder.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();
             holder = await waiting.WithTestTimeout();
-            holder.FencingToken.ShouldBeGreaterThan(last);
-            last = holder.FencingToken;
+            holder.FencingToken.ShouldBeGreaterThan(lastToken);
+            lastToken = holder.FencingToken;
         }
 
         await holder.DisposeAsync();
