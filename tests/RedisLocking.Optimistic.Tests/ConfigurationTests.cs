@@ -59,8 +59,10 @@ public sealed class ConfigurationTests
 
         services.GetRequiredService<IVersionedStore>().ShouldBeOfType<RedisVersionedStore>();
         var options = services.GetRequiredService<IOptions<RedisStoreOptions>>().Value;
-        (options.ConnectionString, options.KeyPrefix, options.Partition, options.OperationDeadline)
-            .ShouldBe(("127.0.0.1:1", "shop", "all", TimeSpan.FromMilliseconds(250)));
+        options.ConnectionString.ShouldBe("127.0.0.1:1");
+        options.KeyPrefix.ShouldBe("shop");
+        options.Partition.ShouldBe("all");
+        options.OperationDeadline.ShouldBe(TimeSpan.FromMilliseconds(250));
     }
 
     [Fact]
@@ -78,7 +80,8 @@ public sealed class ConfigurationTests
         services.GetRequiredKeyedService<IVersionedStore>("orders").ShouldBeOfType<RedisVersionedStore>();
         var storeWithIntegerKey = services.GetRequiredKeyedService<IVersionedStore>(1);
         var storeWithStringKey = services.GetRequiredKeyedService<IVersionedStore>("1");
-        (storeWithIntegerKey.SerializerOptions.WriteIndented, storeWithStringKey.SerializerOptions.WriteIndented).ShouldBe((true, false));
+        storeWithIntegerKey.SerializerOptions.WriteIndented.ShouldBeTrue();
+        storeWithStringKey.SerializerOptions.WriteIndented.ShouldBeFalse();
         await storeWithIntegerKey.PutAsync("a", 1);
         (await storeWithStringKey.GetAsync<int>("a")).ShouldBeNull();
         services.GetService<IVersionedStore>().ShouldBeNull();

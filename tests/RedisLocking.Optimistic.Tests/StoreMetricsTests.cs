@@ -47,11 +47,12 @@ public sealed class StoreMetricsTests : DedicatedRedisTestBase
         // Build the index first, so that its calls aren't measured.
         await Store.CountAsync(KeyRange.All);
         await Task.WhenAll(Enumerable.Range(0, 600).Select(async index => await Store.PutAsync($"key:{index}", index)));
-        var before = CountCalls("list", "answered");
+        var callsBefore = CountCalls("list", "answered");
 
+        // In Redis, a page contains at most 250 entries, regardless of the limit.
         (await Store.ListAsync<int>(KeyRange.All, limit: 1000)).Entries.Count.ShouldBe(250);
 
-        CountCalls("list", "answered").ShouldBe(before + 1);
+        CountCalls("list", "answered").ShouldBe(callsBefore + 1);
         (await Store.ListAllAsync<int>(KeyRange.All).CountAsync()).ShouldBe(600);
     }
 

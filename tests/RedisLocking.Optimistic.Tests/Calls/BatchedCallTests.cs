@@ -22,6 +22,8 @@ public sealed class BatchedCallTests : DedicatedRedisTestBase
         await base.InitializeAsync();
         _network = DisposeAfterTest(TcpProxy.Start(Server.Port));
         _store = DisposeAfterTest(CreateStore(TimeSpan.FromSeconds(30)));
+
+        // Connect before the tests count calls or hold replies.
         await _store.PutAsync("connect", 1);
         await _store.Sequence("connect").NextAsync();
     }
@@ -29,14 +31,14 @@ public sealed class BatchedCallTests : DedicatedRedisTestBase
     [Fact]
     public async Task Calls_made_while_others_are_in_flight_share_a_batch()
     {
-        var before = _network.ScriptCalls;
+        var callsBefore = _network.ScriptCalls;
         _network.HoldReplies();
         var puts = Enumerable.Range(0, UnbatchedCalls + QueuedCalls).Select(key => _store.PutAsync($"key:{key}", key).AsTask()).ToList();
         _network.PassReplies();
 
         var entries = await Task.WhenAll(puts).WithTestTimeout();
 
-        (_network.ScriptCalls - before)
+        (_network.ScriptCalls - callsBefore)
             .ShouldBe(UnbatchedCalls + BatchesOfQueuedCalls, "two calls are sent immediately, and the rest are sent in two batches");
         entries.Select(entry => (entry.Key, entry.Value)).ShouldBe(Enumerable.Range(0, UnbatchedCalls + QueuedCalls).Select(key => ($"key:{key}", key)));
         entries.Select(entry => entry.ModifyRevision).Distinct().Count().ShouldBe(entries.Length);
@@ -86,17 +88,20 @@ public sealed class BatchedCallTests : DedicatedRedisTestBase
     public async Task Large_puts_are_sent_individually_and_sequence_calls_are_batched()
     {
         const int largePuts = 8;
+
+        // Two values of this size exceed the 64 KB limit of a batch.
         var text = new string('a', 40_000);
-        var before = _network.ScriptCalls;
+        var callsBefore = _network.ScriptCalls;
         _network.HoldReplies();
         var puts = Enumerable.Range(0, largePuts).Select(key => _store.PutAsync($"key:{key}", text).AsTask()).ToList();
-        var numbers = Enumerable.Range(0, UnbatchedCalls + QueuedCalls).Select(_ => _store.Sequence("invoice").NextAsync(3).AsTask()).ToList();
+        var allocations = Enumerable.Range(0, UnbatchedCalls + QueuedCalls).Select(_ => _store.Sequence("invoice").NextAsync(3).AsTask()).ToList();
         _network.PassReplies();
 
         await Task.WhenAll(puts).WithTestTimeout();
-        (await Task.WhenAll(numbers).WithTestTimeout()).SelectMany(range => range.Numbers())
-            .ShouldBe(Enumerable.Range(1, 3 * (UnbatchedCalls + QueuedCalls)).Select(number => (long)number), ignoreOrder: true);
-        (_network.ScriptCalls - before).ShouldBe(largePuts + UnbatchedCalls + BatchesOfQueuedCalls);
+        var ranges = await Task.WhenAll(allocations).WithTestTimeout();
+        var expectedNumbers = Enumerable.Range(1, 3 * (UnbatchedCalls + QueuedCalls)).Select(number => (long)number);
+        ranges.SelectMany(range => range.Numbers()).ShouldBe(expectedNumbers, ignoreOrder: true);
+        (_network.ScriptCalls - callsBefore).ShouldBe(largePuts + UnbatchedCalls + BatchesOfQueuedCalls);
     }
 
     [Fact]

@@ -95,17 +95,20 @@ public sealed class ClusterSlotTests : IAsyncLifetime
         var from = await _cluster.GetPrimaryAsync(slot);
         var to = await _cluster.GetPrimaryAsync((slot + (RedisCluster.Slots / 2)) % RedisCluster.Slots);
         to.ShouldNotBe(from);
-        var before = await _cluster.CountTryAgainAsync();
+        var tryAgainCountBefore = await _cluster.CountTryAgainAsync();
 
         // The sequence is still on the source node, but its range key doesn't exist, so the node returns TRYAGAIN.
         var migration = await _cluster.BeginMigrationAsync(slot, to);
         var peekTask = sequence.PeekAsync().AsTask();
         var nextTask = sequence.NextAsync().AsTask();
-        await Eventually.BecomesTrueAsync(async () => peekTask.IsCompleted || await _cluster.CountTryAgainAsync() > before, "the node has replied");
+        await Eventually.BecomesTrueAsync(
+            async () => peekTask.IsCompleted || await _cluster.CountTryAgainAsync() > tryAgainCountBefore,
+            "the node has replied");
         peekTask.IsCompleted.ShouldBeFalse();
         await migration.MoveKeysAsync();
         await migration.FinishAsync();
 
+        // The peek can run before or after the allocation.
         (await peekTask.WithTestTimeout()).ShouldBeInRange(2, 3);
         (await nextTask.WithTestTimeout()).First.ShouldBe(2);
     }

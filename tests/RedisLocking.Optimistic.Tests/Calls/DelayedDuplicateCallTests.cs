@@ -97,9 +97,11 @@ public sealed class DelayedDuplicateCallTests : DedicatedRedisTestBase
     [Fact]
     public async Task Full_server_reports_conflicts_and_an_error_after_a_lost_request_has_an_unknown_outcome()
     {
+        // Lower the memory limit, so that the server is full and rejects writes.
         await Server.CliAsync("CONFIG", "SET", "maxmemory", "1");
 
         await Should.ThrowAsync<VersionConflictException>(() => _otherStore.PutAsync("seat:7", "ann", Expected.Absent).WithTestTimeout());
+
         // The request is never delivered, but the store can't know that when its retry fails.
         _ = _network.DetainNextRequestContaining("seat:8");
         (await Should.ThrowAsync<StoreUnavailableException>(() => _store.PutAsync("seat:8", "ann").WithTestTimeout())).MayHaveHappened.ShouldBeTrue();

@@ -23,6 +23,8 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
         (await _server.CliAsync("HGET", "store:{settings}", "v1")).Text.ShouldBe($"{plain.Version} {plain.CreateRevision} {plain.ModifyRevision}");
         (await _server.CliAsync("HGET", "store:{settings}", "value")).Text.ShouldBe("5");
         (await _server.CliAsync("HGET", "store:{order:42}:{order:42}:line:1", "value")).Text.ShouldBe("6");
+
+        // The field of a group ends with the number of its members.
         (await _server.CliAsync("HGET", "store:group:{order:42}", "v1")).Text!.ShouldEndWith(" 1");
     }
 
@@ -32,10 +34,11 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
     {
         var order = _store.Group("order:42");
         await order.ChangeAsync(0, [EntryChange.Put(order.Key("head"), 1)]);
-        var seen = await order.GetVersionAsync();
-        await _server.CliAsync("HSET", "store:group:{order:42}", "v1", $"{seen + 1} 1");
+        var version = await order.GetVersionAsync();
+        await _server.CliAsync("HSET", "store:group:{order:42}", "v1", $"{version + 1} 1");
 
-        var conflict = await Should.ThrowAsync<VersionConflictException>(async () => await order.ChangeAsync(seen, [EntryChange.Put(order.Key("head"), 2)]));
+        var conflict = await Should.ThrowAsync<VersionConflictException>(
+            async () => await order.ChangeAsync(version, [EntryChange.Put(order.Key("head"), 2)]));
 
         conflict.Conflicts[0].ChangedMember.ShouldBeNull();
     }
@@ -43,6 +46,7 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
     [Fact]
     public async Task Sequence_from_the_first_release_continues_and_accepts_a_range()
     {
+        // The first release stores only the next number, without a range.
         await _server.CliAsync("SET", "store:sequence:{slot}", "7");
         (await _store.Sequence("slot").NextAsync()).First.ShouldBe(7);
 
@@ -106,6 +110,7 @@ public sealed class LayoutTests(RedisServerFixture fixture) : IClassFixture<Redi
     [Fact]
     public async Task Transaction_that_fails_partway_changes_nothing()
     {
+        // The put of "b" fails because its key contains unrelated data.
         await _server.CliAsync("SET", "store:{b}", "x");
 
         await Should.ThrowAsync<StoreUnavailableException>(async () => await _store.ChangeAllAsync([EntryChange.Put("a", 1), EntryChange.Put("b", 1)]));

@@ -16,6 +16,8 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
         _network = DisposeAfterTest(TcpProxy.Start(Server.Port));
         _store = DisposeAfterTest(new RedisVersionedStore(CreateOptions(_network.Endpoint)));
         _otherStore = DisposeAfterTest(new RedisVersionedStore(CreateOptions(Server.ConnectionString)));
+
+        // Connect both stores before a test disrupts the network.
         await _store.PutAsync("connect", 1);
         await _otherStore.PutAsync("connect", 2);
     }
@@ -37,7 +39,10 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
     public async Task Retried_disable_does_not_remove_a_history_that_another_process_enabled()
     {
         await _otherStore.History.EnableAsync(new HistoryLimits());
+
+        // Delay the retry until the other store has enabled the history again.
         await _network.RefuseConnectionsAsync();
+
         // "off" is the script argument that disables the history.
         var disconnected = _network.CutAfterNextRequestContaining("off");
 
@@ -57,6 +62,8 @@ public sealed class LostReplyTests : DedicatedRedisTestBase
     public async Task Put_with_a_lost_reply_succeeds_even_if_another_caller_has_written_since()
     {
         await _store.PutAsync("a", 0);
+
+        // Delay the retry until the other caller has written.
         await _network.RefuseConnectionsAsync();
         var disconnected = _network.CutAfterNextRequestContaining("\"marked\"");
 

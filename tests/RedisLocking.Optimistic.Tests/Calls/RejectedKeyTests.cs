@@ -26,7 +26,7 @@ public sealed class RejectedKeyTests
         var counter = (await store.GetAsync<int>("counter"))!;
         var changeCount = counter.Version - counter.CreateRevision + 1;
         changeCount.ShouldBe(60);
-        (await store.Sequence("invoice").NextAsync()).First.ShouldBe(7);
+        (await store.Sequence("invoice").NextAsync()).First.ShouldBe(7, "six of the transactions allocated a number");
     }
 
     [Fact]
@@ -36,8 +36,12 @@ public sealed class RejectedKeyTests
         await using var redis = await VendorRedis.StartAsync(VendorRule.DeclaredKeysOnly);
         await using var writer = CreateStore(redis.ConnectionString);
         await using var reader = CreateStore(redis.ConnectionString);
+
+        // Connect the reader before the entry is written.
         await reader.GetAsync<int>("code");
         await writer.PutAsync("code", 1, Lifetime.Of(TimeSpan.FromMilliseconds(1)));
+
+        // Let the entry expire without a call that would remove it.
         await Task.Delay(20);
 
         var reads = Enumerable.Range(0, 40).Select(_ => reader.GetAsync<int>("code").AsTask());

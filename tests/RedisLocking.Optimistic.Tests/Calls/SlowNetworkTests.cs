@@ -34,11 +34,13 @@ public sealed class SlowNetworkTests : DedicatedRedisTestBase
         _network.HoldReplies();
         var putting = _store.PutAsync("b", 2).AsTask();
         await WaitUntilStoredAsync("b");
+
+        // Hold back the second attempt, so that only the first attempt can produce a reply.
         _network.HoldRequests();
-        var sent = _network.ScriptCalls;
+        var callsBefore = _network.ScriptCalls;
 
         _time.Advance(TimeSpan.FromSeconds(1.5));
-        await Eventually.BecomesTrueAsync(() => _network.ScriptCalls > sent, "the call was sent again");
+        await Eventually.BecomesTrueAsync(() => _network.ScriptCalls > callsBefore, "the call was sent again");
         _network.PassReplies();
 
         (await putting.WithTestTimeout()).ShouldBe(await _otherStore.GetAsync<int>("b"));
@@ -66,6 +68,8 @@ public sealed class SlowNetworkTests : DedicatedRedisTestBase
 
         await WaitUntilStoredAsync("key:199");
         _network.PassReplies();
+
+        // A version that equals the create revision shows that the entry was written only once.
         (await Task.WhenAll(puts).WithTestTimeout()).ShouldAllBe(entry => entry.Version == entry.CreateRevision);
     }
 

@@ -56,6 +56,8 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
         await _store.History.EnableAsync(new HistoryLimits());
         var first = await _store.PutAsync("a", 1);
         await _store.PutAsync("a", 2);
+
+        // Delete the latest change of "a" from the stream, but leave its ID in the entry's list of changes.
         var id = (await _redis.SendAsync("LINDEX", "store:revision:of:a", "-1")).Text!;
         await _redis.SendAsync("XDEL", "store:revision:changes", id);
 
@@ -69,6 +71,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     {
         await _store.History.EnableAsync(new HistoryLimits());
         var first = await _store.PutAsync("a", 1);
+
         // A malformed record ID causes a runtime error in the script.
         await _redis.SendAsync("RPUSH", "store:revision:of:a", "no id");
 
@@ -113,6 +116,7 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
         for (var number = 0; number < 10; number++)
             versions.Add(await _store.PutAsync("busy", number));
 
+        // MaxVersions doesn't trim changes that are less than a minute old.
         await _redis.SkipRevisionsAsync(TimeSpan.FromMinutes(2));
         versions.Add(await _store.PutAsync("busy", 10));
 
@@ -128,6 +132,8 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     public async Task Deleted_history_fails_its_watches_and_can_be_enabled_again()
     {
         await using var watch = await StartWatchAsync();
+
+        // This hash contains the limits and the state of the history.
         await _redis.SendAsync("DEL", "store:revision:history");
 
         (await Should.ThrowAsync<InvalidOperationException>(() => watch.MoveNextAsync().AsTask().WithTestTimeout()))
@@ -143,6 +149,8 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     public async Task Watch_fails_on_a_permanent_error_instead_of_retrying()
     {
         await using var watch = await StartWatchAsync();
+
+        // A revision key with unrelated data is an error that no retry can resolve.
         await _redis.SendAsync("SET", "store:revision", "text");
 
         (await Should.ThrowAsync<StoreUnavailableException>(() => watch.MoveNextAsync().AsTask().WithTestTimeout()))
@@ -155,6 +163,8 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
         await _store.History.EnableAsync(new HistoryLimits());
         var startRevision = (await _store.PutAsync("begin", 0)).ModifyRevision;
         await _store.ChangeAllAsync([EntryChange.Put("damaged", 1), EntryChange.Put("a", 1)]);
+
+        // Overwrite the key of one entry with unrelated data.
         await _redis.SendAsync("SET", "store:{damaged}", "text");
 
         const int damagedWatchIndex = 10;
@@ -187,6 +197,8 @@ public sealed class HistoryInRedisTests(RedisServerFixture fixture) : IClassFixt
     {
         await _store.History.EnableAsync(new HistoryLimits());
         await PutManyVersionsAsync();
+
+        // Lower the memory limit, so that the server is full and rejects writes.
         await _redis.SendAsync("CONFIG", "SET", "maxmemory", "1");
         try
         {

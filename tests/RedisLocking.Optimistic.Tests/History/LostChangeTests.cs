@@ -41,7 +41,7 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
         await using var other = _store.WatchAsync<int>(KeyRange.Key("b"), _startRevision).GetAsyncEnumerator();
         await _store.PutAsync("b", 1);
         (await other.NextAsync()).Entry!.Value.ShouldBe(1);
-        var next = other.NextAsync();
+        var nextChangeOfOther = other.NextAsync();
         await TakeBackupAsync();
         await _store.PutAsync("a", 2);
         (await affected.NextAsync()).Entry!.Value.ShouldBe(2);
@@ -51,7 +51,7 @@ public sealed class LostChangeTests(RedisServerFixture fixture) : IClassFixture<
         await _store.PutAsync("b", 4);
 
         (await Should.ThrowAsync<HistoryCompactedException>(affected.NextAsync)).Message.ShouldContain("Redis has lost changes");
-        (await next).Entry!.Value.ShouldBe(3);
+        (await nextChangeOfOther).Entry!.Value.ShouldBe(3);
         (await other.NextAsync()).Entry!.Value.ShouldBe(4);
     }
 

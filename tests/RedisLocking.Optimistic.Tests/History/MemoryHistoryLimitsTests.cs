@@ -16,13 +16,13 @@ public sealed class MemoryHistoryLimitsTests
     public async Task Read_after_an_idle_period_does_not_invalidate_watches()
     {
         await _store.History.EnableAsync(new HistoryLimits { MaxAge = TimeSpan.FromHours(1) });
-        var last = (await _store.PutAsync("a", 1)).ModifyRevision;
+        var lastRevision = (await _store.PutAsync("a", 1)).ModifyRevision;
         _time.Advance(TimeSpan.FromMinutes(61));
 
         await _store.GetAsync<int>("a");
 
-        (await _store.ListChangesAsync<int>(KeyRange.All, last).ToListAsync()).ShouldBeEmpty();
-        var watch = _store.WatchAsync<int>(KeyRange.All, last).FirstAsync().AsTask();
+        (await _store.ListChangesAsync<int>(KeyRange.All, lastRevision).ToListAsync()).ShouldBeEmpty();
+        var watch = _store.WatchAsync<int>(KeyRange.All, lastRevision).FirstAsync().AsTask();
         await _store.PutAsync("a", 2);
         (await watch.WithTestTimeout()).Entry!.Value.ShouldBe(2);
     }

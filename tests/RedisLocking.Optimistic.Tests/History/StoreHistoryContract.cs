@@ -77,27 +77,28 @@ public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreCo
     public async Task Changes_between_two_revisions_are_listed_once_across_pages()
     {
         await Store.History.EnableAsync(new HistoryLimits());
-        var before = (await Store.PutAsync("before", 0)).ModifyRevision;
+        var startRevision = (await Store.PutAsync("before", 0)).ModifyRevision;
         await Store.ChangeAllAsync([.. Keys.Select(key => EntryChange.Put(key, 1))]);
         await Store.DeleteAsync("a");
-        var last = (await Store.PutAsync("b", 2)).ModifyRevision;
+        var lastRevision = (await Store.PutAsync("b", 2)).ModifyRevision;
         await Store.PutAsync("after", 0);
 
-        var position = ChangePosition.EndOf(before);
+        var position = ChangePosition.EndOf(startRevision);
         var paged = new List<StoredChange>();
         ChangePage page;
         do
         {
-            page = await Store.History.ReadChangesAsync(position, last, limit: 1);
+            page = await Store.History.ReadChangesAsync(position, lastRevision, limit: 1);
             paged.AddRange(page.Changes);
             position = page.Changes[^1].Position;
         }
         while (page.HasMore);
 
+        // The first transaction changed all four keys. It's followed by the deletion of "a" and the put of "b".
         paged.Take(4).Select(change => change.Key).ShouldBe(Keys, ignoreOrder: true);
         paged.Skip(4).Select(change => (change.Key, change.Entry is null)).ShouldBe([("a", true), ("b", false)]);
         paged.Take(4).Select(change => change.Position.Revision).Distinct().Count().ShouldBe(1);
-        (await Store.ListChangesAsync<int>(KeyRange.Group("g"), before, last).Select(change => change.Key).ToListAsync())
+        (await Store.ListChangesAsync<int>(KeyRange.Group("g"), startRevision, lastRevision).Select(change => change.Key).ToListAsync())
             .ShouldBe(["{g}:a", "{g}:b"], ignoreOrder: true);
     }
 
@@ -180,6 +181,8 @@ public abstract class StoreHistoryContract<TFixture>(TFixture fixture) : StoreCo
     public async Task Listing_and_history_are_independent()
     {
         await Store.PutAsync("a", 1);
+
+        // The first listing builds the index, which must remain correct while the history is enabled and disabled.
         await Store.CountAsync(KeyRange.All);
         await Store.History.EnableAsync(new HistoryLimits());
         await Store.PutAsync("b", 1);

@@ -16,6 +16,8 @@ public sealed class ThirdPartyHistoryTests
         IVersionedStore store = new ThirdPartyStore(new InMemoryVersionedStore());
         await store.History.EnableAsync(new HistoryLimits());
         var startRevision = (await store.PutAsync("a", 0)).ModifyRevision;
+
+        // Only two of the changes are in the range, so the caller must filter out the others.
         for (var number = 1; number <= 250; number++)
             await store.PutAsync(number % 125 == 0 ? "a" : "other", number);
 

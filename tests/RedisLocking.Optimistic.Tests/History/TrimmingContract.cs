@@ -15,7 +15,7 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
         await Store.History.EnableAsync(new HistoryLimits { MaxVersions = 2 });
         var startRevision = (await Store.PutAsync("other", 0)).ModifyRevision;
         await Store.PutAsync("{quiet}:a", 1);
-        var handled = await Store.ListChangesAsync<int>(KeyRange.All, startRevision).SingleAsync();
+        var firstQuietChange = await Store.ListChangesAsync<int>(KeyRange.All, startRevision).SingleAsync();
         await Store.PutAsync("{quiet}:a", 2);
         for (var number = 0; number < 5; number++)
             await OtherStore.PutAsync("{busy}:a", number);
@@ -26,13 +26,13 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
         foreach (var quiet in (KeyRange[])[KeyRange.Key("{quiet}:a"), KeyRange.Prefix("{q"), KeyRange.Group("quiet")])
         {
             (await ListValuesAsync(quiet, startRevision)).ShouldBe([1, 2]);
-            (await Store.WatchAsync<int>(quiet, handled.Position).FirstAsync().AsTask().WithTestTimeout()).Entry!.Value.ShouldBe(2);
+            (await Store.WatchAsync<int>(quiet, firstQuietChange.Position).FirstAsync().AsTask().WithTestTimeout()).Entry!.Value.ShouldBe(2);
         }
 
         foreach (var busy in (KeyRange[])[KeyRange.Key("{busy}:a"), KeyRange.Prefix("{"), KeyRange.Group("busy"), KeyRange.All])
         {
             var exception = await Should.ThrowAsync<HistoryCompactedException>(
-                async () => await Store.WatchAsync<int>(busy, handled.Position).FirstAsync().AsTask().WithTestTimeout());
+                async () => await Store.WatchAsync<int>(busy, firstQuietChange.Position).FirstAsync().AsTask().WithTestTimeout());
             (await ListValuesAsync(busy, exception.OldestRevision)).ShouldBe([4, 5]);
         }
     }
@@ -133,6 +133,8 @@ public abstract class TrimmingContract<TFixture>(TFixture fixture) : StoreContra
         for (var number = 0; number < 120; number++)
             await Store.ChangeAllAsync([EntryChange.Put("busy", number), EntryChange.Put($"order:{number}", 0)]);
         await Tested.SkipRevisionsAsync(TimeUntilTrimmable);
+
+        // Each write trims a limited number of changes of "busy", while the other change of each transaction remains.
         for (var number = 0; number < 8; number++)
             await Store.PutAsync("busy", number);
         await Store.PutAsync("settings", 1);

@@ -48,6 +48,8 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         await Store.History.EnableAsync(new HistoryLimits());
         await Store.PutAsync("a", -1);
         var watch = CollectChangesAsync(KeyRange.Key("a"), after: null, 3);
+
+        // The start of the watch isn't observable, so keep writing until the watch has received three changes.
         for (var number = 0; !watch.IsCompleted; number++)
             await OtherStore.PutAsync("a", number);
 
@@ -62,16 +64,16 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
     {
         await Store.History.EnableAsync(new HistoryLimits());
         var startRevision = (await Store.PutAsync("other", 0)).ModifyRevision;
-        var key = CollectChangesAsync(KeyRange.Key("a"), startRevision, 2);
-        var prefix = CollectChangesAsync(KeyRange.Prefix("a"), startRevision, 3);
-        var group = CollectChangesAsync(KeyRange.Group("g"), startRevision, 1);
+        var keyWatch = CollectChangesAsync(KeyRange.Key("a"), startRevision, 2);
+        var prefixWatch = CollectChangesAsync(KeyRange.Prefix("a"), startRevision, 3);
+        var groupWatch = CollectChangesAsync(KeyRange.Group("g"), startRevision, 1);
 
         foreach (var changed in (string[])["a", "ab", "{g}:a", "b", "a"])
             await OtherStore.PutAsync(changed, 1);
 
-        (await key.WithTestTimeout()).Select(change => change.Key).ShouldBe(["a", "a"]);
-        (await prefix.WithTestTimeout()).Select(change => change.Key).ShouldBe(["a", "ab", "a"]);
-        (await group.WithTestTimeout()).Select(change => change.Key).ShouldBe(["{g}:a"]);
+        (await keyWatch.WithTestTimeout()).Select(change => change.Key).ShouldBe(["a", "a"]);
+        (await prefixWatch.WithTestTimeout()).Select(change => change.Key).ShouldBe(["a", "ab", "a"]);
+        (await groupWatch.WithTestTimeout()).Select(change => change.Key).ShouldBe(["{g}:a"]);
     }
 
     [Fact]
@@ -142,7 +144,7 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
     [Fact]
     public async Task Slow_consumer_misses_no_changes_and_does_not_block_other_watches()
     {
-        const int changes = 12;
+        const int changeCount = 12;
         await Store.History.EnableAsync(new HistoryLimits());
         var startRevision = (await Store.PutAsync("a", "")).ModifyRevision;
         await using var slow = Store.WatchAsync<string>(KeyRange.All, startRevision).GetAsyncEnumerator();
@@ -151,13 +153,13 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         await Task.WhenAll(slow.NextAsync(), quick.NextAsync());
 
         // These changes exceed the buffer of one consumer.
-        for (var length = 500_000; length < 500_000 + changes; length++)
+        for (var length = 500_000; length < 500_000 + changeCount; length++)
         {
             await OtherStore.PutAsync("a", new string('a', length));
             (await quick.NextAsync()).Entry!.Value.Length.ShouldBe(length);
         }
 
-        for (var length = 500_000; length < 500_000 + changes; length++)
+        for (var length = 500_000; length < 500_000 + changeCount; length++)
             (await slow.NextAsync()).Entry!.Value.Length.ShouldBe(length);
         await OtherStore.PutAsync("a", "last");
         (await slow.NextAsync()).Entry!.Value.ShouldBe("last");
@@ -183,15 +185,15 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
     public async Task Watch_from_a_compacted_revision_does_not_affect_other_watches()
     {
         await Store.History.EnableAsync(new HistoryLimits());
-        var old = (await Store.PutAsync("a", 0)).ModifyRevision;
-        var kept = (await Store.PutAsync("a", 1)).ModifyRevision;
-        await Store.History.CompactAsync(kept);
+        var compactedRevision = (await Store.PutAsync("a", 0)).ModifyRevision;
+        var oldestRevision = (await Store.PutAsync("a", 1)).ModifyRevision;
+        await Store.History.CompactAsync(oldestRevision);
 
-        var rejected = CollectChangesAsync(KeyRange.All, old, 1);
-        var other = CollectChangesAsync(KeyRange.All, kept, 1);
+        var rejected = CollectChangesAsync(KeyRange.All, compactedRevision, 1);
+        var other = CollectChangesAsync(KeyRange.All, oldestRevision, 1);
         await OtherStore.PutAsync("a", 2);
 
-        (await Should.ThrowAsync<HistoryCompactedException>(() => rejected.WithTestTimeout())).OldestRevision.ShouldBe(kept);
+        (await Should.ThrowAsync<HistoryCompactedException>(() => rejected.WithTestTimeout())).OldestRevision.ShouldBe(oldestRevision);
         (await other.WithTestTimeout()).Single().Entry!.Value.ShouldBe(2);
     }
 
@@ -204,13 +206,14 @@ public abstract class WatchContract<TFixture>(TFixture fixture) : StoreContract(
         await Tested.SkipRevisionsAsync(TimeSpan.FromSeconds(2));
         var busy = await OtherStore.PutAsync("busy", 0);
 
-        var empty = await pages.NextAsync();
+        var emptyPage = await pages.NextAsync();
         await Store.History.CompactAsync(StoreLimits.MaxNumber);
         await OtherStore.PutAsync("quiet", 1);
 
-        (empty.Changes.Count, empty.Position!.Value.Revision).ShouldBe((0, busy.ModifyRevision));
+        emptyPage.Changes.Count.ShouldBe(0);
+        emptyPage.Position!.Value.Revision.ShouldBe(busy.ModifyRevision);
         (await pages.NextAsync()).Changes.Single().Key.ShouldBe("quiet");
-        (await Store.ListChangesAsync<int>(KeyRange.Key("quiet"), empty.Position.Value).SingleAsync()).Entry!.Value.ShouldBe(1);
+        (await Store.ListChangesAsync<int>(KeyRange.Key("quiet"), emptyPage.Position.Value).SingleAsync()).Entry!.Value.ShouldBe(1);
     }
 
     [Fact]

@@ -77,7 +77,7 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
         _network.DelayToServer = TimeSpan.FromMilliseconds(5);
         _network.DelayToClient = TimeSpan.FromMilliseconds(5);
         await using var store = CreateStore(_network.Endpoint);
-        await store.GetAsync<string>("begin");
+        await store.GetAsync<string>("begin"); // Connect before the watches start.
 
         var watches = positions.Select(pair =>
         {
@@ -121,14 +121,14 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
     {
         for (var round = 0; round < 20; round++)
             await _writer.ChangeAllAsync([.. Enumerable.Range(0, WatchCount).Select(number => EntryChange.Put($"{number}", round))]);
-        var recent = (await _writer.PutAsync("recent", 0)).ModifyRevision;
+        var recentRevision = (await _writer.PutAsync("recent", 0)).ModifyRevision;
         await _writer.PutAsync("a", 1);
         _network.DelayToClient = TimeSpan.FromMilliseconds(20);
         await using var store = CreateStore(_network.Endpoint);
         using var cancel = new CancellationTokenSource();
         var behind = store.WatchAsync<int>(KeyRange.Key("a"), _startRevision, cancel.Token).FirstAsync().AsTask();
 
-        await using var current = store.WatchAsync<int>(KeyRange.All, recent).GetAsyncEnumerator();
+        await using var current = store.WatchAsync<int>(KeyRange.All, recentRevision).GetAsyncEnumerator();
         await current.NextAsync();
         await _writer.PutAsync("a", 2);
         await current.NextAsync();
@@ -138,11 +138,11 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
 
         // The consumer of the current watch stops reading, so its watch falls behind and joins these reads. They must remain filtered: the limit is
         // 500 bytes per call, and an unfiltered page would exceed 10,000 bytes.
-        var bytes = _network.BytesToClient;
-        var calls = _network.ScriptCalls;
+        var bytesBefore = _network.BytesToClient;
+        var callsBefore = _network.ScriptCalls;
         await _writer.PutAsync("a", 3);
-        await Eventually.BecomesTrueAsync(() => _network.ScriptCalls >= calls + 10, "the other watch has made more reads");
-        (_network.BytesToClient - bytes).ShouldBeLessThan(500 * (_network.ScriptCalls - calls));
+        await Eventually.BecomesTrueAsync(() => _network.ScriptCalls >= callsBefore + 10, "the other watch has made more reads");
+        (_network.BytesToClient - bytesBefore).ShouldBeLessThan(500 * (_network.ScriptCalls - callsBefore));
         await cancel.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => behind.WithTestTimeout());
     }
@@ -158,17 +158,19 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
             .ToList();
         await Task.WhenAll(watches.Select(watch => watch.NextAsync()));
         var idle = Task.WhenAll(watches.Select(watch => watch.MoveNextAsync().AsTask()));
-        var before = _network.ScriptCalls;
+        var callsBefore = _network.ScriptCalls;
         var start = TimeProvider.System.GetTimestamp();
 
         await Task.Delay(TimeSpan.FromSeconds(2));
 
         // Allow one read after the subscription, one after its new connection, and one that might already be in flight.
-        var scriptCalls = _network.ScriptCalls - before;
+        var scriptCalls = _network.ScriptCalls - callsBefore;
         var elapsedSeconds = (long)TimeProvider.System.GetElapsedTime(start).TotalSeconds;
         scriptCalls.ShouldBeLessThanOrEqualTo(4 + elapsedSeconds);
         await cancel.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(() => idle.WithTestTimeout());
+
+        // PUBLISH returns the number of subscribers that received the message.
         await Eventually.BecomesTrueAsync(
             async () => (await fixture.Server.CliAsync("PUBLISH", $"{_prefix}:revision:changed", "")).Number == 0,
             "the store has unsubscribed from change notifications");

@@ -14,6 +14,7 @@ public sealed class WatchFailoverTests
         await using var writer = CreateStore(redis);
         await writer.History.EnableAsync(new HistoryLimits());
         var startRevision = (await writer.PutAsync("a", 0)).ModifyRevision;
+
         // Build the index before the failover.
         (await writer.CountAsync(KeyRange.All)).ShouldBe(1);
         await using var watch = watcher.WatchAsync<int>(KeyRange.Key("a"), startRevision).GetAsyncEnumerator();
@@ -23,7 +24,7 @@ public sealed class WatchFailoverTests
         await redis.Primary.CliAsync("WAIT", "2", "30000");
         var waiting = watch.MoveNextAsync().AsTask();
 
-        await redis.FailoverAsync(async () => await writer.PutAsync("forgotten", 0));
+        await redis.FailoverAsync(unreplicated: async () => await writer.PutAsync("forgotten", 0));
         await writer.PutAsync("a", 21);
 
         (await waiting.WithTestTimeout()).ShouldBeTrue();

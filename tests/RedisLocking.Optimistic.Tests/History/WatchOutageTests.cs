@@ -73,6 +73,8 @@ public sealed class WatchOutageTests : DedicatedRedisTestBase
         await _writer.PutAsync("a", 1);
         await using var watch = _watcher.WatchAsync<int>(KeyRange.All, startRevision).GetAsyncEnumerator();
         (await watch.MoveNextAsync().WithTestTimeout()).ShouldBeTrue();
+
+        // Pause the server for two seconds, so that the next read is still pending when the store is disposed.
         await Server.CliAsync("CLIENT", "PAUSE", "2000");
         var waiting = watch.MoveNextAsync().AsTask();
 

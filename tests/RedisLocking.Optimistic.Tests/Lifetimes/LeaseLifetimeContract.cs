@@ -16,11 +16,11 @@ public abstract class LeaseLifetimeContract<TFixture>(TFixture fixture) : StoreC
         await Store.Txn().Then(Op.Put("{g}:a", 1, Lifetime.Of(lease)), Op.Put("{g}:b", 1, Lifetime.Of(lease)), Op.Put("{g}:c", 1)).CommitAsync();
         (await OtherStore.CountAsync(KeyRange.All)).ShouldBe(3);
         var group = OtherStore.Group("g");
-        var seen = await group.GetVersionAsync();
+        var versionBeforeRelease = await group.GetVersionAsync();
 
         await lease.ReleaseAsync();
 
-        await Should.ThrowAsync<VersionConflictException>(async () => await group.ChangeAsync(seen, [EntryChange.Put("{g}:d", 1)]));
+        await Should.ThrowAsync<VersionConflictException>(async () => await group.ChangeAsync(versionBeforeRelease, [EntryChange.Put("{g}:d", 1)]));
         (await OtherStore.ListAsync<int>(KeyRange.All)).Entries.Select(entry => entry.Key).ShouldBe(["{g}:c"]);
         (await OtherStore.GetAsync<int>("{g}:a")).ShouldBeNull();
     }

@@ -19,6 +19,8 @@ public sealed class LeaseLossThreadTests
             storeClock);
         await using var lease = await locks.Mutex("node:7", new LeaseOptions { Ttl = TimeSpan.FromMinutes(5) }).AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         await store.PutAsync("a", 1, Lifetime.Of(lease));
+
+        // Delete the lock so that the entry can be removed, and hold the replies so that the lease can't be renewed.
         await server.CliAsync("DEL", "locks:{node:7}");
         network.HoldReplies();
 

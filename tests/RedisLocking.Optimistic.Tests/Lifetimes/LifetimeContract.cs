@@ -16,7 +16,7 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
         var group = Store.Group("g");
         await Store.PutAsync("{g}:a", 0, LongLifetime);
         (await Store.CountAsync(KeyRange.All)).ShouldBe(1);
-        var version = await group.GetVersionAsync();
+        var groupVersionBeforeExpiration = await group.GetVersionAsync();
         var expired = await OtherStore.PutAsync("{g}:a", 1, ShortLifetime);
         await WaitForExpirationAsync("{g}:a");
 
@@ -24,7 +24,7 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
         (await Store.Txn().If(Compare.Absent("{g}:a"), Compare.Value("{g}:a").NotEqual(1)).Then(Op.Get<int>("b")).CommitAsync()).Succeeded.ShouldBeTrue();
         (await Store.ListAsync<int>(KeyRange.All)).Entries.ShouldBeEmpty();
         (await Store.CountAsync(KeyRange.Group("g"))).ShouldBe(0);
-        version.ShouldBeGreaterThan(0);
+        groupVersionBeforeExpiration.ShouldBeGreaterThan(0);
         (await group.GetVersionAsync()).ShouldBe(0);
         (await Should.ThrowAsync<VersionConflictException>(async () => await Store.PutAsync("{g}:a", 2, expired.Version))).Current.ShouldBeNull();
         (await Store.PutAsync("{g}:a", 2, Expected.Absent)).Version.ShouldBeGreaterThan(expired.Version);
@@ -59,7 +59,7 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
     {
         await Store.History.EnableAsync(new HistoryLimits());
         var entry = await Store.PutAsync("a", 1, ShortLifetime);
-        await Task.Delay(60);
+        await WaitPastShortLifetimeAsync();
 
         var expiration = await OtherStore.ListChangesAsync<int>(KeyRange.All, entry.ModifyRevision).SingleAsync();
 
@@ -76,14 +76,14 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
         await Store.History.EnableAsync(new HistoryLimits());
         var longLived = await Store.PutAsync("b", 1, LongLifetime);
         var entry = await Store.PutAsync("expired", 1, ShortLifetime);
-        var written = DateTimeOffset.UnixEpoch.AddTicks(entry.ModifyRevision * TimeSpan.TicksPerMicrosecond);
-        await Task.Delay(60);
+        var writeTime = DateTimeOffset.UnixEpoch.AddTicks(entry.ModifyRevision * TimeSpan.TicksPerMicrosecond);
+        await WaitPastShortLifetimeAsync();
 
-        (await OtherStore.GetAsOfAsync<int>("expired", written.AddMilliseconds(20))).ShouldBeNull();
+        (await OtherStore.GetAsOfAsync<int>("expired", writeTime.AddMilliseconds(20))).ShouldBeNull();
         await Store.PutAsync("expired", 2);
-        (await OtherStore.GetAllAsOfAsync<int>(["expired", "b"], written.AddMilliseconds(20))).ShouldBe([null, longLived]);
-        (await OtherStore.GetAsOfAsync<int>("expired", written.AddMilliseconds(19))).ShouldBe(entry);
-        (await OtherStore.GetAsOfAsync<int>("b", written.AddHours(1))).ShouldBeNull();
+        (await OtherStore.GetAllAsOfAsync<int>(["expired", "b"], writeTime.AddMilliseconds(20))).ShouldBe([null, longLived]);
+        (await OtherStore.GetAsOfAsync<int>("expired", writeTime.AddMilliseconds(19))).ShouldBe(entry);
+        (await OtherStore.GetAsOfAsync<int>("b", writeTime.AddHours(1))).ShouldBeNull();
     }
 
     [Fact]
@@ -108,6 +108,9 @@ public abstract class LifetimeContract<TFixture>(TFixture fixture) : StoreContra
         Should.Throw<ArgumentOutOfRangeException>(() => Lifetime.Of(TimeSpan.MaxValue));
         await Should.ThrowAsync<ArgumentNullException>(async () => await Store.PutAsync("a", 1, (Lifetime)null!));
     }
+
+    // Waits for three times the short lifetime without calling the store, because a call would remove the expired entries.
+    private static Task WaitPastShortLifetimeAsync() => Task.Delay(60);
 
     private Task WaitForExpirationAsync(string key) =>
         Eventually.BecomesTrueAsync(async () => await OtherStore.GetAsync<int>(key) is null, $"'{key}' has expired");

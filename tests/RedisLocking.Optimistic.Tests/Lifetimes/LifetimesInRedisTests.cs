@@ -48,6 +48,8 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
 
         await FirstRelease.PutAsync(_redis, "a", "3");
         (await _store.GetAsync<int>("a"))!.Value.ShouldBe(3);
+
+        // These keys list the entries that have a lifetime, and their leases.
         (await _redis.SendAsync("EXISTS", "store:revision:ends", "store:revision:leases")).Number.ShouldBe(0);
     }
 
@@ -59,7 +61,7 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
         var startRevision = (await _store.PutAsync("last", 0)).ModifyRevision;
         string[] keys = [.. Enumerable.Range(0, 350).Select(number => $"{{g}}:{number.ToString(CultureInfo.InvariantCulture)}")];
         await _store.Txn().Then([.. keys.Select(key => Op.Put(key, 1, ShortLifetime))]).CommitAsync();
-        await Task.Delay(60);
+        await WaitPastShortLifetimeAsync();
 
         // Each call removes some of the expired entries, always including the entries that it accesses.
         (await _store.GetAsync<int>(keys[^1])).ShouldBeNull();
@@ -113,6 +115,8 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
 
         (await _store.GetAsync<int>("a")).ShouldNotBeNull();
         (await _store.Txn().If(reader.IsHeld()).CommitAsync()).Succeeded.ShouldBeTrue();
+
+        // The entry expires when neither the reader nor its upgrade holds the lock.
         await _redis.SendAsync("DEL", "locks:{worker}");
         (await _store.GetAsync<int>("a")).ShouldBeNull();
     }
@@ -122,6 +126,8 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
     {
         await _store.History.EnableAsync(new HistoryLimits());
         await _store.PutAsync("{g}:a", 1, ShortLifetime);
+
+        // Lower the memory limit, so that the server is full and rejects writes.
         await _redis.SendAsync("CONFIG", "SET", "maxmemory", "1");
         try
         {
@@ -139,13 +145,19 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
     {
         await _store.PutAsync("a", 1, ShortLifetime);
         await _store.PutAsync("b", 1, ShortLifetime);
+
+        // Another client overwrites the key of "a" and deletes the key of "b".
         await _redis.SendAsync("SET", "store:{a}", "text");
         await _redis.SendAsync("DEL", "store:{b}");
-        await Task.Delay(60);
+        await WaitPastShortLifetimeAsync();
 
+        // A call for another key processes both expired entries.
         (await _store.PutAsync("c", 1)).Value.ShouldBe(1);
 
         (await _redis.SendAsync("GET", "store:{a}")).Text.ShouldBe("text");
         (await _redis.SendAsync("EXISTS", "store:revision:ends")).Number.ShouldBe(0);
     }
+
+    // Waits for three times the short lifetime without calling the store, because a call would remove the expired entries.
+    private static Task WaitPastShortLifetimeAsync() => Task.Delay(60);
 }

@@ -20,7 +20,10 @@ public sealed class MovingSlotTests
         });
         var kept = await store.PutAsync("kept", 1, Lifetime.Of(TimeSpan.FromHours(1)));
         await store.PutAsync("expired", 1, Lifetime.Of(TimeSpan.FromMilliseconds(20)));
+
+        // Let the entry expire without a call that would remove it.
         await Task.Delay(60);
+
         var slot = await cluster.GetSlotAsync("lifetimes");
         var from = await cluster.GetPrimaryAsync(slot);
         var to = await cluster.GetPrimaryAsync((slot + (RedisCluster.Slots / 2)) % RedisCluster.Slots);
@@ -28,11 +31,11 @@ public sealed class MovingSlotTests
         var migration = await cluster.BeginMigrationAsync(slot, to);
 
         (await store.GetAsync<int>("kept")).ShouldBe(kept);
-        var expired = store.GetAsync<int>("expired").AsTask();
+        var readOfExpired = store.GetAsync<int>("expired").AsTask();
         await migration.MoveKeysAsync();
         await migration.FinishAsync();
 
-        (await expired.WithTestTimeout()).ShouldBeNull();
+        (await readOfExpired.WithTestTimeout()).ShouldBeNull();
         (await store.GetAsync<int>("kept")).ShouldBe(kept);
         (await store.PutAsync("expired", 2, Expected.Absent)).ModifyRevision.ShouldBeGreaterThan(kept.ModifyRevision);
     }

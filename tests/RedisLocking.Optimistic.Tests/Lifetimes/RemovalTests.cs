@@ -58,16 +58,19 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
         await _store.PutAsync("expired", 1, ShortLifetime);
         await using var watch = _store.WatchAsync<int>(KeyRange.All, kept.ModifyRevision).GetAsyncEnumerator();
         (await watch.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
+
+        // The server has no replica, so this setting makes it reject writes, including the removal of the expired entry.
         await _redis.SendAsync("CONFIG", "SET", "min-replicas-to-write", "1");
         var expiration = watch.MoveNextAsync().AsTask();
-        await Task.Delay(60);
+        await WaitPastShortLifetimeAsync();
 
         (await _store.GetAsync<int>("kept")).ShouldBe(kept);
         (await _store.ListChangesAsync<int>(KeyRange.Key("kept"), kept.ModifyRevision).ToListAsync()).ShouldBeEmpty();
 
         await _redis.SendAsync("CONFIG", "SET", "min-replicas-to-write", "0");
         (await expiration.WithTestTimeout()).ShouldBeTrue();
-        (watch.Current.Key, watch.Current.Entry).ShouldBe(("expired", null));
+        watch.Current.Key.ShouldBe("expired");
+        watch.Current.Entry.ShouldBeNull();
     }
 
     [Fact]
@@ -129,8 +132,10 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
     public async Task Expired_members_of_a_corrupted_group_are_removed_without_affecting_other_entries()
     {
         await _store.PutAsync("{g}:a", 1, ShortLifetime);
+
+        // Overwrite the key of the group with unrelated data.
         await _redis.SendAsync("SET", "store:group:{g}", "text");
-        await Task.Delay(60);
+        await WaitPastShortLifetimeAsync();
 
         (await _store.PutAsync("b", 1)).Value.ShouldBe(1);
 
@@ -151,15 +156,19 @@ public sealed class RemovalTests(RedisServerFixture fixture) : IClassFixture<Red
         await redis.AllowOnlyAsync(["~*", "&*", "+@all"]);
         await store.PutAsync("theirs", 1, ShortLifetime);
         await redis.AllowOnlyAsync(["~store:revision*", "~store:call:*", "~store:{ours}", "&*", "+@all"]);
-        await Task.Delay(60);
+        await WaitPastShortLifetimeAsync();
 
         (await store.PutAsync("ours", 1)).Value.ShouldBe(1);
         (await Should.ThrowAsync<StoreUnavailableException>(async () => await store.GetAsync<int>("theirs"))).Message.ShouldContain("lacks a permission");
 
+        // With all permissions, a call for another key removes the expired entry.
         await redis.AllowOnlyAsync(["~*", "&*", "+@all"]);
         (await store.GetAsync<int>("ours"))!.Value.ShouldBe(1);
         (await redis.Administrator.SendAsync("EXISTS", "store:{theirs}", "store:revision:ends")).Number.ShouldBe(0);
     }
+
+    // Waits for three times the short lifetime without calling the store, because a call would remove the expired entries.
+    private static Task WaitPastShortLifetimeAsync() => Task.Delay(60);
 
     private async Task<ILockLease> AcquireLeaseAsync(int number) =>
         await _locks.Mutex(number.ToString(CultureInfo.InvariantCulture), new LeaseOptions { Ttl = TimeSpan.FromHours(1) })

@@ -32,6 +32,7 @@ public sealed class SessionInSlotsTests : IAsyncLifetime
     [InlineData(false)]
     public async Task Entries_in_all_slots_expire_when_the_session_is_closed_or_its_process_crashes(bool closes)
     {
+        // In the crash case, the session must expire during the test, so it has a short TTL.
         var session = await _locks.OpenSessionAsync(TimeSpan.FromSeconds(closes ? 60 : 3));
         await Task.WhenAll(Keys.Select(key => _store.PutAsync(key, 1, Lifetime.Of(session)).AsTask()));
         (await CountAsync()).ShouldBe(4);

@@ -16,6 +16,7 @@ public sealed class IndexBuildTests
 
         (await store.CountAsync(KeyRange.All)).ShouldBe(1);
 
+        // The completed build leaves no progress key behind.
         (await redis.Administrator.SendAsync("KEYS", "store:build:*")).Items.ShouldBeEmpty();
     }
 

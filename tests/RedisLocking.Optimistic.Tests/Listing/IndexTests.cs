@@ -49,6 +49,8 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
         counts.ShouldAllBe(count => count == 50);
         var statistics = (await _redis.SendAsync("INFO", "commandstats")).ToString();
         var scans = int.Parse(Regex.Match(statistics, "cmdstat_scan:calls=(\\d+)").Groups[1].Value, CultureInfo.InvariantCulture);
+
+        // A separate scan for each of the 20 groups would take multiple SCAN calls per group.
         scans.ShouldBeLessThan(40);
     }
 
@@ -85,10 +87,10 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
             for (var number = 0; number < 50; number++)
                 await FirstRelease.PutAsync(_redis, $"concurrent{number}", "1");
         });
-        await using var builder = new RedisVersionedStore(
+        await using var buildingStore = new RedisVersionedStore(
             new RedisStoreOptions { ConnectionString = network.Endpoint, OperationDeadline = TestTimeouts.ServerCall });
 
-        (await builder.CountAsync(KeyRange.All)).ShouldBe(1050);
+        (await buildingStore.CountAsync(KeyRange.All)).ShouldBe(1050);
         (await _store.CountAsync(KeyRange.Prefix("concurrent"))).ShouldBe(50);
     }
 
@@ -129,19 +131,23 @@ public sealed class IndexTests(RedisServerFixture fixture) : IClassFixture<Redis
 
         var page = await _store.ListAsync<int>(KeyRange.All);
 
-        (page.Entries.Single().Key, page.Count).ShouldBe(("a", 1));
+        page.Entries.Single().Key.ShouldBe("a");
+        page.Count.ShouldBe(1);
         (await _store.CountAsync(KeyRange.Group("g"))).ShouldBe(0);
     }
 
     [Fact]
     public async Task Page_of_large_values_contains_fewer_entries()
     {
+        // A page is complete when it reaches 1 MB, which takes two of these values.
         foreach (var key in (string[])["a", "b", "c"])
             await _store.PutAsync(key, new string('x', 600_000));
 
         var page = await _store.ListAsync<string>(KeyRange.All);
 
-        (page.Entries.Count, page.Count, page.Next).ShouldBe((2, 3, "b"));
+        page.Entries.Count.ShouldBe(2);
+        page.Count.ShouldBe(3);
+        page.Next.ShouldBe("b");
         (await _store.ListAsync<string>(KeyRange.All, page.Next)).Entries.Single().Key.ShouldBe("c");
     }
 

@@ -87,7 +87,9 @@ public abstract class ListingContract<TFixture>(TFixture fixture) : StoreContrac
     {
         var page = await Store.ListAsync<int>(KeyRange.Prefix("none"));
 
-        (page.Entries.Count, page.Count, page.Next).ShouldBe((0, 0, null));
+        page.Entries.Count.ShouldBe(0);
+        page.Count.ShouldBe(0);
+        page.Next.ShouldBeNull();
         (await Store.CountAsync(KeyRange.Group("none"))).ShouldBe(0);
     }
 

@@ -18,6 +18,8 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
         (await other.NextAsync(3)).Numbers().ShouldBe([2, 3, 4]);
         (await sequence.NextAsync()).Last.ShouldBe(5);
         (await other.PeekAsync()).ShouldBe(6);
+
+        // A sequence doesn't create an entry with its name.
         (await Store.GetAsync<int>("invoice")).ShouldBeNull();
     }
 
@@ -53,9 +55,9 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
         var sequence = Store.Sequence("slot", SequenceOptions.Range(1, 5, cycle: true));
         await sequence.NextAsync(3);
 
-        var round = await sequence.NextAsync(4);
-        round.Numbers().ShouldBe([4, 5, 1, 2]);
-        round.Last.ShouldBe(2);
+        var wrapped = await sequence.NextAsync(4);
+        wrapped.Numbers().ShouldBe([4, 5, 1, 2]);
+        wrapped.Last.ShouldBe(2);
         (await sequence.NextAsync(5)).Numbers().ShouldBe([3, 4, 5, 1, 2]);
         (await sequence.AddAsync(3)).ShouldBe(1);
     }
@@ -144,6 +146,7 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
         (await sequence.TryReturnAsync(unused)).ShouldBeFalse();
         (await other.NextAsync()).First.ShouldBe(1);
 
+        // After another caller has received a later number, the earlier number can't be returned.
         var gap = await sequence.NextAsync();
         await other.NextAsync();
         (await sequence.TryReturnAsync(gap)).ShouldBeFalse();
@@ -186,6 +189,7 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
         (await sequence.TryReturnAsync(first)).ShouldBeFalse();
         (await other.NextAsync()).First.ShouldBe(2);
 
+        // The same applies to a block, even when it has wrapped around to the same number.
         var blocks = Store.Sequence("block", SequenceOptions.Range(1, 2, cycle: true)).InBlocksOf(2);
         first = await blocks.NextAsync();
         await blocks.NextAsync();
@@ -204,6 +208,7 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
         (await blocks.TryReturnAsync(second)).ShouldBeTrue();
         (await blocks.NextAsync()).First.ShouldBe(2);
 
+        // Setting the sequence discards the block, so its numbers can no longer be returned.
         var last = await blocks.NextAsync(8);
         await blocks.SetAsync(100);
         (await blocks.TryReturnAsync(last)).ShouldBeFalse();
@@ -237,6 +242,7 @@ public abstract class SequenceContract<TFixture>(TFixture fixture) : StoreContra
         (await Should.ThrowAsync<SequenceRangeException>(async () => await mismatched.NextAsync())).Message.ShouldContain("has the range 1 to 3 in the store");
         (await Should.ThrowAsync<ArgumentOutOfRangeException>(async () => await other.SetAsync(4))).Message.ShouldContain("1 to 3");
 
+        // Any caller can replace the stored range, which then applies to the callers that specify none.
         await mismatched.SetRangeAsync(SequenceOptions.Range(1, 3, cycle: true));
         (await other.NextAsync()).First.ShouldBe(1);
         (await other.NextAsync(3)).Numbers().ShouldBe([2, 3, 1]);

@@ -52,6 +52,7 @@ public abstract class AddValueContract<TFixture>(TFixture fixture) : StoreContra
         await Store.PutAsync(Key, first + 5);
         await OtherStore.PutAsync(Key, other - 3);
 
+        // The second write overwrites the addition of 5.
         (await Store.GetAsync<int>(Key))!.Value.ShouldBe(7);
     }
 

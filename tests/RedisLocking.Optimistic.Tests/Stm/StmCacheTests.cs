@@ -23,6 +23,7 @@ public sealed class StmCacheTests
     [Fact]
     public async Task Cached_entry_saves_the_read_request()
     {
+        // The first transaction needs a read and a commit. The second needs only a commit.
         await IncrementAsync("a");
         _store.Requests.ShouldBe(2);
 
@@ -38,6 +39,7 @@ public sealed class StmCacheTests
 
         await IncrementAsync("a");
 
+        // The first transaction needed a read and a commit, and the second needed two commits.
         _store.Requests.ShouldBe(4);
         _store.Conflicts.ShouldBe(1);
     }
@@ -46,6 +48,8 @@ public sealed class StmCacheTests
     public async Task Entries_written_together_are_cached_together()
     {
         await IncrementAsync("a", "b");
+
+        // The first transaction needs two reads and a commit. The second needs only a commit.
         _store.Requests.ShouldBe(3);
 
         await IncrementAsync("b", "a");
@@ -60,12 +64,14 @@ public sealed class StmCacheTests
 
         await IncrementAsync("a");
 
+        // Each transaction needed a read and a commit.
         _store.Requests.ShouldBe(4);
     }
 
     [Fact]
     public async Task Large_value_is_not_cached()
     {
+        // The cache accepts values of at most 2,048 bytes, so each transaction needs a read and a commit.
         await _innerStore.PutAsync("a", new string('a', 3000));
         for (var round = 0; round < 2; round++)
             await _store.RunAsync(async tx => tx.Put("a", await tx.GetAsync<string>("a")));
@@ -82,6 +88,7 @@ public sealed class StmCacheTests
 
         await _store.RunAsync(async tx => tx.Put("a", await tx.GetAsync<int>("a") + 1), isolation);
 
+        // Each transaction needed a read and a commit.
         _store.Requests.ShouldBe(4);
     }
 
@@ -131,6 +138,8 @@ public sealed class StmCacheTests
     public async Task Transaction_body_waits_only_for_commits_that_write_what_it_reads()
     {
         await IncrementAsync("a");
+
+        // Delay the reply to one commit of "a". The next body that reads "a" must wait for it, but a body that reads "b" must not.
         var gate = new TaskCompletionSource();
         _store.Gate = gate.Task;
         var writing = IncrementAsync("a");

@@ -61,6 +61,8 @@ public abstract partial class StmContract<TFixture>
 
         total.ShouldBe(200);
         observed.Requests.ShouldBe(200);
+
+        // The limit is three items per key. Resending all previous keys with each request would far exceed it.
         observed.ItemsSent.ShouldBeLessThan(3 * 200);
     }
 
@@ -117,13 +119,13 @@ public abstract partial class StmContract<TFixture>
         var isBooked = await Store.RunAsync(async tx =>
         {
             await tx.GetGroupVersionAsync("show");
-            var taken = await Store.CountAsync(KeyRange.Group("show"));
+            var bookingCount = await Store.CountAsync(KeyRange.Group("show"));
             attempts++;
             if (attempts == 1)
                 await OtherStore.PutAsync("{show}:bob", true);
-            if (taken == 0)
+            if (bookingCount == 0)
                 tx.Put("{show}:ann", true);
-            return taken == 0;
+            return bookingCount == 0;
         });
 
         isBooked.ShouldBeFalse();

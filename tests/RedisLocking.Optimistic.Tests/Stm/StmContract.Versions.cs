@@ -61,12 +61,12 @@ public abstract partial class StmContract<TFixture>
     {
         var account = new Account { Balance = 1 };
         await PutAccountAsync();
-        var first = account.Version;
-        first.ShouldBePositive();
+        var firstVersion = account.Version;
+        firstVersion.ShouldBePositive();
         account.Balance = 2;
         await PutAccountAsync();
 
-        account.Version.ShouldBe(first + 1);
+        account.Version.ShouldBe(firstVersion + 1);
         (await Store.GetAsync<Account>("account"))!.Value.Balance.ShouldBe(2);
 
         Task PutAccountAsync() => Store.RunAsync(tx =>

@@ -99,6 +99,8 @@ public abstract partial class StmContract<TFixture>(TFixture fixture) : StoreCon
                 await tx.GetAsync<int>("cold");
                 await tx.GetAsync<int>("hot");
                 attempts++;
+
+                // One attempt conflicts on "cold", and the other five conflict on "hot".
                 await OtherStore.PutAsync(attempts == 3 ? "cold" : "hot", attempts);
                 tx.Put("result", attempts);
             },

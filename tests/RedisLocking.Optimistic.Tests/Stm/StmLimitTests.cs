@@ -30,6 +30,8 @@ public sealed class StmLimitTests
         {
             foreach (var key in CreateKeys(0, 1000))
                 await tx.GetAsync<int>(key);
+
+            // Reading a key again doesn't count toward the limit.
             await tx.GetAsync<int>("key:0");
 
             var exception = await Should.ThrowAsync<ArgumentException>(async () => await tx.GetAsync<int>("key:1000"));
@@ -60,6 +62,8 @@ public sealed class StmLimitTests
         {
             var start = await tx.GetAsync<int>("start");
             await tx.GetManyAsync<int>(CreateKeys(start, 900));
+
+            // Force a retry, which reads 900 other keys.
             if (start == 0)
                 await _store.Inner.PutAsync("start", 900);
             tx.Put("result", start);
@@ -73,6 +77,8 @@ public sealed class StmLimitTests
     {
         foreach (var key in CreateKeys(0, 1000))
             tx.Put(key, 1);
+
+        // Writing a key again doesn't count toward the limit.
         tx.Put("key:0", 2);
 
         Should.Throw<ArgumentException>(() => tx.Put("key:1000", 1)).Message.ShouldContain("can write at most 1,000 keys");

@@ -68,6 +68,7 @@ public sealed class StmSnapshotTests
             },
             new StmOptions { MaxAttempts = 1 });
 
+        // The first run read the cached value 1 and made it stale. The second run read 2, although MaxAttempts is 1.
         values.ShouldBe([2]);
 
         Task IncrementAsync() => store.RunAsync(async tx => tx.Put("a", await tx.GetAsync<int>("a") + 1));

@@ -16,6 +16,7 @@ public abstract partial class TransactionContract<TFixture>
         result.Of(nextPair).Numbers().ShouldBe([1, 2]);
         result.Of(nextSingle).First.ShouldBe(3);
 
+        // Neither a failed condition nor a version conflict consumes a number.
         (await Store.Txn().If(Compare.Absent(key)).Then(Op.Next(SequenceName)).CommitAsync()).Succeeded.ShouldBeFalse();
         await Should.ThrowAsync<VersionConflictException>(
             async () => await Store.Txn().Then(Op.Next(SequenceName), Op.Put(key, new Values.Account { Version = 7 })).CommitAsync());
@@ -32,7 +33,8 @@ public abstract partial class TransactionContract<TFixture>
         var exhausted = await Should.ThrowAsync<SequenceExhaustedException>(
             async () => await Store.Txn().Then(Op.Put(key, 1), Op.Next(SequenceName, 2, range)).CommitAsync());
 
-        (exhausted.Name, exhausted.Left).ShouldBe((SequenceName, 1));
+        exhausted.Name.ShouldBe(SequenceName);
+        exhausted.Left.ShouldBe(1);
         (await Store.GetAsync<int>(key)).ShouldBeNull();
         (await Store.Txn().If(Compare.NextNumber(SequenceName, range).Equal(3)).CommitAsync()).Succeeded.ShouldBeTrue();
     }

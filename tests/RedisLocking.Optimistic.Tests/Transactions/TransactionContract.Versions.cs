@@ -13,10 +13,10 @@ public abstract partial class TransactionContract<TFixture>
         var conflict = await Should.ThrowAsync<VersionConflictException>(
             async () => await Store.Txn().Then(Op.Put("a", 1), Op.Put("account", stale), Op.Put("b", 2)).CommitAsync());
 
-        var first = conflict.Conflicts.ShouldHaveSingleItem();
-        first.Key.ShouldBe("account");
-        first.Expected.ExactVersion.ShouldBe(stale.Version);
-        first.Current!.Version.ShouldBe(stale.Version + 1);
+        var accountConflict = conflict.Conflicts.ShouldHaveSingleItem();
+        accountConflict.Key.ShouldBe("account");
+        accountConflict.Expected.ExactVersion.ShouldBe(stale.Version);
+        accountConflict.Current!.Version.ShouldBe(stale.Version + 1);
         (await Store.GetAsync<Account>("account"))!.Value.Balance.ShouldBe(7777);
         (await Store.GetAllAsync<int>(["a", "b"])).ShouldBe([null, null]);
     }
@@ -58,11 +58,11 @@ public abstract partial class TransactionContract<TFixture>
     {
         var account = new Account { Balance = 1 };
         await Store.Txn().Then(Op.Put("account", account)).CommitAsync();
-        var first = account.Version;
+        var firstVersion = account.Version;
         account.Balance = 2;
         await Store.Txn().Then(Op.Put("account", account)).CommitAsync();
 
-        account.Version.ShouldBe(first + 1);
+        account.Version.ShouldBe(firstVersion + 1);
         (await Store.GetAsync<Account>("account"))!.Value.Balance.ShouldBe(2);
         await Should.ThrowAsync<VersionConflictException>(async () => await Store.Txn().Then(Op.Put("account", new Account())).CommitAsync());
     }

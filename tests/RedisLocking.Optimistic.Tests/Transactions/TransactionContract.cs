@@ -94,6 +94,7 @@ public abstract partial class TransactionContract<TFixture>(TFixture fixture) : 
     [InlineData(0, "<", false)]
     public async Task Versions_and_revisions_support_every_comparison_operator(int offset, string operation, bool expected)
     {
+        // Write twice, so that the version and the modify revision differ from the create revision.
         await Store.PutAsync("a", 0);
         var a = await Store.PutAsync("a", 1);
 

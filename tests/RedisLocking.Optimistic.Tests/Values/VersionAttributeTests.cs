@@ -78,6 +78,7 @@ public sealed partial class VersionAttributeTests
     {
         var entity = new PrivateSetter();
 
+        // The second put succeeds only if the first one has updated the version property.
         await _store.PutAsync<object>(Key, entity);
         var entry = await _store.PutAsync(Key, entity);
 

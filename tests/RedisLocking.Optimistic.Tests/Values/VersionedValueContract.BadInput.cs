@@ -29,6 +29,8 @@ public abstract partial class VersionedValueContract<TFixture>
     public async Task Key_must_be_1_to_1024_bytes_of_valid_Unicode()
     {
         (await Should.ThrowAsync<ArgumentException>(async () => await Store.GetAsync<int>(""))).Message.ShouldContain("must not be empty");
+
+        // Each character takes two bytes in UTF-8.
         (await Should.ThrowAsync<ArgumentException>(async () => await Store.GetAsync<int>(new string('ä', 513)))).Message.ShouldContain("1026");
         (await Should.ThrowAsync<ArgumentException>(async () => await Store.GetAsync<int>("\ud800"))).Message.ShouldContain("unpaired surrogate");
     }

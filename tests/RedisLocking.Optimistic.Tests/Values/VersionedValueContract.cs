@@ -38,15 +38,15 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
     [Fact]
     public async Task Stale_version_causes_a_conflict_that_includes_the_current_entry()
     {
-        var read = await Store.PutAsync("a", "old");
+        var stale = await Store.PutAsync("a", "old");
         var current = await OtherStore.PutAsync("a", "new");
 
-        var conflict = await Should.ThrowAsync<VersionConflictException>(async () => await Store.PutAsync("a", "mine", read.Version));
+        var conflict = await Should.ThrowAsync<VersionConflictException>(async () => await Store.PutAsync("a", "mine", stale.Version));
 
         conflict.Key.ShouldBe("a");
         conflict.Current!.Version.ShouldBe(current.Version);
         Encoding.UTF8.GetString(conflict.Current.Value.Span).ShouldBe("\"new\"");
-        conflict.Message.ShouldContain($"expected to be version {read.Version} and is version {current.Version}");
+        conflict.Message.ShouldContain($"expected to be version {stale.Version} and is version {current.Version}");
         (await Store.GetAsync<string>("a"))!.Value.ShouldBe("new");
     }
 
@@ -76,16 +76,16 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
     [Fact]
     public async Task Recreated_key_never_reuses_a_previous_version()
     {
-        var seen = new List<long>();
+        var versions = new List<long>();
         for (var generation = 0; generation < 5; generation++)
         {
             for (var change = 0; change < 3; change++)
-                seen.Add((await Store.PutAsync("a", change)).Version);
+                versions.Add((await Store.PutAsync("a", change)).Version);
             await Store.DeleteAsync("a");
         }
 
-        seen.ShouldBe(seen.Distinct().Order());
-        foreach (var version in seen)
+        versions.ShouldBe(versions.Distinct().Order());
+        foreach (var version in versions)
             await Should.ThrowAsync<VersionConflictException>(async () => await Store.PutAsync("a", 9, version));
     }
 
