@@ -46,8 +46,9 @@ public sealed class OpenApiTests
     {
         var header = (await GetOperationAsync("/idempotent", "post")).GetProperty("parameters").EnumerateArray().ShouldHaveSingleItem();
 
-        (header.GetProperty("name").GetString(), header.GetProperty("in").GetString(), header.GetProperty("required").GetBoolean())
-            .ShouldBe(("Idempotency-Key", "header", true));
+        header.GetProperty("name").GetString().ShouldBe("Idempotency-Key");
+        header.GetProperty("in").GetString().ShouldBe("header");
+        header.GetProperty("required").GetBoolean().ShouldBeTrue();
     }
 
     private static async Task<JsonElement> GetResponsesAsync(string path, string method) => (await GetOperationAsync(path, method)).GetProperty("responses");

@@ -51,7 +51,8 @@ public sealed class ErrorPageTests
 
         using var response = await PostAsync(app, "idempotent");
 
-        ((int)response.StatusCode, await response.Content.ReadAsStringAsync()).ShouldBe((409, ApplicationPage));
+        ((int)response.StatusCode).ShouldBe(409);
+        (await response.Content.ReadAsStringAsync()).ShouldBe(ApplicationPage);
     }
 
     [Fact]
@@ -61,7 +62,9 @@ public sealed class ErrorPageTests
 
         using var response = await PostAsync(app, "application-conflict");
 
-        ((int)response.StatusCode, await response.Content.ReadAsStringAsync()).ShouldBe((405, ""));
+        // The empty 409 is re-executed as a POST to the error page, which accepts only GET.
+        ((int)response.StatusCode).ShouldBe(405);
+        (await response.Content.ReadAsStringAsync()).ShouldBe("");
     }
 
     [Fact]
@@ -71,7 +74,8 @@ public sealed class ErrorPageTests
 
         using var response = await PostAsync(app, "attribute");
 
-        ((int)response.StatusCode, response.Headers.Location?.OriginalString).ShouldBe((302, "/error/409"));
+        ((int)response.StatusCode).ShouldBe(302);
+        (response.Headers.Location?.OriginalString).ShouldBe("/error/409");
     }
 
     private static WebApplication UseErrorPage(WebApplication app) => (WebApplication)app.UseStatusCodePagesWithReExecute("/error");

@@ -85,6 +85,8 @@ public sealed class RequestMetricsTests
         await using var held = await app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
         using var disconnect = new CancellationTokenSource();
         var response = app.Http.GetAsync("", disconnect.Token);
+
+        // The first attempt is the test's, and the second is the request's.
         await Eventually.BecomesTrueAsync(() => app.Locks.Attempts.Count == 2, "the request waited");
 
         await disconnect.CancelAsync();

@@ -44,11 +44,13 @@ public sealed class EndpointKindTests
         var held = await app.Locks.Mutex("report").AcquireAsync(TimeSpan.Zero);
 
         using var rejected = await app.Http.GetAsync("report");
+        rejected.StatusCode.ShouldBe(HttpStatusCode.Conflict);
+
         await held.DisposeAsync();
         (await app.Http.GetStringAsync("report")).ShouldBe("computed");
-        await using var heldAgain = await app.Locks.Mutex("report").AcquireAsync(TimeSpan.Zero);
 
-        rejected.StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        // The response is now cached, so it's served although the lock is held.
+        await using var heldAgain = await app.Locks.Mutex("report").AcquireAsync(TimeSpan.Zero);
         (await app.Http.GetStringAsync("report")).ShouldBe("computed");
     }
 
@@ -84,9 +86,9 @@ public sealed class EndpointKindTests
         await using var app = await TestApp.StartAsync(
             app =>
             {
-                var all = app.MapGroup("").RequireLock("all");
-                all.MapHealthChecks("/healthz").DisableLocking();
-                all.MapHealthChecks("/locked");
+                var lockedGroup = app.MapGroup("").RequireLock("all");
+                lockedGroup.MapHealthChecks("/healthz").DisableLocking();
+                lockedGroup.MapHealthChecks("/locked");
             },
             services: services => services.AddHealthChecks());
         await using var held = await app.Locks.Mutex("all").AcquireAsync(TimeSpan.Zero);
@@ -110,7 +112,8 @@ public sealed class EndpointKindTests
         await importer.ExecuteTask!.WithTestTimeout();
         using var served = await app.Http.PostAsync("import", content: null);
 
-        (rejected.StatusCode, served.StatusCode).ShouldBe((HttpStatusCode.Conflict, HttpStatusCode.OK));
+        rejected.StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        served.StatusCode.ShouldBe(HttpStatusCode.OK);
     }
 
     private static async IAsyncEnumerable<int> CountAsync([EnumeratorCancellation] CancellationToken cancellationToken)

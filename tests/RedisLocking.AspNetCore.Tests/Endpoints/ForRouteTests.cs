@@ -136,13 +136,13 @@ public sealed class ForRouteTests
     [InlineData("/Member/Login", false)]
     [InlineData("/Member/Login", true)]
     [InlineData("/form", true)]
-    public async Task Error_is_logged_if_a_selected_handler_appears_only_to_display_the_form(string route, bool isKey)
+    public async Task Error_is_logged_if_a_selected_handler_appears_only_to_display_the_form(string route, bool isIdempotencyKey)
     {
         await using var app = await StartMembersAsync(app =>
         {
             IEndpointConventionBuilder endpoints = route is "/form" ? app.MapGet("/form", () => "form") : app.MapDefaultControllerRoute();
             var selected = endpoints.ForRoute(route);
-            if (isKey)
+            if (isIdempotencyKey)
                 selected.RequireIdempotency(new IdempotencyPolicy { Key = "{form:id}" });
             else
                 selected.RequireLock("{form:email|lower}");

@@ -79,7 +79,7 @@ public sealed class LockedEndpointTests
         app.Locks.Acquired.ShouldBe(["account:b", "account:a"]);
 
         (await app.Http.PostAsync("transfer/c/c", content: null)).StatusCode.ShouldBe(HttpStatusCode.OK);
-        app.Locks.Acquired.Count.ShouldBe(3);
+        app.Locks.Acquired.Count.ShouldBe(3); // Two locks for the first request, and one for the second.
         app.Locks.Released.ShouldBe(3);
     }
 
@@ -115,6 +115,7 @@ public sealed class LockedEndpointTests
         foreach (var path in new[] { "default", "named", "own", "override" })
             await app.Http.GetAsync(path);
 
+        // Each entry is the wait, the TTL, and MaxHold, in seconds.
         app.Locks.Attempts.Select(attempt => (attempt.Wait.TotalSeconds, attempt.Options!.Ttl?.TotalSeconds, attempt.Options.MaxHold?.TotalSeconds))
             .ShouldBe([(1, null, null), (2, 60, null), (3, null, 120), (4, 5, null)]);
     }
@@ -141,6 +142,8 @@ public sealed class LockedEndpointTests
         var held = await app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
 
         var waiting = app.Http.GetStringAsync("");
+
+        // The first attempt is the test's, and the second is the request's.
         await Eventually.BecomesTrueAsync(() => app.Locks.Attempts.Count == 2, "the request waited");
         waiting.IsCompleted.ShouldBeFalse();
         await held.ReleaseAsync();

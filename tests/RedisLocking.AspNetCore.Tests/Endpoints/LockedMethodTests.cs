@@ -34,7 +34,8 @@ public sealed class LockedMethodTests
         using var read = await app.Http.GetAsync("");
         using var purged = await app.Http.SendAsync(new HttpRequestMessage(new HttpMethod("PURGE"), ""));
 
-        (read.StatusCode, purged.StatusCode).ShouldBe((HttpStatusCode.OK, HttpStatusCode.Conflict));
+        read.StatusCode.ShouldBe(HttpStatusCode.OK);
+        purged.StatusCode.ShouldBe(HttpStatusCode.Conflict);
     }
 
     [Theory]

@@ -58,7 +58,8 @@ public sealed class UseMvcTests
 
         using var failed = await app.Http.PostAsync("shop/order", ["k"]);
 
-        (await failed.Content.ReadAsStringAsync(), app.GetDatabase().Steps).ShouldBe(("own error", "begin, guard order, write, rollback"));
+        (await failed.Content.ReadAsStringAsync()).ShouldBe("own error");
+        app.GetDatabase().Steps.ShouldBe("begin, guard order, write, rollback");
         (await app.Http.PostAsync("shop/order", ["k"]).GetStatusAsync()).ShouldBe(200);
     }
 
@@ -66,6 +67,8 @@ public sealed class UseMvcTests
     public async Task UseMvc_transaction_rolls_back_if_an_exception_filter_returns_success()
     {
         await using var app = await StartAsync<ShopController>();
+
+        // SuccessExceptionFilter turns this exception type into a 200 response.
         app.GetDatabase().FailOnce("write", new ArithmeticException());
 
         (await app.Http.PostAsync("shop/order", ["k"]).GetStatusAsync()).ShouldBe(200);
@@ -104,7 +107,8 @@ public sealed class UseMvcTests
         var first = await form.SendAsync("ann");
         var duplicate = await form.SendAsync("ann");
 
-        (first.IsReplay(), duplicate.IsReplay()).ShouldBe((false, true));
+        first.IsReplay().ShouldBeFalse();
+        duplicate.IsReplay().ShouldBeTrue();
     }
 
     [Fact]

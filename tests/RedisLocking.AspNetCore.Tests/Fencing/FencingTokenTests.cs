@@ -18,6 +18,7 @@ public sealed class FencingTokenTests
 
         var problem = await (await SendAsync(app, "41", "a")).ShouldBeProblemAsync(HttpStatusCode.PreconditionFailed);
 
+        // The response must not reveal the highest fencing token.
         problem.GetDetail().ShouldNotContain("42");
     }
 
@@ -26,7 +27,7 @@ public sealed class FencingTokenTests
     {
         await using var app = await StartAsync();
         await SendAsync(app, "41", "a");
-        await SendAsync(app, "41", "a");
+        await SendAsync(app, "41", "a"); // An equal token is accepted.
 
         (await (await SendAsync(app, "42", "a")).Content.ReadAsStringAsync()).ShouldBe("42 of a");
     }

@@ -55,6 +55,8 @@ public sealed class GrpcTests
         });
 
         var call = new Stock.StockClient(channel).TakeAsync(Apples).ResponseAsync;
+
+        // The first acquire attempt is the test's, and the later ones are the call's.
         await Eventually.BecomesTrueAsync(() => app.Locks.Attempts.Count > 1, "the first attempt was rejected");
         await held.DisposeAsync();
 
@@ -88,16 +90,16 @@ public sealed class GrpcTests
     [InlineData(GrpcWebMode.GrpcWeb, false)]
     [InlineData(GrpcWebMode.GrpcWebText, true)]
     [InlineData(GrpcWebMode.GrpcWebText, false)]
-    public async Task Grpc_Web_call_fails_with_Aborted_if_its_lock_is_held(GrpcWebMode mode, bool isTranslatedFirst)
+    public async Task Grpc_Web_call_fails_with_Aborted_if_its_lock_is_held(GrpcWebMode mode, bool isGrpcWebBeforeLocking)
     {
         await using var app = await TestApp.StartBareAsync(
             app =>
             {
                 app.UseRouting();
-                if (isTranslatedFirst)
+                if (isGrpcWebBeforeLocking)
                     app.UseGrpcWeb();
                 app.UseLocking();
-                if (!isTranslatedFirst)
+                if (!isGrpcWebBeforeLocking)
                     app.UseGrpcWeb();
                 app.MapGrpcService<StockService>().EnableGrpcWeb().RequireLock("stock");
             },

@@ -76,9 +76,9 @@ public sealed class LockingHealthCheckTests : IDisposable
     [Fact]
     public async Task Concurrent_health_checks_do_not_conflict()
     {
-        var reports = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => CheckAsync()));
+        var entries = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => CheckAsync()));
 
-        reports.ShouldAllBe(entry => entry.Status == HealthStatus.Healthy);
+        entries.ShouldAllBe(entry => entry.Status == HealthStatus.Healthy);
     }
 
     private async Task<HealthReportEntry> CheckAsync(Action<IHealthChecksBuilder>? add = null) =>

@@ -27,7 +27,8 @@ public sealed class AtMostOnceTests
         (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(status);
         using var replay = await app.Http.PostAsync("", ["a"]);
 
-        ((int)replay.StatusCode, await replay.Content.ReadAsStringAsync()).ShouldBe((status, "Run 1"));
+        ((int)replay.StatusCode).ShouldBe(status);
+        (await replay.Content.ReadAsStringAsync()).ShouldBe("Run 1");
     }
 
     [Fact]
@@ -36,9 +37,9 @@ public sealed class AtMostOnceTests
         await using var app = await StartAsync(string () => throw new FormatException(RecordRun()));
         await Should.ThrowAsync<FormatException>(() => app.Http.PostAsync("", ["a"]));
 
-        using var again = await app.Http.PostAsync("", ["a"]);
+        using var retry = await app.Http.PostAsync("", ["a"]);
 
-        (await again.ShouldBeProblemAsync(HttpStatusCode.Gone)).GetDetail().ShouldContain("Check whether it had an effect");
+        (await retry.ShouldBeProblemAsync(HttpStatusCode.Gone)).GetDetail().ShouldContain("Check whether it had an effect");
         _runs.ShouldBe(1);
     }
 
@@ -57,8 +58,10 @@ public sealed class AtMostOnceTests
         await Eventually.BecomesTrueAsync(() => _runs == 1, "the first request runs");
 
         (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(409);
-        var locks = app.Services.GetRequiredService<ILockAdministration>();
-        await locks.ForceReleaseAsync((await locks.ListAsync()).Locks.Single().Name);
+
+        var administration = app.Services.GetRequiredService<ILockAdministration>();
+        var keyLock = (await administration.ListAsync()).Locks.Single();
+        await administration.ForceReleaseAsync(keyLock.Name);
         (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(410);
 
         gate.SetResult();

@@ -33,6 +33,8 @@ public sealed class DuplicateRequestTests
         rejected.Headers.RetryAfter!.Delta.ShouldBe(TimeSpan.FromSeconds(3));
         await different.ShouldBeProblemAsync(HttpStatusCode.UnprocessableEntity);
         (await first.ReadTextAsync()).ShouldBe("Run 1");
+
+        // After the first request has completed, a retry receives its response.
         (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("Run 1");
     }
 
@@ -61,6 +63,8 @@ public sealed class DuplicateRequestTests
         {
             var responses = await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => app.Http.PostAsync("", [$"{round}"])));
             responses.ShouldAllBe(response => response.StatusCode == HttpStatusCode.OK || response.StatusCode == HttpStatusCode.Conflict);
+
+            // Each round has its own key, so the run number equals the round only if every key has run once.
             (await app.Http.PostAsync("", [$"{round}"]).ReadTextAsync()).ShouldBe($"Run {round}");
         }
     }
@@ -144,6 +148,7 @@ public sealed class DuplicateRequestTests
 
         await Should.ThrowAsync<InvalidOperationException>(() => app.Http.PostAsync("", ["a"]));
 
+        // The first retry runs the handler, and the second retry receives its stored response.
         (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("Run 2");
         (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("Run 2");
     }

@@ -43,7 +43,9 @@ public sealed class EarlyRejectionTests
         using var first = await SendWithNewTokenAsync("red");
         using var second = await SendWithNewTokenAsync("red");
 
-        (first.IsSuccessStatusCode, first.IsReplay(), second.IsReplay()).ShouldBe((true, false, true));
+        first.IsSuccessStatusCode.ShouldBeTrue();
+        first.IsReplay().ShouldBeFalse();
+        second.IsReplay().ShouldBeTrue();
         (await second.Content.ReadAsStringAsync()).ShouldContain("red");
         (await SendWithNewTokenAsync("blue").GetStatusAsync()).ShouldBe(422);
 
@@ -129,7 +131,8 @@ public sealed class EarlyRejectionTests
         using var first = await app.Http.PostWithKeyAsync(path, content: null);
         using var second = await app.Http.PostWithKeyAsync(path, content: null);
 
-        (second.StatusCode, second.IsReplay()).ShouldBe((first.StatusCode, true));
+        second.StatusCode.ShouldBe(first.StatusCode);
+        second.IsReplay().ShouldBeTrue();
     }
 
     [Fact]

@@ -31,6 +31,7 @@ public sealed class FormTests
 
         (await SendAsync(app, "ada", token, cookie).ReadTextAsync()).ShouldBe("ada 1");
         (await SendAsync(app, "ada", token, cookie).ReadTextAsync()).ShouldBe("ada 1");
+
         using var different = await SendAsync(app, "bob", token, cookie);
         await different.ShouldBeProblemAsync(HttpStatusCode.UnprocessableEntity);
     }

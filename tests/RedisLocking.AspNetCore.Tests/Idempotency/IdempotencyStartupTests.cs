@@ -47,6 +47,7 @@ public sealed class IdempotencyStartupTests
             },
             services => services.AddEndpointLocking());
 
+        // Send two requests, to verify that the warning is logged only once.
         await app.Http.PostAsync("orders", ["a"]).ReadTextAsync();
         await app.Http.PostAsync("orders", ["b"]).ReadTextAsync();
 
@@ -125,6 +126,7 @@ public sealed class IdempotencyStartupTests
             group.MapPost("/attribute", [DisableIdempotency] () => ++runs);
         });
 
+        // No key is required, and a duplicate key is ignored, so all four requests run.
         await app.Http.PostAsync("convention", []).ReadTextAsync();
         await app.Http.PostAsync("convention", ["a"]).ReadTextAsync();
         await app.Http.PostAsync("attribute", ["a"]).ReadTextAsync();

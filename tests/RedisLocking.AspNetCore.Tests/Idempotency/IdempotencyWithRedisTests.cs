@@ -42,7 +42,7 @@ public sealed class IdempotencyWithRedisTests(RedisServerFixture redis)
         CountRequestCalls().ShouldBe(2);
 
         (await other.Http.PostAsync("orders/1", ["a"]).ReadTextAsync()).ShouldBe(response);
-        CountRequestCalls().ShouldBe(3);
+        CountRequestCalls().ShouldBe(3); // The replay adds one call.
 
         HashSet<string> GetRecords() => [.. calls.Keys.Select(call => call[..RecordHashLength])];
 
@@ -56,10 +56,10 @@ public sealed class IdempotencyWithRedisTests(RedisServerFixture redis)
     {
         const int keys = 30;
         var wait = TimeSpan.FromSeconds(waitSeconds);
-        await using var separate = new RedisLockProvider(Configure(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString }));
+        await using var separateProvider = new RedisLockProvider(Configure(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString }));
         await using var first = await StartAsync(redis.Server.ConnectionString, wait);
         await using var second = await StartAsync(redis.Server.ConnectionString, wait);
-        await using var third = await StartAsync(redis.Server.ConnectionString, wait, separate.Answers);
+        await using var third = await StartAsync(redis.Server.ConnectionString, wait, separateProvider.Answers);
         var instances = new[] { first, first, second, second, third };
         var random = new Random(waitSeconds);
 

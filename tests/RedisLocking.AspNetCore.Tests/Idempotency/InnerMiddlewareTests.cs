@@ -45,7 +45,8 @@ public sealed class InnerMiddlewareTests
 
         using var failed = await app.Http.PostAsync("", ["a"]);
 
-        ((int)failed.StatusCode, await failed.Content.ReadAsStringAsync()).ShouldBe((500, ""));
+        ((int)failed.StatusCode).ShouldBe(500);
+        (await failed.Content.ReadAsStringAsync()).ShouldBe("");
         (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("[0,1,2]");
     }
 
@@ -62,7 +63,8 @@ public sealed class InnerMiddlewareTests
 
         using var failed = await app.Http.PostWithKeyAsync("", content: null, "Origin: https://shop.test");
 
-        ((int)failed.StatusCode, failed.Headers.GetValues("Access-Control-Allow-Origin").Single()).ShouldBe((500, "*"));
+        ((int)failed.StatusCode).ShouldBe(500);
+        failed.Headers.GetValues("Access-Control-Allow-Origin").Single().ShouldBe("*");
     }
 
     [Theory]
@@ -103,6 +105,8 @@ public sealed class InnerMiddlewareTests
 
         (await app.Http.PostWithKeyAsync("", content: null, "Accept-Encoding: zstd").ReadTextAsync()).ShouldBe("Run 1");
         (await app.Http.PostWithKeyAsync("", content: null, "Accept-Encoding: gzip").GetStatusAsync()).ShouldBe(406);
+
+        // The 406 doesn't affect the stored response.
         (await app.Http.PostWithKeyAsync("", content: null, "Accept-Encoding: zstd").ReadTextAsync()).ShouldBe("Run 1");
     }
 }

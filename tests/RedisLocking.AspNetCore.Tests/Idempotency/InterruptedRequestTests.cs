@@ -33,7 +33,7 @@ public sealed class InterruptedRequestTests
             yield return 1;
             _runs++;
             if (_runs == 1)
-                Locks.Lose(Locks.Acquired.First());
+                Locks.Lose(Locks.Acquired.First()); // The lock of the idempotency key.
             await Task.Yield();
             context.RequestAborted.ThrowIfCancellationRequested(); // ASP.NET Core catches the exception and truncates the response.
             yield return 2;
@@ -47,9 +47,12 @@ public sealed class InterruptedRequestTests
             app => app.MapPost("/", () => $"Run {++_runs}").RequireIdempotency().RequireLock("order", new LockPolicy { Wait = Timeout.InfiniteTimeSpan }));
         var order = await app.Locks.Mutex("order").AcquireAsync(TimeSpan.Zero);
         var first = app.Http.PostAsync("", ["a"]);
+
+        // The attempts are the test's for "order", the request's for its key, and the request's for "order".
         await Eventually.BecomesTrueAsync(() => app.Locks.Attempts.Count == 3, "the request waits for 'order'");
 
-        app.Locks.Lose(app.Locks.Acquired.Last());
+        var keyLockName = app.Locks.Acquired.Last();
+        app.Locks.Lose(keyLockName);
 
         using var stopped = await first.WithTestTimeout();
         await stopped.ShouldBeProblemAsync(HttpStatusCode.ServiceUnavailable);
@@ -73,7 +76,8 @@ public sealed class InterruptedRequestTests
         await Should.ThrowAsync<HttpRequestException>(() => app.Http.PostAsync("", ["a"]).WithTestTimeout());
 
         using var second = await app.Http.PostAsync("", ["a"]).WithTestTimeout();
-        (await second.Content.ReadAsStringAsync(), second.IsReplay()).ShouldBe(("Run 2", false));
+        (await second.Content.ReadAsStringAsync()).ShouldBe("Run 2");
+        second.IsReplay().ShouldBeFalse();
     }
 
     [Fact]

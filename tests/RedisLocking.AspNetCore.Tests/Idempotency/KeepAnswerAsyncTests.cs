@@ -27,8 +27,11 @@ public sealed class KeepAnswerAsyncTests
         using var first = await app.Http.PostAsync("", ["a"]);
         using var second = await app.Http.PostAsync("", ["a"]);
 
-        (first.StatusCode, first.Headers.Location!.ToString()).ShouldBe((HttpStatusCode.Created, "/users/1"));
-        (second.StatusCode, second.Headers.Location!.ToString(), second.IsReplay()).ShouldBe((HttpStatusCode.Created, "/users/1", true));
+        first.StatusCode.ShouldBe(HttpStatusCode.Created);
+        first.Headers.Location!.ToString().ShouldBe("/users/1");
+        second.StatusCode.ShouldBe(HttpStatusCode.Created);
+        second.Headers.Location!.ToString().ShouldBe("/users/1");
+        second.IsReplay().ShouldBeTrue();
         (await second.Content.ReadAsStringAsync()).ShouldBe(await first.Content.ReadAsStringAsync());
         _stored.ShouldHaveSingleItem();
     }
@@ -42,6 +45,7 @@ public sealed class KeepAnswerAsyncTests
             return await context.KeepAnswerAsync(Results.Text($"Run {_runs}"), response => StoreAsync(responseStore: null, response));
         });
 
+        // The second request is a duplicate, and receives the first response.
         (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("Run 1");
         (await app.Http.PostAsync("", ["a"]).ReadTextAsync()).ShouldBe("Run 1");
         _stored.ShouldHaveSingleItem();
@@ -57,6 +61,7 @@ public sealed class KeepAnswerAsyncTests
             return Results.Problem("The commit failed.", statusCode: StatusCodes.Status503ServiceUnavailable);
         });
 
+        // The error isn't stored, so the retry runs the handler again.
         for (var run = 1; run <= 2; run++)
         {
             using var response = await app.Http.PostAsync("", ["a"]);
@@ -79,7 +84,8 @@ public sealed class KeepAnswerAsyncTests
         (await app.Http.PostAsync("", []).ReadTextAsync()).ShouldBe("Run 1");
         using var conflict = await app.Http.PostAsync("?conflict=1", ["a"]);
 
-        (conflict.StatusCode, await conflict.Content.ReadAsStringAsync()).ShouldBe((HttpStatusCode.Conflict, "Run 2"));
+        conflict.StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        (await conflict.Content.ReadAsStringAsync()).ShouldBe("Run 2");
         _stored.ShouldBeEmpty();
     }
 

@@ -20,9 +20,9 @@ public sealed class KeyTemplateTests
     {
         await using var app = await StartAsync(new IdempotentAttribute { Key = key });
 
-        int[] results = [await RunAsync(app, "a"), await RunAsync(app, "b"), await RunAsync(app, "a")];
+        int[] runNumbers = [await RunAsync(app, "a"), await RunAsync(app, "b"), await RunAsync(app, "a")];
 
-        results.ShouldBe([1, 2, 1]);
+        runNumbers.ShouldBe([1, 2, 1]);
         (await SendAsync(app, "a", amount: 2)).StatusCode.ShouldBe(HttpStatusCode.UnprocessableEntity);
     }
 
@@ -34,8 +34,10 @@ public sealed class KeyTemplateTests
         var response = await SendAsync(app, "");
 
         (await response.ShouldBeProblemAsync(HttpStatusCode.BadRequest)).GetDetail().ShouldBe("The value of {header:x-requestid} is missing or empty.");
-        app.Services.GetRequiredService<IApiDescriptionGroupCollectionProvider>().ApiDescriptionGroups.Items.Single().Items.Single()
-            .ParameterDescriptions.Select(parameter => parameter.Name).ShouldBe(["payment", "x-requestid"]);
+
+        // The API description lists the header that the key is read from.
+        var apiGroup = app.Services.GetRequiredService<IApiDescriptionGroupCollectionProvider>().ApiDescriptionGroups.Items.Single();
+        apiGroup.Items.Single().ParameterDescriptions.Select(parameter => parameter.Name).ShouldBe(["payment", "x-requestid"]);
     }
 
     [Theory]
@@ -45,7 +47,8 @@ public sealed class KeyTemplateTests
     {
         await using var app = await StartAsync(new IdempotentAttribute { Key = key, RequireKey = false });
 
-        (await RunAsync(app, ""), await RunAsync(app, "")).ShouldBe((1, 2));
+        (await RunAsync(app, id: "")).ShouldBe(1);
+        (await RunAsync(app, id: "")).ShouldBe(2);
     }
 
     [Theory]
@@ -67,9 +70,9 @@ public sealed class KeyTemplateTests
     {
         await using var app = await StartAsync(new IdempotentAttribute { Key = "{header:x-requestid}" });
 
-        int[] results = [await RunAsync(app, "{a}"), await RunAsync(app, "a"), await RunAsync(app, "{a}")];
+        int[] runNumbers = [await RunAsync(app, "{a}"), await RunAsync(app, "a"), await RunAsync(app, "{a}")];
 
-        results.ShouldBe([1, 2, 1]);
+        runNumbers.ShouldBe([1, 2, 1]);
     }
 
     [Theory]

@@ -51,6 +51,8 @@ public sealed class KeyTests
     public async Task Empty_or_non_printable_key_returns_400_even_when_the_key_is_optional(string key)
     {
         await using var app = await StartAsync(onKestrel: true);
+
+        // Write the request to a socket, so that HttpClient can't reject or alter the key.
         using var connection = new TcpClient();
         await connection.ConnectAsync(IPAddress.Loopback, app.Address.Port);
         await using var stream = connection.GetStream();
@@ -70,6 +72,8 @@ public sealed class KeyTests
 
         (await app.Http.PostAsync("optional", []).ReadTextAsync()).ShouldBe("Run 1");
         (await app.Http.PostAsync("optional", []).ReadTextAsync()).ShouldBe("Run 2");
+
+        // A key that's present is still used and validated.
         (await app.Http.PostAsync("optional", ["a"]).ReadTextAsync()).ShouldBe("Run 3");
         (await app.Http.PostAsync("optional", ["a"]).ReadTextAsync()).ShouldBe("Run 3");
         using var unusable = await app.Http.PostAsync("optional", ["a b"]);
@@ -98,6 +102,8 @@ public sealed class KeyTests
         using var other = await app.Http.PostAsync(otherPath, ["a"], otherBody);
 
         await other.ShouldBeProblemAsync(HttpStatusCode.UnprocessableEntity);
+
+        // The rejection doesn't affect the stored response.
         (await app.Http.PostAsync(path, ["a"], body).ReadTextAsync()).ShouldBe("Run 1");
     }
 
@@ -111,6 +117,8 @@ public sealed class KeyTests
         (await SendAsync(user: null, HttpMethod.Post, "required")).ShouldBe("Run 3");
         (await SendAsync("ada", HttpMethod.Put, "required")).ShouldBe("Run 4");
         (await SendAsync("ada", HttpMethod.Post, "optional")).ShouldBe("Run 5");
+
+        // Each caller's duplicate receives that caller's response.
         (await SendAsync("ada", HttpMethod.Post, "required")).ShouldBe("Run 1");
         (await SendAsync("bob", HttpMethod.Post, "required")).ShouldBe("Run 2");
 
@@ -162,6 +170,7 @@ public sealed class KeyTests
             return $"{form["name"]} {_runs}";
         }).RequireIdempotency());
 
+        // Each MultipartFormDataContent generates a random boundary.
         (await SendAsync("ada").ReadTextAsync()).ShouldBe("ada 1");
         (await SendAsync("ada").ReadTextAsync()).ShouldBe("ada 1");
         using var other = await SendAsync("bob");

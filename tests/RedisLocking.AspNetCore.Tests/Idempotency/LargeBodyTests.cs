@@ -46,12 +46,15 @@ public sealed class LargeBodyTests
         await using var app = await StartAsync();
         var bytes = CreateBytes(2_000_000);
 
+        // Each response is the run number and the hash of the file, so the second upload is a replay.
         (await UploadAsync(app, path, bytes).ReadTextAsync()).ShouldBe($"1 {Hash(bytes)}");
         (await UploadAsync(app, path, bytes).ReadTextAsync()).ShouldBe($"1 {Hash(bytes)}");
-        bytes[^1]++;
+
+        bytes[^1]++; // Changes only the last byte of the file.
         using var changed = await UploadAsync(app, path, bytes);
 
-        ((int)changed.StatusCode, changed.IsReplay()).ShouldBe((statusOfChangedFile, false));
+        ((int)changed.StatusCode).ShouldBe(statusOfChangedFile);
+        changed.IsReplay().ShouldBeFalse();
     }
 
     private static byte[] CreateBytes(int size)

@@ -41,8 +41,11 @@ public sealed class LateHeaderTests
         {
             using var received = await app.Http.PostAsync("", ["a"]);
 
-            ((int)received.StatusCode, await received.Content.ReadAsStringAsync(), received.IsReplay()).ShouldBe((status, "Run 1.", isReplay));
-            ($"{received.Headers.Location}", received.Headers.GetValues("Region").Single()).ShouldBe(("/orders/1", "north"));
+            ((int)received.StatusCode).ShouldBe(status);
+            (await received.Content.ReadAsStringAsync()).ShouldBe("Run 1.");
+            received.IsReplay().ShouldBe(isReplay);
+            $"{received.Headers.Location}".ShouldBe("/orders/1");
+            received.Headers.GetValues("Region").Single().ShouldBe("north");
         }
     }
 
@@ -56,7 +59,8 @@ public sealed class LateHeaderTests
             response.StatusCode = _runs == 1 ? 503 : 201;
         }));
 
-        (await app.Http.PostAsync("", ["a"]).GetStatusAsync(), await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe((503, 201));
+        (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(503);
+        (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(201);
     }
 
     [Fact]
@@ -72,7 +76,12 @@ public sealed class LateHeaderTests
             app.MapPost("/", [Idempotent] () => $"Run {++_runs}");
         });
 
-        (await app.Http.PostAsync("", ["a"]).GetStatusAsync(), await app.Http.PostAsync("", ["a"]).GetStatusAsync(), _runs).ShouldBe((202, 202, 1));
+        var firstStatus = await app.Http.PostAsync("", ["a"]).GetStatusAsync();
+        var replayStatus = await app.Http.PostAsync("", ["a"]).GetStatusAsync();
+
+        firstStatus.ShouldBe(202);
+        replayStatus.ShouldBe(202);
+        _runs.ShouldBe(1);
     }
 
     [Fact]
@@ -80,7 +89,7 @@ public sealed class LateHeaderTests
     {
         await using var app = await IdempotentApp.StartAsync(app => app.MapPost("/", async (HttpResponse response) =>
         {
-            await response.WriteAsync("large");
+            await response.WriteAsync("large"); // Exceeds MaxAnswerBytes, so the response is no longer buffered.
             Should.Throw<InvalidOperationException>(() => response.StatusCode = 201);
             Should.Throw<InvalidOperationException>(() => response.OnStarting(() => Task.CompletedTask));
             await response.WriteAsync(" and whole");
@@ -114,7 +123,8 @@ public sealed class LateHeaderTests
                 return failure is null ? null : Results.Ok();
             }));
 
-        (await app.Http.PostAsync("", ["a"]).GetStatusAsync(), app.GetDatabase().Steps).ShouldBe((500, "begin, guard key, rollback"));
+        (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(500);
+        app.GetDatabase().Steps.ShouldBe("begin, guard key, rollback");
     }
 
     public sealed class PartialResponseController : ControllerBase

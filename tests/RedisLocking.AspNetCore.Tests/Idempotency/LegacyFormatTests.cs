@@ -17,7 +17,7 @@ public sealed class LegacyFormatTests
     private const string Body = """{"to": "ann", "amount": 5}""";
 
     private static readonly LockName Name = new("idempotency:9017c88bc8dc6427218ece1c702f817c");
-    private static readonly byte[] Request = Convert.FromBase64String("AXTbcWVAZnP3v6ZH7Wkccs3PCbb7gjNF8zDf8ZBmNtdP");
+    private static readonly byte[] RequestDigest = Convert.FromBase64String("AXTbcWVAZnP3v6ZH7Wkccs3PCbb7gjNF8zDf8ZBmNtdP");
 
     private static readonly byte[] EncryptedResponse = Convert.FromBase64String(
         "dYLjFoati0LnGQeDAZu+SQ3arLY7UWJusb1k8+urrHs0q5EkMYqCoAixRypxdGEbeTIAFDN+o9NWcyLyXM+l"
@@ -27,12 +27,15 @@ public sealed class LegacyFormatTests
     public async Task Response_stored_by_a_legacy_version_is_replayed()
     {
         await using var app = await StartAsync();
-        await app.Locks.ResponseStore.KeepAsync(new AnswerToKeep(Name, new FencingToken(1), Request, EncryptedResponse, TimeSpan.FromHours(1)));
+        await app.Locks.ResponseStore.KeepAsync(new AnswerToKeep(Name, new FencingToken(1), RequestDigest, EncryptedResponse, TimeSpan.FromHours(1)));
 
+        // The legacy digest rejects a different body, and matches the original one.
         (await app.Http.PostAsync(Path, ["a"], "{}").GetStatusAsync()).ShouldBe(422);
         using var replay = await app.Http.PostAsync(Path, ["a"], Body);
 
-        (replay.StatusCode, replay.Headers.Location!.ToString(), replay.IsReplay()).ShouldBe((HttpStatusCode.Created, "/payments/7", true));
+        replay.StatusCode.ShouldBe(HttpStatusCode.Created);
+        replay.Headers.Location!.ToString().ShouldBe("/payments/7");
+        replay.IsReplay().ShouldBeTrue();
         (await replay.Content.ReadAsStringAsync()).ShouldBe("\"paid by the second release\"");
     }
 
@@ -52,13 +55,23 @@ public sealed class LegacyFormatTests
         await app.Http.PostAsync(Path, ["a"], Body).ReadTextAsync();
 
         var record = (await app.Locks.ResponseStore.FindAsync(Name)).ShouldNotBeNull();
-        record.IsOf(Request).ShouldBeTrue();
-        using var reader = new BinaryReader(new MemoryStream(new RecordKey("endpoint 0:POST 14:/payments/{id}a").Decrypt(record.Answer!.Value.Span)));
-        (reader.ReadByte(), reader.ReadUInt16(), reader.Read7BitEncodedInt()).ShouldBe(((byte)1, (ushort)200, 2));
-        (reader.ReadString(), reader.Read7BitEncodedInt(), reader.ReadString()).ShouldBe(("Content-Type", 1, "text/plain"));
+        record.IsOf(RequestDigest).ShouldBeTrue();
+
+        // The record key consists of the caller (anonymous here), the HTTP method, the route, and the idempotency key.
+        var recordKey = new RecordKey("endpoint 0:POST 14:/payments/{id}a");
+        using var reader = new BinaryReader(new MemoryStream(recordKey.Decrypt(record.Answer!.Value.Span)));
+        reader.ReadByte().ShouldBe((byte)1, "the format version");
+        reader.ReadUInt16().ShouldBe((ushort)200, "the status code");
+        reader.Read7BitEncodedInt().ShouldBe(2, "the number of headers");
+
+        // Each header is its name, the number of values, and the values. The last header contains the origin in its name.
+        reader.ReadString().ShouldBe("Content-Type");
+        reader.Read7BitEncodedInt().ShouldBe(1);
+        reader.ReadString().ShouldBe("text/plain");
         reader.ReadString().ShouldStartWith(":origin ");
         reader.Read7BitEncodedInt().ShouldBe(0);
-        reader.ReadBoolean().ShouldBeTrue();
+
+        reader.ReadBoolean().ShouldBeTrue("the response has a body");
         reader.ReadBytes(100).ShouldBe("paid"u8.ToArray());
     }
 

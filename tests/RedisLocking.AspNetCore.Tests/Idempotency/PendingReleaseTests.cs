@@ -44,6 +44,7 @@ public sealed class PendingReleaseTests
         });
         var first = await RunUntilReleaseAsync(app);
 
+        // The first request still holds its key, and no response is stored for a duplicate.
         (await app.Http.PostAsync("orders", ["a"]).GetStatusAsync()).ShouldBe(409);
 
         first.IsCompleted.ShouldBeFalse();
@@ -61,20 +62,29 @@ public sealed class PendingReleaseTests
             wasReleased = _release.Task.IsCompleted;
         }));
         var first = await RunUntilReleaseAsync(app);
+
+        // A duplicate is rejected, because the first request hasn't stored its response yet.
         (await app.Http.PostAsync("orders", ["a"]).GetStatusAsync()).ShouldBe(409);
 
         _release.SetResult();
 
-        (await first.GetStatusAsync().WithTestTimeout(), wasReleased).ShouldBe((200, true));
+        (await first.GetStatusAsync().WithTestTimeout()).ShouldBe(200);
+        wasReleased.ShouldBeTrue();
     }
 
     [Fact]
     public async Task Reused_key_is_rejected_only_after_its_lock_is_released()
     {
         await using var app = await StartAsync(() => Results.StatusCode(500));
+
+        // The first request fails, so its key is recorded without a response.
         (await app.Http.PostAsync("orders", ["a"]).GetStatusAsync()).ShouldBe(500);
+
+        // Reuse the key with a different body, and block the release of the key's lock.
         app.Locks.ReleaseGate = _release.Task;
         var reused = app.Http.PostAsync("orders", ["a"], """{"other":1}""");
+
+        // The first request acquired two locks: the key and "order".
         await Eventually.BecomesTrueAsync(() => app.Locks.Acquired.Count == 3, "the second request has the key");
         (await app.Http.PostAsync("orders", ["a"]).GetStatusAsync()).ShouldBe(409);
 
@@ -82,6 +92,8 @@ public sealed class PendingReleaseTests
         _release.SetResult();
 
         (await reused.GetStatusAsync().WithTestTimeout()).ShouldBe(422);
+
+        // The key's lock is free, so a retry of the original request runs.
         (await app.Http.PostAsync("orders", ["a"]).GetStatusAsync()).ShouldBe(500);
     }
 

@@ -113,7 +113,7 @@ public sealed class ReplayTests
             second.IsReplay().ShouldBeFalse();
         }
 
-        runs.ShouldBe(6);
+        runs.ShouldBe(6); // Two runs for each status.
     }
 
     [Fact]
@@ -122,6 +122,7 @@ public sealed class ReplayTests
         await using var app = await IdempotentApp.StartAsync(app => app.MapPost("/", () => "")
             .RequireIdempotency(new IdempotencyPolicy { KeepStatus = _ => throw new InvalidOperationException("The policy fails.") }));
 
+        // The second request reaches KeepStatus only if the first has released the key's lock.
         for (var run = 1; run <= 2; run++)
             (await Should.ThrowAsync<InvalidOperationException>(() => app.Http.PostAsync("", ["a"]))).Message.ShouldBe("The policy fails.");
         app.Locks.Released.ShouldBe(2);

@@ -56,6 +56,7 @@ public sealed class RequestEqualityTests
         var deep = new string('[', 100_000) + new string(']', 100_000);
         await using var app = await StartAsync(Run);
 
+        // Identical bytes are replayed, but trailing white space makes a different request.
         (await app.Http.PostAsync("", ["a"], deep).ReadTextAsync()).ShouldBe("Run 1");
         (await app.Http.PostAsync("", ["a"], deep).ReadTextAsync()).ShouldBe("Run 1");
         (await app.Http.PostAsync("", ["a"], deep + " ").GetStatusAsync()).ShouldBe(422);
@@ -106,6 +107,8 @@ public sealed class RequestEqualityTests
         await Should.ThrowAsync<FormatException>(() => app.Http.PostAsync("", ["a"], Payment));
 
         (await app.Http.PostAsync("", ["a"], """{"amount":6}""").GetStatusAsync()).ShouldBe(422);
+
+        // The equivalent request runs, and the original request then receives its response.
         (await app.Http.PostAsync("", ["a"], Reordered).ReadTextAsync()).ShouldBe("Run 2");
         (await app.Http.PostAsync("", ["a"], Payment).ReadTextAsync()).ShouldBe("Run 2");
     }

@@ -46,9 +46,13 @@ public sealed class RequestRecordsTests : IDisposable
     {
         var billing = CreateRequest("billing");
         var shipping = CreateRequest("shipping");
-        await StoreAsync(billing, await BeginAsync(billing, token: 1), token: 1);
+        var billingVerdict = await BeginAsync(billing, token: 1);
+        await StoreAsync(billing, billingVerdict, token: 1);
         _time.Advance(KeepFor * 0.9);
-        await StoreAsync(shipping, await BeginAsync(shipping, token: 2), token: 2);
+        var shippingVerdict = await BeginAsync(shipping, token: 2);
+        await StoreAsync(shipping, shippingVerdict, token: 2);
+
+        // After this, only billing's response is older than KeepFor.
         _time.Advance(KeepFor * 0.9);
 
         (await BeginAsync(shipping, token: 3)).ShouldBeOfType<Verdict.Replay>().Response.Origin!.Application.ShouldBe("shipping");
@@ -59,7 +63,10 @@ public sealed class RequestRecordsTests : IDisposable
     public async Task Key_can_be_reused_after_its_response_expires_despite_a_recent_replay()
     {
         var first = CreateRequest("billing");
-        await StoreAsync(first, await BeginAsync(first, token: 1), token: 1);
+        var firstVerdict = await BeginAsync(first, token: 1);
+        await StoreAsync(first, firstVerdict, token: 1);
+
+        // A replay renews the endpoint-scoped record, so that record outlives the response.
         _time.Advance(KeepFor * 0.9);
         (await BeginAsync(first, token: 2)).ShouldBeOfType<Verdict.Replay>();
         _time.Advance(KeepFor * 0.2);

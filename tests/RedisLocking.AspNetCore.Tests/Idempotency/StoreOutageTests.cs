@@ -18,6 +18,8 @@ public sealed class StoreOutageTests
     {
         await using var redis = await RedisServer.StartAsync();
         await using var app = await StartAsync(redis);
+
+        // Store a response while Redis is available.
         (await app.Http.PostAsync("closed", ["a"]).ReadTextAsync()).ShouldBe("Run 1");
 
         redis.Pause();
@@ -35,6 +37,7 @@ public sealed class StoreOutageTests
         await using var redis = await RedisServer.StartAsync();
         await using var app = await StartAsync(redis);
 
+        // The handler pauses Redis, so its response can't be stored.
         (await app.Http.PostAsync("stops", ["a"]).ReadTextAsync().WithTestTimeout()).ShouldBe("Run 1");
         redis.Resume();
 
@@ -49,6 +52,7 @@ public sealed class StoreOutageTests
 
         (await app.Http.PostAsync("closed", ["s3cret-key"], "s3cret-body").ReadTextAsync()).ShouldBe("Run 1");
 
+        // A request has two records: a shared one and an endpoint-scoped one.
         var keys = (await redis.CliAsync("KEYS", "*:answer")).Texts;
         keys.Count.ShouldBe(2);
         foreach (var key in keys)

@@ -23,6 +23,7 @@ public sealed class TruncatedResponseTests
     {
         await using var app = await StartWithTimeoutsAsync(hasInnerTimeout);
 
+        // Both the first request and its retry receive 410.
         (await app.Http.PostAsync("query", ["a"]).GetStatusAsync().WithTestTimeout()).ShouldBe(410);
         (await app.Http.PostAsync("query", ["a"]).GetStatusAsync().WithTestTimeout()).ShouldBe(410);
 
@@ -36,6 +37,8 @@ public sealed class TruncatedResponseTests
     public async Task Download_truncated_by_a_timeout_does_not_run_again(string path)
     {
         await using var app = await StartWithTimeoutsAsync(hasInnerTimeout: true);
+
+        // Only the retry is verified, so ignore how the first download fails.
         await Record.ExceptionAsync(() => app.Http.PostAsync(path, ["a"]).WithTestTimeout());
 
         (await app.Http.PostAsync(path, ["a"]).GetStatusAsync().WithTestTimeout()).ShouldBe(410);
@@ -88,6 +91,7 @@ public sealed class TruncatedResponseTests
     {
         await using var app = await StartWithTimeoutsAsync(hasInnerTimeout: true);
 
+        // The second request is a duplicate, and receives the stored response.
         (await app.Http.PostAsync(path, ["a"]).ReadTextAsync().WithTestTimeout()).ShouldBe(expectedBody);
         (await app.Http.PostAsync(path, ["a"]).ReadTextAsync().WithTestTimeout()).ShouldBe(expectedBody);
     }
@@ -122,6 +126,7 @@ public sealed class TruncatedResponseTests
             return response.WriteAsync(body);
         }));
 
+        // The first request and its duplicate receive the same status.
         (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(status);
         (await app.Http.PostAsync("", ["a"]).GetStatusAsync()).ShouldBe(status);
         _runs.ShouldBe(1);

@@ -66,6 +66,7 @@ public sealed class TwinEndpointTests : IDisposable
         await using var billing = await StartAsync(app => app.MapPost("/events", Run).RequireIdempotency(), "billing");
         await using var shipping = await StartAsync(app => app.MapPost("/events", Run).RequireIdempotency(), "shipping");
 
+        // The first round runs the handlers, and the second round replays their responses.
         for (var round = 0; round < 2; round++)
         {
             (await billing.Http.PostAsync("events", ["a"]).ReadTextAsync()).ShouldBe("Run 1");

@@ -20,7 +20,7 @@ public sealed class AbortOnLossTests
         await using var abort = new AbortOnLoss(context, lease);
         context.RequestAborted.IsCancellationRequested.ShouldBeFalse();
 
-        locks.Dispose();
+        locks.Dispose(); // Disposing the provider causes its leases to be lost.
 
         (await server.WasCanceledAtAbort.Task.WithTestTimeout()).ShouldBeTrue();
         server.WasAbortedOnThreadPool.ShouldBeTrue("a server logs the abort, which must not occupy a thread that signals losses");

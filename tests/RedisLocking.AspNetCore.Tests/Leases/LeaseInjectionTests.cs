@@ -14,9 +14,12 @@ public sealed class LeaseInjectionTests
     {
         await using var app = await TestApp.StartAsync(app => app.MapGet("/", (HttpContext context, ILockLease lease, ILockLeaseAccessor accessor) =>
         {
-            var feature = context.Features.Get<ILockLeaseFeature>()!.Lease!;
+            var featureLease = context.Features.Get<ILockLeaseFeature>()!.Lease!;
             lease.ThrowIfLost();
-            return $"{lease.Name} {lease.LeaseId == feature.LeaseId} {lease.FencingToken == accessor.Lease!.FencingToken} {lease.Lost == feature.Lost}";
+            var hasSameId = lease.LeaseId == featureLease.LeaseId;
+            var hasSameFencingToken = lease.FencingToken == accessor.Lease!.FencingToken;
+            var hasSameLostToken = lease.Lost == featureLease.Lost;
+            return $"{lease.Name} {hasSameId} {hasSameFencingToken} {hasSameLostToken}";
         }).RequireLock("a"));
 
         (await app.Http.GetStringAsync("")).ShouldBe("a True True True");

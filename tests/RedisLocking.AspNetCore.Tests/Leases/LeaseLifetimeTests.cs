@@ -110,6 +110,8 @@ public sealed class LeaseLifetimeTests
         var held = await app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
         using var disconnect = new CancellationTokenSource();
         var first = app.Http.GetStringAsync("?caller=first", disconnect.Token);
+
+        // The first attempt is the test's, and each request adds one.
         await Eventually.BecomesTrueAsync(() => app.Locks.Attempts.Count == 2, "the first request waits for the lock");
         var second = app.Http.GetStringAsync("?caller=second");
         await Eventually.BecomesTrueAsync(() => app.Locks.Attempts.Count == 3, "the second request waits for the lock");
@@ -121,7 +123,7 @@ public sealed class LeaseLifetimeTests
         await held.ReleaseAsync();
 
         (await second.WithTestTimeout()).ShouldBe("second");
-        app.Locks.Acquired.Count.ShouldBe(2);
+        app.Locks.Acquired.Count.ShouldBe(2); // By the test and by the second request.
     }
 
     [Fact]

@@ -44,7 +44,10 @@ public sealed class ETagTests
 
         var stale = await PutAndExpectAsync(app, "three", read.Headers.ETag!.ToString(), HttpStatusCode.PreconditionFailed);
 
-        stale.Headers.ETag.ShouldBe((await app.Http.GetAsync("/pages/a")).Headers.ETag);
+        var current = await app.Http.GetAsync("/pages/a");
+        stale.Headers.ETag.ShouldBe(current.Headers.ETag);
+
+        // The response must not reveal the current value.
         (await stale.ShouldBeProblemAsync(HttpStatusCode.PreconditionFailed)).GetDetail().ShouldNotContain("two");
     }
 
@@ -101,7 +104,9 @@ public sealed class ETagTests
     {
         await using var app = await StartAsync();
         await app.Http.PostAsJsonAsync("/pages/a", "one");
+
         await (await app.Http.PostAsJsonAsync("/pages/a", "two")).ShouldBeProblemAsync(HttpStatusCode.Conflict);
+
         var down = await app.Http.PostAsJsonAsync("/down", "");
         await down.ShouldBeProblemAsync(HttpStatusCode.ServiceUnavailable);
         down.Headers.RetryAfter.ShouldNotBeNull();

@@ -27,7 +27,9 @@ public sealed class ConflictInFormTests
 
         page.ShouldContain($"{TryAgain}</li>");
         page.ShouldContain("value=\"ann\"");
-        app.Services.GetRequiredService<SeenValue>().Value.ShouldBeNull();
+        app.Services.GetRequiredService<SeenValue>().Value.ShouldBeNull("the handler must not have run");
+
+        // The lock is now free, and the conflict hasn't used up the idempotency key.
         (await form.SendAsync("ann")).StatusCode.ShouldBe(HttpStatusCode.Redirect);
     }
 

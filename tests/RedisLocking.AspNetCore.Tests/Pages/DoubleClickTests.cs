@@ -29,7 +29,9 @@ public sealed class DoubleClickTests
         using var first = await form.SendAsync("ann");
         using var duplicate = await second!;
 
-        (duplicate.StatusCode, duplicate.Headers.Location, IsReplay(duplicate)).ShouldBe((HttpStatusCode.Redirect, first.Headers.Location, true));
+        duplicate.StatusCode.ShouldBe(HttpStatusCode.Redirect);
+        duplicate.Headers.Location.ShouldBe(first.Headers.Location);
+        IsReplay(duplicate).ShouldBeTrue();
         duplicate.Headers.GetValues("Set-Cookie").ShouldBe(first.Headers.GetValues("Set-Cookie"));
     }
 
@@ -42,7 +44,8 @@ public sealed class DoubleClickTests
 
         using var duplicate = await form.SendAsync("ann");
 
-        (IsReplay(duplicate), duplicate.Headers.Contains("Set-Cookie")).ShouldBe((true, false));
+        IsReplay(duplicate).ShouldBeTrue();
+        duplicate.Headers.Contains("Set-Cookie").ShouldBeFalse();
     }
 
     [Fact]
@@ -66,7 +69,8 @@ public sealed class DoubleClickTests
 
         using var duplicate = await (form with { Cookie = other.Cookie }).SendAsync("ann");
 
-        (duplicate.StatusCode, duplicate.Headers.Contains("Set-Cookie")).ShouldBe((HttpStatusCode.BadRequest, false));
+        duplicate.StatusCode.ShouldBe(HttpStatusCode.BadRequest);
+        duplicate.Headers.Contains("Set-Cookie").ShouldBeFalse();
     }
 
     [Fact]
@@ -92,13 +96,16 @@ public sealed class DoubleClickTests
             app => ((WebApplication)app.UseAntiforgery()).MapRazorComponents<Streamed>().RequireIdempotency(TokenAsKey),
             services => services.AddEndpointLocking().AddSingleton<SeenValue>().AddRazorComponents());
         var form = await BrowserForm.OpenAsync(app, "streamed");
+
+        // The delay keeps the handler pending, so that the page is streamed in multiple parts.
         app.Services.GetRequiredService<SeenValue>().DuringHandler = () => Task.Delay(50);
-        var first = await (await form.SendAsync("")).Content.ReadAsStringAsync();
+        var firstBody = await (await form.SendAsync("")).Content.ReadAsStringAsync();
 
         using var duplicate = await form.SendAsync("");
 
-        (IsReplay(duplicate), await duplicate.Content.ReadAsStringAsync()).ShouldBe((true, first));
-        first.ShouldContain("joined");
+        IsReplay(duplicate).ShouldBeTrue();
+        (await duplicate.Content.ReadAsStringAsync()).ShouldBe(firstBody);
+        firstBody.ShouldContain("joined");
     }
 
     [Fact]
@@ -114,6 +121,7 @@ public sealed class DoubleClickTests
         var form = await BrowserForm.OpenAsync(app, "join");
         await form.SendAsync("ann");
 
+        // The requests that open the form, submit it, and duplicate it have the nonces 1, 2, and 3.
         (await form.SendAsync("ann")).Headers.GetValues("Content-Security-Policy").ShouldBe(["script-src 'nonce-2'"]);
     }
 
@@ -122,7 +130,10 @@ public sealed class DoubleClickTests
     {
         await using var app = await StartAsync(TokenAsKey with { MaxRequestBytes = 10 });
 
-        (await (await BrowserForm.OpenAsync(app, "join")).SendAsync("ann")).StatusCode.ShouldBe(HttpStatusCode.RequestEntityTooLarge);
+        var form = await BrowserForm.OpenAsync(app, "join");
+        using var response = await form.SendAsync("ann");
+
+        response.StatusCode.ShouldBe(HttpStatusCode.RequestEntityTooLarge);
         app.Logs.FromLibrary(LogLevel.Warning).ShouldHaveSingleItem().Text.ShouldContain("MaxRequestBytes, which is 10");
     }
 

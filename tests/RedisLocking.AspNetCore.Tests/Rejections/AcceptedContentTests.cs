@@ -73,6 +73,8 @@ public sealed class AcceptedContentTests
     private static async Task<TestApp> StartAsync(Action<LockingOptions>? locking = null)
     {
         var app = await TestApp.StartAsync(app => app.MapPost("/orders/{id}", () => "").RequireLock("order:{id}"), locking);
+
+        // The lease isn't needed, because the lock stays held until the application is disposed.
         _ = await app.Locks.Mutex("order:7").AcquireAsync(TimeSpan.Zero);
         return app;
     }

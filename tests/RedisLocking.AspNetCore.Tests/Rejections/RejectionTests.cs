@@ -107,10 +107,10 @@ public sealed class RejectionTests
     [Fact]
     public async Task OnRejected_receives_the_reason_and_can_modify_the_problem()
     {
-        var reasons = new List<(LockRejectionReason Reason, int? Status, double? RetryAfter)>();
+        var rejections = new List<(LockRejectionReason Reason, int? Status, double? RetryAfter)>();
         await using var app = await StartAsync(locking => locking.OnRejected = (rejected, _) =>
         {
-            reasons.Add((rejected.Reason, rejected.ProblemDetails.Status, rejected.RetryAfter?.TotalSeconds));
+            rejections.Add((rejected.Reason, rejected.ProblemDetails.Status, rejected.RetryAfter?.TotalSeconds));
             rejected.ProblemDetails.Type = "urn:mine";
             rejected.HttpContext.Response.Headers["X-Rejected"] = "yes";
             return ValueTask.CompletedTask;
@@ -127,7 +127,8 @@ public sealed class RejectionTests
         app.Locks.IsDown = true;
         await app.Http.PostAsync("orders/7", content: null);
 
-        reasons.ShouldBe([(LockRejectionReason.Conflict, 409, 1), (LockRejectionReason.InvalidRequest, 400, null), (LockRejectionReason.Unavailable, 503, 1)]);
+        rejections.ShouldBe(
+            [(LockRejectionReason.Conflict, 409, 1), (LockRejectionReason.InvalidRequest, 400, null), (LockRejectionReason.Unavailable, 503, 1)]);
     }
 
     [Fact]

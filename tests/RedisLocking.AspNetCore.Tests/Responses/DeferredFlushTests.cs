@@ -167,7 +167,7 @@ public sealed class DeferredFlushTests
         {
             context.Response.OnStarting(() =>
             {
-                context.Response.ContentLength = 7;
+                context.Response.ContentLength = "one two".Length;
                 return Task.CompletedTask;
             });
             await context.Response.Body.WriteAsync("one "u8.ToArray());

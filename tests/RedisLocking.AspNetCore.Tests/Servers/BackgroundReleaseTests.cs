@@ -24,8 +24,10 @@ public sealed class BackgroundReleaseTests
             app.MapGet("/next", () => "done").RequireLock("a");
         });
 
+        // The handler makes the proxy hold back all further Redis commands, including the release.
         await app.Http.GetStringAsync("first").WithTestTimeout();
 
+        // The response has arrived although the lock's key still exists in Redis.
         (await redis.CliAsync("EXISTS", "locks:{a}")).Number.ShouldBe(1);
         var next = app.Http.GetStringAsync("next");
         network.PassRequests();
@@ -37,6 +39,8 @@ public sealed class BackgroundReleaseTests
     public async Task Lost_lease_that_a_background_release_detects_is_logged()
     {
         await using var redis = await RedisServer.StartAsync();
+
+        // The handler deletes the lock's key to simulate a lost lease, and returns the number of deleted keys.
         await using var app = await StartAsync(
             redis.ConnectionString, app => app.MapGet("/", async () => (await redis.CliAsync("DEL", "locks:{a}")).Number).RequireLock("a", InBackground));
 

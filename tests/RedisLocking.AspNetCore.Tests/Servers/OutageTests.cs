@@ -16,6 +16,8 @@ public sealed class OutageTests
     {
         await using var redis = await RedisServer.StartAsync();
         await using var app = await StartAsync(redis);
+
+        // Verify that requests succeed before the outage.
         (await app.Http.GetAsync("closed")).StatusCode.ShouldBe(HttpStatusCode.OK);
 
         redis.Pause();
@@ -46,6 +48,7 @@ public sealed class OutageTests
         await using var redis = await RedisServer.StartAsync();
         await using var app = await StartAsync(redis);
 
+        // The handler pauses Redis, so the lock can't be released.
         using var response = await app.Http.GetAsync("stops").WithTestTimeout();
         redis.Resume();
 

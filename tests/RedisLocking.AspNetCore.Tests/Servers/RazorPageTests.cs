@@ -13,11 +13,12 @@ public sealed class RazorPageTests(RedisServerFixture redis)
     public async Task A_page_whose_model_is_locked_runs_under_its_lock()
     {
         await using var api = await ApiProcess.StartAsync(redis.Server);
-        var responses = new[] { api.Http.GetAsync(_path), api.Http.GetAsync(_path) };
+        var requests = new[] { api.Http.GetAsync(_path), api.Http.GetAsync(_path) };
 
-        using var rejected = await (await Task.WhenAny(responses)).WithTestTimeout();
+        // The handler waits for the gate, so the rejected request completes first.
+        using var rejected = await (await Task.WhenAny(requests)).WithTestTimeout();
         await api.Http.PostAsync("open-gate", content: null);
-        var served = (await Task.WhenAll(responses).WithTestTimeout()).Single(response => response != rejected);
+        var served = (await Task.WhenAll(requests).WithTestTimeout()).Single(response => response != rejected);
 
         rejected.StatusCode.ShouldBe(HttpStatusCode.Conflict);
         served.StatusCode.ShouldBe(HttpStatusCode.OK);
@@ -28,6 +29,8 @@ public sealed class RazorPageTests(RedisServerFixture redis)
     public async Task A_page_whose_model_is_locked_does_not_run_without_the_middleware()
     {
         await using var api = await ApiProcess.StartAsync(redis.Server, "unlocked");
+
+        // Open the gate, so that the handler would succeed if it ran.
         await api.Http.PostAsync("open-gate", content: null);
 
         using var response = await api.Http.GetAsync(_path).WithTestTimeout();

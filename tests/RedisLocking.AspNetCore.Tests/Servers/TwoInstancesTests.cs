@@ -28,6 +28,8 @@ public sealed class TwoInstancesTests(RedisServerFixture redis) : IAsyncLifetime
     public async Task One_of_500_concurrent_requests_succeeds_and_the_others_receive_409()
     {
         var requests = Enumerable.Range(0, RequestCount).Select(number => GetClient(number).PostAsync($"gated/{_id}", content: null)).ToArray();
+
+        // The request that holds the lock waits for the gate, which opens only after all other requests have been rejected.
         await Eventually.BecomesTrueAsync(
             () => requests.Count(request => request.IsCompleted) == RequestCount - 1, "all but one completed", TimeSpan.FromMinutes(2));
         foreach (var instance in _instances)

@@ -40,8 +40,10 @@ public sealed class AddEndpointLockingTests
             app.MapPost("/", [Locked("a"), Idempotent] () => $"{HeldLockName} {++runs}");
         });
 
+        // The response is the held lock and the run number, so the second request is a replay.
         (await (await app.Http.PostAsync("", ["key"])).Content.ReadAsStringAsync()).ShouldBe("a 1");
         (await (await app.Http.PostAsync("", ["key"])).Content.ReadAsStringAsync()).ShouldBe("a 1");
+
         await using var other = await app.Locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
         (await app.Http.PostAsync("", ["other-key"])).StatusCode.ShouldBe(HttpStatusCode.Conflict);
     }

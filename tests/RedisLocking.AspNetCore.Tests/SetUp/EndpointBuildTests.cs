@@ -63,7 +63,7 @@ public sealed class EndpointBuildTests
             services => services.Insert(0, ServiceDescriptor.Singleton<IStartupFilter, MappingFilter>()));
 
         (await app.Http.PostAsync("added", content: null).ReadTextAsync()).ShouldBe("added");
-        app.Services.GetRequiredService<EndpointDataSource>().Endpoints.Count.ShouldBe(2);
+        app.Services.GetRequiredService<EndpointDataSource>().Endpoints.Count.ShouldBe(2); // "own" and "added".
     }
 
     [Fact]
@@ -74,6 +74,7 @@ public sealed class EndpointBuildTests
 
         await app.Http.PostJsonAsync("", Ann).ReadTextAsync();
 
+        // The raw value is locked first, and then the value that LowerCaseModel binds.
         app.Locks.Acquired.ShouldBe(["Ann", "ann"]);
     }
 

@@ -31,6 +31,8 @@ public sealed class HubTests
         }
 
         await Eventually.BecomesTrueAsync(async () => !await app.Locks.IsHeldAsync("edit:7"), "the lock is free again");
+
+        // Another client can now connect.
         await using var third = Connect(app, transport);
         await third.StartAsync().WithTestTimeout();
     }

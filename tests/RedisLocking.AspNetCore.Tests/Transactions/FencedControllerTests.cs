@@ -31,6 +31,7 @@ public sealed class FencedControllerTests
     {
         await using var app = await StartAsync();
 
+        // The second request is a duplicate, and receives the stored response.
         (await app.Http.PostAsync(path, ["k"]).ReadTextAsync()).ShouldBe(Gold);
         (await app.Http.PostAsync(path, ["k"]).ReadTextAsync()).ShouldBe(Gold);
         app.GetDatabase().Steps.ShouldBe(steps);
@@ -44,8 +45,9 @@ public sealed class FencedControllerTests
         using var withKey = await app.Http.PostAsync("value", ["k"]);
         using var withoutKey = await app.Http.PostAsync("value", []);
 
-        (withKey.Headers.Location!.AbsolutePath, withoutKey.Headers.Location!.AbsolutePath, await withoutKey.Content.ReadAsStringAsync())
-            .ShouldBe(("/result", "/result", Gold));
+        withKey.Headers.Location!.AbsolutePath.ShouldBe("/result");
+        withoutKey.Headers.Location!.AbsolutePath.ShouldBe("/result");
+        (await withoutKey.Content.ReadAsStringAsync()).ShouldBe(Gold);
         app.GetDatabase().Steps.ShouldBe("own, store");
     }
 
@@ -73,7 +75,8 @@ public sealed class FencedControllerTests
     {
         await using var app = await FencedApp.StartAsync(app => app.MapRazorPages(), OnlyPages.Add("/Stock"));
 
-        (await app.Http.GetAsync("stock").GetStatusAsync(), await app.Http.PostAsync("stock", []).GetStatusAsync()).ShouldBe((200, 200));
+        (await app.Http.GetAsync("stock").GetStatusAsync()).ShouldBe(200);
+        (await app.Http.PostAsync("stock", []).GetStatusAsync()).ShouldBe(200);
         app.GetDatabase().Steps.ShouldBe("begin, guard stock, commit");
     }
 

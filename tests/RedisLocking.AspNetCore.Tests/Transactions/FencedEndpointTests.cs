@@ -41,8 +41,9 @@ public sealed class FencedEndpointTests
         (await app.Http.PostAsync("", []).ReadTextAsync()).Length.ShouldBe(1_000_000);
 
         app.GetDatabase().Steps.ShouldBe($"{Written}, commit");
-        atCommit.ShouldBe((false, 0));
-        (hasStarted, app.Locks.Released).ShouldBe((true, 1));
+        atCommit.ShouldBe((HasResponseStarted: false, ReleasedLocks: 0));
+        hasStarted.ShouldBeTrue();
+        app.Locks.Released.ShouldBe(1);
     }
 
     [Theory]
@@ -80,8 +81,12 @@ public sealed class FencedEndpointTests
 
         using var response = await app.Http.PostAsync("", []);
 
-        ((int)response.StatusCode, response.Headers.Location, response.Headers.RetryAfter is not null).ShouldBe((status, null, status == 503));
-        (app.GetDatabase().Steps, app.Locks.Released).ShouldBe((steps, 1));
+        ((int)response.StatusCode).ShouldBe(status);
+        response.Headers.Location.ShouldBeNull();
+        var hasRetryAfter = response.Headers.RetryAfter is not null;
+        hasRetryAfter.ShouldBe(status == 503);
+        app.GetDatabase().Steps.ShouldBe(steps);
+        app.Locks.Released.ShouldBe(1);
     }
 
     [Theory]

@@ -33,8 +33,12 @@ public sealed class FencedResponseTests
         using var first = await app.Http.PostAsync("", ["k"]);
         using var second = await app.Http.PostAsync("", ["k"]);
 
-        ((int)first.StatusCode, (int)second.StatusCode, second.IsReplay(), $"{second.Headers.Location}").ShouldBe((201, 201, true, "/users/1"));
-        (await first.Content.ReadAsStringAsync(), await second.Content.ReadAsStringAsync()).ShouldBe(("""{"id":1}""", """{"id":1}"""));
+        ((int)first.StatusCode).ShouldBe(201);
+        ((int)second.StatusCode).ShouldBe(201);
+        second.IsReplay().ShouldBeTrue();
+        $"{second.Headers.Location}".ShouldBe("/users/1");
+        (await first.Content.ReadAsStringAsync()).ShouldBe("""{"id":1}""");
+        (await second.Content.ReadAsStringAsync()).ShouldBe("""{"id":1}""");
         app.GetDatabase().Steps.ShouldBe(isLocked ? "begin, guard a, write, keep, commit" : Committed);
     }
 
@@ -92,6 +96,8 @@ public sealed class FencedResponseTests
     public async Task Lost_idempotency_lease_fails_the_request_only_before_its_commit(string step, int status, string steps)
     {
         await using var app = await FencedApp.StartAsync(app => Map(app).RequireLock("a"));
+
+        // The first lock that the request acquires is that of its idempotency key.
         app.GetDatabase().Before[step] = () => Task.Run(() => app.Locks.Lose(app.Locks.Acquired.First()));
 
         (await app.Http.PostAsync("", ["k"]).GetStatusAsync()).ShouldBe(status);
@@ -126,16 +132,17 @@ public sealed class FencedResponseTests
     [InlineData("conflict", 409, 409, "begin, guard key, rollback, begin, guard key, rollback")]
     [InlineData("discarded", 200, 200, "begin, guard key, commit, begin, guard key, commit")]
     [InlineData("large", 200, 410, "begin, guard key, keep, commit")]
-    public async Task Policy_determines_which_fenced_responses_are_stored(string kind, int first, int second, string steps)
+    public async Task Policy_determines_which_fenced_responses_are_stored(string kind, int firstStatus, int secondStatus, string steps)
     {
         await using var app = await FencedApp.StartAsync(app => app.MapPost("/", [Idempotent, Fenced] (HttpContext context) =>
         {
             if (kind == "discarded")
                 context.DoNotKeepAnswer();
-            return Results.Text(new string('x', kind == "large" ? 300_000 : 1), statusCode: first);
+            return Results.Text(new string('x', kind == "large" ? 300_000 : 1), statusCode: firstStatus);
         }));
 
-        (await app.Http.PostAsync("", ["k"]).GetStatusAsync(), await app.Http.PostAsync("", ["k"]).GetStatusAsync()).ShouldBe((first, second));
+        (await app.Http.PostAsync("", ["k"]).GetStatusAsync()).ShouldBe(firstStatus);
+        (await app.Http.PostAsync("", ["k"]).GetStatusAsync()).ShouldBe(secondStatus);
         app.GetDatabase().Steps.ShouldBe(steps);
     }
 
@@ -161,7 +168,9 @@ public sealed class FencedResponseTests
         (await app.Http.PostAsync("", ["k"]).GetStatusAsync()).ShouldBe(fails ? 500 : 201);
         using var second = await app.Http.PostAsync("", ["k"]);
 
-        ((int)second.StatusCode, second.Headers.Contains("Region"), app.GetDatabase().Steps).ShouldBe((201, !fails, steps));
+        ((int)second.StatusCode).ShouldBe(201);
+        second.Headers.Contains("Region").ShouldBe(!fails);
+        app.GetDatabase().Steps.ShouldBe(steps);
     }
 
     [Theory]
@@ -186,10 +195,14 @@ public sealed class FencedResponseTests
             withMiddleware: true);
         app.GetDatabase().FailOnce("commit", new RecordedDatabaseException(isTransient: isOutage));
 
-        (await app.Http.PostAsync("", ["k"]).GetStatusAsync(), app.GetDatabase().Steps).ShouldBe((status, steps));
+        (await app.Http.PostAsync("", ["k"]).GetStatusAsync()).ShouldBe(status);
+        app.GetDatabase().Steps.ShouldBe(steps);
+
         using var second = await app.Http.PostAsync("", ["k"]);
 
-        ((int)second.StatusCode, second.IsReplay(), app.GetDatabase().Steps).ShouldBe((201, !isOutage, $"{Committed}, rollback, {Committed}"));
+        ((int)second.StatusCode).ShouldBe(201);
+        second.IsReplay().ShouldBe(!isOutage);
+        app.GetDatabase().Steps.ShouldBe($"{Committed}, rollback, {Committed}");
     }
 
     [Fact]
@@ -201,9 +214,10 @@ public sealed class FencedResponseTests
             Map(app).RequireHost("127.0.0.1");
         });
 
+        // Each endpoint receives a request and its duplicate, and stores only one response.
         (await app.Http.PostWithKeyAsync("", content: null, "Host: twin").ReadTextAsync()).ShouldBe("twin");
-        (await app.Http.PostWithKeyAsync("", content: null).GetStatusAsync(), await app.Http.PostWithKeyAsync("", content: null).GetStatusAsync())
-            .ShouldBe((201, 201));
+        (await app.Http.PostWithKeyAsync("", content: null).GetStatusAsync()).ShouldBe(201);
+        (await app.Http.PostWithKeyAsync("", content: null).GetStatusAsync()).ShouldBe(201);
         (await app.Http.PostWithKeyAsync("", content: null, "Host: twin").ReadTextAsync()).ShouldBe("twin");
         app.GetDatabase().Steps.ShouldBe($"store, {Committed}");
     }

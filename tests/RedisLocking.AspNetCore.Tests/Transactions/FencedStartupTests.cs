@@ -26,12 +26,12 @@ public sealed class FencedStartupTests
         ["a SignalR hub"] = app => app.MapHub<Chat>("/chat"),
     };
 
-    public static TheoryData<string> Remedies => [.. InvalidEndpoints.Keys];
+    public static TheoryData<string> ExpectedErrors => [.. InvalidEndpoints.Keys];
 
     [Theory]
-    [MemberData(nameof(Remedies))]
-    public async Task Invalid_fenced_endpoint_fails_startup(string remedy) =>
-        (await GetStartupErrorAsync(InvalidEndpoints[remedy], services => services.AddSignalR())).ShouldContain(remedy);
+    [MemberData(nameof(ExpectedErrors))]
+    public async Task Invalid_fenced_endpoint_fails_startup(string expectedError) =>
+        (await GetStartupErrorAsync(InvalidEndpoints[expectedError], services => services.AddSignalR())).ShouldContain(expectedError);
 
     [Theory]
     [InlineData(false)]

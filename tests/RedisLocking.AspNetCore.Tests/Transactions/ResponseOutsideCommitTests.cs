@@ -23,6 +23,7 @@ public sealed class ResponseOutsideCommitTests
             app.MapPost("/two", [Idempotent] (HttpRequest request) => SendAsync(request.HttpContext, new Register()));
         });
 
+        // The warning is logged once for each endpoint, although "one" receives two requests.
         foreach (var (path, key) in new[] { ("one", "a"), ("one", "b"), ("two", "c") })
             (await app.Http.PostAsync(path, [key]).GetStatusAsync()).ShouldBe(200);
 

@@ -32,16 +32,25 @@ public sealed class FormBodyTests
             app => app.MapPost("/", async (IFormFileCollection files) =>
             {
                 using StreamReader first = new(files["one"]!.OpenReadStream()), second = new(files["two"]!.OpenReadStream());
-                var read = new StringBuilder();
+
+                // Alternate between the files for their first three characters, and then count the remaining characters.
+                var result = new StringBuilder();
                 for (var index = 0; index < 3; index++)
-                    read.Append((char)first.Read()).Append((char)second.Read());
-                return read.Append((await first.ReadToEndAsync()).Length + (await second.ReadToEndAsync()).Length).ToString();
+                {
+                    result.Append((char)first.Read());
+                    result.Append((char)second.Read());
+                }
+
+                var restOfFirst = await first.ReadToEndAsync();
+                var restOfSecond = await second.ReadToEndAsync();
+                return result.Append(restOfFirst.Length + restOfSecond.Length).ToString();
             }).DisableAntiforgery().RequireLock("album:{form:album}"),
             onKestrel: true);
 
         using var response = await app.Http.PostAsync("", CreateUpload());
 
-        (await response.Content.ReadAsStringAsync()).ShouldBe($"121212{2 * FileLength - 6}");
+        var remainingLength = 2 * (FileLength - 3);
+        (await response.Content.ReadAsStringAsync()).ShouldBe($"121212{remainingLength}");
     }
 
     [Fact]

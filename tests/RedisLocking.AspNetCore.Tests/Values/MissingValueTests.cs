@@ -25,7 +25,8 @@ public sealed class MissingValueTests
 
         using var response = await (json is null ? app.Http.PostAsync("", content: null) : app.Http.PostJsonAsync("", json));
 
-        (response.StatusCode, await response.Content.ReadAsStringAsync()).ShouldBe((HttpStatusCode.UnprocessableEntity, "no lease"));
+        response.StatusCode.ShouldBe(HttpStatusCode.UnprocessableEntity);
+        (await response.Content.ReadAsStringAsync()).ShouldBe("no lease");
         app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }
 
@@ -54,8 +55,9 @@ public sealed class MissingValueTests
 
         using var response = await app.Http.PostAsync($"spelled{query}", new StringContent(form, null, "application/x-www-form-urlencoded"));
 
-        (response.StatusCode, app.Services.GetRequiredService<SeenValue>().Value, app.Locks.Acquired.SingleOrDefault())
-            .ShouldBe((HttpStatusCode.OK, value, value));
+        response.StatusCode.ShouldBe(HttpStatusCode.OK);
+        app.Services.GetRequiredService<SeenValue>().Value.ShouldBe(value);
+        app.Locks.Acquired.SingleOrDefault().ShouldBe(value);
         app.Logs.FromLibrary(LogLevel.Warning).Select(warning => warning.Id).ShouldBe(value is null ? [LogEventIds.SucceededWithoutValue] : []);
     }
 
@@ -75,6 +77,7 @@ public sealed class MissingValueTests
     {
         await using var app = await TestApp.StartAsync(app => app.MapPost("/", (string email) => email).RequireLock("{query:mail|lower}", Proceed));
 
+        // The template refers to "mail", so neither request has a value for it.
         await app.Http.PostAsync("?email=a", content: null);
         await app.Http.PostAsync("?email=b", content: null);
 

@@ -19,6 +19,7 @@ public sealed class SkippedTemplateTests
         await using var app = await TestApp.StartAcceptingAnyValueAsync(
             app => app.MapPost("/{id}", [Locked("order:{id}", "wallet:{claim:uid}", "cart:{cookie:cart}")] (int id) => "ran"));
 
+        // Send two requests, to verify that each warning is logged only once.
         await app.Http.PostAsync("1", content: null).ReadTextAsync();
         await app.Http.PostAsync("2", content: null).ReadTextAsync();
 
@@ -31,7 +32,8 @@ public sealed class SkippedTemplateTests
     [Theory]
     [InlineData(WhenValueIsMissing.Proceed, 200)]
     [InlineData(WhenValueIsMissing.Reject, 400)]
-    public async Task An_optional_value_can_be_omitted_without_a_warning_and_does_not_affect_other_values(WhenValueIsMissing whenMissing, int withoutId)
+    public async Task An_optional_value_can_be_omitted_without_a_warning_and_does_not_affect_other_values(
+        WhenValueIsMissing whenMissing, int statusWithoutId)
     {
         var locked = new LockedAttribute("order:{id}", "coupon:{query:coupon|lower}") { OptionalValues = ["query:coupon"], WhenValueIsMissing = whenMissing };
         await using var app = await TestApp.StartAcceptingAnyValueAsync(app => app.MapPost("/", (int? id, string? coupon) => "ran").RequireLock(locked));
@@ -41,7 +43,7 @@ public sealed class SkippedTemplateTests
 
         app.Locks.Acquired.Order(StringComparer.Ordinal).ShouldBe(["coupon:free", "order:1", "order:2"]);
         app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
-        (await app.Http.PostAsync("", content: null).GetStatusAsync()).ShouldBe(withoutId);
+        (await app.Http.PostAsync("", content: null).GetStatusAsync()).ShouldBe(statusWithoutId);
     }
 
     [Fact]

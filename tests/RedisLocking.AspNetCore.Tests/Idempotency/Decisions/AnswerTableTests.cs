@@ -58,12 +58,12 @@ public sealed class AnswerTableTests
     [Fact]
     public async Task Committed_response_is_never_replaced_by_an_error_and_never_loses_its_body()
     {
-        var replaced = (await Simulations.Value)
+        var storedAfterCommit = (await Simulations.Value)
             .Where(row => row.Outcome.InTransaction.StartsWith("data and", StringComparison.Ordinal) && row.Outcome.Stored != Nothing).ToList();
 
-        replaced.ShouldNotBeEmpty();
-        replaced.ShouldAllBe(row => row.Situation.Status < 400);
-        replaced.ShouldAllBe(row => row.Outcome.Stored == "the response" || row.Outcome.InTransaction == "data and the status");
+        storedAfterCommit.ShouldNotBeEmpty();
+        storedAfterCommit.ShouldAllBe(row => row.Situation.Status < 400);
+        storedAfterCommit.ShouldAllBe(row => row.Outcome.Stored == "the response" || row.Outcome.InTransaction == "data and the status");
     }
 
     [Fact]

@@ -25,6 +25,8 @@ public sealed class EarlyReadTests
 
         (await PostAsync("ann").GetStatusAsync()).ShouldBe(200);
         app.Logs.Lines.Where(line => line.Level >= LogLevel.Warning && line.Category.Contains("Mvc", StringComparison.Ordinal)).ShouldBeEmpty();
+
+        // This name exceeds the limit of 100 that each action sets.
         (await PostAsync(new string('x', 200)).GetStatusAsync()).ShouldBeOneOf(400, 413);
 
         Task<HttpResponseMessage> PostAsync(string name) => path is "json"
@@ -65,7 +67,8 @@ public sealed class EarlyReadTests
             app => app.MapPost("/", [Locked("{body:name}", WhenValueIsMissing = WhenValueIsMissing.Reject)] (LowerCaseModel user) => "ran"));
 
         (await app.Http.PostJsonAsync("", LargeBody).GetStatusAsync()).ShouldBe(200);
-        (await app.Http.PostJsonAsync("", LargeBody.Replace("name", "other", StringComparison.Ordinal)).GetStatusAsync()).ShouldBe(400);
+        var bodyWithoutName = LargeBody.Replace("name", "other", StringComparison.Ordinal);
+        (await app.Http.PostJsonAsync("", bodyWithoutName).GetStatusAsync()).ShouldBe(400);
 
         app.Locks.Acquired.ShouldBe(["ann"]);
     }

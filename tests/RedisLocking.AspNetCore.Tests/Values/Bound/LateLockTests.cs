@@ -25,13 +25,13 @@ public sealed class LateLockTests
     [InlineData("utf-16", "ann")]
     public async Task Lock_acquired_after_binding_is_injected_and_held_until_the_middleware_completes(string charset, params string[] expectedLocks)
     {
-        string? afterHandler = null;
+        string? lockAfterHandler = null;
         await using var app = await TestApp.StartAsync(app =>
         {
             app.Use(async (context, next) =>
             {
                 await next(context);
-                afterHandler = new LockLeaseAccessor().Find("ann")?.Name.Value;
+                lockAfterHandler = new LockLeaseAccessor().Find("ann")?.Name.Value;
             });
             app.MapPost("/", [Locked("{body:name}")] (LowerCaseModel user, ILockLease lease, ILockLeaseAccessor held, HttpContext context) =>
                 $"{lease.Name} {held.Lease!.Name} {context.Features.Get<ILockLeaseFeature>()!.Lease!.Name}");
@@ -39,21 +39,26 @@ public sealed class LateLockTests
 
         var response = await app.Http.PostAsync("", new StringContent(Ann, Encoding.GetEncoding(charset), "application/json")).ReadTextAsync();
 
-        (response, afterHandler, app.Locks.Released).ShouldBe(("ann ann ann", "ann", expectedLocks.Length));
+        response.ShouldBe("ann ann ann");
+        lockAfterHandler.ShouldBe("ann");
+        app.Locks.Released.ShouldBe(expectedLocks.Length);
         app.Locks.Acquired.ShouldBe(expectedLocks);
     }
 
     [Theory]
     [InlineData("1", "2", 60)]
     [InlineData("2", "1", 0)]
-    public async Task Request_waits_for_a_second_lock_only_if_it_sorts_after_the_first(string sent, string bound, int seconds)
+    public async Task Request_waits_for_a_second_lock_only_if_it_sorts_after_the_first(string sent, string bound, int expectedWaitSeconds)
     {
         await using var app = await StartEditAsync(new LockedAttribute("{id}") { WaitMilliseconds = 60_000 });
 
         await app.Http.PostAsync($"movie?id={sent}", new FormUrlEncodedContent([new("Movie.Id", bound)])).ReadTextAsync();
 
         app.Locks.Acquired.ShouldBe([sent, bound]);
-        Math.Ceiling(app.Locks.Attempts.Last().Wait.TotalMinutes).ShouldBe(seconds / 60);
+
+        // Part of the wait might already have elapsed, so round it up to whole minutes.
+        var secondLockWait = app.Locks.Attempts.Last().Wait;
+        Math.Ceiling(secondLockWait.TotalMinutes).ShouldBe(expectedWaitSeconds / 60);
     }
 
     [Fact]
@@ -76,7 +81,8 @@ public sealed class LateLockTests
 
         using var response = await app.Http.PostAsync("movie?id=1", new FormUrlEncodedContent([new("Movie.Id", "2")]));
 
-        (response.StatusCode, (await response.Content.ReadAsStringAsync()).Trim()).ShouldBe((HttpStatusCode.Conflict, "not saved, 1 errors"));
+        response.StatusCode.ShouldBe(HttpStatusCode.Conflict);
+        (await response.Content.ReadAsStringAsync()).Trim().ShouldBe("not saved, 1 errors");
         (await app.Locks.IsHeldAsync("1")).ShouldBeFalse();
     }
 

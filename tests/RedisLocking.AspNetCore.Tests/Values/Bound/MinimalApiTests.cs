@@ -77,11 +77,11 @@ public sealed class MinimalApiTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Binding_failure_response_identifies_the_missing_placeholder(bool throws)
+    public async Task Binding_failure_response_identifies_the_missing_placeholder(bool throwOnBadRequest)
     {
         await using var app = await TestApp.StartAsync(
             app => app.MapPost("/", [Locked("{id}")] (int id) => "ran"),
-            services: services => services.Configure<RouteHandlerOptions>(options => options.ThrowOnBadRequest = throws));
+            services: services => services.Configure<RouteHandlerOptions>(options => options.ThrowOnBadRequest = throwOnBadRequest));
 
         var response = await app.Http.PostAsync("", content: null);
 

@@ -55,7 +55,8 @@ public sealed class BinderTests
 
         await app.Http.PostAsync("controller/route/8", new MultipartFormDataContent { { new StringContent("text"), "file", "a.txt" } });
 
-        (wasBuffered, app.Locks.Acquired.Single()).ShouldBe((false, "v:8"));
+        wasBuffered.ShouldBeFalse();
+        app.Locks.Acquired.ShouldBe(["v:8"]);
     }
 
     [Fact]

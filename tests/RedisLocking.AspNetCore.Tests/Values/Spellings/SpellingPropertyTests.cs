@@ -38,22 +38,24 @@ public sealed partial class SpellingPropertyTests
         var seen = app.Services.GetRequiredService<SeenValue>();
 
         // All endpoints produce the same lock names, so the two requests of a pair can go to different endpoints.
-        List<(TestRequest Request, object Value)> valid = [];
+        List<(TestRequest Request, object Value)> validRequests = [];
         foreach (var (kind, source) in endpoints.SelectMany(endpoint => Enumerable.Repeat(endpoint, SpellingsPerEndpoint)))
         {
             var request = new TestRequest(kind, source, type, Spellings.ByType[type](random));
             seen.Value = null;
             var uncontendedStatus = await request.SendAsync(app.Http);
             if (uncontendedStatus is HttpStatusCode.OK && seen.Value is { } value)
-                valid.Add((request, value));
+                validRequests.Add((request, value));
         }
 
         var expectedStatuses = new HashSet<HttpStatusCode>();
-        foreach (var (first, value) in valid)
+
+        // Pair each request with an equal one and a random one. The second request is sent while the handler of the first is running.
+        foreach (var (first, value) in validRequests)
         {
-            var withEqualValue = valid.FindAll(other => other.Value.Equals(value));
+            var withEqualValue = validRequests.FindAll(other => other.Value.Equals(value));
             var equalRequest = withEqualValue[random.Next(withEqualValue.Count)];
-            var randomRequest = valid[random.Next(valid.Count)];
+            var randomRequest = validRequests[random.Next(validRequests.Count)];
             foreach (var (second, otherValue) in new[] { equalRequest, randomRequest })
             {
                 HttpStatusCode? status = null;
@@ -67,7 +69,7 @@ public sealed partial class SpellingPropertyTests
         }
 
         expectedStatuses.Count.ShouldBe(2, "The pairs must include both equal and different values.");
-        valid.Select(entry => (entry.Request.Kind, entry.Request.Source)).Distinct().ShouldBe(endpoints);
+        validRequests.Select(entry => (entry.Request.Kind, entry.Request.Source)).Distinct().ShouldBe(endpoints);
         app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }
 

@@ -63,7 +63,10 @@ public sealed class SpellingTests
         await using var app = await FencedApp.StartAsync(
             app => app.MapPost("{id}", [Locked("{id}"), Fenced] (int id, ILockLeaseAccessor held) => held.Lease!.Parts.Count));
 
-        (await (await app.Http.PostAsync("07", content: null)).Content.ReadAsStringAsync()).ShouldBe("0");
+        // The handler returns the number of parts of its lease. Zero means a single lease, rather than the multi-lock lease for both names.
+        using var response = await app.Http.PostAsync("07", content: null);
+
+        (await response.Content.ReadAsStringAsync()).ShouldBe("0");
         app.GetDatabase().Steps.ShouldBe("begin, guard 7+07, commit");
     }
 
@@ -75,7 +78,8 @@ public sealed class SpellingTests
 
         await app.Http.PostAsync("controller/form", new FormUrlEncodedContent([new("value", "true"), new("value", "false")]));
 
-        (app.Locks.Acquired.Single(), app.Services.GetRequiredService<SeenValue>().Value).ShouldBe(("v:true", true));
+        app.Locks.Acquired.ShouldBe(["v:true"]);
+        app.Services.GetRequiredService<SeenValue>().Value.ShouldBe(true);
     }
 
     [Fact]
@@ -85,6 +89,7 @@ public sealed class SpellingTests
 
         (await app.Http.PostJsonAsync("", """{"stay":{"on":"01/02/2030"},"rooms":{"single":"02"}}""")).EnsureSuccessStatusCode();
 
+        // The canonical names come first, followed by the legacy names, which contain the values as they were sent.
         app.Locks.Acquired.ShouldBe(["2030-02-01", "2", "01%2F02%2F2030", "02"]);
     }
 
@@ -119,7 +124,8 @@ public sealed class SpellingTests
 
         using var response = await app.Http.PostAsync("seven", content: null);
 
-        (response.StatusCode, await response.Content.ReadAsStringAsync()).ShouldBe((HttpStatusCode.BadRequest, ""));
+        response.StatusCode.ShouldBe(HttpStatusCode.BadRequest);
+        (await response.Content.ReadAsStringAsync()).ShouldBe("");
     }
 
     [Fact]
