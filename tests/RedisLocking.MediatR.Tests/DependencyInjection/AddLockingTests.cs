@@ -49,6 +49,7 @@ public sealed class AddLockingTests : IAsyncDisposable
         _app.Handle<PayWithWait, string>(_ => "paid");
         (await Should.ThrowAsync<InvalidOperationException>(StartAsync)).Message.ShouldContain("There is no lock policy 'patient'. Register it with ");
 
+        // With the policy defined, the same request is valid.
         await using var other = new TestApp();
         other.Handle<PayWithWait, string>(_ => "paid").Services.Configure<LockPolicies>(policies => policies.Add("patient", new LockPolicy()));
         await other.StartAsync();
@@ -77,6 +78,7 @@ public sealed class AddLockingTests : IAsyncDisposable
     {
         _app.Handle<InvalidPay, string>(_ => "paid");
 
+        // Send the request twice, to verify that the error isn't limited to the first use.
         (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new InvalidPay(1)))).Message.ShouldContain("refers to 'OrderId'");
         (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new InvalidPay(1)))).Message.ShouldContain("refers to 'OrderId'");
     }

@@ -56,6 +56,7 @@ public sealed class AddMediatRLockingTests
         await using var provider = services.BuildServiceProvider();
         await using var other = await provider.GetRequiredService<ILockProvider>().Mutex("order:1").AcquireAsync(TimeSpan.Zero);
 
+        // RecordingSteps handles the conflict, so the call doesn't throw.
         await provider.GetRequiredService<ISender>().Send(new Pay(1));
 
         provider.GetRequiredService<List<string>>().ShouldBe(["conflict "]);

@@ -17,7 +17,7 @@ public sealed class HandlerTokenTests
         await using var app = CreateApp(behavior);
         app.Handle<Pay, string>(async (_, ct) =>
         {
-            app.Time.Advance(MaxHold);
+            app.Time.Advance(MaxHold); // The lease is lost when MaxHold elapses.
             await Task.Delay(Timeout.InfiniteTimeSpan, ct);
             return "paid";
         });
@@ -49,7 +49,7 @@ public sealed class HandlerTokenTests
         app.Handle<Undo, bool>((_, ct) => Task.FromResult(ct.IsCancellationRequested));
         app.Handle<Pay, string>(async (_, ct) =>
         {
-            app.Time.Advance(MaxHold);
+            app.Time.Advance(MaxHold); // The lease is lost when MaxHold elapses.
             await Should.ThrowAsync<OperationCanceledException>(Task.Delay(Timeout.InfiniteTimeSpan, ct));
             var wasCanceled = await app.Sender.Send(new Undo(), CancellationToken.None);
             return wasCanceled ? "canceled" : "undone";

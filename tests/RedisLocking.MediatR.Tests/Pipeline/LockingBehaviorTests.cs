@@ -97,7 +97,7 @@ public sealed class LockingBehaviorTests : IAsyncDisposable
         await using var held = await _app.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
 
         var sent = _app.Sender.Send(new PayWithWait(42));
-        _app.Time.Advance(TimeSpan.FromSeconds(9));
+        _app.Time.Advance(TimeSpan.FromSeconds(9)); // Just less than the policy's wait.
         sent.IsCompleted.ShouldBeFalse();
         await held.ReleaseAsync();
 

@@ -75,6 +75,7 @@ public sealed class LockingStreamBehaviorTests : IAsyncDisposable
     [Fact]
     public async Task Lock_is_released_when_the_stream_throws()
     {
+        // A negative line count makes the stream throw.
         await Should.ThrowAsync<InvalidDataException>(() => _app.Sender.CreateStream(new Report(-1)).ToListAsync().AsTask());
 
         await _app.ShouldBeFreeAsync("report");

@@ -24,7 +24,7 @@ public sealed class LossTests : IAsyncDisposable
         _app.Handle<Pay, string>(async (_, _) =>
         {
             var lease = _app.Accessor.Lease!;
-            _app.Time.Advance(MaxHold);
+            _app.Time.Advance(MaxHold); // The lease is lost when MaxHold elapses.
             await Task.Delay(Timeout.InfiniteTimeSpan, lease.Lost);
             return "paid";
         });
@@ -42,7 +42,7 @@ public sealed class LossTests : IAsyncDisposable
         _app.Handle<Pay, string>(async (_, ct) =>
         {
             await using var writer = await _app.Accessor.Lease!.UpgradeAsync(TimeSpan.Zero, ct);
-            _app.Time.Advance(MaxHold);
+            _app.Time.Advance(MaxHold); // The lease is lost when MaxHold elapses.
             writer.Lost.IsCancellationRequested.ShouldBeTrue();
             throw new OperationCanceledException(writer.Lost);
         });
@@ -70,7 +70,7 @@ public sealed class LossTests : IAsyncDisposable
         using var caller = new CancellationTokenSource();
         _app.Handle<Pay, string>(async (_, ct) =>
         {
-            _app.Time.Advance(MaxHold);
+            _app.Time.Advance(MaxHold); // The lease is lost when MaxHold elapses.
             await caller.CancelAsync();
             ct.ThrowIfCancellationRequested();
             return "paid";
@@ -121,7 +121,7 @@ public sealed class LossTests : IAsyncDisposable
     {
         _app.Handle<Pay, string>(async (_, ct) =>
         {
-            _app.Time.Advance(MaxHold);
+            _app.Time.Advance(MaxHold); // The lease is lost when MaxHold elapses.
             await Task.Delay(Timeout.InfiniteTimeSpan, ct);
             return "paid";
         });

@@ -80,12 +80,13 @@ public sealed class NestedSendTests : IAsyncDisposable
     [Fact]
     public async Task Lost_lease_is_not_shared_with_a_nested_request()
     {
+        var maxHold = TimeSpan.FromSeconds(5);
+        _app.Services.Configure<LockPolicies>(policies => policies.Default = new LockPolicy { MaxHold = maxHold });
         _app.Handle<SlowRequest, string>(async (request, ct) =>
         {
-            _app.Time.Advance(TimeSpan.FromSeconds(5));
+            _app.Time.Advance(maxHold);
             return await _app.Sender.Send(new PayShared(1), ct);
         });
-        _app.Services.Configure<LockPolicies>(policies => policies.Default = new LockPolicy { MaxHold = TimeSpan.FromSeconds(5) });
 
         await Should.ThrowAsync<LockLostException>(_app.Sender.Send(new SlowRequest(1)));
     }
@@ -98,7 +99,7 @@ public sealed class NestedSendTests : IAsyncDisposable
 
         await Should.ThrowAsync<LockConflictException>(_app.Sender.Send(new Remind(1)));
 
-        _app.Time.Advance(TimeSpan.FromSeconds(2));
+        _app.Time.Advance(TimeSpan.FromSeconds(2)); // The MinHold of Remind.
         (await _app.Sender.Send(new Remind(1))).ShouldBe("sent");
     }
 

@@ -50,6 +50,8 @@ public sealed class AggregateTests : IAsyncDisposable
         var shipping = Enumerable.Range(0, 10).Select(_ => Task.Run(() => _app.Sender.Send(new Ship(1))));
 
         await Task.WhenAll([.. adding, .. shipping]).WithTestTimeout();
+
+        // A final shipment invoices the lines that were added after the last concurrent one.
         await _app.Sender.Send(new Ship(1)).WithTestTimeout();
 
         _invoices.ShouldBe(articles, ignoreOrder: true);

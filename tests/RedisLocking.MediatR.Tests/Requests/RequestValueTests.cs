@@ -25,7 +25,8 @@ public sealed class RequestValueTests : IAsyncDisposable
     [Fact]
     public Task Handler_gets_the_canonical_lease_while_the_legacy_name_is_also_held() => _app.Sender.Send(new Price(1.50m, () =>
     {
-        (_app.Accessor.Lease!.Name.Value, _app.Accessor.Lease.Parts.Count).ShouldBe(("price:1.5", 0));
+        _app.Accessor.Lease!.Name.Value.ShouldBe("price:1.5");
+        _app.Accessor.Lease.Parts.Count.ShouldBe(0);
         return _app.ShouldBeHeldAsync("price:1.50");
     }));
 

@@ -46,6 +46,7 @@ public sealed class SkippedLockTests : IAsyncDisposable
         await _app.Sender.Send(new Transfer("a", " "));
         await _app.Sender.Send(new Transfer(null, "b"));
 
+        // Each entry is the measured value and the placeholder that had no value.
         _counted.ShouldBe(["1 {To}", "1 {To}", "1 {From}"]);
         _log.Lines.Count.ShouldBe(2);
         _log.Lines[0].ShouldContain("Transfer had no value for {To}");

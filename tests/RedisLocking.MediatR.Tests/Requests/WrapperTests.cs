@@ -24,12 +24,12 @@ public sealed class WrapperTests : IAsyncDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task Inner_request_locks_are_held_until_the_wrapper_completes(int wrappers)
+    public async Task Inner_request_locks_are_held_until_the_wrapper_completes(int wrapperCount)
     {
         _afterInner = () => _app.ShouldBeHeldAsync("b");
         var request = Wrap(new Pair("a", "b", () => _app.ShouldBeHeldAsync("a")));
 
-        (await _app.Sender.Send(wrappers == 1 ? request : Wrap(request))).ShouldBe("done");
+        (await _app.Sender.Send(wrapperCount == 1 ? request : Wrap(request))).ShouldBe("done");
 
         await _app.ShouldBeFreeAsync("b");
     }
@@ -56,6 +56,7 @@ public sealed class WrapperTests : IAsyncDisposable
     [Fact]
     public async Task Wrapper_and_its_inner_request_use_one_permit()
     {
+        // Only one of the two permits remains for the wrapper and its inner request.
         await using var other = await _app.Locks.Semaphore("a", 2).AcquireAsync(TimeSpan.Zero);
 
         (await _app.Sender.Send(Wrap(new Permit("a", () => Task.CompletedTask)))).ShouldBe("done");
@@ -93,8 +94,10 @@ public sealed class WrapperTests : IAsyncDisposable
 
         await _app.StartAsync();
 
-        log.Where(line => line.StartsWith("RedisLocking.MediatR Error 3: ", StringComparison.Ordinal)).Select(line => line.Split(' ')[4])
-            .ShouldBe([nameof(Batch), nameof(Numbered)], ignoreOrder: true);
+        // The fifth word of the log line is the name of the request type.
+        var errors = log.Where(line => line.StartsWith("RedisLocking.MediatR Error 3: ", StringComparison.Ordinal));
+        var reportedTypes = errors.Select(line => line.Split(' ')[4]);
+        reportedTypes.ShouldBe([nameof(Batch), nameof(Numbered)], ignoreOrder: true);
     }
 
     private static Identified<IRequest<string>> Wrap(IRequest<string> command) => new(command);

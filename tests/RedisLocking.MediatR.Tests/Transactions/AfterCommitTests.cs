@@ -30,9 +30,9 @@ public sealed class AfterCommitTests : IAsyncDisposable
     [Theory]
     [InlineData("write", "begin, guard a, write, rollback")]
     [InlineData("commit", "begin, guard a, write, commit, rollback")]
-    public async Task After_commit_callback_does_not_run_after_a_rollback(string failing, string steps)
+    public async Task After_commit_callback_does_not_run_after_a_rollback(string failingStep, string steps)
     {
-        _app.GetDatabase().FailOnce(failing, new RecordedDatabaseException());
+        _app.GetDatabase().FailOnce(failingStep, new RecordedDatabaseException());
 
         await Should.ThrowAsync<RecordedDatabaseException>(_app.Sender.Send(new Fence("a", async () =>
         {

@@ -19,7 +19,12 @@ public sealed class FencedRequestTests : IAsyncDisposable
     public async Task The_transaction_is_guarded_first_and_committed_under_the_lock(bool usesAddMediatRLocking)
     {
         if (usesAddMediatRLocking)
-            _app.Services.AddMediatRLocking().Remove(_app.Services.Single(service => service.ImplementationType == typeof(LockingBehavior<,>)));
+        {
+            // Replace the behavior that TestApp registers through AddLocking.
+            _app.Services.AddMediatRLocking();
+            _app.Services.Remove(_app.Services.Single(service => service.ImplementationType == typeof(LockingBehavior<,>)));
+        }
+
         await _app.StartAsync();
         _app.GetDatabase().Before["commit"] = () => _app.ShouldBeHeldAsync("a");
 
@@ -123,7 +128,8 @@ public sealed class FencedRequestTests : IAsyncDisposable
         _app.Handle<Unlocked, int>(_ => 0).Handle<Reader, int>(_ => 0).Handle<Proceeding, int>(_ => 0).Handle<Twice, int>(_ => 0);
         _app.Stream<Rows, int>((_, _) => AsyncEnumerable.Empty<int>());
         _app.Services.Configure<LockPolicies>(policies => policies.Add("open", new LockPolicy { WhenUnavailable = WhenUnavailable.Proceed }));
-        _app.Services.AddTransient<IRequestHandler<OnHandle>, WrongHandler>().RemoveAll<RecordedDatabase>();
+        _app.Services.AddTransient<IRequestHandler<OnHandle>, WrongHandler>();
+        _app.Services.RemoveAll<RecordedDatabase>();
 
         var errors = (await Should.ThrowAsync<InvalidOperationException>(_app.StartAsync)).Message;
 
@@ -139,7 +145,8 @@ public sealed class FencedRequestTests : IAsyncDisposable
     [Fact]
     public async Task Invalid_fenced_request_throws_on_first_use_without_a_host()
     {
-        _app.Handle<Unlocked, int>(_ => 0).Stream<Rows, int>((_, _) => AsyncEnumerable.Empty<int>()).Services.RemoveAll<RecordedDatabase>();
+        _app.Handle<Unlocked, int>(_ => 0).Stream<Rows, int>((_, _) => AsyncEnumerable.Empty<int>());
+        _app.Services.RemoveAll<RecordedDatabase>();
 
         (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.Send(new Unlocked()))).Message.ShouldContain("has no lock");
         (await Should.ThrowAsync<InvalidOperationException>(() => _app.Sender.CreateStream(new Rows()).ToListAsync().AsTask())).Message.ShouldContain("stream");

@@ -67,10 +67,12 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     {
         _app.GetDatabase().FailOnce(step, new RecordedDatabaseException());
 
-        await Should.ThrowAsync(RunInTransactionAsync(() => Record.ExceptionAsync(() => SendAsync(new Fence("b", _app.CreateStep("write")))).AsTask()), thrown);
+        await Should.ThrowAsync(RunInTransactionAsync(SendAndSwallowFailureAsync), thrown);
 
         Steps.ShouldEndWith($"{step}, rollback");
         await _app.ShouldBeFreeAsync("b");
+
+        Task SendAndSwallowFailureAsync() => Record.ExceptionAsync(() => SendAsync(new Fence("b", _app.CreateStep("write")))).AsTask();
     }
 
     [Fact]
@@ -82,19 +84,26 @@ public sealed class NestedTransactionTests : IAsyncDisposable
             _app.Time.Advance(FencedApp.MaxHold);
         }));
 
-        (lost.Name.Value, Steps).ShouldBe(("b", "begin, guard a, guard b, write, rollback"));
+        lost.Name.Value.ShouldBe("b");
+        Steps.ShouldBe("begin, guard a, guard b, write, rollback");
     }
 
     [Fact]
     public async Task Parallel_nested_requests_run_one_at_a_time()
     {
-        await RunInTransactionAsync(() => Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Task.Run(() => SendAsync(new Fence("b", async () =>
+        const int RequestCount = 20;
+
+        await RunInTransactionAsync(() => Task.WhenAll(Enumerable.Range(0, RequestCount).Select(_ => Task.Run(ReadAndWriteAsync))));
+
+        // Only the first request guards the locks, and no two requests interleave.
+        var stepsOfLaterRequests = string.Concat(Enumerable.Repeat("read, write, ", RequestCount - 1));
+        Steps.ShouldBe($"begin, guard a, guard b, read, guard c, write, {stepsOfLaterRequests}commit");
+
+        Task ReadAndWriteAsync() => SendAsync(new Fence("b", async () =>
         {
             await _app.GetDatabase().StepAsync("read");
             await SendAsync(new Plain("c", _app.CreateStep("write")));
-        }))))));
-
-        Steps.ShouldBe($"begin, guard a, guard b, read, guard c, write, {string.Concat(Enumerable.Repeat("read, write, ", 19))}commit");
+        }));
     }
 
     [Fact]
@@ -145,12 +154,12 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     public async Task Request_sent_during_the_commit_runs_in_a_separate_transaction_afterward()
     {
         var commitStarted = new TaskCompletionSource();
-        var isSent = new TaskCompletionSource();
+        var requestSent = new TaskCompletionSource();
         Task? late = null;
         _app.GetDatabase().Before["commit"] = () =>
         {
             commitStarted.TrySetResult();
-            return isSent.Task;
+            return requestSent.Task;
         };
 
         await RunInTransactionAsync(async () =>
@@ -160,7 +169,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
             {
                 await commitStarted.Task;
                 var sent = SendAsync(new Fence("b", _app.CreateStep("2")));
-                isSent.SetResult();
+                requestSent.SetResult();
                 await sent;
             });
         });
@@ -173,15 +182,15 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     public async Task Request_in_another_scope_does_not_join_the_transaction()
     {
         await using var scope = _app.Get<IServiceScopeFactory>().CreateAsyncScope();
-        var other = scope.ServiceProvider.GetRequiredService<ISender>();
+        var otherSender = scope.ServiceProvider.GetRequiredService<ISender>();
 
         await RunInTransactionAsync(async () =>
         {
-            await other.Send(new Plain("b", _app.CreateStep("1")));
-            await other.Send(new Fence("b", _app.CreateStep("2")));
-            await other.CreateStream(new Rows()).ToListAsync();
+            await otherSender.Send(new Plain("b", _app.CreateStep("1")));
+            await otherSender.Send(new Fence("b", _app.CreateStep("2")));
+            await otherSender.CreateStream(new Rows()).ToListAsync();
             await Task.WhenAll(_app.ShouldBeFreeAsync("b"), _app.ShouldBeFreeAsync("rows"));
-            await Should.ThrowAsync<LockHeldByFlowException>(other.Send(new SharingFence("a", _app.CreateStep("never"))));
+            await Should.ThrowAsync<LockHeldByFlowException>(otherSender.Send(new SharingFence("a", _app.CreateStep("never"))));
         });
 
         Steps.ShouldBe("begin, guard a, 1, begin, guard b, 2, commit, commit");
@@ -202,6 +211,7 @@ public sealed class NestedTransactionTests : IAsyncDisposable
     {
         await RunInTransactionAsync(async () =>
         {
+            // Each iteration uses both permits, so the next one succeeds only if they're available again.
             for (var count = 0; count < 3; count++)
                 await SendAsync(new Permit("mail", () => SendAsync(new Permit("mail", () => SendAsync(new Read("b", () => Task.CompletedTask))))));
             await SendAsync(new Write("b", _app.CreateStep("write after read")));
