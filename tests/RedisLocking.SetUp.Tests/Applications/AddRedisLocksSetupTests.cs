@@ -61,16 +61,23 @@ public sealed class AddRedisLocksSetupTests
         var shop = Shop with { Services = ".AddScoped<Orders>()", Types = types };
 
         await shop.ShouldNotStartAsync(expectedError);
-        (await (shop with { Directives = "[assembly: ReadsLockAttributes(AttributePlaces.Services)]" }).RunAsync()).ShouldBe(ApplicationRuns.RanOnce);
+
+        var shopWithReader = shop with { Directives = "[assembly: ReadsLockAttributes(AttributePlaces.Services)]" };
+        (await shopWithReader.RunAsync()).ShouldBe(ApplicationRuns.RanOnce);
     }
 
     [Fact]
-    public async Task Locked_service_method_can_be_an_endpoint_handler() => (await (Shop with
+    public async Task Locked_service_method_can_be_an_endpoint_handler()
     {
-        Services = ".AddSingleton<Orders>()",
-        Pipeline = """app.MapPost("/", app.Services.GetRequiredService<Orders>().PayAsync);""",
-        Types = """public class Orders { [Locked("a")] public Task PayAsync() => Work.Run(); }""",
-    }).RunAsync()).ShouldBe(ApplicationRuns.RanOnce);
+        var shop = Shop with
+        {
+            Services = ".AddSingleton<Orders>()",
+            Pipeline = """app.MapPost("/", app.Services.GetRequiredService<Orders>().PayAsync);""",
+            Types = """public class Orders { [Locked("a")] public Task PayAsync() => Work.Run(); }""",
+        };
+
+        (await shop.RunAsync()).ShouldBe(ApplicationRuns.RanOnce);
+    }
 
     [Fact]
     public async Task A_service_method_with_the_template_of_an_endpoint_is_logged_and_the_application_starts()
@@ -102,13 +109,21 @@ public sealed class AddRedisLocksSetupTests
     [Theory]
     [InlineData("a:{slgu}", "no start: ")]
     [InlineData("a:{slug}", ApplicationRuns.RanOnce)]
-    public async Task UseMvc_placeholder_is_validated_against_the_attribute_route(string template, string result) => (await (Shop with
+    public async Task UseMvc_placeholder_is_validated_against_the_attribute_route(string template, string result)
     {
-        Directives = "using Microsoft.AspNetCore.Mvc;",
-        Services = ".AddControllers(options => options.EnableEndpointRouting = false)",
-        Pipeline = "app.UseMvc();",
-        Types = $$"""public class Orders : ControllerBase { [HttpPost("{slug=one}"), Locked("{{template}}")] public Task Pay() => Work.Run(); }""",
-    }).RunAsync()).Split('\n')[^1].ShouldStartWith(result);
+        var shop = Shop with
+        {
+            Directives = "using Microsoft.AspNetCore.Mvc;",
+            Services = ".AddControllers(options => options.EnableEndpointRouting = false)",
+            Pipeline = "app.UseMvc();",
+            Types = $$"""public class Orders : ControllerBase { [HttpPost("{slug=one}"), Locked("{{template}}")] public Task Pay() => Work.Run(); }""",
+        };
+
+        var output = await shop.RunAsync();
+
+        var lastLine = output.Split('\n')[^1];
+        lastLine.ShouldStartWith(result);
+    }
 
     [Fact]
     public Task Startup_fails_for_an_unmatched_placeholder_on_a_parameterless_handler() =>
@@ -118,10 +133,10 @@ public sealed class AddRedisLocksSetupTests
     public async Task Value_that_the_handler_reads_from_the_request_requires_WhenValueIsMissing()
     {
         const string Endpoint = """app.MapPost("/", [Locked("a", "b:{form:x}")] (HttpRequest request) => Work.Run());""";
-        var chosen = Endpoint.Replace("\")]", "\", WhenValueIsMissing = WhenValueIsMissing.Proceed)]", StringComparison.Ordinal);
+        var endpointWithProceed = Endpoint.Replace("\")]", "\", WhenValueIsMissing = WhenValueIsMissing.Proceed)]", StringComparison.Ordinal);
 
         await (Shop with { Pipeline = Endpoint }).ShouldNotStartAsync("set WhenValueIsMissing");
-        (await (Shop with { Pipeline = chosen }).RunAsync()).ShouldEndWith(ApplicationRuns.RanOnce);
+        (await (Shop with { Pipeline = endpointWithProceed }).RunAsync()).ShouldEndWith(ApplicationRuns.RanOnce);
     }
 
     [Fact]
@@ -142,13 +157,14 @@ public sealed class AddRedisLocksSetupTests
     [InlineData("", "AddIdempotency()", "first: 204, duplicate: 204, runs: 2")]
     [InlineData("", "AddIdempotency(null)", "first: 204, duplicate: 204, runs: 2")]
     [InlineData("using FastEndpoints;", "AddIdempotency(configure: options => options.Application = \"shop\")", "first: 204, duplicate: 204, runs: 2")]
-    public async Task AddIdempotency_resolves_to_the_FastEndpoints_method_when_both_apply(string head, string call, string result)
+    public async Task AddIdempotency_resolves_to_the_FastEndpoints_method_when_both_apply(string directives, string call, string result)
     {
+        // The endpoint returns 204 if the call resolved to the RedisLocking method, and 200 otherwise.
         const string Pipeline = """
             var isOurs = builder.Services.Any(service => service.ServiceType.Name == "IdempotentEndpoints");
             app.MapPost("/", async () => { await Work.Run(); return isOurs ? Results.NoContent() : Results.Ok(); });
             """;
-        var application = new Application($".{call}", Pipeline) { Directives = head };
+        var application = new Application($".{call}", Pipeline) { Directives = directives };
 
         (await application.RunAsync()).ShouldBe(result);
     }

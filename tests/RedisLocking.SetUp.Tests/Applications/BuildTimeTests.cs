@@ -9,9 +9,13 @@ public sealed class BuildTimeTests
     [Theory]
     [InlineData(".AddRedisLocking()", "")]
     [InlineData(".AddRedisLocking((string)null)", "app.UseIdempotency().UseLocking();")]
-    public async Task Build_time_document_generation_does_not_require_Redis(string provider, string pipeline) =>
-        (await new Application(".AddEndpointLocking()", pipeline + Endpoints) { Provider = provider, Name = "GetDocument.Insider" }.RunAsync())
-            .ShouldStartWith("first: 200");
+    public async Task Build_time_document_generation_does_not_require_Redis(string provider, string pipeline)
+    {
+        // This is the name of the entry assembly while the document is generated.
+        var application = new Application(".AddEndpointLocking()", pipeline + Endpoints) { Provider = provider, Name = "GetDocument.Insider" };
+
+        (await application.RunAsync()).ShouldStartWith("first: 200");
+    }
 
     [Fact]
     public Task Normal_startup_fails_if_Redis_is_not_configured() =>

@@ -76,9 +76,9 @@ public sealed class EndpointTests
     [Theory]
     [InlineData(null)]
     [InlineData("RedisLocking.AspNetCore")]
-    public async Task Custom_locking_middleware_works_and_a_warning_suggests_the_declaration(string? without)
+    public async Task Custom_locking_middleware_works_and_a_warning_suggests_the_declaration(string? omittedPackage)
     {
-        var application = new Application(Pipeline: CustomMiddleware + Locked) { OmittedPackage = without };
+        var application = new Application(Pipeline: CustomMiddleware + Locked) { OmittedPackage = omittedPackage };
 
         var log = await application.RunAsync();
 

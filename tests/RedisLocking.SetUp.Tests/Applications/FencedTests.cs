@@ -21,12 +21,12 @@ public sealed class FencedTests
     [Theory]
     [InlineData(null)]
     [InlineData("RedisLocking.AspNetCore")]
-    public async Task Startup_fails_for_a_fenced_endpoint_without_the_adapter(string? without)
+    public async Task Startup_fails_for_a_fenced_endpoint_without_the_adapter(string? omittedPackage)
     {
         var application = new Application(Pipeline: """app.MapPost("/", [Locked("a"), Fenced<int>] () => Work.Run());""", Types: Attribute)
         {
             Directives = Declaration,
-            OmittedPackage = without,
+            OmittedPackage = omittedPackage,
         };
 
         await application.ShouldNotStartAsync("is [Fenced], but nothing is registered that reads the attribute. Call builder.AddRedisLocks().");

@@ -27,6 +27,8 @@ public sealed class OtherFrameworkTests
         };
 
         await shop.ShouldNotStartAsync(FastEndpointsRemedy);
+
+        // A lock on the group doesn't apply the attribute of the class.
         await (shop with { Pipeline = """app.MapGroup("").RequireLock("group").MapFastEndpoints();""" }).ShouldNotStartAsync(FastEndpointsRemedy);
         await (shop with { Pipeline = $"{FastEndpointsRemedy};" }).ShouldBeLockedAsync();
     }
@@ -58,6 +60,8 @@ public sealed class OtherFrameworkTests
         var shop = new Application(".AddEndpointLocking().AddMediatRLocking()", Types: types);
 
         (await shop.GetWarningsAsync()).ShouldBe(["RL0009"]);
+
+        // Declaring every other place doesn't suppress the warning.
         (await (shop with { Directives = $"[assembly: ReadsLockAttributes(~AttributePlaces.{place})]" }).GetWarningsAsync()).ShouldBe(["RL0009"]);
         (await (shop with { Directives = $"[assembly: ReadsLockAttributes(AttributePlaces.{place})]" }).GetWarningsAsync()).ShouldBeEmpty();
     }

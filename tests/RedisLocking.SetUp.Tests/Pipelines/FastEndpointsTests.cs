@@ -21,6 +21,8 @@ public sealed class FastEndpointsTests
         await using var others = await locks.AllOf(locks.Mutex("order:2"), locks.Mutex("card:3")).AcquireAsync(TimeSpan.Zero);
 
         (await (await http.PostAsync("pay/1", content: null)).Content.ReadAsStringAsync()).ShouldBe("card:1 order:1");
+
+        // Request 2 conflicts on the lock of the endpoint, and request 3 on the lock of the command.
         (await http.PostAsync("pay/2", content: null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
         (await http.PostAsync("pay/3", content: null)).StatusCode.ShouldBe(HttpStatusCode.Conflict);
     }
@@ -52,12 +54,14 @@ public sealed class FastEndpointsTests
     [InlineData("once", "unknown", 404, 404)]
     [InlineData("at-most-once", null, 400, 200)]
     [InlineData("at-most-once", "blocked", 403, 200)]
-    public async Task FastEndpoints_rejection_is_stored_only_when_it_comes_from_the_handler(string policy, string? tenant, int first, int corrected)
+    public async Task FastEndpoints_rejection_is_stored_only_when_it_comes_from_the_handler(
+        string policy, string? tenant, int firstStatus, int correctedStatus)
     {
         await using var app = await StartAsync();
         using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()), DefaultRequestHeaders = { { "Idempotency-Key", "k" } } };
 
-        (await SendAsync(tenant), await SendAsync("north")).ShouldBe((first, corrected));
+        (await SendAsync(tenant)).ShouldBe(firstStatus);
+        (await SendAsync("north")).ShouldBe(correctedStatus);
 
         async Task<int> SendAsync(string? header)
         {

@@ -79,10 +79,10 @@ public sealed class FencedMessageTests
         await app.StartAsync();
         var database = app.Services.GetRequiredService<RecordedDatabase>();
         var locks = app.Services.GetRequiredService<TestLocks>();
-        IReadOnlyList<LockName> held = [];
+        IReadOnlyList<LockName> heldAtCommit = [];
         database.Before["commit"] = () =>
         {
-            held = locks.Held;
+            heldAtCommit = locks.Held;
             return Task.CompletedTask;
         };
 
@@ -90,7 +90,7 @@ public sealed class FencedMessageTests
         using var response = (await http.PostAsync(app.Urls.Single(), content: null)).EnsureSuccessStatusCode();
 
         database.Steps.ShouldBe("begin, guard key, guard product:1, write, write, guard count, keep, commit");
-        new LockName[] { "count", "product:1" }.ShouldBeSubsetOf(held);
+        new LockName[] { "count", "product:1" }.ShouldBeSubsetOf(heldAtCommit);
         locks.Held.Intersect(["count", "product:1"]).ShouldBeEmpty();
     }
 

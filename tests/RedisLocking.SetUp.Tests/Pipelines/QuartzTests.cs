@@ -20,26 +20,26 @@ public sealed class QuartzTests
     {
         await using var locks = new InMemoryLockProvider();
         var reports = new WrittenReports();
-        var application = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
-        var early = new RecordingJobFactory(new NightlyReport(locks, reports, application));
-        var late = new RecordingJobFactory(new NightlyReport(locks, reports, application));
-        var first = await ScheduleAsync(early);
-        var second = await ScheduleAsync(late);
+        var lifetime = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
+        var earlyJob = new RecordingJobFactory(new NightlyReport(locks, reports, lifetime));
+        var lateJob = new RecordingJobFactory(new NightlyReport(locks, reports, lifetime));
+        var firstScheduler = await ScheduleAsync(earlyJob);
+        var secondScheduler = await ScheduleAsync(lateJob);
         try
         {
-            await first.Start();
+            await firstScheduler.Start();
             await Eventually.BecomesTrueAsync(() => reports.Occurrences.Count >= 2, "the first scheduler has run twice");
-            await second.Start();
+            await secondScheduler.Start();
             await Eventually.BecomesTrueAsync(
-                () => late.Completed.Intersect(early.Completed).Count() >= 2, "the second scheduler has fired for the same occurrences");
+                () => lateJob.Completed.Intersect(earlyJob.Completed).Count() >= 2, "the second scheduler has fired for the same occurrences");
         }
         finally
         {
-            await Task.WhenAll(first.Shutdown(waitForJobsToComplete: true), second.Shutdown(waitForJobsToComplete: true));
+            await Task.WhenAll(firstScheduler.Shutdown(waitForJobsToComplete: true), secondScheduler.Shutdown(waitForJobsToComplete: true));
         }
 
         reports.Occurrences.ShouldBeUnique();
-        reports.Occurrences.ShouldBeSubsetOf(early.Completed.Union(late.Completed));
+        reports.Occurrences.ShouldBeSubsetOf(earlyJob.Completed.Union(lateJob.Completed));
     }
 
     [Fact]
@@ -48,12 +48,12 @@ public sealed class QuartzTests
         await using var locks = new InMemoryLockProvider();
         await using var running = await locks.Mutex("nightly-report").AcquireAsync(TimeSpan.Zero);
         var reports = new WrittenReports();
-        var application = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
-        var scheduler = await ScheduleAsync(new RecordingJobFactory(new NightlyReport(locks, reports, application)));
+        var lifetime = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
+        var scheduler = await ScheduleAsync(new RecordingJobFactory(new NightlyReport(locks, reports, lifetime)));
         await scheduler.Start();
         await Eventually.BecomesTrueAsync(async () => await locks.Administration.FindAsync("nightly-report") is { Waiters: 1 }, "the scheduler waits");
 
-        application.StopApplication();
+        lifetime.StopApplication();
 
         await scheduler.Shutdown(waitForJobsToComplete: true).WithTestTimeout();
         reports.Occurrences.ShouldBeEmpty();

@@ -12,8 +12,9 @@ public sealed class WrappedProviderTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Wrapped_provider_preserves_administration_idempotency_store_health_warning_and_TTL_limit(bool isTogether)
+    public async Task Wrapped_provider_preserves_administration_idempotency_store_health_warning_and_TTL_limit(bool usesTogetherWith)
     {
+        // The eviction policy causes the health warning that's verified below.
         await using var redis = await RedisServer.StartAsync(
             new RedisServerOptions { ExtraArguments = ["--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru"] });
         await using var inner = new RedisLockProvider(new RedisLockOptions
@@ -22,11 +23,11 @@ public sealed class WrappedProviderTests
             RestartHoldOff = TimeSpan.FromMinutes(1),
             OperationDeadline = TimeSpan.FromSeconds(30),
         });
-        await using var old = new InMemoryLockProvider();
+        await using var legacyLocks = new InMemoryLockProvider();
         await inner.InitializeAsync();
         var registered = new ServiceCollection().AddLogging().AddRedisLocking(redis.ConnectionString);
-        if (isTogether)
-            registered.AddSingleton<ILockProvider>(inner).TogetherWith(_ => (IDistributedLockFactory)new DistributedLockFactory(old));
+        if (usesTogetherWith)
+            registered.AddSingleton<ILockProvider>(inner).TogetherWith(_ => (IDistributedLockFactory)new DistributedLockFactory(legacyLocks));
         else
             registered.AddSingleton<ILockProvider>(new WatchedLocks(inner, static _ => { }));
         registered.AddRedLockFactory().AddHealthChecks().AddLocking();

@@ -34,6 +34,7 @@ public sealed class ClientFactoryTests : IAsyncLifetime
         });
         using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()), DefaultRequestHeaders = { { "Idempotency-Key", "one" } } };
 
+        // Until the factory succeeds, only the endpoint that needs no lock works.
         (await GetStatusesAsync()).ShouldBe([HttpStatusCode.OK, HttpStatusCode.InternalServerError, HttpStatusCode.InternalServerError]);
         _isRedisUnavailable = false;
         (await GetStatusesAsync()).ShouldAllBe(status => status == HttpStatusCode.OK);
@@ -73,7 +74,7 @@ public sealed class ClientFactoryTests : IAsyncLifetime
                 .AddEndpointLocking().AddCronJob<Work>("report", "@daily").AddLeaderElectedService<Work>("leader"),
             MapEndpoints);
 
-        connected.SetCanceled();
+        connected.SetCanceled(); // Unblocks the factory.
     }
 
     [Fact]
@@ -86,6 +87,7 @@ public sealed class ClientFactoryTests : IAsyncLifetime
     {
         _isRedisUnavailable = false;
 
+        // The job's TTL exceeds RestartHoldOff. Resolving the provider before startup connects the client.
         await Should.ThrowAsync<ArgumentException>(() => StartAsync(
             services => services.AddRedisLocking(Connect, options => options.RestartHoldOff = TimeSpan.FromMinutes(1))
                 .AddCronJob<Work>("report", "@daily", options => options.Lease = new LeaseOptions { Ttl = TimeSpan.FromHours(1) }),

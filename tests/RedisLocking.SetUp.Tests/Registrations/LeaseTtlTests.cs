@@ -28,6 +28,8 @@ public sealed class LeaseTtlTests
 
         await using var lease = await locks.AllOf(locks.Mutex("a"), locks.Mutex("b", new LeaseOptions { Ttl = ShortTtl })).AcquireAsync(TimeSpan.Zero);
 
-        (lease.Parts[0].Ttl, lease.Parts[1].Ttl, lease.Ttl).ShouldBe((LeaseOptions.DefaultTtl, ShortTtl, ShortTtl));
+        lease.Parts[0].Ttl.ShouldBe(LeaseOptions.DefaultTtl);
+        lease.Parts[1].Ttl.ShouldBe(ShortTtl);
+        lease.Ttl.ShouldBe(ShortTtl);
     }
 }
