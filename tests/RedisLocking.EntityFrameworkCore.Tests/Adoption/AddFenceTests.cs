@@ -72,6 +72,8 @@ public sealed class AddFenceTests
             app => app.MapPost("/authors/{name}", [Locked("author")] async (string name, Blog db) =>
             {
                 var isFirst = !await db.Authors.AnyAsync();
+
+                // Simulate a pause, during which this request loses the lock and another request acquires it and writes.
                 if (name is "paused")
                 {
                     site.Locks.Lose("author");
@@ -105,6 +107,8 @@ public sealed class AddFenceTests
             await using var scope = host.Services.CreateAsyncScope();
             var database = scope.ServiceProvider.GetRequiredService<Blog>().Database;
             await database.EnsureCreatedAsync();
+
+            // Insert a fence row that was last guarded long ago.
             await database.ExecuteSqlRawAsync($"INSERT INTO {SqlFence.DefaultTable} VALUES ('old', 1, 'id', '2020-01-01 00:00:00')");
 
             await host.StartAsync();

@@ -58,6 +58,8 @@ public sealed class ApplicationErrorHandlingTests
 
         (await site.PostAsync("/users", new SignUp("Ada"))).ShouldBe($"409 error: {Conflict}");
         (await site.PostAsync("/users", new SignUp(""))).ShouldBe("422 error: A name is required.");
+
+        // A long name with special characters can still be locked, so the middleware has no error to report.
         (await site.PostAsync("/users", new SignUp("{\t" + new string('a', 2000)))).ShouldBe("200 locked");
     }
 
@@ -97,11 +99,11 @@ public sealed class ApplicationErrorHandlingTests
     [Fact]
     public void ToLockProblem_returns_a_problem_only_for_lock_exceptions()
     {
-        var request = new DefaultHttpContext();
+        var httpContext = new DefaultHttpContext();
 
-        new LockLostException("a", "Lost.").ToLockProblem(request)!.Status.ShouldBe(503);
-        new LockTemplateValueException(LockTemplate.Parse("{Id}").Placeholders[0], "is odd").ToLockProblem(request)!.Title.ShouldBe("Bad Request");
-        new InvalidOperationException().ToLockProblem(request).ShouldBeNull();
+        new LockLostException("a", "Lost.").ToLockProblem(httpContext)!.Status.ShouldBe(503);
+        new LockTemplateValueException(LockTemplate.Parse("{Id}").Placeholders[0], "is odd").ToLockProblem(httpContext)!.Title.ShouldBe("Bad Request");
+        new InvalidOperationException().ToLockProblem(httpContext).ShouldBeNull();
     }
 
     private static void AddCommands(IHostApplicationBuilder builder) => AddCommands(builder.Services);

@@ -62,6 +62,7 @@ public sealed class BasketTests
     {
         await using var site = await StartAsync();
 
+        // The handler returns the number of times that it has run.
         (await site.PostAsync("/orders")).ShouldBe("200 1");
         (await site.PostAsync("/orders")).ShouldBe("200 2");
         (await site.PostAsync("/orders", body: null, ("Idempotency-Key", "k"))).ShouldBe("200 3");

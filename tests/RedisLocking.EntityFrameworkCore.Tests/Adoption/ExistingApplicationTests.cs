@@ -38,6 +38,7 @@ public sealed class ExistingApplicationTests : IDisposable
             },
             Map);
 
+        // Each handler returns the number of authors. The duplicate of the fenced request is replayed, so it adds none.
         (await site.PostAsync("/authors/ada")).ShouldBe("200 1");
         (await site.PostAsync("/fenced/bob", body: null, IdempotencyKey)).ShouldBe("200 2");
         (await site.PostAsync("/fenced/bob", body: null, IdempotencyKey)).ShouldBe("200 2");
@@ -77,6 +78,7 @@ public sealed class ExistingApplicationTests : IDisposable
         var sender = scope.ServiceProvider.GetRequiredService<ISender>();
         using var held = locks.Hold("author:ada");
 
+        // The handler returns the number of authors.
         (await sender.Send(new Sign("bob"))).ShouldBe(1);
         (await sender.Send(new Sign(""))).ShouldBe(2);
         await Should.ThrowAsync<LockConflictException>(() => sender.Send(new Sign("ada")));

@@ -15,7 +15,8 @@ public sealed class AfterCommitTests(Databases databases) : LockedShopTest(datab
     [InlineData("fenced?ownTransaction=around", HttpStatusCode.InternalServerError, 100)]
     [InlineData("locked", HttpStatusCode.OK, 98)]
     [InlineData("locked?ownTransaction=inside", HttpStatusCode.InternalServerError, 100)]
-    public async Task AfterCommit_callback_sees_the_commit_or_throws_in_an_application_managed_transaction(string path, HttpStatusCode status, int stock)
+    public async Task AfterCommit_callback_sees_the_commit_or_throws_in_an_application_managed_transaction(
+        string path, HttpStatusCode expectedStatus, int expectedStock)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
@@ -32,8 +33,8 @@ public sealed class AfterCommitTests(Databases databases) : LockedShopTest(datab
         using var http = new HttpClient { BaseAddress = new(app.Urls.Single()) };
         using var response = await http.PostAsync(path, content: null);
 
-        response.StatusCode.ShouldBe(status);
-        await StockShouldBeAsync(stock);
+        response.StatusCode.ShouldBe(expectedStatus);
+        await StockShouldBeAsync(expectedStock);
     }
 
     private static async Task InTransactionIfAsync(bool usesTransaction, ShopDb db, Func<Task> work)

@@ -18,9 +18,12 @@ public sealed class ResponseStoreMigrationTests(Databases databases) : ShopTest(
     public async Task Response_stored_in_Redis_is_still_replayed_and_removing_the_database_store_logs_a_warning()
     {
         await using var redis = await RedisServer.StartAsync();
+
+        // Without fencing, the response is stored in Redis.
         await using (var before = await StartAsync(redis, hasFencing: false))
             (await PayAsync(before, "first")).ShouldBe("payment 1");
 
+        // With fencing, that response is still replayed, and a new one is stored in the database.
         await using (var fenced = await StartAsync(redis, hasFencing: true))
         {
             (await PayAsync(fenced, "first")).ShouldBe("payment 1");
@@ -30,6 +33,8 @@ public sealed class ResponseStoreMigrationTests(Databases databases) : ShopTest(
         }
 
         _log.CountEvent(ResponseStoreRemovedEventId).ShouldBe(0);
+
+        // Fencing is removed again, so the responses in the database can no longer be replayed.
         await using var after = await StartAsync(redis, hasFencing: false);
         await Eventually.BecomesTrueAsync(() => _log.CountEvent(ResponseStoreRemovedEventId) == 1, "the warning is logged at startup");
     }

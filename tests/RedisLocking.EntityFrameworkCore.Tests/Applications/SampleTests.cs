@@ -20,6 +20,7 @@ public sealed class SampleTests(Databases databases)
         using var first = Start();
         using var second = Start();
 
+        // Register one address with five idempotency keys. The index of each result is also its key.
         var results = await Task.WhenAll(Enumerable.Range(0, 5).Select(key => RegisterAsync(first, key)));
 
         var created = results.Index().Where(result => result.Item.Status != HttpStatusCode.Conflict).ShouldHaveSingleItem();

@@ -13,6 +13,7 @@ public abstract class ApplicationContract(Databases databases, Provider provider
 
         foreach (var route in new[] { "messages", "nested", "endpoints", "controller" })
         {
+            // Reset the stock for each route.
             await using var db = Database.NewShop();
             await db.Products.Where(product => product.Id == Id).ExecuteUpdateAsync(set => set.SetProperty(product => product.Stock, 100));
 

@@ -52,6 +52,8 @@ public abstract class ApplicationTransactionContract(Databases databases, Provid
         await Db.GuardAsync(FakeLease.New());
         (await Db.Products.FindAsync(Id))!.Stock = 50;
         await transaction.CreateSavepointAsync("before");
+
+        // The guard of this request saves the pending change, which the rollback then undoes.
         await RunAsync(_ => Task.CompletedTask);
 
         await transaction.RollbackToSavepointAsync("before");
@@ -164,6 +166,7 @@ public abstract class ApplicationTransactionContract(Databases databases, Provid
                 await transaction.GuardAsync(nested);
         });
 
+        // The nested token, 2, was committed despite the inner rollback, so an older token is rejected.
         await Should.ThrowAsync<LockLostException>(() => BuyElsewhereAsync(nested with { Token = 1 }));
     }
 
@@ -180,14 +183,14 @@ public abstract class ApplicationTransactionContract(Databases databases, Provid
     [InlineData("rollback")]
     [InlineData("dispose")]
     [InlineData("forget")]
-    public async Task Handler_cannot_end_the_fenced_transaction(string end)
+    public async Task Handler_cannot_end_the_fenced_transaction(string operation)
     {
         await Should.ThrowAsync<InvalidOperationException>(() => RunAsync(async _ =>
         {
             await BuyAsync(Db);
 
             // The handler swallows any exception and tries to continue.
-            await Record.ExceptionAsync(() => end switch
+            await Record.ExceptionAsync(() => operation switch
             {
                 "commit" => Db.Database.CommitTransactionAsync(),
                 "rollback" => Db.Database.RollbackTransactionAsync(),
@@ -247,6 +250,7 @@ public abstract class ApplicationTransactionContract(Databases databases, Provid
             await transaction.RollbackAsync();
         }
 
+        // The context is usable again. Only this purchase and the newer holder's are committed.
         await BuyInBulkAsync(Db);
         await StockShouldBeAsync(98);
     }
@@ -266,6 +270,7 @@ public abstract class ApplicationTransactionContract(Databases databases, Provid
             scope.Complete();
         }
 
+        // The context is still usable after the scope.
         await BuyInBulkAsync(Db);
         await StockShouldBeAsync(98);
     }

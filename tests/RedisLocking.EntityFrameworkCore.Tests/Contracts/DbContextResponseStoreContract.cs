@@ -59,6 +59,8 @@ public abstract class DbContextResponseStoreContract(Databases databases, Provid
         Scope = NewScope(options => options.RemoveOldRows = true);
         await BeginAsync(Lease);
         await RunAsync(transaction => transaction.KeepAsync(Response));
+
+        // Make the fence row and the response old, and then add a recent fence row that must remain.
         await Db.Database.ExecuteSqlRawAsync("UPDATE lock_fence SET guarded_at = '2001-01-01'");
         await Db.Database.ExecuteSqlRawAsync("UPDATE idempotent_answers SET ends_at = '2001-01-01'");
         await RunAsync(_ => Task.CompletedTask, FakeLease.New());

@@ -69,7 +69,7 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
     [Theory]
     [InlineData(true, 1)]
     [InlineData(false, 0)]
-    public async Task Error_response_that_discards_writes_is_logged_once(bool writes, int warnings)
+    public async Task Error_response_that_discards_writes_is_logged_once(bool writes, int expectedWarnings)
     {
         await PostTwiceAsync(
             async db =>
@@ -82,7 +82,7 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
             },
             new IdempotencyPolicy { KeepStatus = _ => false });
 
-        _log.Count("/buy returned an error response, so its fenced transaction discards").ShouldBe(warnings);
+        _log.Count("/buy returned an error response, so its fenced transaction discards").ShouldBe(expectedWarnings);
     }
 
     [Fact]
@@ -111,6 +111,8 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
         await ShouldRejectAsync(() => RunAsync(async _ =>
         {
             Db.Database.AutoSavepointsEnabled = false;
+
+            // The first product is new, and the second is a duplicate that makes the save fail.
             Db.AddRange(new Product { Id = -Id }, new Product { Id = Id });
             await Should.ThrowAsync<DbUpdateException>(() => Db.SaveChangesAsync());
         }), "EF Core has not undone its first part");

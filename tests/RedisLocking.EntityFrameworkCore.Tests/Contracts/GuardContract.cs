@@ -9,6 +9,8 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
     public async Task GuardAsync_reloads_entities_so_that_two_purchases_lose_no_update()
     {
         ShopDb[] buyers = [DisposeAfterTest(Database.NewShop()), DisposeAfterTest(Database.NewShop())];
+
+        // Both contexts load the product before either has the lock.
         foreach (var db in buyers)
             await db.Products.FindAsync(Id);
 
@@ -65,6 +67,8 @@ public abstract class GuardContract(Databases databases, Provider provider) : Sh
         {
             await Should.ThrowAsync<LockLostException>(() => db.GuardAsync(Lease));
             await ShouldRejectWritesAsync(db);
+
+            // The commit can either throw or commit nothing. The final stock verifies that it wrote nothing.
             await Record.ExceptionAsync(() => transaction.CommitAsync());
         }
 

@@ -126,6 +126,8 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         }));
 
         await StockShouldBeAsync(99);
+
+        // The context is still usable.
         await RunAsync(_ => BuyAsync(Db));
         await StockShouldBeAsync(98);
     }
@@ -142,6 +144,8 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         }));
 
         await StockShouldBeAsync(100);
+
+        // The context is usable again, and only this purchase is committed.
         await RunAsync(_ => BuyAsync(Db));
         await StockShouldBeAsync(99);
     }
@@ -162,6 +166,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
                 await Db.SaveChangesAsync();
         }));
 
+        // The context is usable again, and only this purchase is committed.
         await RunAsync(_ => BuyAsync(Db));
         await StockShouldBeAsync(99);
     }
@@ -177,6 +182,8 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         }));
 
         failure.ShouldBeOfType<LockUnavailableException>();
+
+        // The context is usable again, and only this purchase is committed.
         await RunAsync(_ => BuyAsync(Db));
         await StockShouldBeAsync(99);
     }
@@ -190,6 +197,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
             throw new FormatException();
         }));
 
+        // The context is usable again, and only this purchase is committed.
         await RunAsync(_ => BuyAsync(Db));
         await StockShouldBeAsync(99);
     }
@@ -226,6 +234,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
         Scope = NewScope(database: Database with { Retries = true });
         var runs = 0;
 
+        // A successful handler commits as usual with this strategy.
         await RunAsync(_ => BuyAsync(Db));
         await Should.ThrowAsync<FormatException>(() => RunAsync(_ => Db.Database.CreateExecutionStrategy().ExecuteAsync(async () =>
         {
@@ -253,6 +262,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
             await ShouldRejectAsync(() => RunAsync(_ => Task.CompletedTask, FakeLease.New(), NewScope()), "A second ShopDb cannot write");
         });
 
+        // After the handler has completed, the second context can write.
         await BuyInBulkAsync(second);
         await StockShouldBeAsync(98);
     }
@@ -285,6 +295,7 @@ public abstract class HandlerContract(Databases databases, Provider provider) : 
             await first.Database.GetDbConnection().CloseAsync(); // Fails the guarded transaction.
         }
 
+        // The response store is the next user of the pooled context, and a handler is the one after that.
         (await services.GetRequiredService<IAnswerStore>().FindAsync(Lease.Name)).ShouldBeNull();
         Scope = DisposeAfterTest(services.CreateAsyncScope()).ServiceProvider;
 

@@ -8,14 +8,19 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Contracts;
 /// <summary>Tests the cases that SQLite doesn't support: concurrent transactions, a <see cref="TransactionScope"/>, and the idle limit.</summary>
 public abstract class ServerGuardContract(Databases databases, Provider provider) : GuardContract(databases, provider)
 {
+    private const string SerializationFailure = "40001";
+
     [Fact]
     public async Task Guard_fails_in_a_snapshot_that_misses_the_commit_of_a_previous_holder()
     {
         await using var transaction = await Db.Database.BeginTransactionAsync(IsolationLevel.RepeatableRead);
+
+        // The first read creates the snapshot.
         await Db.Products.FindAsync(Id);
         await BuyElsewhereAsync(Lease);
 
-        (await Should.ThrowAsync<DbException>(() => Db.GuardAsync(Lease.Next))).SqlState.ShouldBe("40001");
+        var failure = await Should.ThrowAsync<DbException>(() => Db.GuardAsync(Lease.Next));
+        failure.SqlState.ShouldBe(SerializationFailure);
     }
 
     [Fact]
@@ -75,6 +80,7 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
     {
         await Should.ThrowAsync<LockUnavailableException>(() => RunAsync(async _ =>
         {
+            // This waits for the fence row until the idle limit, which is the lease's TTL, terminates the handler's transaction.
             await BuyElsewhereAsync(Lease.Next).WithTestTimeout();
             await BuyAsync(Db);
         }, Lease with { Ttl = TimeSpan.FromSeconds(1) }));
@@ -88,6 +94,7 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
     {
         await Should.ThrowAsync<FormatException>(() => RunAsync(async _ =>
         {
+            // This waits for the fence row until the idle limit, which is the lease's TTL, terminates the handler's transaction.
             await BuyElsewhereAsync(Lease.Next).WithTestTimeout();
             throw new FormatException();
         }, Lease with { Ttl = TimeSpan.FromSeconds(1) }));
@@ -96,17 +103,18 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
         await StockShouldBeAsync(98);
     }
 
+    // Without the option, the limit is the lease's TTL of 7 seconds. An option of -1 represents an infinite limit, which leaves the setting unchanged.
     [Theory]
     [InlineData(null, 7)]
     [InlineData(9, 9)]
     [InlineData(-1, null)]
-    public async Task Idle_limit_follows_the_option_and_is_removed_after_the_transaction(int? option, int? seconds)
+    public async Task Idle_limit_follows_the_option_and_is_removed_after_the_transaction(int? optionSeconds, int? expectedSeconds)
     {
-        TimeSpan? idleLimit = option switch
+        TimeSpan? idleLimit = optionSeconds switch
         {
             null => null,
             -1 => Timeout.InfiniteTimeSpan,
-            _ => TimeSpan.FromSeconds(option.Value),
+            _ => TimeSpan.FromSeconds(optionSeconds.Value),
         };
         Scope = NewScope(options => options.IdleLimit = idleLimit);
         await Db.Database.OpenConnectionAsync();
@@ -115,7 +123,7 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
         await using (var transaction = await Db.Database.BeginTransactionAsync())
         {
             await Db.GuardAsync(Lease with { Ttl = TimeSpan.FromSeconds(7) });
-            (await ReadIdleLimitAsync()).ShouldBe(seconds ?? original);
+            (await ReadIdleLimitAsync()).ShouldBe(expectedSeconds ?? original);
             await transaction.CommitAsync();
         }
 

@@ -108,6 +108,7 @@ public abstract class TableContract(Databases databases, Provider provider)
             lines.AddRange(rows.Order(StringComparer.Ordinal));
         }
 
+        // The two tables have nine columns in total. This check keeps two empty catalogs from comparing as equal.
         lines.Count.ShouldBeGreaterThanOrEqualTo(9);
         return lines;
     }

@@ -45,7 +45,7 @@ public sealed class EndpointTests(Databases databases) : LockedShopTest(database
     public async Task Unsaved_changes_hold_the_lock_during_middleware_but_not_after_the_response(bool saves)
     {
         ILockProvider locks = null!;
-        var isFreeAtEnd = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var isFreeAtResponseStart = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         var status = await PostAsync(
             async db =>
@@ -59,15 +59,15 @@ public sealed class EndpointTests(Databases databases) : LockedShopTest(database
             {
                 locks = context.RequestServices.GetRequiredService<ILockProvider>();
                 await next(context);
-                context.Response.OnStarting(async () => isFreeAtEnd.SetResult(await IsFreeAsync(locks)));
+                context.Response.OnStarting(async () => isFreeAtResponseStart.SetResult(await IsFreeAsync(locks)));
                 (await IsFreeAsync(locks)).ShouldBeFalse();
                 if (saves)
                     await context.RequestServices.GetRequiredService<ShopDb>().SaveChangesAsync();
             });
 
-        var wasFreeAtEnd = await isFreeAtEnd.Task;
+        var wasFreeAtResponseStart = await isFreeAtResponseStart.Task;
         status.ShouldBe(HttpStatusCode.NoContent);
-        wasFreeAtEnd.ShouldBeTrue();
+        wasFreeAtResponseStart.ShouldBeTrue();
         await StockShouldBeAsync(saves ? 99 : 100);
     }
 

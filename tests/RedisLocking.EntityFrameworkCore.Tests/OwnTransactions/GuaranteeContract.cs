@@ -15,7 +15,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
     [InlineData("second context")]
     [InlineData("FromSql")]
     [InlineData("connection")]
-    public async Task Read_after_the_commit_succeeds_although_a_newer_holder_has_written(string reader)
+    public async Task Read_after_the_commit_succeeds_although_a_newer_holder_has_written(string readKind)
     {
         Start();
 
@@ -24,7 +24,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
             await BuyAsync(Db);
             await BuyElsewhereAsync(NewerLease);
 
-            (await ReadStockAsync(reader)).ShouldBe(98);
+            (await ReadStockAsync(readKind)).ShouldBe(98);
             await Should.ThrowAsync<LockLostException>(() => BuyInBulkAsync(Db));
         });
 
@@ -208,12 +208,12 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
         Scope = CreateScope(services);
     }
 
-    private async Task<int> ReadStockAsync(string reader)
+    private async Task<int> ReadStockAsync(string readKind)
     {
-        if (reader == "connection")
+        if (readKind == "connection")
             return await ReadAsDapperAsync(Db.Database.GetDbConnection());
 
-        var products = reader == "FromSql" ? Db.Products.FromSqlRaw("SELECT * FROM products") : NewContext().Products;
+        var products = readKind == "FromSql" ? Db.Products.FromSqlRaw("SELECT * FROM products") : NewContext().Products;
         return (await products.AsNoTracking().SingleAsync(product => product.Id == Id)).Stock;
     }
 

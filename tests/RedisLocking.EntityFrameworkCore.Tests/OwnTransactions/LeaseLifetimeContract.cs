@@ -29,7 +29,7 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
 
         await RunLockedAsync(async () =>
         {
-            await ChangeAsync();
+            await ChangeWithoutSavingAsync();
             Locks.Lose();
             Time.Advance(TimeSpan.FromDays(2));
             await TestDatabase.ExecuteScalarAsync(DisposeAfterTest(Database.NewShop()), "DELETE FROM lock_fence");
@@ -47,7 +47,7 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
         await RunLockedAsync(() =>
         {
             newerLease = NewerLease;
-            return ChangeAsync();
+            return ChangeWithoutSavingAsync();
         });
         await Db.SaveChangesAsync();
         await BuyElsewhereAsync(newerLease);
@@ -61,8 +61,10 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
     public async Task Unsaved_changes_hold_the_lock_until_they_are_committed(bool hasTransaction)
     {
         Start();
-        await RunLockedAsync(ChangeAsync);
-        await RunLockedAsync(ChangeAsync);
+
+        // The second request runs although the changes of the first still hold the lock.
+        await RunLockedAsync(ChangeWithoutSavingAsync);
+        await RunLockedAsync(ChangeWithoutSavingAsync);
         (await IsFreeAsync()).ShouldBeFalse();
 
         await using var transaction = hasTransaction ? await Db.Database.BeginTransactionAsync() : null;
@@ -80,7 +82,7 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
     {
         Start();
         var locks = Locks;
-        await RunLockedAsync(ChangeAsync);
+        await RunLockedAsync(ChangeWithoutSavingAsync);
 
         await ((IAsyncDisposable)Scope).DisposeAsync();
 
@@ -95,7 +97,7 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
         await RunLockedAsync(() =>
         {
             newerLease = NewerLease;
-            return ChangeAsync();
+            return ChangeWithoutSavingAsync();
         });
 
         Time.Advance(LeaseOptions.DefaultTtl);
@@ -113,7 +115,7 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
         Start();
         await Should.ThrowAsync<FormatException>(() => RunLockedAsync(async () =>
         {
-            await ChangeAsync();
+            await ChangeWithoutSavingAsync();
             throw new FormatException();
         }));
 
@@ -165,6 +167,7 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
             }
         });
 
+        // The lock has two permits, and each is held for at least ten minutes.
         sent.ShouldBe(2);
 
         Task SendAsync()
@@ -194,6 +197,8 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
     public async Task Tests_whose_fake_clocks_start_at_the_same_time_can_share_a_database()
     {
         var start = Time.GetUtcNow();
+
+        // Each iteration simulates one test, whose clock starts before the time of the previous test's last write.
         for (var test = 0; test < 3; test++)
         {
             Time = new ManualTime(start);
@@ -206,7 +211,7 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
         await StockShouldBeAsync(94);
     }
 
-    private async Task ChangeAsync()
+    private async Task ChangeWithoutSavingAsync()
     {
         var product = await Db.Products.SingleAsync(row => row.Id == Id);
         product.Stock--;

@@ -14,6 +14,7 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
         await TestDatabase.ExecuteScalarAsync(Db, $"CREATE ROLE reader{Id}; GRANT SELECT ON products TO reader{Id}");
         Start(database: Database with { ConnectionString = $"{Database.ConnectionString};Options=-c role=reader{Id}" });
 
+        // Send two requests, to verify that the warning is logged only once.
         for (var request = 0; request < 2; request++)
         {
             var failure = await Should.ThrowAsync<PostgresException>(() => RunLockedAsync(() => Db.Products.CountAsync()));
@@ -26,11 +27,11 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     [Fact]
     public async Task Lock_name_that_the_database_cannot_encode_is_logged_with_its_remedy()
     {
-        var western = await Databases.NewAsync(Provider.PostgreSql);
-        var name = new NpgsqlConnectionStringBuilder(western.ConnectionString).Database;
+        var win1252Database = await Databases.NewAsync(Provider.PostgreSql);
+        var name = new NpgsqlConnectionStringBuilder(win1252Database.ConnectionString).Database;
         await TestDatabase.ExecuteScalarAsync(Db, $"CREATE DATABASE {name} ENCODING 'WIN1252' LOCALE 'C' TEMPLATE template0");
-        await DisposeAfterTest(western.NewShop()).Database.EnsureCreatedAsync();
-        Start(database: western);
+        await DisposeAfterTest(win1252Database.NewShop()).Database.EnsureCreatedAsync();
+        Start(database: win1252Database);
 
         await Should.ThrowAsync<PostgresException>(() => RunLockedAsync(() => Db.Products.CountAsync(), new Rename("Иван")));
 
@@ -42,6 +43,8 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     {
         Start();
         Db.Database.SetCommandTimeout(1);
+
+        // The previous holder leaves its transaction open, so the fence row remains locked.
         var previousHolder = DisposeAfterTest(Database.NewShop());
         await previousHolder.Database.BeginTransactionAsync();
         await previousHolder.GuardAsync(new FakeLease(new LockName($"product:{Id}"), Ttl: LeaseOptions.MaxTtl));
@@ -87,6 +90,8 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
         {
             await using var transaction = await Db.Database.BeginTransactionAsync(IsolationLevel.Serializable);
             await other.Database.BeginTransactionAsync(IsolationLevel.Serializable);
+
+            // Each transaction counts the rows and then inserts one, so they can't both commit.
             foreach (var db in new[] { Db, other })
                 db.Add(new Product { Id = NewId(), Stock = await db.Products.CountAsync() });
             await Db.SaveChangesAsync();
@@ -121,14 +126,15 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
     [InlineData(2, null, 1)]
     [InlineData(2, IsolationLevel.ReadCommitted, 1)]
     [InlineData(2, IsolationLevel.RepeatableRead, 0)]
-    public async Task Reads_under_a_read_lock_log_a_warning_only_if_they_can_see_different_data(int reads, IsolationLevel? level, int warnings)
+    public async Task Reads_under_a_read_lock_log_a_warning_only_if_they_can_see_different_data(int reads, IsolationLevel? level, int expectedWarnings)
     {
         Start();
 
+        // Send two requests, to verify that the warning is logged at most once.
         for (var request = 0; request < 2; request++)
             await RunLockedAsync(ReadAsync, new Inspect(Id));
 
-        Log.CountEvent(LogEventIds.SecondRead).ShouldBe(warnings);
+        Log.CountEvent(LogEventIds.SecondRead).ShouldBe(expectedWarnings);
 
         async Task ReadAsync()
         {
@@ -149,7 +155,12 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
 
         Log.CountEvent(LogEventIds.SecondRead).ShouldBe(0);
 
-        async Task ReadTwiceAsync() => (await Db.Products.CountAsync()).ShouldBe(await Db.Products.CountAsync());
+        async Task ReadTwiceAsync()
+        {
+            var firstCount = await Db.Products.CountAsync();
+            var secondCount = await Db.Products.CountAsync();
+            firstCount.ShouldBe(secondCount);
+        }
     }
 
     private void ShouldLogRemedyOnce(string remedy)

@@ -22,10 +22,13 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
             await BuyElsewhereAsync(NewerLease);
 
             var rejection = await Should.ThrowAsync<Exception>(() => WriteAsync(writeKind));
-            (rejection is RetryLimitExceededException ? rejection.GetBaseException() : rejection).ShouldBeOfType<LockLostException>();
+            var cause = rejection is RetryLimitExceededException ? rejection.GetBaseException() : rejection;
+            cause.ShouldBeOfType<LockLostException>();
         });
 
         await StockShouldBeAsync(98);
+
+        // The only warning that may refer to this message is the one about its second commit.
         Log.Count(typeof(Sell).FullName!).ShouldBe(Log.CountEvent(LogEventIds.SecondCommit));
     }
 
@@ -39,7 +42,8 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
             await using (await Db.Database.BeginTransactionAsync())
                 await Db.Products.CountAsync();
 
-            await Should.ThrowAsync<LockLostException>(() => BuyElsewhereAsync(new FakeLease(HeldLease.Name, HeldLease.FencingToken.Value - 1)));
+            var previousLease = new FakeLease(HeldLease.Name, HeldLease.FencingToken.Value - 1);
+            await Should.ThrowAsync<LockLostException>(() => BuyElsewhereAsync(previousLease));
         });
     }
 
@@ -94,6 +98,8 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     {
         Start();
         FakeLease? newerLease = null;
+
+        // Two requests each leave an unsaved change.
         for (var round = 0; round < 2; round++)
         {
             await RunLockedAsync(async () =>
@@ -104,12 +110,15 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
         }
 
         if (hasOtherHolder)
+        {
             await BuyElsewhereAsync(newerLease!);
-
-        if (hasOtherHolder)
             await Should.ThrowAsync<LockLostException>(() => Db.SaveChangesAsync());
+        }
         else
+        {
             await Db.SaveChangesAsync();
+        }
+
         await StockShouldBeAsync(hasOtherHolder ? 99 : 80);
     }
 
@@ -144,10 +153,11 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 0)]
-    public async Task Lock_released_before_its_transaction_ends_is_logged_once_without_the_automatic_fence(bool isGuarded, int warnings)
+    public async Task Lock_released_before_its_transaction_ends_is_logged_once_without_the_automatic_fence(bool isGuarded, int expectedWarnings)
     {
         Start(guards: false);
 
+        // Run twice, to verify that the warning is logged at most once.
         for (var round = 0; round < 2; round++)
         {
             await using var transaction = await Db.Database.BeginTransactionAsync();
@@ -155,7 +165,7 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
             (await IsFreeAsync()).ShouldBeTrue();
         }
 
-        Log.Count("is released while a transaction of ShopDb is still open").ShouldBe(warnings);
+        Log.Count("is released while a transaction of ShopDb is still open").ShouldBe(expectedWarnings);
     }
 
     [Fact]
@@ -163,9 +173,14 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     {
         Start();
 
+        // Save an entity that was loaded before the lock.
         await Db.Products.FindAsync(Id);
         await RunLockedAsync(() => BuyAsync(Db));
+
+        // Write under a read lock.
         await RunLockedAsync(() => BuyAsync(Db), new Inspect(Id));
+
+        // Control a transaction in raw SQL.
         await RunLockedAsync(() => Db.Database.ExecuteSqlAsync(FormattableStringFactory.Create(
             Database.BeginTransactionSql + "; UPDATE products SET stock = stock - 1 WHERE id = {0}; COMMIT", Id)));
 

@@ -96,6 +96,8 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
     {
         Start(database: Database with { ConnectionString = $"{Database.ConnectionString};Command Timeout=0" });
         Db.Database.SetCommandTimeout(1);
+
+        // The previous holder leaves its transaction open, so the fence row remains locked.
         var previousHolder = DisposeAfterTest(Database.NewShop());
         await previousHolder.Database.BeginTransactionAsync();
         await previousHolder.GuardAsync(new FakeLease(new LockName($"product:{Id}"), Ttl: LeaseOptions.MaxTtl));
@@ -166,7 +168,10 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
         {
             await Db.Products.CountAsync();
             await NewContext().Products.CountAsync();
-            await Should.ThrowAsync<LockLostException>(() => BuyElsewhereAsync(new FakeLease(HeldLease.Name, HeldLease.FencingToken.Value - 1)));
+
+            // The second context has recorded the token in the default schema, so the previous holder is rejected there.
+            var previousLease = new FakeLease(HeldLease.Name, HeldLease.FencingToken.Value - 1);
+            await Should.ThrowAsync<LockLostException>(() => BuyElsewhereAsync(previousLease));
         });
 
         await StockShouldBeAsync(100);
@@ -185,6 +190,8 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
             newerLease = NewerLease;
             return Task.CompletedTask;
         });
+
+        // Roll back the recorded token through the driver, so that EF Core doesn't detect it.
         await driverTransaction.RollbackAsync("before");
         await RunLockedAsync(() => Db.Database.ExecuteSqlAsync($"SET LOCAL lock_timeout = 0"));
 
@@ -196,9 +203,9 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Token_is_recorded_in_the_tenant_that_an_interceptor_selects(bool forTransaction)
+    public async Task Token_is_recorded_in_the_tenant_that_an_interceptor_selects(bool selectsPerTransaction)
     {
-        var tenant = new TenantInterceptor($"tenant{Id}", forTransaction);
+        var tenant = new TenantInterceptor($"tenant{Id}", selectsPerTransaction);
         var inTenant = Database with { ConnectionString = $"{Database.ConnectionString};Search Path={tenant.Schema}" };
         await TestDatabase.ExecuteScalarAsync(DisposeAfterTest(inTenant.NewShop()), $"CREATE SCHEMA {tenant.Schema}; {Db.Database.GenerateCreateScript()}");
         Start();
@@ -220,19 +227,19 @@ public sealed class PostgreSqlSpecificTests(Databases databases) : LockedShopTes
         Log.CountEvent(LogEventIds.ReadWithoutToken).ShouldBe(0);
     }
 
-    private sealed class TenantInterceptor(string schema, bool forTransaction) : IDbConnectionInterceptor, IDbTransactionInterceptor
+    private sealed class TenantInterceptor(string schema, bool selectsPerTransaction) : IDbConnectionInterceptor, IDbTransactionInterceptor
     {
         public string Schema => schema;
 
         public bool IsChosen { get; set; }
 
         public Task ConnectionOpenedAsync(DbConnection connection, ConnectionEndEventData eventData, CancellationToken cancellationToken = default) =>
-            forTransaction ? Task.CompletedTask : SetSearchPathAsync(connection, "SESSION");
+            selectsPerTransaction ? Task.CompletedTask : SetSearchPathAsync(connection, "SESSION");
 
         public async ValueTask<DbTransaction> TransactionStartedAsync(
             DbConnection connection, TransactionEndEventData eventData, DbTransaction result, CancellationToken cancellationToken = default)
         {
-            if (forTransaction)
+            if (selectsPerTransaction)
                 await SetSearchPathAsync(connection, "LOCAL");
             return result;
         }

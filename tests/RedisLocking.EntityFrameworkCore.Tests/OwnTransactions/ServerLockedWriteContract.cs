@@ -17,6 +17,7 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
             await BuyAsync(Db);
             await RecordTokenElsewhereAsync(NewerLease);
 
+            // A second attempt to commit is rejected like the first.
             await Should.ThrowAsync<LockLostException>(() => transaction.CommitAsync());
             await Should.ThrowAsync<LockLostException>(() => transaction.CommitAsync());
         });
@@ -73,7 +74,8 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
         {
             using (NewTransactionScope())
                 await Db.Products.CountAsync();
-            await Should.ThrowAsync<LockLostException>(() => RecordTokenElsewhereAsync(new FakeLease(HeldLease.Name, HeldLease.FencingToken.Value - 1)));
+            var previousLease = new FakeLease(HeldLease.Name, HeldLease.FencingToken.Value - 1);
+            await Should.ThrowAsync<LockLostException>(() => RecordTokenElsewhereAsync(previousLease));
             await RecordTokenElsewhereAsync(NewerLease);
 
             using (NewTransactionScope())
@@ -152,9 +154,10 @@ public sealed class PostgreSqlServerLockedWriteTests(Databases databases) : Serv
             await Db.Database.ExecuteSqlRawAsync("SELECT 1");
         });
 
-        await using var older = await Db.Database.BeginTransactionAsync();
+        // The context also works in a transaction that began before the lock was acquired.
+        await using var outerTransaction = await Db.Database.BeginTransactionAsync();
         await RunLockedAsync(() => Db.Products.CountAsync());
-        await older.CommitAsync();
+        await outerTransaction.CommitAsync();
     }
 
     [Fact]
@@ -201,6 +204,8 @@ public sealed class MySqlConnectorServerLockedWriteTests(Databases databases) : 
         await RunLockedAsync(async () =>
         {
             await using var transaction = await Db.Database.BeginTransactionAsync();
+
+            // MySQL commits the open transaction implicitly before a DDL statement.
             await Db.Database.ExecuteSqlRawAsync("CREATE TABLE IF NOT EXISTS scratch (id int)");
             await RecordTokenElsewhereAsync(NewerLease);
             await Should.ThrowAsync<LockLostException>(async () =>

@@ -18,7 +18,7 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
     public async Task Snapshot_from_between_the_first_read_and_the_commit_of_the_previous_holder_fails(bool hasTransaction, bool usesRawSql)
     {
         Start();
-        var waiting = NewContext();
+        var nextHolder = NewContext();
         await RunLockedAsync(async () =>
         {
             await using var transaction = hasTransaction ? await Db.Database.BeginTransactionAsync() : null;
@@ -27,8 +27,8 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
             // The next holder creates its snapshot now, in a separate async flow so that it isn't under this lock.
             await SeparateAsyncFlow.RunAsync(async () =>
             {
-                await waiting.Database.BeginTransactionAsync(IsolationLevel.RepeatableRead);
-                return await waiting.Products.CountAsync();
+                await nextHolder.Database.BeginTransactionAsync(IsolationLevel.RepeatableRead);
+                return await nextHolder.Products.CountAsync();
             });
             if (usesRawSql)
                 await BuyInSqlAsync(Db);
@@ -38,7 +38,7 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
                 await transaction.CommitAsync();
         });
 
-        var failure = await Should.ThrowAsync<Exception>(() => RunLockedAsync(() => BuyAsync(waiting)));
+        var failure = await Should.ThrowAsync<Exception>(() => RunLockedAsync(() => BuyAsync(nextHolder)));
 
         var databaseError = failure.GetBaseException().ShouldBeAssignableTo<DbException>().ShouldNotBeNull();
         databaseError.SqlState.ShouldBe(SerializationFailure);
@@ -57,6 +57,7 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
         if (readsBeforeLock)
             await Db.Products.CountAsync();
 
+        // Send two requests, to verify that the warning is logged at most once.
         await RunLockedAsync(() => BuyAsync(Db));
         await RunLockedAsync(() => BuyAsync(Db));
         await transaction.CommitAsync();
@@ -124,6 +125,8 @@ public sealed class MySqlConnectorSnapshotTests(Databases databases) : SnapshotT
         Start(database: Database with { ConnectionString = $"{Database.ConnectionString};UseXaTransactions={usesXa}" });
         var options = new TransactionOptions { IsolationLevel = System.Transactions.IsolationLevel.ReadCommitted };
         using var scope = new TransactionScope(TransactionScopeOption.Required, options, TransactionScopeAsyncFlowOption.Enabled);
+
+        // Read first, and then insert a row outside of the scope. A transaction with a snapshot misses that row.
         await Db.Products.CountAsync();
         await SeparateAsyncFlow.RunAsync(() => DisposeAfterTest(Database.NewShop()).Add(new Product { Id = -Id }).Context.SaveChangesAsync());
 

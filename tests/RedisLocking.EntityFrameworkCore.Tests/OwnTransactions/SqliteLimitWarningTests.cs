@@ -12,6 +12,8 @@ public sealed class SqliteLimitWarningTests(Databases databases) : LockedShopTes
     {
         Start();
         Db.Database.SetCommandTimeout(1);
+
+        // An open transaction on another connection holds SQLite's only write lock.
         await DisposeAfterTest(Database.NewShop()).Database.BeginTransactionAsync();
 
         await Should.ThrowAsync<DbException>(() => RunLockedAsync(() => Db.Products.CountAsync()));
@@ -30,6 +32,8 @@ public sealed class SqliteLimitWarningTests(Databases databases) : LockedShopTes
         await RunLockedAsync(() => BuyAsync(Db));
 
         var waiting = RunLockedAsync(() => Task.CompletedTask, new Ship(Id));
+
+        // Exceed the one second that the message waits for its lock.
         Time.Advance(TimeSpan.FromSeconds(2));
 
         await Should.ThrowAsync<LockConflictException>(waiting.WithTestTimeout());

@@ -8,7 +8,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 [Tier.System]
 public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databases, Provider.PostgreSql)
 {
-    private int _created;
+    private int _configureCount;
 
     [Theory]
     [InlineData("AddDbContext")]
@@ -18,10 +18,13 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
     {
         StartWith(registration);
         await using var transaction = await Db.Database.BeginTransactionAsync();
-        var raw = transaction.GetDbTransaction();
+        var driverTransaction = transaction.GetDbTransaction();
 
         await RunLockedAsync(async () =>
-            (await ScalarAsync(raw, $"SELECT token FROM lock_fence WHERE resource = '{HeldLease.Name}'")).ShouldBe(HeldLease.FencingToken.Value));
+        {
+            var token = await ScalarAsync(driverTransaction, $"SELECT token FROM lock_fence WHERE resource = '{HeldLease.Name}'");
+            token.ShouldBe(HeldLease.FencingToken.Value);
+        });
 
         (await IsFreeAsync()).ShouldBeFalse();
         await transaction.CommitAsync();
@@ -35,7 +38,7 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
 
         await RunLockedAsync(() => Task.CompletedTask);
 
-        _created.ShouldBe(0);
+        _configureCount.ShouldBe(0);
     }
 
     [Fact]
@@ -61,8 +64,8 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
         await RunLockedAsync(async () =>
         {
             await BuyElsewhereAsync(NewerLease);
-            await using var raw = await Db.Database.GetDbConnection().BeginTransactionAsync();
-            await Should.ThrowAsync<LockLostException>(() => Db.Database.UseTransactionAsync(raw));
+            await using var driverTransaction = await Db.Database.GetDbConnection().BeginTransactionAsync();
+            await Should.ThrowAsync<LockLostException>(() => Db.Database.UseTransactionAsync(driverTransaction));
         });
     }
 
@@ -119,7 +122,7 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
 
         void Configure(DbContextOptionsBuilder options)
         {
-            _created++;
+            _configureCount++;
             Database.Configure(options);
         }
     }

@@ -157,10 +157,13 @@ public sealed class SetUpTests
     {
         var services = new ServiceCollection().AddFencing<ShopDb>();
 
-        services.AddFencing<ShopDb>().Count(service => service.ServiceType == typeof(IAnswerStore)).ShouldBe(1);
+        // A second call without options is allowed, and doesn't register a second response store.
+        services.AddFencing<ShopDb>();
+        services.Count(service => service.ServiceType == typeof(IAnswerStore)).ShouldBe(1);
         Should.Throw<InvalidOperationException>(() => services.AddFencing<ShopDb>(_ => { })).Message.ShouldContain("first call");
     }
 
+    // The valid range is 100 ms to 24 hours.
     [Theory]
     [InlineData(0)]
     [InlineData(99)]

@@ -8,6 +8,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.SetUp;
 [Tier.Unit]
 public sealed class StartupCheckTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
 {
+    // Excludes the warning about other connections, because the test assembly itself opens connections outside of EF Core.
     private int ReportCount => Log.Lines.Count - Log.CountEvent(LogEventIds.OtherConnections);
 
     [Fact]
@@ -21,11 +22,18 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
     [Fact]
     public async Task Unfenced_context_on_the_same_database_is_reported_once_for_multiple_fences()
     {
-        await CheckAsync(AddFencedContext<ModuleDb>(AddFencedContext<ShopDb>(NewServices())).AddDbContext<ReportDb>(Database.Configure));
+        var services = NewServices();
+        AddFencedContext<ShopDb>(services);
+        AddFencedContext<ModuleDb>(services);
+        services.AddDbContext<ReportDb>(Database.Configure);
+
+        await CheckAsync(services);
 
         ReportCount.ShouldBe(1);
         Log.CountEvent(LogEventIds.UnfencedContext).ShouldBe(1);
         Log.Count("ReportDb isn't fenced").ShouldBe(1);
+
+        // The warning about other connections is also logged only once.
         Log.Count($"{typeof(ShopDb).Assembly.GetName().Name} uses").ShouldBe(1);
     }
 
@@ -57,19 +65,19 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 0)]
-    public async Task Separate_fence_tables_are_reported_unless_both_contexts_record_on_acquire(bool recordsOnAcquire, int warnings)
+    public async Task Separate_fence_tables_are_reported_unless_both_contexts_record_on_acquire(bool recordsOnAcquire, int expectedWarnings)
     {
         var services = AddFencedContext<ShopDb>(NewServices(), options => options.RecordTokenOnAcquire = recordsOnAcquire);
 
         await CheckAsync(AddFencedContext<OtherTableDb>(services, options => options.RecordTokenOnAcquire = recordsOnAcquire));
 
-        Log.CountEvent(LogEventIds.SeparateFenceTables).ShouldBe(warnings);
+        Log.CountEvent(LogEventIds.SeparateFenceTables).ShouldBe(expectedWarnings);
     }
 
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 0)]
-    public async Task Constructor_without_options_is_reported_unless_suppressed(bool isSuppressed, int warnings)
+    public async Task Constructor_without_options_is_reported_unless_suppressed(bool isSuppressed, int expectedWarnings)
     {
         await CheckAsync(AddFencedContext<ScaffoldedDb>(NewServices(), options =>
         {
@@ -77,8 +85,8 @@ public sealed class StartupCheckTests(Databases databases) : LockedShopTest(data
                 options.SuppressStartupWarnings<ScaffoldedDb>();
         }));
 
-        ReportCount.ShouldBe(warnings);
-        Log.CountEvent(LogEventIds.ConstructorWithoutOptions).ShouldBe(warnings);
+        ReportCount.ShouldBe(expectedWarnings);
+        Log.CountEvent(LogEventIds.ConstructorWithoutOptions).ShouldBe(expectedWarnings);
     }
 
     [Fact]

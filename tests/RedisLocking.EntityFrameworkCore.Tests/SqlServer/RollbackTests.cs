@@ -50,6 +50,7 @@ public sealed class RollbackTests(Databases databases) : SqlServerShopTest(datab
     [MemberData(nameof(AroundLockAndIsAsync))]
     public async Task Rollback_does_not_hide_a_deadlock(bool isAroundLock, bool isAsync)
     {
+        // Another transaction locks a second product. Its higher priority makes the transaction under test the deadlock victim.
         var other = DisposeAfterTest(Database.NewShop());
         other.Add(new Product { Id = -Id });
         await other.SaveChangesAsync();

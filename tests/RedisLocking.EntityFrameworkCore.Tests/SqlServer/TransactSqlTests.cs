@@ -23,10 +23,11 @@ public sealed class TransactSqlTests(Databases databases) : SqlServerShopTest(da
         "IF @@TRANCOUNT > 0 BEGIN UPDATE products SET stock = stock - 1 WHERE id = @p0; END",
     ];
 
+    // The stock is 100, so the procedure rolls back a purchase of 101 and commits a purchase of 1.
     [Theory]
     [InlineData(101, 100)]
     [InlineData(1, 99)]
-    public async Task Procedure_can_end_its_own_transaction(int count, int stock)
+    public async Task Procedure_can_end_its_own_transaction(int count, int expectedStock)
     {
         await TestDatabase.ExecuteScalarAsync(Db, Procedure);
         Start();
@@ -34,12 +35,12 @@ public sealed class TransactSqlTests(Databases databases) : SqlServerShopTest(da
         await RunLockedAsync(async () =>
         {
             await CallAsync(count);
-            await StockShouldBeAsync(stock);
+            await StockShouldBeAsync(expectedStock);
             await RecordNewerTokenAsync(NewerLease);
             await Should.ThrowAsync<LockLostException>(() => CallAsync(1));
         });
 
-        await StockShouldBeAsync(stock);
+        await StockShouldBeAsync(expectedStock);
     }
 
     [Theory]

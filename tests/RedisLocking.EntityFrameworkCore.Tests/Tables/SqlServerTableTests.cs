@@ -15,11 +15,11 @@ public sealed class SqlServerTableTests
         var fenceScript = new SqlFence(dialect: SqlFenceDialect.SqlServer).CreateTableScript;
         var responseScript = new SqlAnswerStore(source, SqlFenceDialect.SqlServer).CreateTableScript;
 
-        var columns = ParseColumns(fenceScript + responseScript);
+        var scriptColumns = ParseColumns(fenceScript + responseScript);
 
-        columns.Count.ShouldBe(9);
-        ParseColumns(db.Database.GenerateCreateScript()).Where(column => !column.StartsWith("products.", StringComparison.Ordinal))
-            .ShouldBe(columns, ignoreOrder: true);
+        scriptColumns.Count.ShouldBe(9);
+        var modelColumns = ParseColumns(db.Database.GenerateCreateScript()).Where(column => !column.StartsWith("products.", StringComparison.Ordinal));
+        modelColumns.ShouldBe(scriptColumns, ignoreOrder: true);
     }
 
     private static List<string> ParseColumns(string script)

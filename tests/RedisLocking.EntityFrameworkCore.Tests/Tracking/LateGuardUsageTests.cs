@@ -17,6 +17,8 @@ public sealed class LateGuardUsageTests(Databases databases) : ShopTest(database
         });
         var product = await Db.Products.SingleAsync(product => product.Id == Id);
         await BuyInBulkAsync(DisposeAfterTest(Database.NewShop()));
+
+        // Simulate the late load of the assembly that uses a guard.
         usage.Inspect(typeof(LateGuardUsageTests).Assembly);
 
         await using var transaction = await Db.Database.BeginTransactionAsync();
@@ -25,6 +27,7 @@ public sealed class LateGuardUsageTests(Databases databases) : ShopTest(database
         await Db.SaveChangesAsync();
         await transaction.CommitAsync();
 
+        // The guard has reloaded the product, so the update doesn't overwrite the other purchase.
         await StockShouldBeAsync(99);
     }
 }

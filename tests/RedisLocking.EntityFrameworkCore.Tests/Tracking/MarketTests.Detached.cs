@@ -69,6 +69,7 @@ public abstract partial class MarketTests
         var offer = await LoadHiddenAsync(_db);
         await using var services = new ServiceCollection().AddSingleton(_db).AddFencing<MarketDb>().BuildServiceProvider();
 
+        // The work returns without committing, so its transaction is rolled back.
         await ((IFencedWork)new FencedAttribute<MarketDb>()).RunAsync(services, async transaction =>
         {
             await transaction.GuardAsync(FakeLease.New());
@@ -116,7 +117,7 @@ public abstract partial class MarketTests
 
     [Theory]
     [MemberData(nameof(UseNames))]
-    public async Task Using_a_deleted_entity_fails_the_transaction_even_if_the_exception_is_caught(string use)
+    public async Task Using_a_deleted_entity_fails_the_transaction_even_if_the_exception_is_caught(string useName)
     {
         var offer = await LoadAsync();
         var sale = new Sale { Id = -_id };
@@ -126,7 +127,7 @@ public abstract partial class MarketTests
         {
             _db.Add(sale);
             await _db.SaveChangesAsync();
-            Uses[use](_db, offer);
+            Uses[useName](_db, offer);
             await ShouldRejectAsync(() => _db.SaveChangesAsync(), "detached an entity of type Offer");
         }), "detached an entity of type Offer");
 
@@ -152,6 +153,8 @@ public abstract partial class MarketTests
         offer.Stock--;
 
         await ShouldRejectAsync(() => _db.SaveChangesAsync(), "detached an entity of type Offer");
+
+        // The change has been reported, so the next save succeeds.
         await _db.SaveChangesAsync();
     }
 
@@ -248,7 +251,8 @@ public abstract partial class MarketTests
 
         await RunGuardedAsync(() => Task.CompletedTask);
 
-        (row.Stock, sellers.Single().IsBlocked).ShouldBe((7, true));
+        row.Stock.ShouldBe(7);
+        sellers.Single().IsBlocked.ShouldBeTrue();
     }
 
     private string QuoteIdentifiers(string sql) => _database.IsMySql ? sql.Replace('"', '`') : sql;

@@ -25,7 +25,10 @@ public abstract partial class MarketTests
         (await CountCommandsAsync(() => RunGuardedAsync(() => Task.CompletedTask))).ShouldBe(9);
 
         var changed = seller.Offers.Single(offer => offer.Id == _id);
-        (seller.Offers.Count, changed.Address!.Number, changed.Notes.Count, changed.Tags.Count).ShouldBe((1001, 7, 1, 1));
+        seller.Offers.Count.ShouldBe(1001);
+        changed.Address!.Number.ShouldBe(7);
+        changed.Notes.Count.ShouldBe(1);
+        changed.Tags.Count.ShouldBe(1);
     }
 
     [Fact]
@@ -41,6 +44,7 @@ public abstract partial class MarketTests
         (await CountCommandsAsync(GuardAsync)).ShouldBe(2);
         seats.ShouldAllBe(seat => seat.Number == seat.Place);
 
+        // Change every seat, while another holder changes one of them. The nested guard must find that conflict.
         foreach (var seat in seats)
             seat.Number++;
         await SaveElsewhereAsync(db => db.Set<Seat>().Find(row, 1000)!.Number = 0);
@@ -50,7 +54,7 @@ public abstract partial class MarketTests
     [Theory]
     [InlineData(true, 899)]
     [InlineData(false, 1199)]
-    public async Task Nested_guards_need_at_most_twice_the_queries_of_an_unfenced_handler(bool eachSaves, int queries)
+    public async Task Nested_guards_need_at_most_twice_the_queries_of_an_unfenced_handler(bool eachSaves, int maxQueries)
     {
         var sellers = Enumerable.Range(1, 300).Select(_ => new Seller()).ToList();
         await SaveElsewhereAsync(db => db.AddRange(sellers));
@@ -66,7 +70,7 @@ public abstract partial class MarketTests
             }
         }));
 
-        count.ShouldBeLessThanOrEqualTo(queries);
+        count.ShouldBeLessThanOrEqualTo(maxQueries);
     }
 
     [Fact]

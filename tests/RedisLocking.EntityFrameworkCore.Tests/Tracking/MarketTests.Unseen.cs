@@ -25,7 +25,12 @@ public abstract partial class MarketTests
         });
 
         var stored = await ReadStoredOfferAsync();
-        (stored.Stock, stored.Refund, stored.Words[^1], stored.Picture[0]).ShouldBe((99, 3, "sale", (byte)2));
+        stored.Stock.ShouldBe(99);
+        stored.Refund.ShouldBe(3);
+        stored.Words[^1].ShouldBe("sale");
+        stored.Picture[0].ShouldBe((byte)2);
+
+        // Details is mapped only on PostgreSQL.
         stored.Details!.Number.ShouldBe(provider == Provider.PostgreSql ? 4 : 0);
 
         void Change()
@@ -71,7 +76,8 @@ public abstract partial class MarketTests
 
         await RunGuardedAsync(() => Task.CompletedTask);
 
-        (offer.Words.Single(), offer.Secret.Single()).ShouldBe(("theirs", "theirs"));
+        offer.Words.Single().ShouldBe("theirs");
+        offer.Secret.Single().ShouldBe("theirs");
     }
 
     [Fact]
@@ -129,7 +135,8 @@ public abstract partial class MarketTests
         });
 
         var stored = await ReadStoredOfferAsync();
-        (stored.Stock, stored.Refund).ShouldBe((49, 3));
+        stored.Stock.ShouldBe(49);
+        stored.Refund.ShouldBe(3);
     }
 
     [Theory]
@@ -148,14 +155,17 @@ public abstract partial class MarketTests
             await _db.SaveChangesAsync();
             await ChangeElsewhereAsync(offer => offer.Refund = 3);
             await GuardAsync();
-            (offer.Stock, offer.Refund, _db.ChangeTracker.AutoDetectChangesEnabled).ShouldBe((10, 3, false));
+            offer.Stock.ShouldBe(10);
+            offer.Refund.ShouldBe(3);
+            _db.ChangeTracker.AutoDetectChangesEnabled.ShouldBeFalse();
             if (detects)
                 _db.ChangeTracker.DetectChanges();
             await _db.SaveChangesAsync();
         });
 
         var stored = await ReadStoredOfferAsync();
-        (stored.Stock, stored.Address!.Number).ShouldBe(detects ? (10, 11) : (100, 0));
+        stored.Stock.ShouldBe(detects ? 10 : 100);
+        stored.Address!.Number.ShouldBe(detects ? 11 : 0);
     }
 
     [Fact]
@@ -173,7 +183,12 @@ public abstract partial class MarketTests
         await RunGuardedAsync(() => _db.SaveChangesAsync());
 
         var stored = await ReadStoredOfferAsync();
-        (offer.Stock, offer.Address!.Number, offer.Seller.IsBlocked, stored.Seller.IsBlocked).ShouldBe((7, 8, true, false));
+        offer.Stock.ShouldBe(7);
+        offer.Address!.Number.ShouldBe(8);
+
+        // The undetected change remains in the entity, and isn't saved.
+        offer.Seller.IsBlocked.ShouldBeTrue();
+        stored.Seller.IsBlocked.ShouldBeFalse();
     }
 
     [Fact]

@@ -132,6 +132,7 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
         await using var services = new ServiceCollection().AddSingleton(_db).AddFencing<OrdersDb>().BuildServiceProvider();
         foreach (var saves in new[] { false, true })
         {
+            // The work returns without committing, so its transaction is rolled back.
             await ((IFencedWork)new FencedAttribute<OrdersDb>()).RunAsync(services, async _ =>
             {
                 Changes[change](_order);
@@ -189,7 +190,11 @@ public abstract partial class ReloadTests(Databases databases, Provider provider
         line.Number = 15;
         await _db.SaveChangesAsync();
 
-        (_order.Address, _order.Notes[1], _order.Document.Pages[1], _order.Discounts[0], _order.Lines[1]).ShouldBe((address, note, page, discount, line));
+        _order.Address.ShouldBe(address);
+        _order.Notes[1].ShouldBe(note);
+        _order.Document.Pages[1].ShouldBe(page);
+        _order.Discounts[0].ShouldBe(discount);
+        _order.Lines[1].ShouldBe(line);
         await ShouldBeAsStoredAsync();
     }
 
