@@ -18,6 +18,8 @@ public sealed class CleanupTests
         var driver = new SqliteDriver();
         await using var database = await TestDatabase.CreateAsync(driver);
         await database.ExecuteAsync($"INSERT INTO lock_fence VALUES ('old', 1, 'x', {driver.DaysAgo(8)}), ('young', 1, 'x', {driver.DaysAgo(6)})");
+
+        // A negative retention time creates a record that has already expired.
         await database.ResponseStore.BeginAsync("ended", new(1), new byte[1], -TimeSpan.FromDays(1));
         using var host = BuildHost(services => services
             .AddSingleton(database.Source).AddSingleton(database.Fence).AddSingleton<IAnswerStore>(database.ResponseStore)
@@ -42,6 +44,8 @@ public sealed class CleanupTests
             .AddFencingCleanup((_, _, _) => Task.FromResult<long>(stepRuns.Release())));
 
         await host.StartAsync();
+
+        // The cleanup runs once at startup, and again after its interval.
         await stepRuns.WaitAsync().WithTestTimeout();
         time.Advance(TimeSpan.FromHours(1));
         await stepRuns.WaitAsync().WithTestTimeout();
@@ -80,6 +84,7 @@ public sealed class CleanupTests
     [Fact]
     public async Task Startup_fails_if_a_cleanup_option_is_out_of_range()
     {
+        // The minimum for KeepFencesFor is two days.
         using var host = BuildHost(
             services => services.AddFencingCleanup((_, _, _) => Task.FromResult(0L), cleanup => cleanup.KeepFencesFor = TimeSpan.FromHours(47)));
 

@@ -46,14 +46,14 @@ public sealed class FencingTokenHandlerTests : IDisposable
     [Theory]
     [InlineData(FencingResource.Name, "register%3A%C3%A4nne%0D%0A")]
     [InlineData(FencingResource.None, null)]
-    public async Task FencingResource_option_sends_the_lock_name_encoded_or_omits_it(FencingResource resource, string? sent)
+    public async Task FencingResource_option_sends_the_lock_name_encoded_or_omits_it(FencingResource resource, string? expectedHeader)
     {
         using var http = CreateClient(resource);
         using (_leases.Enter(new TestLease("register:änne\r\n", 41)))
             await http.GetAsync("/");
 
         _receiver.GetLastHeader(FencingHeaders.Token).ShouldBe("41");
-        _receiver.GetLastHeader(FencingHeaders.Resource).ShouldBe(sent);
+        _receiver.GetLastHeader(FencingHeaders.Resource).ShouldBe(expectedHeader);
     }
 
     [Fact]

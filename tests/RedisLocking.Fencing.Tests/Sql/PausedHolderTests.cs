@@ -43,21 +43,25 @@ public sealed class PausedHolderTests(PostgresServerFixture postgres)
         (await database.CountAsync("points")).ShouldBe(2);
     }
 
-    private static string AcquireCommand(int ttl) => $"acquire register:ann 60000 {ttl}";
+    private static string AcquireCommand(int ttlMilliseconds) => $"acquire register:ann 60000 {ttlMilliseconds}";
 
-    private static string CampaignCommand(int ttl) => $"campaign register:ann {ttl} {ttl}";
+    private static string CampaignCommand(int ttlMilliseconds) => $"campaign register:ann {ttlMilliseconds} {ttlMilliseconds}";
 
     private static async Task<string> PauseBeforeWriteAsync(TestDatabase database, string mode, Func<int, string> formatCommand)
     {
         await using var redis = await RedisServer.StartAsync();
         await using var paused = await WorkerProcess.StartAsync(redis, database.ConnectionString);
         await using var other = await WorkerProcess.StartAsync(redis, database.ConnectionString);
+
+        // The first worker acquires the lock and looks for the user. It reports "looked", and is paused before it writes.
         await paused.SendAsync(formatCommand(3000));
         var token = ParseToken(await paused.NextLineAsync());
         await paused.SendAsync($"register ann {mode}");
         (await paused.NextLineAsync()).ShouldBe("looked");
 
         paused.Pause();
+
+        // The second worker acquires the lock when the first worker's lease expires, and registers the user.
         await other.SendAsync(formatCommand(30_000));
         ParseToken(await other.NextLineAsync()).ShouldBeGreaterThan(token);
         await other.SendAsync($"register ann {mode}");
@@ -65,6 +69,7 @@ public sealed class PausedHolderTests(PostgresServerFixture postgres)
         await other.SendAsync("continue");
         (await other.NextLineAsync()).ShouldBe("registered");
 
+        // The first worker resumes and attempts its write.
         paused.Resume();
         await paused.SendAsync("continue");
         return await ReadOutcomeAsync(paused);

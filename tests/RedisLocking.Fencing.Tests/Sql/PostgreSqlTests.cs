@@ -25,11 +25,11 @@ public sealed class PostgreSqlTests(PostgresServerFixture postgres)
         await using var newer = await database.BeginAsync(isolation);
         await database.Fence.GuardAsync(older.Transaction, Older).WithTestTimeout();
 
-        var guarded = database.Fence.GuardAsync(newer.Transaction, Newer);
+        var pendingGuard = database.Fence.GuardAsync(newer.Transaction, Newer);
         await database.WaitUntilBlockedAsync();
         await older.WriteAsync(Older);
         await older.CommitAsync();
-        (await guarded.WithTestTimeout().ShouldThrowAsync<PostgresException>()).SqlState.ShouldBe(PostgresErrorCodes.SerializationFailure);
+        (await pendingGuard.WithTestTimeout().ShouldThrowAsync<PostgresException>()).SqlState.ShouldBe(PostgresErrorCodes.SerializationFailure);
 
         await using var retry = await database.BeginAsync(isolation);
         await database.Fence.GuardAsync(retry.Transaction, Newer).WithTestTimeout();
@@ -46,6 +46,8 @@ public sealed class PostgreSqlTests(PostgresServerFixture postgres)
         await using var database = await TestDatabase.CreateAsync(_driver);
         await using var writer = await database.BeginAsync();
         await writer.WriteAsync(Older);
+
+        // An open reader keeps the connection busy, so no statement can abort the transaction.
         await using var reader = await writer.Connection.ExecuteReaderAsync("SELECT * FROM generate_series(1, 10)");
 
         await database.Fence.GuardAsync(writer.Transaction, new TestLease("order:42", 9) { IsLost = true }).ShouldThrowAsync<LockLostException>();
@@ -62,12 +64,12 @@ public sealed class PostgreSqlTests(PostgresServerFixture postgres)
         await using var second = await database.BeginAsync();
         await database.Fence.GuardAsync(first.Transaction, Older);
         var id = ((NpgsqlConnection)second.Connection).ProcessID;
-        var guarded = database.Fence.GuardAsync(second.Transaction, Newer);
+        var pendingGuard = database.Fence.GuardAsync(second.Transaction, Newer);
         await database.WaitUntilBlockedAsync();
 
         await first.Connection.ExecuteAsync("SELECT pg_terminate_backend(@id)", new { id }, first.Transaction);
 
-        await guarded.WithTestTimeout().ShouldThrowAsync<NpgsqlException>();
+        await pendingGuard.WithTestTimeout().ShouldThrowAsync<NpgsqlException>();
         await first.CommitAsync();
         (await database.ReadFencesAsync()).ShouldHaveSingleItem().ShouldStartWith("order:42 3 ");
     }

@@ -16,6 +16,17 @@ public sealed class RoundTripTests(PostgresServerFixture postgres)
 
         // A guard costs one round trip. [Fenced] also verifies its transaction before the commit. An application-managed transaction records the token and
         // checks it, regardless of the number of locks. Each raw query has a separate check, because it might write.
-        counts.Select(count => count.Fenced - count.Plain).ShouldBe([1, 1, 1, 2, 2, 2, 2, 11]);
+        var extraRoundTrips = counts.Select(count => count.Fenced - count.Plain);
+        extraRoundTrips.ShouldBe(
+        [
+            1, // SqlFence
+            1, // SqlFence with three locks and an idle limit
+            1, // GuardAsync in EF Core
+            2, // [Fenced]
+            2, // GuardOwnTransactions with an application-managed transaction
+            2, // A query and a save without a transaction
+            2, // The same under three locks
+            11, // Ten FromSql reads
+        ]);
     }
 }

@@ -39,6 +39,8 @@ public sealed class SqlServerTests
     public void SQL_Server_keys_fit_their_column_and_stay_unique_despite_trailing_spaces()
     {
         var table = SqlTable.ForFences(TableName.Parse("lock_fence"), SqlFenceDialect.SqlServer);
+
+        // The key column holds 450 characters. The names include lengths around that limit, and endings that need escaping.
         string[] ends = ["", " ", "  ", "\\", " \\", "\\ ", "\0", "😀", "\\#"];
         int[] lengths = [1, 383, 384, 447, 448, 449, 450, 1000];
         var names = lengths.SelectMany(
@@ -53,6 +55,7 @@ public sealed class SqlServerTests
     [Fact]
     public void SQL_Server_deadlock_is_a_conflict_even_in_sp_getapplock_but_a_timeout_is_not()
     {
+        // sp_getapplock returns -3 for a deadlock, and another negative status for a timeout. Find the error that the SQL throws for each condition.
         var parsed = new TSql130Parser(initialQuotedIdentifiers: true).Parse(new StringReader(SqlServerDatabase.LockKey("@name")), out _);
         var checks = ((TSqlScript)parsed).Batches.Single().Statements.OfType<IfStatement>().Select(check =>
         {
@@ -65,6 +68,7 @@ public sealed class SqlServerTests
         Database.IsConflict(new ServerError("1205", "Deadlock victim")).ShouldBeTrue();
     }
 
+    // A size of -1 represents MAX.
     [Theory]
     [InlineData(0, 4000, 8000)]
     [InlineData(4000, 4000, 8000)]

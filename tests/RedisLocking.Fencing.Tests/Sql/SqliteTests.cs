@@ -20,6 +20,8 @@ public sealed class SqliteTests
         var connection = (SqliteConnection)await database.OpenAsync();
         connection.DefaultTimeout = 1;
         await using var newer = new Writer(connection, connection.BeginTransaction(deferred: true));
+
+        // The first read starts the deferred transaction, before the older holder writes.
         (await newer.CountAsync()).ShouldBe(0);
         await using var older = await database.BeginAsync();
         await using var limit = await database.Fence.GuardAsync(older.Transaction, Older, TimeSpan.FromMilliseconds(100));

@@ -23,11 +23,11 @@ public abstract class ConcurrencyContract(Driver driver)
         await using var newer = await database.BeginAsync();
         await database.Fence.GuardAsync(older.Transaction, Older).WithTestTimeout();
 
-        var guarded = database.Fence.GuardAsync(newer.Transaction, Newer);
+        var pendingGuard = database.Fence.GuardAsync(newer.Transaction, Newer);
         await database.WaitUntilBlockedAsync();
         await older.WriteAsync(Older);
         await older.CommitAsync();
-        await guarded.WithTestTimeout();
+        await pendingGuard.WithTestTimeout();
 
         (await newer.CountAsync()).ShouldBe(1);
         await newer.WriteAsync(Newer);
@@ -44,12 +44,12 @@ public abstract class ConcurrencyContract(Driver driver)
         await using var newer = await database.BeginAsync();
         await database.Fence.GuardAsync(newer.Transaction, Newer).WithTestTimeout();
 
-        var guarded = database.Fence.GuardAsync(older.Transaction, Older);
+        var pendingGuard = database.Fence.GuardAsync(older.Transaction, Older);
         await database.WaitUntilBlockedAsync();
         await newer.WriteAsync(Newer);
         await newer.CommitAsync();
 
-        await guarded.WithTestTimeout().ShouldThrowAsync<LockLostException>();
+        await pendingGuard.WithTestTimeout().ShouldThrowAsync<LockLostException>();
         (await database.ReadTokensAsync()).ShouldBe([4]);
     }
 
@@ -62,10 +62,10 @@ public abstract class ConcurrencyContract(Driver driver)
         await using var newer = await database.BeginAsync();
         await database.Fence.GuardAsync(newer.Transaction, Newer).WithTestTimeout();
 
-        var guarded = database.Fence.GuardAsync(older.Transaction, Older);
+        var pendingGuard = database.Fence.GuardAsync(older.Transaction, Older);
         await database.WaitUntilBlockedAsync();
         await newer.RollbackAsync();
-        await guarded.WithTestTimeout();
+        await pendingGuard.WithTestTimeout();
 
         await older.WriteAsync(Older);
         await older.CommitAsync();
@@ -80,11 +80,11 @@ public abstract class ConcurrencyContract(Driver driver)
         await using var second = await database.BeginAsync();
         await database.Fence.GuardAsync(first.Transaction, new TestLease("order:42", 5)).WithTestTimeout();
 
-        var guarded = database.Fence.GuardAsync(second.Transaction, new TestLease("order:42", 5));
+        var pendingGuard = database.Fence.GuardAsync(second.Transaction, new TestLease("order:42", 5));
         await database.WaitUntilBlockedAsync();
         await first.CommitAsync();
 
-        await guarded.WithTestTimeout().ShouldThrowAsync<LockLostException>();
+        await pendingGuard.WithTestTimeout().ShouldThrowAsync<LockLostException>();
     }
 
     [Fact]
@@ -95,6 +95,7 @@ public abstract class ConcurrencyContract(Driver driver)
         await database.Fence.GuardAsync(open.Transaction, new TestLease("order:44", 1)).WithTestTimeout();
         await database.ResponseStore.KeepAsync(open.Transaction, new AnswerToKeep("key:2", new(1), Request, Response, Day)).WithTestTimeout();
 
+        // These names sort next to the two locked rows, so a range lock would block them.
         foreach (var name in (string[])["order:42", "order:43", "order:45", "key:1", "key:3"])
         {
             await database.WriteAsync(new TestLease(name, 9));
@@ -112,11 +113,11 @@ public abstract class ConcurrencyContract(Driver driver)
         await using var newer = await database.BeginAsync();
         await database.Fence.GuardAsync(older.Transaction, Older).WithTestTimeout();
 
-        var guarded = database.Fence.GuardAsync(newer.Transaction, new TestLease("order:42", 4) { Parts = [Newer, new TestLease("account:a", 1)] });
+        var pendingGuard = database.Fence.GuardAsync(newer.Transaction, new TestLease("order:42", 4) { Parts = [Newer, new TestLease("account:a", 1)] });
         await database.WaitUntilBlockedAsync();
         await older.WriteAsync(Older);
         await older.CommitAsync();
-        await guarded.WithTestTimeout();
+        await pendingGuard.WithTestTimeout();
 
         (await newer.CountAsync()).ShouldBe(1);
     }
@@ -129,12 +130,12 @@ public abstract class ConcurrencyContract(Driver driver)
         await using var newer = await database.BeginAsync();
         await database.Fence.GuardAsync(older.Transaction, Older);
         using var stop = new CancellationTokenSource();
-        var guarded = database.Fence.GuardAsync(newer.Transaction, Newer, stop.Token);
+        var pendingGuard = database.Fence.GuardAsync(newer.Transaction, Newer, stop.Token);
         await database.WaitUntilBlockedAsync();
 
         await stop.CancelAsync();
 
-        await guarded.WithTestTimeout().ShouldThrowAsync<OperationCanceledException>();
+        await pendingGuard.WithTestTimeout().ShouldThrowAsync<OperationCanceledException>();
         await newer.ContinueAfterFailureAsync(Newer);
         (await database.ReadTokensAsync()).ShouldBeEmpty();
     }

@@ -63,6 +63,8 @@ public abstract class GuardContract(Driver driver)
 
         await database.WriteAsync(new TestLease("order:42", 7, "evicted")).ShouldThrowAsync<LockLostException>();
         await database.WriteAsync(new TestLease("order:42", 10, "next"));
+
+        // A lower token doesn't change the fence row.
         await RaiseAsync(database, 8);
 
         (await database.ReadFencesAsync()).ShouldBe(["order:42 10 next"]);
@@ -83,6 +85,7 @@ public abstract class GuardContract(Driver driver)
     [Fact]
     public async Task Lost_lease_is_rejected_without_accessing_the_database()
     {
+        // The database has no tables, so the guard statement would throw a different exception.
         await using var database = await TestDatabase.CreateAsync(driver, withTables: false);
 
         await database.WriteAsync(new TestLease("order:42", 1) { IsLost = true }).ShouldThrowAsync<LockLostException>();
@@ -119,6 +122,7 @@ public abstract class GuardContract(Driver driver)
         await database.WriteAsync(new TestLease("account:a", 5) { Parts = [a, b] });
         (await database.ReadFencesAsync()).ShouldBe(["account:a 5 a5", "account:b 5 b5"]);
 
+        // The first lock has a newer token, but the second has an older one.
         var late = new TestLease("account:a", 6) { Parts = [new TestLease("account:a", 6), new TestLease("account:b", 4)] };
         (await database.WriteAsync(late).ShouldThrowAsync<LockLostException>()).Name.ShouldBe(b.Name);
         (await database.ReadFencesAsync()).ShouldBe(["account:a 5 a5", "account:b 5 b5"]);

@@ -11,6 +11,7 @@ public abstract class IdleLimitContract(Driver driver)
     private static readonly TestLease Paused = new("order:42", 3);
     private static readonly TimeSpan ShortLimit = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LongLimit = TimeSpan.FromMinutes(5);
+    private static readonly string[] LongLimitSettings = ["5min", "300"]; // As PostgreSQL and MySQL report the limit.
     private static readonly AnswerToKeep Response = new("key", new(3), new byte[1], new byte[1], TimeSpan.FromDays(1));
 
     [Fact]
@@ -38,7 +39,8 @@ public abstract class IdleLimitContract(Driver driver)
 
         var record = await database.ResponseStore.BeginAsync("key", new(4), Response.Request, Response.KeepFor).WithTestTimeout();
 
-        (record.Token.Value, record.Answer.HasValue).ShouldBe((4, false));
+        record.Token.Value.ShouldBe(4);
+        record.Answer.HasValue.ShouldBeFalse();
         (await Record.ExceptionAsync(paused.CommitAsync)).ShouldNotBeNull();
     }
 
@@ -50,7 +52,7 @@ public abstract class IdleLimitContract(Driver driver)
     {
         await using var database = await TestDatabase.CreateWithFenceRowAsync(driver);
         await using var writer = await database.BeginAsync();
-        var before = await ReadIdleLimitAsync(writer);
+        var originalLimit = await ReadIdleLimitAsync(writer);
 
         if (outcome == "rejected")
         {
@@ -59,45 +61,46 @@ public abstract class IdleLimitContract(Driver driver)
         else
         {
             // The limits are disposed in the order in which they were set, rather than in reverse order.
-            await using var second = await GuardAndKeepAsync();
+            await using var responseLimit = await GuardAndKeepAsync();
         }
 
         await writer.Transaction.DisposeAsync();
-        (await writer.Connection.ExecuteScalarAsync<string>(driver.ReadIdleLimitSql)).ShouldBe(before);
+        (await writer.Connection.ExecuteScalarAsync<string>(driver.ReadIdleLimitSql)).ShouldBe(originalLimit);
 
         async Task<IAsyncDisposable> GuardAndKeepAsync()
         {
-            await using var first = await database.Fence.GuardAsync(writer.Transaction, Paused, 2 * LongLimit);
-            var second = await database.ResponseStore.KeepAsync(writer.Transaction, Response, LongLimit);
-            (await ReadIdleLimitAsync(writer)).ShouldBeOneOf("5min", "300");
+            await using var guardLimit = await database.Fence.GuardAsync(writer.Transaction, Paused, 2 * LongLimit);
+            var responseLimit = await database.ResponseStore.KeepAsync(writer.Transaction, Response, LongLimit);
+            (await ReadIdleLimitAsync(writer)).ShouldBeOneOf(LongLimitSettings);
             if (outcome == "committed")
                 await writer.CommitAsync();
-            return second;
+            return responseLimit;
         }
     }
 
+    // The fence row has token 2, so token 1 is rejected and token 3 is accepted.
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
     public async Task TransactionScope_leaves_no_idle_limit_on_the_pooled_connection(long token)
     {
         await using var database = await TestDatabase.CreateWithFenceRowAsync(driver);
-        string? before;
+        string? originalLimit;
         using (var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
         {
             await using var connection = await database.OpenAsync();
-            before = await connection.ExecuteScalarAsync<string>(driver.ReadIdleLimitSql);
+            originalLimit = await connection.ExecuteScalarAsync<string>(driver.ReadIdleLimitSql);
             var failure = await Record.ExceptionAsync(async () =>
             {
                 await using var limit = await database.Fence.GuardAsync(connection, new TestLease("order:42", token), LongLimit);
-                (await connection.ExecuteScalarAsync<string>(driver.ReadIdleLimitSql)).ShouldBeOneOf("5min", "300");
+                (await connection.ExecuteScalarAsync<string>(driver.ReadIdleLimitSql)).ShouldBeOneOf(LongLimitSettings);
                 scope.Complete();
             });
             (failure?.GetType()).ShouldBe(token == 1 ? typeof(LockLostException) : null);
         }
 
         await using var next = await database.OpenAsync();
-        (await next.ExecuteScalarAsync<string>(driver.ReadIdleLimitSql)).ShouldBe(before);
+        (await next.ExecuteScalarAsync<string>(driver.ReadIdleLimitSql)).ShouldBe(originalLimit);
     }
 
     [Fact]
@@ -105,14 +108,17 @@ public abstract class IdleLimitContract(Driver driver)
     {
         await using var database = await TestDatabase.CreateAsync(driver);
         await using var writer = await database.BeginAsync();
-        var before = await ReadIdleLimitAsync(writer);
+        var originalLimit = await ReadIdleLimitAsync(writer);
         await database.Fence.GuardAsync(writer.Transaction, Paused);
-        (await ReadIdleLimitAsync(writer)).ShouldBe(before);
+        (await ReadIdleLimitAsync(writer)).ShouldBe(originalLimit);
 
+        // Set a limit of one minute on the connection, which is stricter than the 24 hours that the guard requests.
         await writer.Connection.ExecuteAsync(driver.SetIdleLimitSql, transaction: writer.Transaction);
         await using var limit = await database.Fence.GuardAsync(writer.Transaction, Paused, TimeSpan.FromHours(24));
 
         (await ReadIdleLimitAsync(writer)).ShouldBeOneOf("1min", "60");
+
+        // A limit outside of the valid range is rejected.
         (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => database.Fence.GuardAsync(writer.Transaction, Paused, TimeSpan.Zero)))
             .Message.ShouldContain("100 ms to 24 h");
     }

@@ -44,12 +44,15 @@ public abstract class MySqlContract(Driver driver)
     public async Task Responses_are_stored_and_removed_with_autocommit_turned_off()
     {
         await using var database = await TestDatabase.CreateAsync(driver);
+
+        // The setting remains on the pooled connection, which the store then uses.
         await database.ExecuteAsync("SET autocommit = 0");
 
         await database.ResponseStore.BeginAsync("ended", new(1), new byte[1], -TimeSpan.FromDays(1));
         await database.ResponseStore.BeginAsync("lasts", new(1), new byte[1], TimeSpan.FromDays(1));
         (await database.ResponseStore.RemoveOldRowsAsync()).ShouldBe(1);
 
+        // Verify that autocommit is still off, and that another connection sees the result.
         await using var pooled = await database.OpenAsync();
         (await pooled.ExecuteScalarAsync<int>("SELECT @@autocommit")).ShouldBe(0);
         (await database.CountAsync("idempotent_answers")).ShouldBe(1);

@@ -72,10 +72,12 @@ public abstract class ScopeContract(Driver driver)
         {
             await database.Fence.GuardAsync(connection, Stale).ShouldThrowAsync<LockLostException>();
 
+            // Dapper reopens the connection for each write, and every attempt must fail.
             (await Record.ExceptionAsync(() => Writer.WriteAsync(connection, Stale))).ShouldNotBeNull();
             (await Record.ExceptionAsync(() => Writer.WriteAsync(connection, Stale))).ShouldNotBeNull();
         }
 
+        // After the scope, the connection is usable again.
         await Writer.WriteAsync(connection, Latest);
         (await database.ReadTokensAsync()).ShouldBe([3]);
     }
@@ -91,6 +93,7 @@ public abstract class ScopeContract(Driver driver)
             await Writer.WriteAsync(connection, Latest);
         }
 
+        // The scope wasn't completed, so an enlisted write is rolled back.
         (await database.ReadTokensAsync()).ShouldBeEmpty();
     }
 
@@ -100,12 +103,12 @@ public abstract class ScopeContract(Driver driver)
         await using var database = await TestDatabase.CreateWithFenceRowAsync(driver);
         await using var writer = await database.BeginAsync();
         await database.Fence.GuardAsync(writer.Transaction, Latest);
-        var guarded = GuardInScopeAsync(database, new TestLease("order:42", 4));
+        var pendingGuard = GuardInScopeAsync(database, new TestLease("order:42", 4));
         await database.WaitUntilBlockedAsync();
 
         await writer.CommitAsync();
 
-        await guarded.WithTestTimeout();
+        await pendingGuard.WithTestTimeout();
         (await database.ReadFencesAsync()).ShouldHaveSingleItem().ShouldStartWith("order:42 4 ");
     }
 

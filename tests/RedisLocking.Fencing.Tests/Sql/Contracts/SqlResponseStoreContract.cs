@@ -26,7 +26,8 @@ public abstract class SqlResponseStoreContract(Driver driver)
 
         await WriteAsync(database, token: 5, commits: true);
         var record = await store.BeginAsync(Name, new(6), Request, Day);
-        (record.Token.Value, record.IsOf(Request)).ShouldBe((5, true));
+        record.Token.Value.ShouldBe(5);
+        record.IsOf(Request).ShouldBeTrue();
         record.Answer!.Value.ToArray().ShouldBe(Response);
         (await database.ReadTokensAsync()).ShouldBe([5]);
     }
@@ -55,23 +56,31 @@ public abstract class SqlResponseStoreContract(Driver driver)
         (await store.KeepAsync(new AnswerToKeep(Name, new(5), Request, Response, Day))).ShouldBeTrue();
 
         (await store.BeginAsync(Name, new(6), OtherRequest, Day)).IsOf(Request).ShouldBeTrue();
+
+        // Expire the record.
         await database.ExecuteAsync($"UPDATE idempotent_answers SET ends_at = {driver.DaysAgo(1)}");
 
         (await store.FindAsync(Name)).ShouldBeNull();
         var record = await store.BeginAsync(Name, new(7), OtherRequest, Day);
-        (record.Token.Value, record.IsOf(OtherRequest), record.Answer.HasValue).ShouldBe((7, true, false));
+        record.Token.Value.ShouldBe(7);
+        record.IsOf(OtherRequest).ShouldBeTrue();
+        record.Answer.HasValue.ShouldBeFalse();
     }
 
     [Fact]
     public async Task Pending_record_is_taken_over_only_by_the_same_request_with_a_newer_token()
     {
+        // Tokens of this size, just below 2^53, must be compared without a loss of precision.
         const long Token = 9_007_199_254_740_990;
         await using var database = await TestDatabase.CreateAsync(driver);
         var store = database.ResponseStore;
         await store.BeginAsync(Name, new(Token), Request, Day);
 
+        // Neither an older token nor a different request takes over the record.
         (await store.BeginAsync(Name, new(Token - 1), Request, Day)).Token.Value.ShouldBe(Token);
         (await store.BeginAsync(Name, new(Token + 1), (byte[])[.. Request, 0], Day)).Token.Value.ShouldBe(Token);
+
+        // The same request with a newer token does.
         (await store.BeginAsync(Name, new(Token + 1), Request, Day)).Token.Value.ShouldBe(Token + 1);
         (await store.FindAsync(Name)).ShouldNotBeNull().Token.Value.ShouldBe(Token + 1);
     }

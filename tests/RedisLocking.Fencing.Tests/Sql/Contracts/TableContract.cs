@@ -14,16 +14,16 @@ public abstract class TableContract(Driver driver)
     public async Task EnsureTableAsync_is_safe_to_call_concurrently_and_preserves_existing_rows()
     {
         await using var database = await TestDatabase.CreateAsync(driver, withTables: false);
-        await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(StartAsync))).WithTestTimeout();
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(EnsureTablesAsync))).WithTestTimeout();
         await database.GuardAsync(Lease);
         await database.ResponseStore.BeginAsync("key", new(1), new byte[1], Day);
 
-        await StartAsync();
+        await EnsureTablesAsync();
 
         (await database.ReadFencesAsync()).ShouldBe(["order:42 1 first"]);
         (await database.ResponseStore.FindAsync("key")).ShouldNotBeNull();
 
-        async Task StartAsync()
+        async Task EnsureTablesAsync()
         {
             await using var connection = await database.OpenAsync();
             await database.Fence.EnsureTableAsync(connection);
@@ -55,11 +55,11 @@ public abstract class TableContract(Driver driver)
         if (exists)
             await database.ExecuteAsync("CREATE TABLE lock_fence (other int); CREATE TABLE idempotent_answers (other int)");
 
-        var fence = await database.WriteAsync(Lease).ShouldThrowAsync<InvalidOperationException>();
+        var fenceFailure = await database.WriteAsync(Lease).ShouldThrowAsync<InvalidOperationException>();
         var storeFailure = await database.ResponseStore.FindAsync("key").AsTask().ShouldThrowAsync<InvalidOperationException>();
 
-        fence.Message.ShouldStartWith("'lock_fence' is not a fence table of this database. Create it with SqlFence.EnsureTableAsync");
-        fence.InnerException.ShouldBeAssignableTo<DbException>();
+        fenceFailure.Message.ShouldStartWith("'lock_fence' is not a fence table of this database. Create it with SqlFence.EnsureTableAsync");
+        fenceFailure.InnerException.ShouldBeAssignableTo<DbException>();
         storeFailure.Message.ShouldContain("SqlAnswerStore.EnsureTableAsync");
         await database.ResponseStore.RemoveOldRowsAsync().ShouldThrowAsync<InvalidOperationException>();
     }
@@ -91,6 +91,8 @@ public abstract class TableContract(Driver driver)
     {
         const string Numbers = "(SELECT a.token * 50 + b.token AS n FROM writes AS a, writes AS b) AS numbers";
         await using var database = await TestDatabase.CreateAsync(driver);
+
+        // Join 50 numbers with themselves to generate 2,500 fence rows. Every tenth row is 29 days old, and the others are 31 days old.
         await database.ExecuteAsync($"INSERT INTO writes (token) VALUES {string.Join(", ", Enumerable.Range(0, 50).Select(number => $"({number})"))}");
         await database.ExecuteAsync(
             "INSERT INTO lock_fence SELECT concat('lock:', n), 1, 'x', "
@@ -118,6 +120,8 @@ public abstract class TableContract(Driver driver)
         await database.GuardAsync(Lease);
 
         (await database.Fence.RemoveOldRowsAsync(connection, 2 * Day)).ShouldBe(0);
+
+        // An age below two days is rejected.
         (await Should.ThrowAsync<ArgumentOutOfRangeException>(() => database.Fence.RemoveOldRowsAsync(connection, Day))).ParamName.ShouldBe("olderThan");
     }
 }
