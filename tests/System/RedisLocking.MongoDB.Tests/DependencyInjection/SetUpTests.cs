@@ -14,11 +14,11 @@ public sealed class SetUpTests(MongoFixture mongo)
     public async Task MongoDB_response_store_is_used_in_any_registration_order()
     {
         var database = mongo.NewDatabase();
-        await using var before = new ServiceCollection().AddMongoFencing(_ => database).AddInMemoryLocking().BuildServiceProvider();
-        await using var after = new ServiceCollection().AddInMemoryLocking().AddMongoFencing().AddSingleton(database).BuildServiceProvider();
+        await using var fencingFirst = new ServiceCollection().AddMongoFencing(_ => database).AddInMemoryLocking().BuildServiceProvider();
+        await using var fencingLast = new ServiceCollection().AddInMemoryLocking().AddMongoFencing().AddSingleton(database).BuildServiceProvider();
 
-        before.GetRequiredService<IAnswerStore>().ShouldBeSameAs(before.GetRequiredService<MongoAnswerStore>());
-        after.GetRequiredService<IAnswerStore>().ShouldBeSameAs(after.GetRequiredService<MongoAnswerStore>());
+        fencingFirst.GetRequiredService<IAnswerStore>().ShouldBeSameAs(fencingFirst.GetRequiredService<MongoAnswerStore>());
+        fencingLast.GetRequiredService<IAnswerStore>().ShouldBeSameAs(fencingLast.GetRequiredService<MongoAnswerStore>());
     }
 
     [Fact]
@@ -58,6 +58,8 @@ public sealed class SetUpTests(MongoFixture mongo)
     public async Task Guard_on_a_server_without_transactions_reports_the_remedy_and_writes_nothing()
     {
         await using var network = TcpProxy.Start(mongo.StandalonePort);
+
+        // Delay the server's replies, so that the transaction starts before the discovery.
         network.HoldReplies();
         var client = mongo.ConnectToStandalone(settings => settings.Server = new MongoServerAddress("127.0.0.1", network.Port));
         var shop = new Shop(mongo.NewDatabase(client));

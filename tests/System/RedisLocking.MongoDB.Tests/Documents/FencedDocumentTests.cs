@@ -24,10 +24,12 @@ public sealed class FencedDocumentTests(MongoFixture mongo)
         var first = new TestLease(Lock, 5);
         var options = isUpsert ? Upsert : null;
 
+        // A lease can write repeatedly, and a newer lease can write after it.
         await SellAsync(first, options);
         await SellAsync(first, options);
         (await SellAsync(new TestLease(Lock, 6), options)).MatchedCount.ShouldBe(1);
 
+        // The older lease, another lease with the same token, and a lease that is known to be lost are all rejected.
         (await SellAsync(first, options).ShouldThrowAsync<LockLostException>()).Message.ShouldContain("'products'");
         await SellAsync(new TestLease(Lock, 6), options).ShouldThrowAsync<LockLostException>();
         await SellAsync(new TestLease(Lock, 7) { IsLost = true }, options).ShouldThrowAsync<LockLostException>();
@@ -39,13 +41,19 @@ public sealed class FencedDocumentTests(MongoFixture mongo)
     {
         var earlier = new TestLease(Lock, 5);
         var later = new TestLease(Lock, 6);
+
+        // The document doesn't exist yet.
         (await SellAsync(later)).MatchedCount.ShouldBe(0);
         (await _products.FindFencedAsync(later, product => product.Id == 1)).ShouldBeNull();
+
+        // Sell the only item, so that the condition on the stock no longer matches.
         await _products.InsertOneAsync(new Product(1, 1));
         await SellAsync(later);
 
         (await _products.UpdateFencedAsync(later, product => product.Id == 1 && product.Stock > 0, Sell)).MatchedCount.ShouldBe(0);
         await _products.UpdateFencedAsync(earlier, product => product.Id == 1 && product.Stock > 0, Sell).ShouldThrowAsync<LockLostException>();
+
+        // An upsert without a match attempts an insert, which fails because the ID exists.
         await _products.UpdateFencedAsync(later, product => product.Id == 1 && product.Stock > 0, Sell, Upsert).ShouldThrowAsync<MongoWriteException>();
     }
 
@@ -92,13 +100,15 @@ public sealed class FencedDocumentTests(MongoFixture mongo)
     {
         await _products.InsertOneAsync(new Product(1, 10));
         var restock = BsonDocument.Parse("{ $set: { Stock: 20 } }");
-        var twice = Builders<Product>.Update.Pipeline(new[] { BsonDocument.Parse("{ $set: { Stock: { $multiply: ['$Stock', 2] } } }") });
+        var doubleStock = Builders<Product>.Update.Pipeline(new[] { BsonDocument.Parse("{ $set: { Stock: { $multiply: ['$Stock', 2] } } }") });
 
         await _products.UpdateFencedAsync(new TestLease(Lock, 5), "{ _id: 1 }", restock);
-        await _products.UpdateFencedAsync(new TestLease(Lock, 7, "$id"), "{ _id: 1 }", twice);
+        await _products.UpdateFencedAsync(new TestLease(Lock, 7, "$id"), "{ _id: 1 }", doubleStock);
 
         await SellAsync(new TestLease(Lock, 6)).ShouldThrowAsync<LockLostException>();
         (await SellAsync(new TestLease(Lock, 7, "$id"))).MatchedCount.ShouldBe(1);
+
+        // The stock was set to 20, doubled, and then decremented once.
         (await ReadAllAsync()).ShouldBe([new Product(1, 39)]);
         restock.ShouldBe(BsonDocument.Parse("{ $set: { Stock: 20 } }"));
     }

@@ -11,6 +11,8 @@ public sealed class GuardTests(MongoFixture mongo)
     public async Task Lease_can_write_until_a_newer_one_has_written()
     {
         var shop = await Shop.CreateAsync(mongo);
+
+        // These tokens, just below 2^53, must be compared without a loss of precision.
         var first = new TestLease(Shop.Order, 9_007_199_254_740_990);
         var second = new TestLease(Shop.Order, 9_007_199_254_740_991);
 
@@ -37,6 +39,7 @@ public sealed class GuardTests(MongoFixture mongo)
         var shop = await Shop.CreateAsync(mongo);
         string[] names = ["anna", "Anna", "anna ", "ánna", "anna\0", "anna\0b", "$token", "$$ROOT", "a.b", new('x', LockName.MaxBytes)];
 
+        // The tokens decrease, so a name that shared the fence of a previous name would be rejected.
         for (var index = 0; index < names.Length; index++)
             await shop.WriteAsync(new TestLease(names[index], 100 - index));
 
@@ -53,6 +56,7 @@ public sealed class GuardTests(MongoFixture mongo)
 
         (await shop.WriteAsync(both).ShouldThrowAsync<LockLostException>()).Message.ShouldContain("lock 'b'");
 
+        // The rejected lease recorded nothing for lock "a", so a lower token is still accepted.
         await shop.WriteAsync(new TestLease("a", 1));
         (await shop.ReadTokensAsync()).ShouldBe([1, 6]);
     }
@@ -78,17 +82,19 @@ public sealed class GuardTests(MongoFixture mongo)
     public async Task Transaction_that_read_before_a_previous_commit_is_retried()
     {
         var shop = await Shop.CreateAsync(mongo);
-        var seen = new List<long>();
+        var countPerAttempt = new List<long>();
 
         await shop.InTransactionAsync(async session =>
         {
-            seen.Add(await shop.Writes.CountDocumentsAsync(session, "{}"));
-            if (seen.Count == 1)
+            countPerAttempt.Add(await shop.Writes.CountDocumentsAsync(session, "{}"));
+
+            // In the first attempt, the previous holder commits after this transaction has read.
+            if (countPerAttempt.Count == 1)
                 await shop.WriteAsync(new TestLease(Shop.Order, 5));
             await shop.Fence.GuardAsync(session, new TestLease(Shop.Order, 6));
         });
 
-        seen.ShouldBe([0, 1]);
+        countPerAttempt.ShouldBe([0, 1]);
     }
 
     [Fact]

@@ -36,7 +36,8 @@ public sealed class PausedHolderTests(MongoFixture mongo)
 
         var record = await shop.WithClient(mongo.Connect()).ResponseStore.BeginAsync(Shop.Order, new(6), Request, Day).WithTestTimeout();
 
-        (record.Token.Value, record.Answer.HasValue).ShouldBe((6, false));
+        record.Token.Value.ShouldBe(6);
+        record.Answer.HasValue.ShouldBeFalse();
         await paused.CommitTransactionAsync().ShouldThrowAsync<MongoCommandException>();
         (await shop.ReadTokensAsync()).ShouldBeEmpty();
     }
@@ -54,6 +55,7 @@ public sealed class PausedHolderTests(MongoFixture mongo)
             await earlier.AbortTransactionAsync();
         }
 
+        // The paused holder's transaction is still open, and the next holder can still find and abort it.
         await shop.RecordAsync(paused, 6);
         await shop.WriteAsync(new TestLease(Shop.Order, 7));
 
@@ -66,10 +68,13 @@ public sealed class PausedHolderTests(MongoFixture mongo)
         var shop = await Shop.CreateAsync(mongo);
         using var reused = await shop.BeginAsync(new TestLease(Shop.Order, 4));
         await reused.CommitTransactionAsync();
+
+        // The session starts an unrelated transaction, without a guard.
         reused.StartTransaction();
         await shop.RecordAsync(reused, 100);
         using var paused = await shop.BeginAsync(new TestLease(Shop.Order, 5));
 
+        // This holder aborts the transactions with older tokens, which must not include the unrelated one.
         await shop.WriteAsync(new TestLease(Shop.Order, 6));
 
         await reused.CommitTransactionAsync();
@@ -81,6 +86,8 @@ public sealed class PausedHolderTests(MongoFixture mongo)
     {
         var shop = await Shop.CreateAsync(mongo);
         using var paused = await shop.BeginAsync(new TestLease(Shop.Order, 5));
+
+        // MongoDB lets only the same database user abort a transaction.
         var other = shop.WithClient(mongo.Connect("other"));
         var next = new TestLease(Shop.Order, 6);
 

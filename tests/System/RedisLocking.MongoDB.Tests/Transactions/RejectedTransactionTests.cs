@@ -21,6 +21,7 @@ public sealed class RejectedTransactionTests(MongoFixture mongo)
 
         await AssertGuardFailsAsync(shop, session, failure);
 
+        // Every later write fails, and not only the first.
         await shop.RecordAsync(session, 2).ShouldThrowAsync<MongoException>();
         await shop.RecordAsync(session, 3).ShouldThrowAsync<MongoException>();
         await session.CommitTransactionAsync().ShouldThrowAsync<MongoException>();

@@ -59,7 +59,9 @@ public sealed class ComposeFileTests(RedisServerFixture redis, PostgresServerFix
 
         service.Environment.ShouldBe(new Dictionary<string, string> { ["Redis__ConnectionString"] = "redis:6379", ["Service__AllowAnonymous"] = "true" });
         service.Ports.ShouldAllBe(port => port.StartsWith("127.0.0.1:", StringComparison.Ordinal));
-        (service.ReadOnly, service.CapDrop.Single(), service.SecurityOpt.Single()).ShouldBe((true, "ALL", "no-new-privileges:true"));
+        service.ReadOnly.ShouldBeTrue();
+        service.CapDrop.Single().ShouldBe("ALL");
+        service.SecurityOpt.Single().ShouldBe("no-new-privileges:true");
         service.DependsOn.Keys.ShouldBe(["redis"]);
     }
 
@@ -76,6 +78,7 @@ public sealed class ComposeFileTests(RedisServerFixture redis, PostgresServerFix
             database => database["POSTGRES_PASSWORD"].ShouldBe(users.Password));
         settings["ConnectionStrings:Redis"].ShouldBe("redis:6379");
 
+        // Start the API with the same setting names, but with the connection strings of the test servers.
         await using var api = Start<RegisterUser>(settings.ToDictionary(setting => setting.Key, setting => setting.Key switch
         {
             "ConnectionStrings:Redis" => redis.Server.ConnectionString,
@@ -86,8 +89,9 @@ public sealed class ComposeFileTests(RedisServerFixture redis, PostgresServerFix
         api.Services.GetRequiredService<ILockProvider>().ShouldBeOfType<RedisLockProvider>();
         api.Services.GetRequiredService<IUserStore>().ShouldBeOfType<PostgresUserStore>();
         api.Services.GetRequiredService<IPoints>().ShouldBeOfType<PointsServiceClient>();
-        var points = api.Services.GetRequiredService<IHttpClientFactory>().CreateClient(nameof(IPoints)).BaseAddress!;
-        (points.Host, points.Port).ShouldBe(("points", 8080));
+        var pointsAddress = api.Services.GetRequiredService<IHttpClientFactory>().CreateClient(nameof(IPoints)).BaseAddress!;
+        pointsAddress.Host.ShouldBe("points");
+        pointsAddress.Port.ShouldBe(8080);
     }
 
     [Fact]
@@ -99,6 +103,8 @@ public sealed class ComposeFileTests(RedisServerFixture redis, PostgresServerFix
         await using var service = Start<PointsTotal>(new Dictionary<string, string> { ["ConnectionStrings:Redis"] = redis.Server.ConnectionString });
         using var http = service.CreateClient();
         using var response = await http.PutAsJsonAsync($"points/{Guid.NewGuid()}", new { points = 100 });
+
+        // The points were stored in the configured Redis server.
         (await redis.Server.CliAsync("HLEN", $"{_keySpace}:points")).Number.ShouldBe(1);
     }
 

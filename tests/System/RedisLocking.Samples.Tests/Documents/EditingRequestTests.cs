@@ -25,6 +25,7 @@ public sealed class EditingRequestTests : IAsyncLifetime
             (await _api.GetStatusAsync("ann", HttpMethod.Post, "documents/1/cancel", new { handle })).ShouldBe(HttpStatusCode.BadRequest);
         }
 
+        // The valid handle still works.
         (await _api.GetStatusAsync("ann", HttpMethod.Post, "documents/1/heartbeat", new { handle = _handle })).ShouldBe(HttpStatusCode.NoContent);
     }
 
@@ -58,6 +59,8 @@ public sealed class EditingRequestTests : IAsyncLifetime
     public async Task Editing_a_missing_document_returns_404_and_leaves_it_unlocked()
     {
         (await _api.GetStatusAsync("ann", HttpMethod.Post, "documents/99/edit")).ShouldBe(HttpStatusCode.NotFound);
+
+        // Bob would get 409 if the first request had left the lock held.
         (await _api.GetStatusAsync("bob", HttpMethod.Post, "documents/99/edit")).ShouldBe(HttpStatusCode.NotFound);
     }
 

@@ -15,6 +15,8 @@ public sealed class MainJobTests(RedisServerFixture redis)
         error.ShouldBe("");
         var result = JsonSerializer.Deserialize<JsonElement>(output);
         ShouldRegisterEachUserOnce(result, "Redis", servers: 3, users: 3, requests: 120);
+
+        // Without the lock, the sample stores duplicates: more than three users, with 100 points each.
         result.GetProperty("withoutLock").GetProperty("usersStored").GetInt32().ShouldBeGreaterThan(3);
         result.GetProperty("withoutLock").GetProperty("pointsGranted").GetInt32().ShouldBeGreaterThan(300);
         exitCode.ShouldBe(0);
@@ -34,6 +36,8 @@ public sealed class MainJobTests(RedisServerFixture redis)
     public async Task Two_hundred_identical_requests_through_two_processes_register_once_and_leave_nothing_in_redis()
     {
         await using var server = await RedisServer.StartAsync();
+
+        // The sample must not remove a key that it didn't create.
         await server.CliAsync("SET", "unrelated", "else");
 
         var (exitCode, output, _) = await MainJob.RunAsync(["--json", "--users", "1", "--requests", "200", "--redis", server.Endpoint]);

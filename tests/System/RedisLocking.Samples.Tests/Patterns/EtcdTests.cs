@@ -12,7 +12,7 @@ public sealed class EtcdTests(RedisServerFixture redis) : PatternTest(redis)
         await StoreA.PutAsync("ready", true);
         await StoreA.PutAsync("limits", new Limits(10, ["ann"]));
 
-        var neverChanged = await StoreB.Txn()
+        var result = await StoreB.Txn()
             .If(
                 Compare.ChangeCount("ready").Equal(1),
                 Compare.Value("ready").Equal(true),
@@ -20,7 +20,7 @@ public sealed class EtcdTests(RedisServerFixture redis) : PatternTest(redis)
                 Compare.Absent("paused"))
             .CommitAsync();
 
-        neverChanged.Succeeded.ShouldBeTrue();
+        result.Succeeded.ShouldBeTrue();
     }
 
     [Fact]
@@ -32,9 +32,11 @@ public sealed class EtcdTests(RedisServerFixture redis) : PatternTest(redis)
 
         await session.CloseAsync();
 
-        await using var next = await LocksB.Election("billing").CampaignAsync("server-b");
-        await using var free = await LocksB.Mutex("report").AcquireAsync(TimeSpan.Zero);
-        (mutex.Lost.IsCancellationRequested, leader.Lost.IsCancellationRequested).ShouldBe((true, true));
+        // Another instance can now become the leader and acquire the mutex.
+        await using var nextLeader = await LocksB.Election("billing").CampaignAsync("server-b");
+        await using var nextHolder = await LocksB.Mutex("report").AcquireAsync(TimeSpan.Zero);
+        mutex.Lost.IsCancellationRequested.ShouldBeTrue();
+        leader.Lost.IsCancellationRequested.ShouldBeTrue();
     }
 
     [Fact]

@@ -20,24 +20,24 @@ public sealed class DeletedLockTests(RedisServerFixture redis)
     [Fact]
     public async Task Redis_rejects_a_write_after_the_lock_is_deleted_when_fencing_is_enabled()
     {
-        var (late, other, users) = await RegisterOnBothAsync(useFence: true);
+        var (late, other, userCount) = await RegisterOnBothAsync(useFence: true);
 
         other.ShouldBe(HttpStatusCode.Created);
         late.ShouldBe(HttpStatusCode.ServiceUnavailable);
-        users.ShouldBe(1);
+        userCount.ShouldBe(1);
     }
 
     [Fact]
     public async Task Deleted_lock_causes_a_duplicate_user_when_fencing_is_disabled()
     {
-        var (late, other, users) = await RegisterOnBothAsync(useFence: false);
+        var (late, other, userCount) = await RegisterOnBothAsync(useFence: false);
 
         other.ShouldBe(HttpStatusCode.Created);
         late.ShouldBe(HttpStatusCode.Created);
-        users.ShouldBe(2);
+        userCount.ShouldBe(2);
     }
 
-    private async Task<(HttpStatusCode Late, HttpStatusCode Other, int Users)> RegisterOnBothAsync(bool useFence)
+    private async Task<(HttpStatusCode Late, HttpStatusCode Other, int UserCount)> RegisterOnBothAsync(bool useFence)
     {
         await using var a = Start(useFence, services => services.AddSingleton<IUserStore>(
             provider => new PausingUserStore(ActivatorUtilities.CreateInstance<RedisUserStore>(provider), _hasChecked, _mayStore.Task)));
@@ -45,7 +45,10 @@ public sealed class DeletedLockTests(RedisServerFixture redis)
 
         var late = a.RegisterAsync("Ada");
         await _hasChecked.Task.WithTestTimeout();
-        (await redis.Server.CliAsync("DEL", $"{_keySpace}:locks:{{register:ada}}")).Number.ShouldBe(1);
+
+        // Delete the lock while the first instance is between its check and its write.
+        var deleted = await redis.Server.CliAsync("DEL", $"{_keySpace}:locks:{{register:ada}}");
+        deleted.Number.ShouldBe(1);
         using var other = await b.RegisterAsync("Ada");
         _mayStore.SetResult();
 

@@ -35,6 +35,8 @@ public sealed class PausedServerTests(RedisServerFixture redis, PostgresServerFi
         paused.ShouldBe(HttpStatusCode.ServiceUnavailable);
         (await ExecuteScalarAsync<long>("SELECT count(*) FROM users")).ShouldBe(1);
         await Eventually.BecomesTrueAsync(async () => await ExecuteScalarAsync<long>("SELECT count(*) FROM points_unsent") == 0, "the points are sent");
+
+        // The welcome points were granted once.
         (await redis.Server.CliAsync("HVALS", $"{_keySpace}:points")).Texts.ShouldBe(["100"]);
     }
 

@@ -35,6 +35,8 @@ public abstract class RegistrationContract : IAsyncDisposable
         var registration = (await response.Content.ReadFromJsonAsync<RegistrationResponse>())!;
         registration.UserName.ShouldBe("Ada");
         registration.Points.ShouldBe(100);
+
+        // The ID is a version 7 UUID.
         registration.Id.Version.ShouldBe(7);
         registration.SessionId.Length.ShouldBe(32);
         (await Api.FindUsersAsync("ada")).ShouldHaveSingleItem().Id.ShouldBe(registration.Id);
@@ -47,6 +49,8 @@ public abstract class RegistrationContract : IAsyncDisposable
     {
         using var first = await SendAsync("Ada");
         using var retry = await SendAsync("Ada");
+
+        // The same key with another body is rejected.
         using var other = await SendAsync("Grace");
 
         first.StatusCode.ShouldBe(HttpStatusCode.Created);
@@ -96,8 +100,10 @@ public abstract class RegistrationContract : IAsyncDisposable
 
         response.StatusCode.ShouldBe(HttpStatusCode.Created);
         (await Api.FindUsersAsync(name)).ShouldHaveSingleItem().UserName.ShouldBe(name);
-        await using var free = await Api.Locks.Mutex(LockName.Format($"register:{name.ToLowerInvariant()}")).TryAcquireAsync();
-        free.ShouldNotBeNull();
+
+        // The registration has released its lock.
+        await using var lease = await Api.Locks.Mutex(LockName.Format($"register:{name.ToLowerInvariant()}")).TryAcquireAsync();
+        lease.ShouldNotBeNull();
     }
 
     [Fact]

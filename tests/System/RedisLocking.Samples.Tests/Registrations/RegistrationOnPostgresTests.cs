@@ -9,6 +9,9 @@ namespace RedisLocking.Samples.Tests;
 /// <summary>Runs the contract with locks in Redis and users in PostgreSQL. Each test has a dedicated schema.</summary>
 public sealed class RegistrationOnPostgresTests(RedisServerFixture redis, PostgresServerFixture postgres) : RegistrationContract
 {
+    // The advisory lock that PostgresTables acquires before it creates the tables.
+    private const int TableCreationLockId = 4711;
+
     private readonly string _keySpace = $"registrations-{Guid.NewGuid():N}";
     private string? _usersConnectionString;
 
@@ -30,7 +33,7 @@ public sealed class RegistrationOnPostgresTests(RedisServerFixture redis, Postgr
         await using var database = await PostgresServer.StartAsync();
         await using var connection = new NpgsqlConnection(database.ConnectionString);
         await connection.OpenAsync();
-        await ExecuteAsync(connection, $"CREATE SCHEMA {schema}; SELECT pg_advisory_lock(4711)"); // Table creation waits for this lock.
+        await ExecuteAsync(connection, $"CREATE SCHEMA {schema}; SELECT pg_advisory_lock({TableCreationLockId})");
         var starting = ApiProcess.StartAsync<RegisterUser>(CreateSettings($"{database.ConnectionString};Search Path={schema}"));
         await Eventually.BecomesTrueAsync(
             async () => await ExecuteAsync(connection, "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted") is 1L,
@@ -38,7 +41,7 @@ public sealed class RegistrationOnPostgresTests(RedisServerFixture redis, Postgr
 
         // Wait for twice the interval at which the API polls for unsent points.
         await Task.Delay(TimeSpan.FromSeconds(2));
-        await ExecuteAsync(connection, "SELECT pg_advisory_unlock(4711)");
+        await ExecuteAsync(connection, $"SELECT pg_advisory_unlock({TableCreationLockId})");
 
         await using var api = await starting;
         using var response = await api.Http.PostAsJsonAsync("users", new { userName = "Ada" });
@@ -56,6 +59,8 @@ public sealed class RegistrationOnPostgresTests(RedisServerFixture redis, Postgr
 
         using var response = await api.RegisterAsync("after");
         response.StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
+
+        // Apart from stored responses, only the fencing token counter remains.
         var keys = (await redis.Server.CliAsync("KEYS", $"{_keySpace}:locks:*")).Texts;
         keys.Where(key => key?.EndsWith("}:answer", StringComparison.Ordinal) is not true).ShouldBe([$"{_keySpace}:locks:token"]);
     }

@@ -16,6 +16,8 @@ public sealed class RegistrationOnRedisTests(RedisServerFixture redis) : Registr
         responses.Count(response => response.StatusCode == HttpStatusCode.Created).ShouldBe(1);
         responses.Count(response => response.StatusCode == HttpStatusCode.Conflict).ShouldBe(199);
         (await other.FindUsersAsync("ada")).ShouldHaveSingleItem();
+
+        // Only the fencing token counter remains.
         (await redis.Server.CliAsync("KEYS", $"{_keySpace}:locks:*")).Texts.ShouldBe([$"{_keySpace}:locks:token"]);
     }
 

@@ -13,7 +13,7 @@ public sealed class RegistrationOutageTests
     public async Task Registration_returns_503_until_a_killed_Redis_restarts()
     {
         await using var redis = await RedisServer.StartAsync();
-        await using var api = RegistrationApi.OnRedis(redis.ConnectionString, "");
+        await using var api = RegistrationApi.OnRedis(redis.ConnectionString, keySpace: "");
         (await api.RegisterAsync("before")).StatusCode.ShouldBe(HttpStatusCode.Created);
         (await api.Http.GetAsync("health")).StatusCode.ShouldBe(HttpStatusCode.OK);
 
@@ -32,7 +32,7 @@ public sealed class RegistrationOutageTests
     public async Task Registration_returns_503_while_Redis_hangs()
     {
         await using var redis = await RedisServer.StartAsync();
-        await using var api = RegistrationApi.OnRedis(redis.ConnectionString, "");
+        await using var api = RegistrationApi.OnRedis(redis.ConnectionString, keySpace: "");
         (await api.RegisterAsync("before")).StatusCode.ShouldBe(HttpStatusCode.Created);
 
         redis.Pause();
@@ -45,7 +45,7 @@ public sealed class RegistrationOutageTests
     {
         await using var redis = await RedisServer.StartAsync();
         await redis.KillAsync();
-        await using var api = RegistrationApi.OnRedis(redis.ConnectionString, "");
+        await using var api = RegistrationApi.OnRedis(redis.ConnectionString, keySpace: "");
 
         await ShouldBeUnavailableAsync(api);
     }

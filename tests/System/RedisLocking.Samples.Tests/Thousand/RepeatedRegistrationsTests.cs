@@ -63,11 +63,11 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
         var settings = CreateSettings(new Uri($"http://{silentPoints.LocalEndpoint}"));
         await using var first = await ApiProcess.StartAsync<RegisterUser>(settings);
         await using var second = await ApiProcess.StartAsync<RegisterUser>(settings);
-        var lost = SendAsync(first);
+        var interruptedRequest = SendAsync(first);
         await Eventually.BecomesTrueAsync(async () => (await _database.ReadUsersAsync()).Count == 1, "the user is stored");
 
         await first.KillAsync();
-        await Should.ThrowAsync<HttpRequestException>(() => lost.WithTestTimeout());
+        await Should.ThrowAsync<HttpRequestException>(() => interruptedRequest.WithTestTimeout());
 
         HttpResponseMessage response = null!;
         await Eventually.BecomesTrueAsync(

@@ -22,6 +22,8 @@ public sealed class BankTests
             completed = await TryCompleteAsync(() => new Bank(new CrashingStore(store, killedAfter)).SendAsync("a", "b", 30));
 
             (await bank.ReadAsync(Accounts)).Total.ShouldBe(200);
+
+            // Two processes finish the interrupted transfer concurrently.
             await Task.WhenAll(bank.FinishAsync("a"), new Bank(store).FinishAsync("a"));
             var ledger = await bank.ReadAsync(Accounts);
             ledger.Total.ShouldBe(200);
@@ -29,6 +31,7 @@ public sealed class BankTests
             (await store.GetAsync<Account>("account:b"))!.Value.Balance.ShouldBe(ledger.Sent == 1 ? 130 : 100);
         }
 
+        // Verify that the loop interrupted the transfer at multiple steps.
         killedAfter.ShouldBeGreaterThan(5);
     }
 
