@@ -18,14 +18,20 @@ public sealed class EventTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync(store, redis);
         await using var events = await service.Http.ListenAsync("?prefix=order:");
+
+        // The stream's prefix excludes this lock.
         await service.Http.PostAsync("/v1/locks/invoice:1");
 
         var first = await service.Http.PostAsync("/v1/locks/order:1", new { owner = "job-7" });
+
+        // This request is rejected, because the lock is held.
         await service.Http.PostAsync("/v1/locks/order:1");
         var second = service.Http.PostAsync("/v1/locks/order:1", new { wait = "50s" });
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/order:1"))["waiters"] == "1", "the second request waits");
         await service.Http.DeleteAsync(first.Lease);
         await second;
+
+        // Force-release the lock, and then acquire another one that expires.
         await service.Http.DeleteAsync("/v1/locks/order:1");
         await service.Http.PostAsync("/v1/locks/order:2", new { ttl = "200ms" });
 
@@ -46,34 +52,37 @@ public sealed class EventTests(RedisServerFixture redis)
         var prefix = Guid.NewGuid().ToString("N");
         await using var locks = new RedisLockProvider(
             new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = prefix, OperationDeadline = TestTimeouts.ServerCall });
-        await using var before = await locks.Mutex("before").AcquireAsync(TimeSpan.Zero);
+        await using var heldBeforeStartup = await locks.Mutex("before").AcquireAsync(TimeSpan.Zero);
         await using var service = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
         await using var events = await service.Http.ListenAsync();
 
         // The service reports no acquisition for locks that are held at its first poll. The time of that poll is unknown, so retry until one
         // is reported.
         var nextEvent = events.NextAsync(1);
-        for (var attempt = 0; ; attempt++)
+        var reportedName = await AcquireUntilReportedAsync().WithTestTimeout();
+
+        (await nextEvent).ShouldBe([$"released {reportedName}"]);
+
+        // Acquires and releases new locks until the stream reports an acquisition, and returns the name of that lock.
+        async Task<string> AcquireUntilReportedAsync()
         {
-            var isAcquisitionReported = false;
-            await using (await locks.Mutex($"probe {attempt}").AcquireAsync(TimeSpan.Zero))
+            for (var attempt = 0; ; attempt++)
             {
-                var timeout = Task.Delay(TimeSpan.FromSeconds(5));
-                while (!isAcquisitionReported)
+                var name = $"probe {attempt}";
+                await using var lease = await locks.Mutex(name).AcquireAsync(TimeSpan.Zero);
+                var attemptTimeout = Task.Delay(TimeSpan.FromSeconds(5));
+                while (true)
                 {
-                    var completed = await Task.WhenAny(nextEvent, timeout);
+                    var completed = await Task.WhenAny(nextEvent, attemptTimeout);
                     if (completed != nextEvent)
                         break;
 
-                    isAcquisitionReported = (await nextEvent)[0] == $"granted probe {attempt}";
+                    var received = await nextEvent;
                     nextEvent = events.NextAsync(1);
+                    if (received[0] == $"granted {name}")
+                        return name;
                 }
             }
-
-            if (!isAcquisitionReported)
-                continue;
-            (await nextEvent).ShouldBe([$"released probe {attempt}"]);
-            return;
         }
     }
 
@@ -103,9 +112,11 @@ public sealed class EventTests(RedisServerFixture redis)
         await using var events = await productionListener.Http.ListenAsync();
         await WaitForSubscribersAsync(redis.Server, $"{prefix}:service:events", count: 3);
 
-        await staging.Http.DeleteAsync((await staging.Http.PostAsync("/v1/locks/order:1")).Lease);
+        var stagingLock = await staging.Http.PostAsync("/v1/locks/order:1");
+        await staging.Http.DeleteAsync(stagingLock.Lease);
         await Task.Delay(TimeSpan.FromMilliseconds(500)); // Exceeds the time for which events are batched into one message.
-        await production.Http.DeleteAsync((await production.Http.PostAsync("/v1/locks/order:2")).Lease);
+        var productionLock = await production.Http.PostAsync("/v1/locks/order:2");
+        await production.Http.DeleteAsync(productionLock.Lease);
 
         (await events.NextAsync(2)).ShouldBe(["granted order:2", "released order:2"]);
 
@@ -169,6 +180,8 @@ public sealed class EventTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync();
         var first = await service.Http.PostAsync("/v1/locks/order:1");
+
+        // This request is rejected, and the next one waits.
         await service.Http.PostAsync("/v1/locks/order:1");
         var second = service.Http.PostAsync("/v1/locks/order:1", new { wait = "50s" });
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/order:1"))["waiters"] == "1", "the second request waits");
