@@ -108,6 +108,8 @@ public sealed class ApiDescriptionTests
             where schema.Value.TryGetProperty("properties", out _)
             from property in schema.Value.GetProperty("properties").EnumerateObject()
             select (Name: $"{schema.Name}.{property.Name}", Schema: property.Value)).ToList();
+
+        // Confirm that the fields were found, because the next checks would pass with an empty list.
         fields.Count.ShouldBeGreaterThan(60);
         fields.Where(field => !HasDescription(field.Schema)).Select(field => field.Name).ShouldBeEmpty();
         fields.Where(field => AllowsStringAndInteger(field.Schema)).Select(field => field.Name).ShouldBeEmpty();

@@ -79,7 +79,7 @@ public sealed class ApiKeyTests
         await using var service = await StartAsync();
         using var orders = service.Http.WithApiKey(OrdersKey.Key);
         using var admin = service.Http.WithApiKey(AdminKey.Key);
-        var other = await admin.PostAsync("/v1/locks/invoice:1");
+        var invoiceLock = await admin.PostAsync("/v1/locks/invoice:1");
         await admin.PostAsync("/v1/locks/order:1");
 
         (await orders.PostAsync("/v1/locks/order:2")).Status.ShouldBe(HttpStatusCode.Created);
@@ -89,13 +89,13 @@ public sealed class ApiKeyTests
                      await orders.GetAsync("/v1/locks/invoice:1"),
                      await orders.GetAsync("/v1/history/invoice:1"),
                      await orders.DeleteAsync("/v1/locks/invoice:1"),
-                     await orders.GetAsync(other.Lease), await orders.PutAsync(other.Lease), await orders.DeleteAsync(other.Lease),
+                     await orders.GetAsync(invoiceLock.Lease), await orders.PutAsync(invoiceLock.Lease), await orders.DeleteAsync(invoiceLock.Lease),
                  })
             response.Status.ShouldBe(HttpStatusCode.Forbidden);
         var listing = await orders.GetAsync("/v1/locks");
         listing.Text.ShouldContain("order:1");
         listing.Text.ShouldNotContain("invoice");
-        (await admin.GetAsync(other.Lease)).Status.ShouldBe(HttpStatusCode.OK);
+        (await admin.GetAsync(invoiceLock.Lease)).Status.ShouldBe(HttpStatusCode.OK);
     }
 
     [Fact]
@@ -105,8 +105,8 @@ public sealed class ApiKeyTests
         rejected.Message.ShouldContain("create-key");
         rejected.Message.ShouldContain("AllowAnonymous");
 
-        await using var open = await TestService.StartAsync("Production", ["Service:AllowAnonymous=true"]);
-        (await open.Http.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.Created);
+        await using var anonymousService = await TestService.StartAsync("Production", ["Service:AllowAnonymous=true"]);
+        (await anonymousService.Http.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.Created);
     }
 
     [Theory]
@@ -146,6 +146,7 @@ public sealed class ApiKeyTests
                 async () => (await newKeyClient.PostAsync("/v1/locks/b")).Status == HttpStatusCode.Created, "the new key is accepted");
             (await oldKeyClient.PostAsync("/v1/locks/c")).Status.ShouldBe(HttpStatusCode.Unauthorized);
 
+            // The hash in this file is invalid, so the previous keys must remain in effect.
             await File.WriteAllTextAsync(file, """{"ApiKeys":[{"Name":"two","Hash":"none","Scopes":["lock"]}]}""");
             await Task.Delay(TimeSpan.FromSeconds(6)); // The service polls the file every 5 seconds.
             (await newKeyClient.PostAsync("/v1/locks/d")).Status.ShouldBe(HttpStatusCode.Created);

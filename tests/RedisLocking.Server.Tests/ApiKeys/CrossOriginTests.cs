@@ -19,8 +19,11 @@ public sealed class CrossOriginTests
     {
         await using var service = await TestService.StartAsync();
 
-        ((int)(await service.Http.PostAsync("/v1/locks/a", body: null, (header, value))).Status).ShouldBe(status);
-        (await service.Http.GetAsync("/v1/locks/a", (header, value))).Status.ShouldBe(status == 201 ? HttpStatusCode.OK : HttpStatusCode.NotFound);
+        var acquisition = await service.Http.PostAsync("/v1/locks/a", body: null, (header, value));
+        var lookup = await service.Http.GetAsync("/v1/locks/a", (header, value));
+
+        ((int)acquisition.Status).ShouldBe(status);
+        lookup.Status.ShouldBe(status == 201 ? HttpStatusCode.OK : HttpStatusCode.NotFound);
     }
 
     [Fact]

@@ -30,6 +30,7 @@ public sealed class ElectionAccessTests
         (await client.GetAsync("/v1/elections/billing")).Status.ShouldBe(readStatus);
         if (readStatus == HttpStatusCode.OK)
         {
+            // ObserveAsync asserts that the response is an event stream.
             var stream = await client.ObserveAsync("billing");
             await stream.DisposeAsync();
         }
@@ -46,16 +47,19 @@ public sealed class ElectionAccessTests
         await using var service = await StartAsync();
         using var admin = service.Http.WithApiKey(GetKey("admin"));
         using var orders = service.Http.WithApiKey(OrdersKey.Key);
-        var others = await admin.PostAsync("/v1/elections/billing", new { value = "a" });
+        var billingLeader = await admin.PostAsync("/v1/elections/billing", new { value = "a" });
 
         (await orders.PostAsync("/v1/elections/order:leader", new { value = "a" })).Status.ShouldBe(HttpStatusCode.Created);
         foreach (var response in new[]
                  {
                      await orders.PostAsync("/v1/elections/invoice:leader", new { value = "a" }),
-                     await orders.PutAsync(others.Lease + "/value", new { value = "b" }),
+                     await orders.PutAsync(billingLeader.Lease + "/value", new { value = "b" }),
                      await orders.GetAsync("/v1/elections/billing"), await orders.GetAsync("/v1/elections/billing", ("Accept", "text/event-stream")),
                  })
-            (response.Status, response.Problem).ShouldBe((HttpStatusCode.Forbidden, "forbidden"));
+        {
+            response.Status.ShouldBe(HttpStatusCode.Forbidden);
+            response.Problem.ShouldBe("forbidden");
+        }
         (await admin.GetAsync("/v1/elections/billing"))["value"].ShouldBe("a");
     }
 

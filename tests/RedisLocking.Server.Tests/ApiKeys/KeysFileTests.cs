@@ -67,6 +67,7 @@ public sealed class KeysFileTests
             using var lockClient = service.Http.WithApiKey(locker.Key);
             using var adminClient = service.Http.WithApiKey(admin.Key);
 
+            // Each of these files would remove the restriction of the key by accident, so the previous keys must remain in effect.
             foreach (var prefixes in new[] { ",\"Prefixes\":null", ",\"Prefixes\":[]", ",\"Prefix\":[\"order:\"]" })
             {
                 ring.TryReplace(KeysFile.Parse(CreateKeysJson(locker.Hash, prefixes))).ShouldBeFalse(prefixes);
@@ -77,6 +78,7 @@ public sealed class KeysFileTests
                 (await lockClient.GetAsync("/v1/service"))["apiKeysMistake"].ShouldBeEmpty();
             }
 
+            // A file that omits the property is valid, and removes the restriction.
             ring.TryReplace(KeysFile.Parse(CreateKeysJson(locker.Hash, ""))).ShouldBeTrue();
             ((int)(await lockClient.PostAsync("/v1/locks/payroll")).Status).ShouldBe(201);
             (await adminClient.GetAsync("/v1/service"))["apiKeysMistake"].ShouldBeEmpty();

@@ -61,6 +61,8 @@ public sealed class RouteAuthorizationTests(RedisServerFixture redis)
     {
         var endpoints = service.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>();
         var requests = endpoints.SelectMany(endpoint => GeneratedRequest.CreateAll(endpoint, data)).ToList();
+
+        // Confirm that the routes were found, because the tests would pass with an empty list.
         requests.Count.ShouldBeGreaterThan(40);
         return requests;
     }

@@ -72,7 +72,10 @@ public sealed class StoreAccessTests
                          await ExecuteAsync(orders, new { op = "transaction", transaction = new { @else = new[] { new { op = "delete", key } } } }),
                          await orders.PostAsync("/v1/kv", new { compare = new[] { new { target = "version", key, @operator = "equal", operand = 0 } } }),
                      })
-                (result.Status, result.Problem).ShouldBe((HttpStatusCode.Forbidden, "forbidden"), key);
+            {
+                result.Status.ShouldBe(HttpStatusCode.Forbidden, key);
+                result.Problem.ShouldBe("forbidden", key);
+            }
         }
 
         foreach (var result in new[]

@@ -22,20 +22,22 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
         await service.Http.PutAsync("/v1/kv/order:1", 0, IfNoneMatchAny);
         var received = new List<string>();
         string lastId;
-        await using (var before = await service.Http.FollowAsync("?prefix=order:"))
+        await using (var firstStream = await service.Http.FollowAsync("?prefix=order:"))
         {
             await service.Http.PutAsync("/v1/kv/other", 0, IfNoneMatchAny);
             await WriteNumbersAsync(service, 1, 3);
+
+            // Disconnect after reading only two of the three changes.
             for (var count = 0; count < 2; count++)
-                received.Add(await ReadChangeAsync(before));
-            lastId = before.LastId;
+                received.Add(await ReadChangeAsync(firstStream));
+            lastId = firstStream.LastId;
         }
 
         await WriteNumbersAsync(service, 4, 5);
         await service.Http.DeleteAsync("/v1/kv/order:1", IfMatchAny);
-        await using var after = await service.Http.FollowAsync("?prefix=order:", lastId);
+        await using var resumedStream = await service.Http.FollowAsync("?prefix=order:", lastId);
         for (var count = 0; count < 4; count++)
-            received.Add(await ReadChangeAsync(after));
+            received.Add(await ReadChangeAsync(resumedStream));
 
         received.ShouldBe(["put 1", "put 2", "put 3", "put 4", "put 5", "delete"]);
     }
@@ -47,21 +49,21 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
         await using var service = await StartAsync(store);
         await service.Http.PutAsync("/v1/kv/order:1", 0, IfNoneMatchAny);
         string lastId;
-        await using (var before = await service.Http.FollowAsync())
+        await using (var firstStream = await service.Http.FollowAsync())
         {
             // The parser receives the start position only while a read is pending.
-            var reading = before.NextAsync();
-            await Eventually.BecomesTrueAsync(() => before.LastId.Length > 0, "the stream has sent its start position");
-            lastId = before.LastId;
+            var reading = firstStream.NextAsync();
+            await Eventually.BecomesTrueAsync(() => firstStream.LastId.Length > 0, "the stream has sent its start position");
+            lastId = firstStream.LastId;
 
             // Disposing the stream can fail the pending read, so observe its exception.
             _ = reading.ContinueWith(result => result.Exception, TaskScheduler.Default);
         }
 
         await WriteNumbersAsync(service, 1, 1);
-        await using var after = await service.Http.FollowAsync(lastId: lastId);
+        await using var resumedStream = await service.Http.FollowAsync(lastId: lastId);
 
-        (await ReadChangeAsync(after)).ShouldBe("put 1");
+        (await ReadChangeAsync(resumedStream)).ShouldBe("put 1");
     }
 
     [Theory]
@@ -71,11 +73,12 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
         await using var service = await StartAsync(store);
         var startRevision = GetRevision(await service.Http.PutAsync("/v1/kv/order:1", 0, IfNoneMatchAny));
         await WriteNumbersAsync(service, 1, 2);
-        await using var running = await service.Http.FollowAsync($"?after={startRevision}");
-        (await ReadChangeAsync(running)).ShouldBe("put 1");
-        var last = long.Parse((await service.Http.GetAsync("/v1/kv"))["revision"], CultureInfo.InvariantCulture);
+        await using var streamBeforeCompaction = await service.Http.FollowAsync($"?after={startRevision}");
+        (await ReadChangeAsync(streamBeforeCompaction)).ShouldBe("put 1");
+        var lastRevision = long.Parse((await service.Http.GetAsync("/v1/kv"))["revision"], CultureInfo.InvariantCulture);
 
-        (await service.Http.DeleteAsync($"/v1/changes?before={last}")).Status.ShouldBe(HttpStatusCode.NoContent);
+        // Compact the history.
+        (await service.Http.DeleteAsync($"/v1/changes?before={lastRevision}")).Status.ShouldBe(HttpStatusCode.NoContent);
 
         foreach (var response in new[]
                  {
@@ -84,7 +87,8 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
                      await service.Http.GetAsync($"/v1/kv/order:1?revision={startRevision}"),
                  })
         {
-            (response.Status, response.Problem).ShouldBe((HttpStatusCode.Gone, "compacted"));
+            response.Status.ShouldBe(HttpStatusCode.Gone);
+            response.Problem.ShouldBe("compacted");
             response.Json.GetProperty("oldestRevision").GetInt64().ShouldBeGreaterThan(startRevision);
         }
     }
@@ -99,7 +103,10 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
 
         var first = await service.Http.GetAsync("/v1/kv?prefix=order:&size=2");
         var second = await service.Http.GetAsync($"/v1/kv?prefix=order:&size=2&after={first["next"]}");
-        (first["count"], GetKeys(first), GetKeys(second), second["next"]).ShouldBe(("3", "order:1 order:2", "order:3", ""));
+        first["count"].ShouldBe("3");
+        GetKeys(first).ShouldBe("order:1 order:2");
+        GetKeys(second).ShouldBe("order:3");
+        second["next"].ShouldBe("");
         GetKeys(await service.Http.GetAsync("/v1/kv?group=order:4")).ShouldBe("{order:4}:line");
 
         await service.Http.PutAsync("/v1/kv/order:1", "new", IfMatchAny);
@@ -117,7 +124,8 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
         await service.Http.PutAsync("/v1/kv/other", 0, IfNoneMatchAny);
 
         var emptyPage = await service.Http.GetAsync($"/v1/changes?prefix=order:&after={startRevision}");
-        (emptyPage["changes"], emptyPage["next"]).ShouldBe(("[]", ""));
+        emptyPage["changes"].ShouldBe("[]");
+        emptyPage["next"].ShouldBe("");
 
         // After compaction, the start revision is too old, but the position of the empty page is still valid.
         var filteredRevision = GetRevision(await service.Http.GetAsync("/v1/kv/other"));
@@ -174,7 +182,8 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
 
         GetKeys(await service.Http.GetAsync("/v1/kv")).ShouldBe("");
         var late = await service.Http.PutAsync("/v1/kv/node", 1, IfNoneMatchAny, ("RedisLocking-Lease", lease["lease"]));
-        (late.Status, late.Problem).ShouldBe((HttpStatusCode.Gone, "lease-gone"));
+        late.Status.ShouldBe(HttpStatusCode.Gone);
+        late.Problem.ShouldBe("lease-gone");
     }
 
     [Fact]
@@ -182,7 +191,8 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync();
         var withoutHistory = await service.Http.GetAsync("/v1/changes", ("Accept", "text/event-stream"));
-        (withoutHistory.Status, withoutHistory.Problem).ShouldBe((HttpStatusCode.Conflict, "no-history"));
+        withoutHistory.Status.ShouldBe(HttpStatusCode.Conflict);
+        withoutHistory.Problem.ShouldBe("no-history");
 
         foreach (var (query, expectedDetail) in new[]
                  {
@@ -234,6 +244,8 @@ public sealed class ChangeFeedTests(RedisServerFixture redis)
     private async Task<TestService> StartAsync(string store)
     {
         var service = await TestService.StartAsync(store, redis);
+
+        // Enable the history, which the change feed requires.
         (await service.Http.PutAsync("/v1/changes", new { maxVersions = 100 })).Status.ShouldBe(HttpStatusCode.NoContent);
         return service;
     }

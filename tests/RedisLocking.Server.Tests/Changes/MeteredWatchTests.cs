@@ -22,11 +22,14 @@ public sealed class MeteredWatchTests
         await store.PutAsync("a", new string('a', 100_000));
         using var memory = TestMemory.Create(Limit, time);
         var context = new DefaultHttpContext();
+
+        // Use the whole budget, so that the large page has to wait for memory.
         var otherReservation = await memory.ReserveMessageAsync(context, Limit, CancellationToken.None);
         var watch = new MeteredWatch(context, (IRangeHistory)store.History, KeyRange.All, memory, time);
         var pages = watch.WatchAsync(startPosition, CancellationToken.None).GetAsyncEnumerator();
         var waiting = pages.MoveNextAsync().AsTask();
 
+        // After one second, the watch drops its page. It reads the page again when memory is available, so the page also includes the later change.
         time.Advance(TimeSpan.FromSeconds(1));
         await store.PutAsync("b", "");
         otherReservation.Dispose();

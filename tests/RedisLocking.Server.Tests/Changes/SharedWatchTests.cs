@@ -21,6 +21,8 @@ public sealed class SharedWatchTests
         var listeners = new List<EventStream>();
         for (var number = 0; number < streams; number++)
             listeners.Add(await service.Http.FollowAsync("?key=a"));
+
+        // Wait until every stream is receiving changes before counting the calls.
         await WriteAsync(service, 0);
         foreach (var events in listeners)
             (await ReadValueAsync(events)).ShouldBe("0");
@@ -48,7 +50,7 @@ public sealed class SharedWatchTests
         const int changes = 20;
         await using var redis = await RedisServer.StartAsync();
         await using var service = store == "redis" ? await StartAsync(redis) : await SeedAsync(await TestService.StartAsync());
-        await using var events = await service.Http.FollowAsync("?key=a");
+        await using var slowStream = await service.Http.FollowAsync("?key=a");
         await using var fastStream = await service.Http.FollowAsync("?key=a");
 
         // The changes exceed both the shared buffer and the connection's buffers.
@@ -60,9 +62,9 @@ public sealed class SharedWatchTests
         }
 
         for (var change = 0; change < changes; change++)
-            (await ReadValueAsync(events))!.Split(' ')[0].ShouldBe($"{change}");
+            (await ReadValueAsync(slowStream))!.Split(' ')[0].ShouldBe($"{change}");
         await WriteAsync(service, "end");
-        (await ReadValueAsync(events)).ShouldBe("end");
+        (await ReadValueAsync(slowStream)).ShouldBe("end");
     }
 
     // Simulates a failover that loses the second change and promotes a server whose clock is behind.
@@ -76,11 +78,14 @@ public sealed class SharedWatchTests
         await using var events = await service.Http.FollowAsync("?key=a");
         await WriteAsync(service, 1);
         (await ReadValueAsync(events)).ShouldBe("1");
+
+        // Back up the store's keys, as a replica that stops replicating here would retain them.
         await redis.CliAsync("EVAL", forEachKey + "redis.call('SET', 'backup:' .. key, redis.call('DUMP', key)) end", "0");
         await AdvanceRevisionAsync(redis);
         await WriteAsync(service, 2);
         (await ReadValueAsync(events)).ShouldBe("2");
 
+        // Restore the backup, which removes the second change.
         await redis.CliAsync("EVAL", forEachKey + "redis.call('RESTORE', key, 0, redis.call('GET', 'backup:' .. key), 'REPLACE') end", "0");
         await WriteAsync(service, 3);
 
@@ -96,6 +101,8 @@ public sealed class SharedWatchTests
         await using var service = await SeedAsync(
             await TestService.StartAsync(
                 "Development", [$"Redis:ConnectionString={network.Endpoint}", "Store:KeyPrefix=store", "Store:OperationDeadline=00:00:30"]));
+
+        // Retain only one version of each key, so that the large changes to "a" are trimmed from its history.
         await service.Http.PutAsync("/v1/changes", new { maxVersions = 1 });
         var startRevision = (await service.Http.GetAsync("/v1/kv"))["revision"];
         var value = new string('a', 100_000);
@@ -118,6 +125,7 @@ public sealed class SharedWatchTests
 
     private static async Task<TestService> SeedAsync(TestService service)
     {
+        // Enable the history, which the change feed requires.
         await service.Http.PutAsync("/v1/changes");
         await service.Http.PutAsync("/v1/kv/a", "first", ("If-None-Match", "*"));
         return service;

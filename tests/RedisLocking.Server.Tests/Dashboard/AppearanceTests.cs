@@ -19,6 +19,8 @@ public sealed class AppearanceTests(DashboardBrowser browser)
             foreach (var address in new[] { "", DashboardPage.GetLockAddress(longName), "#/contention" })
             {
                 await page.OpenAsync(address);
+
+                // The first row is the header, so the second row shows that the data has loaded.
                 await Expect(page.Page.GetByRole(AriaRole.Row).Nth(1)).ToBeVisibleAsync();
                 await page.WaitUntilLiveAsync();
                 (await GetHorizontalOverflowAsync(page)).ShouldBe(0, address);

@@ -57,18 +57,18 @@ public sealed partial class DashboardEndpointTests : IAsyncLifetime
     [MemberData(nameof(Files))]
     public async Task Unchanged_dashboard_file_returns_304(string path, string type)
     {
-        using var first = await _anonymous.GetAsync(path);
+        using var initial = await _anonymous.GetAsync(path);
         using var request = new HttpRequestMessage(HttpMethod.Get, path);
-        request.Headers.IfNoneMatch.Add(first.Headers.ETag!);
-        using var second = await _anonymous.SendAsync(request);
-        second.StatusCode.ShouldBe(HttpStatusCode.NotModified);
-        second.Headers.ETag.ShouldBe(first.Headers.ETag);
+        request.Headers.IfNoneMatch.Add(initial.Headers.ETag!);
+        using var unchanged = await _anonymous.SendAsync(request);
+        unchanged.StatusCode.ShouldBe(HttpStatusCode.NotModified);
+        unchanged.Headers.ETag.ShouldBe(initial.Headers.ETag);
 
-        using var other = new HttpRequestMessage(HttpMethod.Get, path);
-        other.Headers.IfNoneMatch.Add(new EntityTagHeaderValue("\"outdated\""));
-        using var third = await _anonymous.SendAsync(other);
-        third.StatusCode.ShouldBe(HttpStatusCode.OK);
-        third.Content.Headers.ContentType!.MediaType.ShouldBe(type);
+        using var outdatedRequest = new HttpRequestMessage(HttpMethod.Get, path);
+        outdatedRequest.Headers.IfNoneMatch.Add(new EntityTagHeaderValue("\"outdated\""));
+        using var fullResponse = await _anonymous.SendAsync(outdatedRequest);
+        fullResponse.StatusCode.ShouldBe(HttpStatusCode.OK);
+        fullResponse.Content.Headers.ContentType!.MediaType.ShouldBe(type);
     }
 
     [Fact]

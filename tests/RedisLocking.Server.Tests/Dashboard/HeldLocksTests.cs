@@ -52,8 +52,8 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
             await page.WaitUntilLiveAsync();
             await service.AcquireAsync("long");
             var remainingTime = page.Row("long").Locator(".lifetime > span").First;
-            var first = await remainingTime.TextContentAsync();
-            await Expect(remainingTime).Not.ToHaveTextAsync(first!);
+            var initialText = await remainingTime.TextContentAsync();
+            await Expect(remainingTime).Not.ToHaveTextAsync(initialText!);
 
             // A short lease can expire before a busy browser shows it, so reacquire the lock until it's visible.
             await Eventually.BecomesTrueAsync(AcquireAndCheckAsync, "the short lease is shown", TestTimeouts.LongOperation);
@@ -112,6 +112,8 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
 
             await page.Column("Lock").ClickAsync();
             await Expect(rows.Nth(10)).ToContainTextAsync("lock:10"); // Numbers in names are sorted numerically.
+
+            // The second click reverses the order.
             await page.Column("Lock").ClickAsync();
             await Expect(rows.First).ToContainTextAsync("lock:129");
             await Expect(page.Page.GetByRole(AriaRole.Columnheader, new() { Name = "Lock" })).ToHaveAttributeAsync("aria-sort", "descending");
@@ -121,6 +123,8 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
             await Expect(rows).ToHaveCountAsync(130);
             await Expect(page.Button("Show more")).ToBeHiddenAsync();
         });
+
+        // Force-release the lock, so that the waiting request completes.
         await service.Http.DeleteAsync("/v1/locks/lock:77");
         await waiting;
     }
@@ -201,10 +205,13 @@ public sealed class HeldLocksTests(DashboardBrowser browser)
             await page.Page.Mouse.WheelAsync(0, 10); // The browser anchors the scroll position after the user scrolls.
             var before = await page.Link("lock:40").BoundingBoxAsync();
 
+            // This lock sorts above the focused one, so its row would push that one down.
             await service.AcquireAsync("lock:0a");
             await Expect(page.Row("lock:0a")).ToHaveCountAsync(1);
             await Expect(page.Link("lock:40")).ToBeFocusedAsync();
-            Math.Abs((await page.Link("lock:40").BoundingBoxAsync())!.Y - before!.Y).ShouldBeLessThanOrEqualTo(12);
+            var after = await page.Link("lock:40").BoundingBoxAsync();
+            var pixelsMoved = Math.Abs(after!.Y - before!.Y);
+            pixelsMoved.ShouldBeLessThanOrEqualTo(12);
         });
     }
 }

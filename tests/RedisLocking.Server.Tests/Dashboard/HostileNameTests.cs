@@ -51,6 +51,8 @@ public sealed class HostileNameTests(DashboardBrowser browser)
         {
             await Expect(page.Locks.GetByRole(AriaRole.Link)).ToHaveCountAsync(DisplayNames.Count);
             (await page.Locks.GetByRole(AriaRole.Link).AllTextContentsAsync()).ShouldBe(DisplayNames.Values, ignoreOrder: true);
+
+            // Open each lock and force-release it, which removes it from the list.
             for (var left = DisplayNames.Count; left > 0; left--)
             {
                 await page.Locks.GetByRole(AriaRole.Link).First.ClickAsync();

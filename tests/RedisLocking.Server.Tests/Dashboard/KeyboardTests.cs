@@ -47,6 +47,8 @@ public sealed class KeyboardTests(DashboardBrowser browser)
             await Expect(page.ForceRelease).ToBeFocusedAsync();
             await keyboard.PressAsync("Enter");
             await Expect(page.Dialog.GetByRole(AriaRole.Button, new() { Name = "Cancel" })).ToBeFocusedAsync();
+
+            // Move from Cancel to the confirmation button, and press it.
             await keyboard.PressAsync("Tab");
             await keyboard.PressAsync("Enter");
             await Expect(page.Page.GetByRole(AriaRole.Status)).ToBeFocusedAsync();

@@ -115,10 +115,10 @@ public sealed class LockPageTests(DashboardBrowser browser)
             (await page.Row(name).BoundingBoxAsync())!.Height.ShouldBeLessThan(80);
             await page.Link(name).ClickAsync();
             await Expect(page.ForceRelease).ToBeInViewportAsync();
-            var before = (await page.Heading.BoundingBoxAsync())!.Height;
+            var truncatedHeight = (await page.Heading.BoundingBoxAsync())!.Height;
             await page.Button("Show the whole name").ClickAsync();
             await Expect(page.Heading).ToBeFocusedAsync();
-            (await page.Heading.BoundingBoxAsync())!.Height.ShouldBeGreaterThan(2 * before);
+            (await page.Heading.BoundingBoxAsync())!.Height.ShouldBeGreaterThan(2 * truncatedHeight);
         });
     }
 

@@ -38,6 +38,8 @@ public sealed class ManyLocksTests(DashboardBrowser browser) : DedicatedRedisTes
             await Expect(page.Page.Locator(".summary"))
                 .ToContainTextAsync("100,001 locks, 50 waiters. The first 100 are shown.", new() { Timeout = ScanTimeoutMilliseconds });
         });
+
+        // Force-release the lock, so that the waiting requests complete.
         await _service.Http.DeleteAsync("/v1/locks/payment:77");
         await Task.WhenAll(waiting);
     }

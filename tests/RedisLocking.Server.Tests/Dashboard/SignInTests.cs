@@ -46,10 +46,10 @@ public sealed class SignInTests(DashboardBrowser browser)
             await page.SignInAsync($" Bearer {DashboardService.ReadKey}");
             await Expect(page.Row("order:1")).ToBeVisibleAsync();
 
-            var other = await page.Page.Context.RunAndWaitForPageAsync(
+            var newTab = await page.Page.Context.RunAndWaitForPageAsync(
                 () => page.Link("order:1").ClickAsync(new() { Modifiers = [KeyboardModifier.ControlOrMeta] }));
-            await Expect(other.GetByRole(AriaRole.Heading, new() { Level = 1 })).ToHaveTextAsync("order:1");
-            (await other.EvaluateAsync<bool>("() => window.opener === null")).ShouldBeTrue();
+            await Expect(newTab.GetByRole(AriaRole.Heading, new() { Level = 1 })).ToHaveTextAsync("order:1");
+            (await newTab.EvaluateAsync<bool>("() => window.opener === null")).ShouldBeTrue();
             await Expect(page.Heading).ToHaveTextAsync("Held locks");
         });
     }

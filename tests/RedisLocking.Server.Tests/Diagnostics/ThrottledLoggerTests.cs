@@ -28,6 +28,8 @@ public sealed class ThrottledLoggerTests
 
         time.Advance(ThrottledLogger.Interval);
         await Eventually.BecomesTrueAsync(() => log.Count("50 more messages with event ID 20") == 1, "the summary is logged");
+
+        // The limit starts over in the next interval.
         logger.CleanupRetrying("The removal");
 
         log.CountEvent(CleanupRetryingEventId).ShouldBe(ThrottledLogger.MaxMessages + 1);

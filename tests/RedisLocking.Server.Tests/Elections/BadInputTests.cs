@@ -28,7 +28,8 @@ public sealed class BadInputTests
 
         var response = await service.Http.PostAsync("/v1/elections/billing", CreateJsonContent(body));
 
-        (response.Status, response.Problem).ShouldBe((HttpStatusCode.BadRequest, "bad-request"));
+        response.Status.ShouldBe(HttpStatusCode.BadRequest);
+        response.Problem.ShouldBe("bad-request");
         response["detail"].ShouldContain(expectedDetail);
         (await service.Http.GetAsync("/v1/locks/billing")).Status.ShouldBe(HttpStatusCode.NotFound);
     }
@@ -68,7 +69,8 @@ public sealed class BadInputTests
 
         var response = await service.Http.PutAsync(elected.Lease + "/value", CreateJsonContent(body));
 
-        (response.Status, response.Problem).ShouldBe((HttpStatusCode.BadRequest, "bad-request"));
+        response.Status.ShouldBe(HttpStatusCode.BadRequest);
+        response.Problem.ShouldBe("bad-request");
         response["detail"].ShouldContain("value");
         (await service.Http.GetAsync("/v1/elections/billing"))["value"].ShouldBe("first");
     }
@@ -80,7 +82,8 @@ public sealed class BadInputTests
         var mutex = await service.Http.PostAsync("/v1/locks/report");
 
         var response = await service.Http.PutAsync(mutex.Lease + "/value", new { value = "a" });
-        (response.Status, response["detail"]).ShouldBe((HttpStatusCode.BadRequest, "The lease does not belong to an election. Only a leader has a value."));
+        response.Status.ShouldBe(HttpStatusCode.BadRequest);
+        response["detail"].ShouldBe("The lease does not belong to an election. Only a leader has a value.");
         (await service.Http.PutAsync("/v1/leases/nonsense/value", new { value = "a" })).Status.ShouldBe(HttpStatusCode.BadRequest);
     }
 
@@ -97,7 +100,10 @@ public sealed class BadInputTests
             await service.Http.GetAsync("/v1/elections/report"),
             await service.Http.PostAsync("/v1/locks/billing"),
         })
-            (response.Status, response.Problem).ShouldBe((HttpStatusCode.UnprocessableEntity, "other-kind"));
+        {
+            response.Status.ShouldBe(HttpStatusCode.UnprocessableEntity);
+            response.Problem.ShouldBe("other-kind");
+        }
     }
 
     private static StringContent CreateJsonContent(string body) => new(body, Encoding.UTF8, new MediaTypeHeaderValue("application/json"));

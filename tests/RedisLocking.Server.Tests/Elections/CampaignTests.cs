@@ -17,20 +17,28 @@ public sealed class CampaignTests(RedisServerFixture redis)
         await using var service = await TestService.StartAsync(store, redis);
 
         var noLeader = await service.Http.GetAsync("/v1/elections/billing");
-        (noLeader.Status, noLeader.Problem).ShouldBe((HttpStatusCode.NotFound, "not-found"));
+        noLeader.Status.ShouldBe(HttpStatusCode.NotFound);
+        noLeader.Problem.ShouldBe("not-found");
 
         var elected = await service.Http.PostAsync("/v1/elections/billing", new { value = "http://10.0.0.7", ttl = "20s", owner = "server-1" });
         elected.Status.ShouldBe(HttpStatusCode.Created);
-        (elected["name"], elected["value"], elected["owner"], elected["expiresIn"]).ShouldBe(("billing", "http://10.0.0.7", "server-1", "20"));
+        elected["name"].ShouldBe("billing");
+        elected["value"].ShouldBe("http://10.0.0.7");
+        elected["owner"].ShouldBe("server-1");
+        elected["expiresIn"].ShouldBe("20");
         elected.Lease.ShouldBe("/v1/leases/" + elected["lease"]);
 
         var leader = await service.Http.GetAsync("/v1/elections/billing");
-        (leader.Status, leader["name"], leader["value"], leader.Token).ShouldBe((HttpStatusCode.OK, "billing", "http://10.0.0.7", elected.Token));
+        leader.Status.ShouldBe(HttpStatusCode.OK);
+        leader["name"].ShouldBe("billing");
+        leader["value"].ShouldBe("http://10.0.0.7");
+        leader.Token.ShouldBe(elected.Token);
         DateTimeOffset.Parse(leader["since"], System.Globalization.CultureInfo.InvariantCulture).ShouldBeGreaterThan(DateTimeOffset.UnixEpoch);
         leader.Headers["Vary"].ShouldBe("Accept");
 
         var lockInfo = await service.Http.GetAsync("/v1/locks/billing");
-        (lockInfo["type"], lockInfo.Json.GetProperty("holders")[0].GetProperty("owner").GetString()).ShouldBe(("election", "server-1"));
+        lockInfo["type"].ShouldBe("election");
+        lockInfo.Json.GetProperty("holders")[0].GetProperty("owner").GetString().ShouldBe("server-1");
         (await service.Http.GetAsync("/v1/locks")).Json.GetProperty("locks")[0].GetProperty("type").GetString().ShouldBe("election");
     }
 
@@ -44,8 +52,10 @@ public sealed class CampaignTests(RedisServerFixture redis)
         foreach (var wait in new[] { "0s", "200ms" })
         {
             var rejected = await service.Http.PostAsync("/v1/elections/billing", new { value = "second", wait });
-            (rejected.Status, rejected.Problem, rejected["title"], rejected.Headers["Retry-After"])
-                .ShouldBe((HttpStatusCode.Conflict, "conflict", "Another candidate is the leader", "1"));
+            rejected.Status.ShouldBe(HttpStatusCode.Conflict);
+            rejected.Problem.ShouldBe("conflict");
+            rejected["title"].ShouldBe("Another candidate is the leader");
+            rejected.Headers["Retry-After"].ShouldBe("1");
         }
 
         (await service.Http.GetAsync("/v1/elections/billing"))["value"].ShouldBe("first");
@@ -66,6 +76,8 @@ public sealed class CampaignTests(RedisServerFixture redis)
 
         second.Token.ShouldBeGreaterThan(first.Token);
         (await service.Http.GetAsync("/v1/elections/billing"))["value"].ShouldBe("second");
+
+        // The previous leader can no longer resign or change the value.
         (await service.Http.DeleteAsync(first.Lease)).Status.ShouldBe(HttpStatusCode.Gone);
         (await service.Http.PutAsync(first.Lease + "/value", new { value = "still here" })).Status.ShouldBe(HttpStatusCode.Gone);
         (await service.Http.GetAsync("/v1/elections/billing"))["value"].ShouldBe("second");
@@ -84,7 +96,8 @@ public sealed class CampaignTests(RedisServerFixture redis)
         (await secondInstance.Http.PutAsync(elected.Lease + "/value", new { value = "ready" })).Status.ShouldBe(HttpStatusCode.NoContent);
 
         var leader = await secondInstance.Http.GetAsync("/v1/elections/billing");
-        (leader["value"], leader.Token).ShouldBe(("ready", elected.Token));
+        leader["value"].ShouldBe("ready");
+        leader.Token.ShouldBe(elected.Token);
         (await secondInstance.Http.DeleteAsync(elected.Lease)).Status.ShouldBe(HttpStatusCode.NoContent);
         (await secondInstance.Http.GetAsync("/v1/elections/billing")).Status.ShouldBe(HttpStatusCode.NotFound);
     }
@@ -113,13 +126,19 @@ public sealed class CampaignTests(RedisServerFixture redis)
         var first = await service.Http.PostAsync("/v1/elections/billing", new { value = "server-1" }, key);
         var retry = await service.Http.PostAsync("/v1/elections/billing", new { value = "server-1" }, key);
 
-        (retry.Status, retry["lease"], retry["value"], retry.Token).ShouldBe((HttpStatusCode.Created, first["lease"], "server-1", first.Token));
-        foreach (var other in new[]
+        retry.Status.ShouldBe(HttpStatusCode.Created);
+        retry["lease"].ShouldBe(first["lease"]);
+        retry["value"].ShouldBe("server-1");
+        retry.Token.ShouldBe(first.Token);
+        foreach (var mismatch in new[]
         {
             await service.Http.PostAsync("/v1/elections/billing", new { value = "server-2" }, key),
             await service.Http.PostAsync("/v1/locks/billing", body: null, key),
         })
-            (other.Status, other.Problem).ShouldBe((HttpStatusCode.UnprocessableEntity, "idempotency-mismatch"));
+        {
+            mismatch.Status.ShouldBe(HttpStatusCode.UnprocessableEntity);
+            mismatch.Problem.ShouldBe("idempotency-mismatch");
+        }
     }
 
     [Fact]
@@ -154,7 +173,8 @@ public sealed class CampaignTests(RedisServerFixture redis)
         var elected = await waiting;
 
         var leader = (await locks.Election("billing").GetLeaderAsync().WithTestTimeout()).ShouldNotBeNull();
-        (leader.Value, leader.FencingToken.Value).ShouldBe(("client", elected.Token));
+        leader.Value.ShouldBe("client");
+        leader.FencingToken.Value.ShouldBe(elected.Token);
     }
 
     [Fact]

@@ -16,32 +16,36 @@ public sealed class ObservingTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync(store, redis);
         var first = await service.Http.PostAsync("/v1/elections/billing", new { value = "first" });
-        await using var observed = await service.Http.ObserveAsync("billing");
+        await using var leaderStream = await service.Http.ObserveAsync("billing");
 
-        var (type, data) = (await observed.NextAsync()).ShouldNotBeNull();
-        (type, data.GetProperty("name").GetString(), data.GetProperty("value").GetString(), data.GetProperty("token").GetInt64())
-            .ShouldBe(("leader", "billing", "first", first.Token));
+        var (type, data) = (await leaderStream.NextAsync()).ShouldNotBeNull();
+        type.ShouldBe("leader");
+        data.GetProperty("name").GetString().ShouldBe("billing");
+        data.GetProperty("value").GetString().ShouldBe("first");
+        data.GetProperty("token").GetInt64().ShouldBe(first.Token);
         data.GetProperty("since").GetDateTimeOffset().ShouldBeGreaterThan(DateTimeOffset.UnixEpoch);
 
+        // The line breaks in this value must not be interpreted as part of the event stream format.
         await service.Http.PutAsync(first.Lease + "/value", new { value = "a\r\n\ndata: b" });
-        (await ReadLeaderValueAsync(observed)).ShouldBe("a\r\n\ndata: b");
+        (await ReadLeaderValueAsync(leaderStream)).ShouldBe("a\r\n\ndata: b");
         await service.Http.DeleteAsync(first.Lease);
-        (await ReadLeaderValueAsync(observed)).ShouldBeNull();
+        (await ReadLeaderValueAsync(leaderStream)).ShouldBeNull();
         var second = await service.Http.PostAsync("/v1/elections/billing", new { value = "second" });
 
         // The service first acquires the leadership in its process and then detaches it, so an intermediate state can arrive first.
-        await WaitForLeaderAsync(observed, "second", second.Token);
+        await WaitForLeaderAsync(leaderStream, "second", second.Token);
     }
 
     [Fact]
     public async Task Observer_is_notified_when_there_is_no_leader()
     {
         await using var service = await TestService.StartAsync();
-        await using var observed = await service.Http.ObserveAsync("billing");
+        await using var leaderStream = await service.Http.ObserveAsync("billing");
 
-        var (type, data) = (await observed.NextAsync()).ShouldNotBeNull();
+        var (type, data) = (await leaderStream.NextAsync()).ShouldNotBeNull();
 
-        (type, data.GetProperty("name").GetString()).ShouldBe(("nobody", "billing"));
+        type.ShouldBe("nobody");
+        data.GetProperty("name").GetString().ShouldBe("billing");
     }
 
     [Fact]
@@ -50,7 +54,7 @@ public sealed class ObservingTests(RedisServerFixture redis)
         var prefix = $"Redis:KeyPrefix={Guid.NewGuid():N}";
         await using var firstInstance = await TestService.StartAsync(redis.Server, prefix);
         await using var secondInstance = await TestService.StartAsync(redis.Server, prefix);
-        await using var observed = await secondInstance.Http.ObserveAsync("billing");
+        await using var leaderStream = await secondInstance.Http.ObserveAsync("billing");
 
         for (var term = 0; term < 10; term++)
         {
@@ -59,27 +63,27 @@ public sealed class ObservingTests(RedisServerFixture redis)
         }
         var last = await firstInstance.Http.PostAsync("/v1/elections/billing", new { value = "the last", wait = "10s" });
 
-        await WaitForLeaderAsync(observed, "the last", last.Token);
+        await WaitForLeaderAsync(leaderStream, "the last", last.Token);
     }
 
     [Fact]
     public async Task Leader_stream_closes_when_the_name_becomes_a_mutex_or_the_service_stops()
     {
         await using var service = await TestService.StartAsync();
-        await using var observed = await service.Http.ObserveAsync("billing");
-        (await ReadLeaderValueAsync(observed)).ShouldBeNull();
+        await using var leaderStream = await service.Http.ObserveAsync("billing");
+        (await ReadLeaderValueAsync(leaderStream)).ShouldBeNull();
 
         // Acquiring a mutex doesn't notify observers. They check again when any election changes.
         var mutex = await service.Http.PostAsync("/v1/locks/billing");
         await service.Http.PostAsync("/v1/elections/other", new { value = "a" });
-        (await observed.NextAsync()).ShouldBeNull();
+        (await leaderStream.NextAsync()).ShouldBeNull();
         (await service.Http.GetAsync("/v1/elections/billing", ("Accept", "text/event-stream"))).Status.ShouldBe(HttpStatusCode.UnprocessableEntity);
         await service.Http.DeleteAsync(mutex.Lease);
 
-        await using var again = await service.Http.ObserveAsync("billing");
-        (await ReadLeaderValueAsync(again)).ShouldBeNull();
+        await using var reopenedStream = await service.Http.ObserveAsync("billing");
+        (await ReadLeaderValueAsync(reopenedStream)).ShouldBeNull();
         await service.StopAsync().WithTestTimeout();
-        (await again.NextAsync()).ShouldBeNull();
+        (await reopenedStream.NextAsync()).ShouldBeNull();
     }
 
     [Fact]
@@ -90,7 +94,8 @@ public sealed class ObservingTests(RedisServerFixture redis)
         (await first.NextAsync()).ShouldNotBeNull();
 
         var rejected = await service.Http.GetAsync("/v1/elections/billing", ("Accept", "text/event-stream"));
-        (rejected.Status, rejected.Problem).ShouldBe((HttpStatusCode.TooManyRequests, "too-many-requests"));
+        rejected.Status.ShouldBe(HttpStatusCode.TooManyRequests);
+        rejected.Problem.ShouldBe("too-many-requests");
         (await service.Http.GetAsync("/v1/elections/billing")).Status.ShouldBe(HttpStatusCode.NotFound);
         await first.DisposeAsync();
 
@@ -116,18 +121,18 @@ public sealed class ObservingTests(RedisServerFixture redis)
             .ShouldBe(isStream ? HttpStatusCode.TooManyRequests : HttpStatusCode.NotFound);
     }
 
-    private static async Task<string?> ReadLeaderValueAsync(EventStream observed)
+    private static async Task<string?> ReadLeaderValueAsync(EventStream leaderStream)
     {
-        var (type, data) = (await observed.NextAsync()).ShouldNotBeNull();
+        var (type, data) = (await leaderStream.NextAsync()).ShouldNotBeNull();
         return type == "leader" ? data.GetProperty("value").GetString() : null;
     }
 
     // Skips outdated states, including the same leader with the token that it had before it was detached.
-    private static async Task WaitForLeaderAsync(EventStream observed, string value, long token)
+    private static async Task WaitForLeaderAsync(EventStream leaderStream, string value, long token)
     {
         while (true)
         {
-            var (type, data) = (await observed.NextAsync()).ShouldNotBeNull();
+            var (type, data) = (await leaderStream.NextAsync()).ShouldNotBeNull();
             var isExpectedLeader = type == "leader"
                 && data.GetProperty("token").GetInt64() == token
                 && data.GetProperty("value").GetString() == value;

@@ -13,6 +13,7 @@ public sealed class EventHistoryTests
         for (var number = 0; number <= EventHistory.MaxEventsPerLock; number++)
             history.Observe(CreateEvent("a", number));
 
+        // The events have the tokens 1 to MaxEventsPerLock + 1. The oldest is evicted, and the others are returned newest first.
         var expectedTokens = Enumerable.Range(2, EventHistory.MaxEventsPerLock).Reverse().Select(token => (long)token);
         history.GetEvents("a").Select(lockEvent => lockEvent.Token!.Value.Value).ShouldBe(expectedTokens);
     }
@@ -23,6 +24,8 @@ public sealed class EventHistoryTests
         var history = new EventHistory();
         for (var number = 0; number < EventHistory.MaxEvents; number++)
             history.Observe(CreateEvent($"{number}", number));
+
+        // Each of these events exceeds the limit. The first makes lock "0" the most recently active, so the locks "1" and "2" are evicted.
         history.Observe(CreateEvent("0", 0));
 
         history.Observe(CreateEvent("new", 0));

@@ -55,6 +55,8 @@ public sealed class LostLeaseTests : IAsyncLifetime
         _lossDetector.CollectLost().ShouldBeEmpty();
 
         CollectLossReasonsAfterGrace().ShouldBe(["expired"]);
+
+        // A later 410 response for the same lease must not report it again.
         _events.ReportGone(lease);
         CollectLossReasonsAfterGrace().ShouldBeEmpty();
     }
@@ -63,6 +65,8 @@ public sealed class LostLeaseTests : IAsyncLifetime
     public async Task Release_is_not_a_loss_when_its_message_arrives_after_the_next_acquisition_and_a_410()
     {
         var lease = await AcquireAndReportAsync();
+
+        // Renew the lease after 29 seconds and release it after 40, which is past its original expiry. Another instance reports the release later.
         _time.Advance(Ttl - TimeSpan.FromSeconds(1));
         await lease.RenewAsync();
         _time.Advance(TimeSpan.FromSeconds(11));
@@ -77,6 +81,8 @@ public sealed class LostLeaseTests : IAsyncLifetime
 
         CollectLossReasonsAfterGrace().ShouldBeEmpty();
         _measurements.Values("redislocking.hold.duration", MutexTag).ShouldBe([40]);
+
+        // A much later 410 response isn't a loss either.
         _time.Advance(TimeSpan.FromDays(1));
         _events.ReportGone(lease);
         CollectLossReasonsAfterGrace().ShouldBeEmpty();
@@ -117,6 +123,8 @@ public sealed class LostLeaseTests : IAsyncLifetime
     public async Task Lease_that_disappears_early_is_lost_only_if_its_client_gets_410()
     {
         var lease = await AcquireAndReportAsync();
+
+        // No release is reported, so the lease appears to have vanished before its expiry.
         await lease.ReleaseAsync();
         await PollAsync();
         CollectLossReasonsAfterGrace().ShouldBeEmpty();

@@ -37,14 +37,14 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
         var key = ("Idempotency-Key", "k");
         await service.Http.PostAsync("/v1/locks/order:1", body: null, key);
 
-        foreach (var other in new[]
+        foreach (var mismatch in new[]
         {
             await service.Http.PostAsync("/v1/locks/order:2", body: null, key),
             await service.Http.PostAsync("/v1/locks/order:1", new { ttl = "20s" }, key),
         })
         {
-            other.Status.ShouldBe(HttpStatusCode.UnprocessableEntity);
-            other.Problem.ShouldBe("idempotency-mismatch");
+            mismatch.Status.ShouldBe(HttpStatusCode.UnprocessableEntity);
+            mismatch.Problem.ShouldBe("idempotency-mismatch");
         }
     }
 
@@ -61,6 +61,8 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
         var duplicate = await service.Http.PostAsync("/v1/locks/order:1", new { wait = "50s" }, key);
         duplicate.Status.ShouldBe(HttpStatusCode.Conflict);
         duplicate.Problem.ShouldBe("request-in-progress");
+
+        // A request with another key fails with a conflict. That result isn't stored, so its retry at the end of the test succeeds.
         (await service.Http.PostAsync("/v1/locks/order:1", body: null, ("Idempotency-Key", "other"))).Problem.ShouldBe("conflict");
 
         await service.Http.DeleteAsync(held.Lease);
@@ -105,6 +107,8 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
         await using var dedicatedRedis = await RedisServer.StartAsync();
         await using var service = await TestService.StartAsync(dedicatedRedis, TestService.ShortDeadline);
         var key = ("Idempotency-Key", "k");
+
+        // Complete one request first, so that the service is connected before Redis is paused.
         (await service.Http.PostAsync("/v1/locks/order:1", body: null, ("Idempotency-Key", "other"))).Status.ShouldBe(HttpStatusCode.Created);
         dedicatedRedis.Pause();
         (await service.Http.PostAsync("/v1/locks/order:2", body: null, key)).Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
@@ -154,6 +158,8 @@ public sealed class IdempotencyTests(RedisServerFixture redis)
         await using var service = await TestService.StartAsync(redis.Server, $"Redis:KeyPrefix={prefix}");
         await service.Http.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", "k"));
         var record = (await redis.Server.CliAsync("KEYS", $"{prefix}:service:idempotency:*")).Texts.ShouldHaveSingleItem()!;
+
+        // Overwrite the record with data that the service can't decrypt.
         await redis.Server.CliAsync("SET", record, new string('x', 100));
 
         var retry = await service.Http.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", "k"));

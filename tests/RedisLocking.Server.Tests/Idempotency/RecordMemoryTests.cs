@@ -80,11 +80,15 @@ public sealed class RecordMemoryTests : DedicatedRedisTestBase
     public async Task Release_shortens_its_record_even_when_Redis_is_full()
     {
         var acquired = await _service.Http.PostAsync("/v1/locks/a", body: null, Key);
+
+        // A maxmemory of one byte makes Redis full.
         await Server.CliAsync("CONFIG", "SET", "maxmemory", "1");
 
         (await _service.Http.DeleteAsync(acquired.Lease, Key)).Status.ShouldBe(HttpStatusCode.NoContent);
 
         await Eventually.BecomesTrueAsync(async () => await GetMaxRecordTtlAsync() <= RecordTimes.Overlap, "the record was shortened");
+
+        // A retry of the release still succeeds, although Redis is too full for a new lock.
         (await _service.Http.DeleteAsync(acquired.Lease, Key)).Status.ShouldBe(HttpStatusCode.NoContent);
         (await _service.Http.PostAsync("/v1/locks/b"))["detail"].ShouldContain("find out what uses it");
     }
@@ -101,7 +105,11 @@ public sealed class RecordMemoryTests : DedicatedRedisTestBase
         setSizes.Max().ShouldBe(128); // By default, Redis uses its compact encoding for sorted sets up to this size.
         var setTtls = await Task.WhenAll(sets.Select(set => _redis.GetDatabase().KeyTimeToLiveAsync(set)));
         setTtls.ShouldAllBe(remaining => remaining <= RecordTimes.Retention);
+
+        // Each of the 16 hash slots has one set at the first level and 32 at the second, which is enough for these marks.
         sets.Length.ShouldBeLessThanOrEqualTo(16 + 512);
+
+        // Check a sample of the keys.
         foreach (var key in keys.Where((_, index) => index % 25 == 0))
         {
             (await Records.IsMarkedAsync(key, CancellationToken.None)).ShouldBeTrue();

@@ -22,6 +22,8 @@ public sealed class WithdrawalTests(RedisServerFixture redis)
         (await service.Http.DeleteAsync("/v1/request", Key)).Status.ShouldBe(HttpStatusCode.NoContent);
 
         var next = await service.Http.PostAsync("/v1/locks/a");
+
+        // A retry of the withdrawal must not release the lock of the next holder.
         (await service.Http.DeleteAsync("/v1/request", Key)).Status.ShouldBe(HttpStatusCode.NoContent);
         (await service.Http.PutAsync(next.Lease)).Status.ShouldBe(HttpStatusCode.OK);
     }

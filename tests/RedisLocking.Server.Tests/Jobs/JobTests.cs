@@ -54,6 +54,8 @@ public sealed class JobTests(RedisServerFixture redis)
         var twoAttempts = new { occurrence = Monday, maxAttempts = 2 };
         var lost = await service.Http.PostAsync("/v1/locks/report");
         await SendAsync(service, lost, "begin", twoAttempts);
+
+        // Force-release the lock during the first attempt.
         await service.Http.DeleteAsync("/v1/locks/report");
 
         (await SendAsync(service, lost, "complete", new { occurrence = Monday })).Problem.ShouldBe("lease-gone");

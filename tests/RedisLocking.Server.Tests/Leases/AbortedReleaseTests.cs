@@ -22,6 +22,8 @@ public sealed class AbortedReleaseTests(RedisServerFixture redis)
         var acquired = await service.Http.PostAsync("/v1/locks/a", new { ttl = "10m" }, Key);
         using var disconnect = new CancellationTokenSource();
         var records = (InterruptedRecords)service.Services.GetRequiredService<IIdempotencyRecords>();
+
+        // Disconnect the client in the middle of the request, and continue only after the service has detected that.
         records.BeforeMark = async () =>
         {
             records.BeforeMark = null;

@@ -20,9 +20,13 @@ public sealed class RepeatedReleaseTests(RedisServerFixture redis)
         var key = ("Idempotency-Key", "one-for-everything");
 
         (await service.Http.DeleteAsync(first.Lease, key)).Status.ShouldBe(HttpStatusCode.NoContent);
+
+        // Only a retry with the same key is recognized as a duplicate.
         (await service.Http.DeleteAsync(first.Lease, key)).Status.ShouldBe(HttpStatusCode.NoContent);
         (await service.Http.DeleteAsync(first.Lease, ("Idempotency-Key", "another"))).Status.ShouldBe(HttpStatusCode.Gone);
         (await service.Http.DeleteAsync(first.Lease)).Status.ShouldBe(HttpStatusCode.Gone);
+
+        // The same key can be used for another lease.
         (await service.Http.DeleteAsync(second.Lease, key)).Status.ShouldBe(HttpStatusCode.NoContent);
     }
 
@@ -32,6 +36,8 @@ public sealed class RepeatedReleaseTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync(store, redis);
         var acquired = await service.Http.PostAsync("/v1/locks/a");
+
+        // Force-release the lock. Both the release and its retry must then report the loss.
         await service.Http.DeleteAsync("/v1/locks/a");
 
         for (var attempt = 0; attempt < 2; attempt++)

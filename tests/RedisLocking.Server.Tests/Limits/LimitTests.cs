@@ -23,6 +23,8 @@ public sealed class LimitTests
 
         rejected.ShouldAllBe(
             response => response.Status == HttpStatusCode.TooManyRequests && response.Headers["Retry-After"] == "1" && response.Problem == "too-many-requests");
+
+        // The limit applies to every request that can wait, even for a free lock, but not to a request without a wait.
         (await service.Http.PostAsync("/v1/locks/b", new { wait = "55s" })).Status.ShouldBe(HttpStatusCode.TooManyRequests);
         (await service.Http.PostAsync("/v1/locks/b")).Status.ShouldBe(HttpStatusCode.Created);
 

@@ -35,6 +35,8 @@ public sealed class MemoryBudgetTests : IDisposable
         _log.CountEvent(DisconnectedEventId).ShouldBe(0);
 
         var queued = _budget.ReserveAsync(new DefaultHttpContext(), Limit).AsTask();
+
+        // The transfer has already exceeded its time limit, so the next periodic check disconnects the client.
         _time.Advance(TimeSpan.FromSeconds(3));
         _log.CountEvent(DisconnectedEventId).ShouldBe(1);
 

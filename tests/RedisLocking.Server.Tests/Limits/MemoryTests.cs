@@ -18,14 +18,16 @@ public sealed class MemoryTests
     {
         const int megabyte = 1024 * 1024;
         using var memory = TestMemory.Create(limit: 8 * megabyte, new FakeTimeProvider());
-        using var first = await memory.ReserveBodyAsync(new DefaultHttpContext(), 8 * megabyte);
+        using var wholeBudget = await memory.ReserveBodyAsync(new DefaultHttpContext(), 8 * megabyte);
+
+        // The queue's capacity is four times the limit, so these requests fill it.
         var waiting = Enumerable.Range(0, 32).Select(_ => memory.ReserveBodyAsync(new DefaultHttpContext(), megabyte).AsTask()).ToList();
 
         var rejected = await Should.ThrowAsync<ProblemException>(async () => await memory.ReserveBodyAsync(new DefaultHttpContext(), megabyte));
 
         rejected.Status.ShouldBe(StatusCodes.Status429TooManyRequests);
         waiting.ShouldAllBe(task => !task.IsCompleted);
-        first.Dispose();
+        wholeBudget.Dispose();
         await Task.WhenAll(waiting.Take(8)).WithTestTimeout();
         waiting.Skip(8).ShouldAllBe(task => !task.IsCompleted);
     }

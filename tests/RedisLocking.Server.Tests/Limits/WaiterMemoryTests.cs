@@ -45,6 +45,8 @@ public sealed class WaiterMemoryTests : IAsyncLifetime
         rejected.Status.ShouldBe(HttpStatusCode.TooManyRequests);
         rejected.Headers["Retry-After"].ShouldBe("1");
         Limit.RejectedCount.ShouldBe(1);
+
+        // A waiter without a large value still fits.
         (await _service.Http.PostAsync("/v1/locks/a", new { wait = "55s" })).Status.ShouldBe(HttpStatusCode.Created);
 
         await _service.Http.DeleteAsync(leader.Lease);
@@ -70,7 +72,7 @@ public sealed class WaiterMemoryTests : IAsyncLifetime
     [Fact]
     public async Task Request_headers_count_toward_the_memory_limit()
     {
-        using var others = ReserveAllExcept(2 * WaiterLimit.BytesPerRequest);
+        using var otherWaiters = ReserveAllExcept(2 * WaiterLimit.BytesPerRequest);
 
         var large = await _service.Http.PostAsync("/v1/locks/a", new { wait = "55s" }, ("Cookie", new string('a', 20_000)));
         var small = await _service.Http.PostAsync("/v1/locks/a", new { wait = "55s" });
@@ -83,7 +85,7 @@ public sealed class WaiterMemoryTests : IAsyncLifetime
     public async Task Rejected_request_writes_no_idempotency_record()
     {
         var records = (InterruptedRecords)_service.Services.GetRequiredService<IIdempotencyRecords>();
-        using var others = ReserveAllExcept(0);
+        using var otherWaiters = ReserveAllExcept(0);
 
         var rejected = await _service.Http.PostAsync("/v1/locks/a", new { wait = "55s" }, ("Idempotency-Key", "first"));
 
@@ -96,7 +98,7 @@ public sealed class WaiterMemoryTests : IAsyncLifetime
     {
         var body = new { wait = "55s", ttl = "10m" };
         var first = await _service.Http.PostAsync("/v1/locks/a", body, ("Idempotency-Key", "first"));
-        using var others = ReserveAllExcept(0);
+        using var otherWaiters = ReserveAllExcept(0);
 
         var retry = await _service.Http.PostAsync("/v1/locks/a", body, ("Idempotency-Key", "first"));
 

@@ -186,8 +186,8 @@ public sealed class BadInputTests(RedisServerFixture redis)
     public async Task Body_that_is_not_UTF8_returns_400_with_the_encoding(string encoding, string? expected)
     {
         await using var service = await TestService.StartAsync();
-        var text = Encoding.GetEncoding(encoding);
-        var body = new ByteArrayContent([.. text.GetPreamble(), .. text.GetBytes("""{"owner":"Müller","MODE":"Read"}""")])
+        var bodyEncoding = Encoding.GetEncoding(encoding);
+        var body = new ByteArrayContent([.. bodyEncoding.GetPreamble(), .. bodyEncoding.GetBytes("""{"owner":"Müller","MODE":"Read"}""")])
         {
             Headers = { ContentType = new("application/json") },
         };

@@ -18,16 +18,19 @@ public sealed class ForcedReleaseTests(RedisServerFixture redis)
         await service.Http.PostAsync("/v1/locks/a", new { ttl = "10m" });
         var waiting = service.Http.PostAsync("/v1/locks/a", new { ttl = "10m", wait = "50s" });
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/a"))["waiters"] == "1", "the request waits");
-        var holder = (await service.Http.GetAsync("/v1/locks/a")).Json.GetProperty("holders")[0].GetProperty("leaseId").GetString()!;
-        var path = specifiesLease ? $"/v1/locks/a?lease={Uri.EscapeDataString(holder)}" : "/v1/locks/a";
+        var status = await service.Http.GetAsync("/v1/locks/a");
+        var holderLeaseId = status.Json.GetProperty("holders")[0].GetProperty("leaseId").GetString()!;
+        var path = specifiesLease ? $"/v1/locks/a?lease={Uri.EscapeDataString(holderLeaseId)}" : "/v1/locks/a";
 
         var forced = await service.Http.DeleteAsync(path);
         var next = await waiting;
         var duplicate = await service.Http.DeleteAsync(path);
 
-        (forced.Status, duplicate.Status).ShouldBe((HttpStatusCode.OK, HttpStatusCode.OK));
+        forced.Status.ShouldBe(HttpStatusCode.OK);
+        duplicate.Status.ShouldBe(HttpStatusCode.OK);
         duplicate.Token.ShouldBe(forced.Token);
-        (forced.Json.TryGetProperty("repeated", out _), duplicate["repeated"]).ShouldBe((false, "True"));
+        forced.Json.TryGetProperty("repeated", out _).ShouldBeFalse();
+        duplicate.Json.GetProperty("repeated").GetBoolean().ShouldBeTrue();
         (await service.Http.PutAsync(next.Lease)).Status.ShouldBe(HttpStatusCode.OK);
     }
 

@@ -25,6 +25,8 @@ public sealed class MinHoldTests(RedisServerFixture redis)
 
         (await firstInstance.Http.PutAsync(acquired.Lease)).Status.ShouldBe(HttpStatusCode.Gone);
         (await firstInstance.Http.PostAsync("/v1/locks/a", new { mode, permits })).Status.ShouldBe(HttpStatusCode.Conflict);
+
+        // A force-release also removes the minimum hold.
         (await firstInstance.Http.DeleteAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.OK);
         (await firstInstance.Http.PostAsync("/v1/locks/a", new { mode, permits })).Status.ShouldBe(HttpStatusCode.Created);
     }
@@ -37,7 +39,8 @@ public sealed class MinHoldTests(RedisServerFixture redis)
     {
         await using var service = await TestService.StartAsync(store, redis);
         var startedAt = TimeProvider.System.GetTimestamp();
-        await service.Http.DeleteAsync((await service.Http.PostAsync("/v1/locks/a", new { ttl = "1h", minHold = "700ms" })).Lease);
+        var acquired = await service.Http.PostAsync("/v1/locks/a", new { ttl = "1h", minHold = "700ms" });
+        await service.Http.DeleteAsync(acquired.Lease);
 
         var next = await service.Http.PostAsync("/v1/locks/a", new { wait = "50s" });
 

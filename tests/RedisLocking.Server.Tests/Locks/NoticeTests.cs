@@ -32,6 +32,8 @@ public sealed class NoticeTests
 
         (await service.Http.PostAsync("/v1/locks/Order:7 ü")).Headers.Keys.ShouldNotContain(Header);
         (await service.Http.PostAsync("/v1/locks/order:7 ü")).Headers[Header].ShouldContain("The lock Order%3A7%20%C3%BC was also requested recently");
+
+        // A further request with the second spelling also gets the notice.
         (await service.Http.PostAsync("/v1/locks/order:7 ü")).Headers[Header].ShouldContain("Order%3A7");
         (await service.Http.PostAsync("/v1/locks/order:8")).Headers.Keys.ShouldNotContain(Header);
     }
@@ -50,7 +52,8 @@ public sealed class NoticeTests
 
         acquired.Headers.Keys.ShouldNotContain(Header);
         (await service.Http.PutAsync(acquired.Lease, empty)).Headers.Keys.ShouldNotContain(Header);
-        (await service.Http.SendAsync(new HttpMethod(method), path ?? acquired.Lease, new { ttl = "10m" })).Headers[Header].ShouldContain("reads no body");
+        var response = await service.Http.SendAsync(new HttpMethod(method), path ?? acquired.Lease, new { ttl = "10m" });
+        response.Headers[Header].ShouldContain("reads no body");
     }
 
     [Theory]

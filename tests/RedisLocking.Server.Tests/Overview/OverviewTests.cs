@@ -27,9 +27,10 @@ public sealed class OverviewTests(RedisServerFixture redis)
         (await GetNamesAsync(service, "?sort=holder")).ShouldBe(["order:1", "user:1", "order:2"]);
         (await GetNamesAsync(service, "?sort=age")).ShouldBe(["order:1", "order:2", "user:1"]);
 
-        var first = (await service.Http.GetAsync("/v1/overview?size=1")).Json;
-        (first.GetProperty("count").GetInt32(), first.GetProperty("locks").GetArrayLength(), first.GetProperty("isComplete").GetBoolean())
-            .ShouldBe((3, 1, true));
+        var firstPage = (await service.Http.GetAsync("/v1/overview?size=1")).Json;
+        firstPage.GetProperty("count").GetInt32().ShouldBe(3);
+        firstPage.GetProperty("locks").GetArrayLength().ShouldBe(1);
+        firstPage.GetProperty("isComplete").GetBoolean().ShouldBeTrue();
     }
 
     [Fact]
@@ -63,6 +64,7 @@ public sealed class OverviewTests(RedisServerFixture redis)
                 .Any(info => info.GetProperty("waiters").GetInt32() == 3),
             "the lock is listed as contended before any wait completes");
 
+        // Force-release the lock, so that the waiting requests complete.
         await service.Http.DeleteAsync("/v1/locks/order:1");
         await Task.WhenAll(waiting);
     }
@@ -89,7 +91,8 @@ public sealed class OverviewTests(RedisServerFixture redis)
 
         (await unrestricted.GetAsync("/v1/overview"))["count"].ShouldBe("2");
         var overview = await orders.GetAsync("/v1/overview?search=1");
-        (overview["count"], overview.Json.GetProperty("groups")[0].GetProperty("prefix").GetString()).ShouldBe(("1", "order:"));
+        overview["count"].ShouldBe("1");
+        overview.Json.GetProperty("groups")[0].GetProperty("prefix").GetString().ShouldBe("order:");
         overview.Text.ShouldNotContain("user:");
     }
 
@@ -102,7 +105,8 @@ public sealed class OverviewTests(RedisServerFixture redis)
 
         var response = await service.Http.GetAsync($"/v1/overview{query}");
 
-        (response.Status, response["detail"]).ShouldBe((HttpStatusCode.BadRequest, detail));
+        response.Status.ShouldBe(HttpStatusCode.BadRequest);
+        response["detail"].ShouldBe(detail);
     }
 
     // The service waits only briefly for its first scan of the locks, and then returns a partial result.

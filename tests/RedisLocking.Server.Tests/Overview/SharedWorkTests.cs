@@ -44,6 +44,7 @@ public sealed class SharedWorkTests
         await CompleteRunAsync(1);
         await first.WithTestTimeout();
 
+        // The run took 3 seconds, so its result is reused for 30.
         _time.Advance(TimeSpan.FromSeconds(29));
         await _work.EnsureFreshAsync().WithTestTimeout();
         _runs.Count.ShouldBe(1);

@@ -27,6 +27,7 @@ public sealed class WaiterCountTests(RedisServerFixture redis)
             await Eventually.BecomesTrueAsync(async () => await GetWaitersAsync() == waiting.Count, $"{waiting.Count} waiters are reported");
         }
 
+        // Stopping the service completes the waiting requests.
         await service.StopAsync();
         await Task.WhenAll(waiting);
 

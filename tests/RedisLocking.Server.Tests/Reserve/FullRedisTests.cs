@@ -28,7 +28,9 @@ public sealed class FullRedisTests
                      service.Http.PostAsync("/v1/locks/c", body: null, ("Idempotency-Key", "c")),
                      service.Http.PostAsync("/v1/elections/d", new { value = "" })))
         {
-            (rejected.Status, rejected.Problem, rejected.Headers["Retry-After"]).ShouldBe((HttpStatusCode.ServiceUnavailable, "store-full", "1"));
+            rejected.Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
+            rejected.Problem.ShouldBe("store-full");
+            rejected.Headers["Retry-After"].ShouldBe("1");
             rejected["detail"].ShouldContain("maxmemory");
         }
 
@@ -47,6 +49,8 @@ public sealed class FullRedisTests
         await service.Http.PostAsync($"{job.Lease}/job/begin", Occurrence);
         await service.CreateValueAsync("old");
         await service.Http.GetAsync("/v1/kv"); // The first listing builds the index, which would be rejected later.
+
+        // Allocate a string of 20 MB.
         await redis.CliAsync("SETRANGE", "unrelated-key", "20000000", "x");
 
         // Two thirds of maxmemory are now in use, which exceeds the limit but leaves room for locks.
@@ -98,6 +102,8 @@ public sealed class FullRedisTests
 
         var slot = await cluster.GetSlotAsync("large");
         var primary = await cluster.GetPrimaryAsync(slot);
+
+        // Allocate a string of 12 MB, which exceeds the limit on this primary only.
         await primary.CliAsync("SETRANGE", "large", "12000000", "x");
 
         await WaitUntilRejectedAsync(service);
@@ -112,6 +118,7 @@ public sealed class FullRedisTests
             [$"Redis:ConnectionString={redis.ConnectionString}", "Store:MemoryLimit=10mb", .. TestService.LongDeadlines]);
         (await service.CreateValueAsync("old")).Status.ShouldBe(HttpStatusCode.Created);
 
+        // Allocate a string of 12 MB, which exceeds the limit.
         await redis.Primaries[0].CliAsync("SETRANGE", "large", "12000000", "x");
 
         await WaitUntilRejectedAsync(service);
@@ -149,6 +156,7 @@ public sealed class FullRedisTests
         (await ReadAndDeleteAsync(8, "missing")).Status.ShouldBe(HttpStatusCode.OK);
         (await ReadAndDeleteAsync(9, "large")).Status.ShouldBe(expected);
 
+        // A rejected transaction must not have deleted the value.
         (await service.Http.GetAsync("/v1/kv/large")).Status.ShouldBe(expected == HttpStatusCode.OK ? HttpStatusCode.NotFound : HttpStatusCode.OK);
     }
 
@@ -172,7 +180,8 @@ public sealed class FullRedisTests
                      service.Http.PutAsync("/v1/sequences/invoice", new { next = 7 }),
                      service.Http.PatchAsync("/v1/sequences/invoice", new { add = 7 })))
         {
-            (rejected.Status, rejected.Problem).ShouldBe((HttpStatusCode.InsufficientStorage, "store-full"), rejected.Text);
+            rejected.Status.ShouldBe(HttpStatusCode.InsufficientStorage, rejected.Text);
+            rejected.Problem.ShouldBe("store-full", rejected.Text);
             rejected["detail"].ShouldContain(cause);
             rejected["detail"].ShouldContain("Delete values");
         }

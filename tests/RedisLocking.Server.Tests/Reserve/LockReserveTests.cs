@@ -30,6 +30,7 @@ public sealed class LockReserveTests : IDisposable
     [Fact]
     public async Task One_measurement_admits_a_sixteenth_of_the_free_memory()
     {
+        // The first two writes total a sixteenth of the limit, so they share one measurement. The third causes a new one, which detects that Redis is full.
         await WriteAsync(Limit / 32);
         _usedBytes = Limit;
 
@@ -62,6 +63,8 @@ public sealed class LockReserveTests : IDisposable
         reply.SetResult();
 
         await Task.WhenAll(writes);
+
+        // The first measurement started before the other writes arrived and is too old when it completes, so they share a second one.
         _measurementCount.ShouldBe(2);
     }
 
@@ -70,10 +73,12 @@ public sealed class LockReserveTests : IDisposable
     {
         var pending = await _reserve.AdmitAsync(new MemoryGrowth(Limit), CancellationToken.None);
 
+        // The pending write might use all of the memory, so the next write can't be admitted or rejected, and times out.
         var next = WriteAsync(1);
         _time.Advance(MaxWait);
         await ShouldBeRejectedAsync(next, StatusCodes.Status503ServiceUnavailable);
 
+        // After the pending write completes, a measurement shows that Redis is full.
         next = WriteAsync(1);
         _usedBytes = Limit;
         pending!.Dispose();

@@ -37,7 +37,9 @@ public sealed class SequenceTests(RedisServerFixture redis)
 
         (await http.PostAsync(seats, new { count = 3 }))["last"].ShouldBe("12");
         var exhausted = await http.PostAsync(seats, new { count = 3 });
-        (exhausted.Status, exhausted.Problem, exhausted["left"]).ShouldBe((HttpStatusCode.Conflict, "exhausted", "2"));
+        exhausted.Status.ShouldBe(HttpStatusCode.Conflict);
+        exhausted.Problem.ShouldBe("exhausted");
+        exhausted["left"].ShouldBe("2");
         foreach (var response in new[]
         {
             await http.PatchAsync(seats, new { add = -4 }),
@@ -45,7 +47,8 @@ public sealed class SequenceTests(RedisServerFixture redis)
             await http.PatchAsync(seats, new { add = long.MinValue }),
         })
         {
-            (response.Status, response.Problem).ShouldBe((HttpStatusCode.Conflict, "out-of-range"));
+            response.Status.ShouldBe(HttpStatusCode.Conflict);
+            response.Problem.ShouldBe("out-of-range");
             response["detail"].ShouldContain("The next number of the sequence 'seat' is 13");
         }
 
@@ -67,15 +70,19 @@ public sealed class SequenceTests(RedisServerFixture redis)
             .ShouldBe("""{"name":"slot","next":5}""");
         (await http.PostAsync("/v1/sequences/slot", new { count = 4 }))["last"].ShouldBe("8");
         (await http.PostAsync("/v1/sequences/slot?minimum=5&maximum=8&cycle=true"))["first"].ShouldBe("5");
-        var other = await http.PostAsync("/v1/sequences/slot?maximum=8");
-        (other.Status, other.Problem).ShouldBe((HttpStatusCode.Conflict, "out-of-range"));
-        other["detail"].ShouldContain("has the range 5 to 8, cycling");
+        var differentRange = await http.PostAsync("/v1/sequences/slot?maximum=8");
+        differentRange.Status.ShouldBe(HttpStatusCode.Conflict);
+        differentRange.Problem.ShouldBe("out-of-range");
+        differentRange["detail"].ShouldContain("has the range 5 to 8, cycling");
 
-        var cycles = await http.PatchAsync("/v1/sequences/slot", new { @return = new { first = 5 } });
-        (cycles.Status, cycles.Problem).ShouldBe((HttpStatusCode.Conflict, "out-of-range"));
+        var returnToCyclingSequence = await http.PatchAsync("/v1/sequences/slot", new { @return = new { first = 5 } });
+        returnToCyclingSequence.Status.ShouldBe(HttpStatusCode.Conflict);
+        returnToCyclingSequence.Problem.ShouldBe("out-of-range");
 
         (await http.PostAsync("/v1/sequences/invoice", new { count = 3 }))["last"].ShouldBe("3");
         (await http.PatchAsync("/v1/sequences/invoice", new { @return = new { first = 2, count = 2 } })).Text.ShouldBe("""{"name":"invoice","next":2}""");
+
+        // The same numbers can't be returned twice.
         (await http.PatchAsync("/v1/sequences/invoice", new { @return = new { first = 2, count = 2 } })).Status.ShouldBe(HttpStatusCode.Conflict);
     }
 

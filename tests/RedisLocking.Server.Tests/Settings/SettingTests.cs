@@ -90,6 +90,7 @@ public sealed class SettingTests
         await using var service = await TestService.StartAsync($"Redis:ConnectionString={connection}", "Redis:KeyPrefix=shop\r");
 
         var options = service.Services.GetRequiredService<IOptions<RedisLockOptions>>().Value;
-        (options.ConnectionString, options.KeyPrefix).ShouldBe(("127.0.0.1:1", "shop"));
+        options.ConnectionString.ShouldBe("127.0.0.1:1");
+        options.KeyPrefix.ShouldBe("shop");
     }
 }

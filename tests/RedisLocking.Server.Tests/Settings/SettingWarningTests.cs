@@ -116,6 +116,8 @@ public sealed class SettingWarningTests(SpellingServerFixture redis) : IClassFix
 
         await password.ChangeAsync();
         ((IConfigurationBuilder)configuration).AddInMemoryCollection([new("Redis:ConnectionString", GetConnectionString())]);
+
+        // Close the existing connections, so that the service must authenticate again.
         await redis.Server.CliAsync("CLIENT", "KILL", "USER", RotatingPassword.User);
 
         await Eventually.BecomesTrueAsync(IsWorkingAsync, "all connections use the new password");

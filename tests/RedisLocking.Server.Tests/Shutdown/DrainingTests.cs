@@ -40,6 +40,8 @@ public sealed class DrainingTests(RedisServerFixture redis)
             DefaultRequestVersion = protocol is "Http2" ? HttpVersion.Version20 : HttpVersion.Version11,
             DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
         };
+
+        // Before the shutdown, consecutive requests share one connection.
         await http.GetStringAsync("/healthz");
         await http.GetStringAsync("/healthz");
         network.Accepted.ShouldBe(1);

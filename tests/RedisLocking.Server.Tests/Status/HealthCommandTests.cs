@@ -30,14 +30,14 @@ public sealed class HealthCommandTests
     [Fact]
     public async Task Health_command_succeeds_only_while_the_service_runs()
     {
-        Uri health;
+        Uri healthUri;
         await using (var service = await TestService.StartAsync())
         {
-            health = new Uri(service.Address, "healthz");
-            (await HealthCommand.CheckAsync(health)).ShouldBe(0);
+            healthUri = new Uri(service.Address, "healthz");
+            (await HealthCommand.CheckAsync(healthUri)).ShouldBe(0);
         }
 
-        (await HealthCommand.CheckAsync(health)).ShouldBe(1);
+        (await HealthCommand.CheckAsync(healthUri)).ShouldBe(1);
     }
 
     [Fact]

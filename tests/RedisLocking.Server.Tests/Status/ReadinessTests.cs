@@ -28,6 +28,7 @@ public sealed class ReadinessTests
         await using var service = await TestService.StartAsync(redis);
         var held = await service.Http.PostAsync("/v1/locks/a", new { ttl = "10m" });
 
+        // The server has no replicas, so this setting makes it reject all writes.
         await redis.CliAsync("CONFIG", "SET", "min-replicas-to-write", "1");
         await Task.Delay(TimeSpan.FromSeconds(1.1)); // The service caches the result of a probe for one second.
 

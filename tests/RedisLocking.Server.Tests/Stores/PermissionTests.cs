@@ -21,11 +21,11 @@ public sealed class PermissionTests
         await redis.AllowOnlyAsync([.. DocumentedPermissions.SetUserRules, .. DocumentedFeatures.SelectMany(DocumentedPermissions.GetRowRules)]);
         string[] settings = ["Redis:KeyPrefix=locks", "Store:KeyPrefix=store", "Redis:OperationDeadline=00:00:30", "Store:OperationDeadline=00:00:30"];
         await using var service = await TestService.StartAsync(redis.Server, settings);
-        await using var other = await TestService.StartAsync(redis.Server, settings);
+        await using var listeningInstance = await TestService.StartAsync(redis.Server, settings);
         await Eventually.BecomesTrueAsync(
             async () => (await redis.Administrator.SendAsync("PUBSUB", "NUMSUB", "locks:service:events")).Items[1].Number == 2,
             "both are subscribed");
-        await using var events = await other.Http.ListenAsync();
+        await using var events = await listeningInstance.Http.ListenAsync();
 
         var acquired = await service.Http.PostAsync("/v1/locks/order:1", new { owner = "job-7" }, ("Idempotency-Key", "once"));
         acquired.Status.ShouldBe(HttpStatusCode.Created, string.Join('\n', await redis.GetDenialsAsync("locks:", "store:")));
@@ -41,6 +41,8 @@ public sealed class PermissionTests
         (await service.Http.PutAsync("/v1/kv/code?ttl=20ms", 1, ("If-None-Match", "*"))).Status.ShouldBe(HttpStatusCode.Created);
         foreach (var type in new[] { "put", "delete" })
             (await changes.NextAsync()).ShouldNotBeNull().Type.ShouldBe(type);
+
+        // This revision is close to the maximum of 2^53 - 1, so it's later than every change.
         (await service.Http.GetAsync("/v1/kv/settings?revision=9007199254740990")).Status.ShouldBe(HttpStatusCode.OK);
         (await service.Http.DeleteAsync("/v1/changes?before=9007199254740990")).Status.ShouldBe(HttpStatusCode.NoContent);
         (await service.Http.DeleteAsync("/v1/changes?before=end")).Status.ShouldBe(HttpStatusCode.NoContent);

@@ -33,21 +33,26 @@ public sealed class LeaseMetricsTests(RedisServerFixture redis) : IAsyncLifetime
     [Fact]
     public async Task Each_lost_lease_is_counted_once_by_kind_and_reason()
     {
+        // A released lease isn't lost, even if its client continues to use it.
         var released = await _first.Http.PostAsync("/v1/locks/released");
         (await _first.Http.DeleteAsync(released.Lease)).Status.ShouldBe(HttpStatusCode.NoContent);
         await ShouldBeGoneEverywhereAsync(released);
 
+        // This write lock expires, and another caller acquires it.
         await _first.Http.PostAsync("/v1/locks/abandoned", new { ttl = "100ms", mode = "write" });
         (await _second.Http.PostAsync("/v1/locks/abandoned", new { ttl = "10m", mode = "write", wait = "50s" })).Status.ShouldBe(HttpStatusCode.Created);
 
+        // This permit is force-released.
         var forced = await _first.Http.PostAsync("/v1/locks/forced", new { ttl = "10m", permits = 2 });
         await _second.Http.DeleteAsync("/v1/locks/forced");
         await ShouldBeGoneEverywhereAsync(forced);
 
+        // This mutex disappears from Redis before its expiry, so its renewal is rejected.
         var deleted = await _first.Http.PostAsync("/v1/locks/deleted", new { ttl = "10m" });
         await redis.Server.CliAsync("DEL", $"{_prefix}:{{deleted}}");
         (await _first.Http.PutAsync(deleted.Lease)).Status.ShouldBe(HttpStatusCode.Gone);
 
+        // This leadership and this read lock expire.
         var leader = await _first.Http.PostAsync("/v1/elections/expired", new { value = "a", ttl = "2s" });
         var reader = await _first.Http.PostAsync("/v1/locks/expired-reader", new { ttl = "100ms", mode = "read" });
         await Eventually.BecomesTrueAsync(
@@ -62,7 +67,7 @@ public sealed class LeaseMetricsTests(RedisServerFixture redis) : IAsyncLifetime
     public async Task Every_instance_counts_all_held_leases_even_if_it_started_later()
     {
         const string AllLeases = "election=1, mutex=2, read=2, semaphore=1, write=1";
-        var first = await _first.Http.PostAsync("/v1/locks/a", new { ttl = "10m" });
+        var mutexLease = await _first.Http.PostAsync("/v1/locks/a", new { ttl = "10m" });
         await _second.Http.PostAsync("/v1/locks/b", new { ttl = "10m" });
         await _first.Http.PostAsync("/v1/locks/c", new { ttl = "10m", mode = "read" });
         await _second.Http.PostAsync("/v1/locks/c", new { ttl = "10m", mode = "read" });
@@ -71,14 +76,14 @@ public sealed class LeaseMetricsTests(RedisServerFixture redis) : IAsyncLifetime
         await _first.Http.PostAsync("/v1/elections/f", new { ttl = "10m", value = "a" });
         await using var application = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = _prefix });
         await using var countedByTheApplication = await application.Mutex("g").AcquireAsync(TimeSpan.Zero);
-        await using var later = await StartInstanceAsync();
+        await using var laterInstance = await StartInstanceAsync();
 
-        foreach (var instance in new[] { _first, _second, later })
+        foreach (var instance in new[] { _first, _second, laterInstance })
             await ShouldSumToAsync(AllLeases, HeldMetric, instance);
-        await _second.Http.DeleteAsync(first.Lease);
+        await _second.Http.DeleteAsync(mutexLease.Lease);
         await _second.Http.DeleteAsync("/v1/locks/c");
 
-        foreach (var instance in new[] { _first, _second, later })
+        foreach (var instance in new[] { _first, _second, laterInstance })
             await ShouldSumToAsync("election=1, mutex=1, semaphore=1, write=1", HeldMetric, instance);
     }
 
@@ -86,6 +91,8 @@ public sealed class LeaseMetricsTests(RedisServerFixture redis) : IAsyncLifetime
     public async Task Hold_duration_is_recorded_once_even_if_the_releasing_instance_stops()
     {
         var reader = await _first.Http.PostAsync("/v1/locks/a", new { mode = "read" });
+
+        // Hold the lease long enough for the check of its duration at the end of the test.
         await Task.Delay(TimeSpan.FromMilliseconds(200));
         (await _second.Http.PutAsync(reader.Lease)).Status.ShouldBe(HttpStatusCode.OK);
         (await SumAsync("redislocking_renewals_total", _second)).ShouldBe("read renewed=1");

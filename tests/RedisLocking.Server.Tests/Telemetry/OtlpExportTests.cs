@@ -20,6 +20,8 @@ public sealed class OtlpExportTests
         await using (var service = await TestService.StartAsync($"OTEL_EXPORTER_OTLP_ENDPOINT={receiver.Address}", HttpProtobuf))
         {
             await service.Http.PostAsync($"/v1/locks/{name}");
+
+            // The second request for the same lock is rejected.
             await service.Http.PostAsync($"/v1/locks/{name}");
             await service.Http.GetAsync("/readyz");
         }

@@ -27,9 +27,11 @@ public sealed class SecretTests
             using var recorded = new RecordedLog();
             app.Services.GetRequiredService<ILoggerFactory>().AddProvider(recorded);
             await app.StartAsync().WithTestTimeout();
-            using var open = new ServiceClient(new Uri(app.Urls.First()));
-            using var client = open.WithApiKey(key.Key);
+            using var anonymousClient = new ServiceClient(new Uri(app.Urls.First()));
+            using var client = anonymousClient.WithApiKey(key.Key);
             var acquired = await client.PostAsync("/v1/locks/a", body: null, ("Idempotency-Key", "secret-key"));
+
+            // Send a renewal, a renewal with an invalid handle, a force-release, and a release of the lost lease.
             await client.PutAsync(acquired.Lease);
             await client.PutAsync(acquired.Lease + "x");
             await client.DeleteAsync("/v1/locks/a");

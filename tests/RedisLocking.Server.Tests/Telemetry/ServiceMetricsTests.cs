@@ -52,6 +52,8 @@ public sealed class ServiceMetricsTests(RedisServerFixture redis)
         await using var server = await RedisServer.StartAsync();
         await using var instance = await StartAsync(portSetting => TestService.StartAsync(server, portSetting, TestService.ShortDeadline));
         var held = await instance.Http.PostAsync("/v1/locks/a");
+
+        // This request fails for a reason other than an outage, so it must not be counted.
         (await instance.Http.PostAsync("/v1/locks/a", new { mode = "read" })).Status.ShouldBe(HttpStatusCode.UnprocessableEntity);
         await server.KillAsync();
 
@@ -63,7 +65,7 @@ public sealed class ServiceMetricsTests(RedisServerFixture redis)
             async () => (await instance.Http.GetAsync("/readyz")).Status == HttpStatusCode.ServiceUnavailable, "a probe has failed too");
 
         responses.Select(response => response.Status).ShouldAllBe(status => status == HttpStatusCode.ServiceUnavailable);
-        await ShouldSumToAsync("=3", Unavailable, instance);
+        await ShouldSumToAsync("=3", Unavailable, instance); // The metric has no labels, so nothing precedes the equals sign.
     }
 
     [Fact]

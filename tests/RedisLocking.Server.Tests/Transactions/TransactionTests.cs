@@ -42,6 +42,7 @@ public sealed class TransactionTests(RedisServerFixture redis)
         var entry = $$$"""{"value":"sold","version":{{{revision}}},"createRevision":{{{revision}}},"modifyRevision":{{{revision}}}}""";
         GetResults(sold)[2].ToString().ShouldBe($$$"""{"op":"get","key":"sale:42","entry":{{{entry}}}}""");
 
+        // The stock is now 0, so the same transaction runs its else branch.
         var rejected = await service.Http.PostAsync("/v1/kv", sale);
         rejected["succeeded"].ShouldBe("False");
         rejected["revision"].ShouldBe(sold["revision"]);
@@ -107,7 +108,8 @@ public sealed class TransactionTests(RedisServerFixture redis)
             },
         });
 
-        (response.Status, response.Problem).ShouldBe((HttpStatusCode.UnprocessableEntity, "not-comparable"));
+        response.Status.ShouldBe(HttpStatusCode.UnprocessableEntity);
+        response.Problem.ShouldBe("not-comparable");
         response["detail"].ShouldContain("The value of 'a' is an object or array");
         (await service.Http.GetAsync("/v1/kv/c")).Status.ShouldBe(HttpStatusCode.NotFound);
     }
@@ -132,11 +134,15 @@ public sealed class TransactionTests(RedisServerFixture redis)
         var response = await service.Http.PostAsync("/v1/kv", body);
         GetResults(response)[0].ToString().ShouldBe("""{"op":"next","key":"order","first":1,"last":2}""");
         GetResults(response)[1].GetProperty("first").GetInt64().ShouldBe(3);
+
+        // The next number of the sequence is now 4, so the last comparison fails.
         (await service.Http.PostAsync("/v1/kv", body))["succeeded"].ShouldBe("False");
 
         await service.Http.PutAsync("/v1/sequences/order", new { range = new { maximum = 4 } });
         var exhausted = await service.Http.PostAsync("/v1/kv", new { body.then });
-        (exhausted.Status, exhausted.Problem, exhausted["left"]).ShouldBe((HttpStatusCode.Conflict, "exhausted", "1"));
+        exhausted.Status.ShouldBe(HttpStatusCode.Conflict);
+        exhausted.Problem.ShouldBe("exhausted");
+        exhausted["left"].ShouldBe("1");
     }
 
     [Fact]

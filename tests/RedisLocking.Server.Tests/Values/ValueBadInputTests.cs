@@ -15,7 +15,8 @@ public sealed class ValueBadInputTests
 
         foreach (var response in new[] { await service.Http.PutAsync("/v1/kv/a", 1), await service.Http.DeleteAsync("/v1/kv/a") })
         {
-            (response.Status, response.Problem).ShouldBe((HttpStatusCode.PreconditionRequired, "precondition-required"));
+            response.Status.ShouldBe(HttpStatusCode.PreconditionRequired);
+            response.Problem.ShouldBe("precondition-required");
             response["detail"].ShouldContain("If-Match");
         }
     }

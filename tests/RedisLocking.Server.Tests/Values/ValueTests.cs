@@ -25,7 +25,9 @@ public sealed class ValueTests(RedisServerFixture redis)
         var created = await http.PutAsync("/v1/kv/settings", new { limit = 3 }, IfNoneMatchAny);
         created.Status.ShouldBe(HttpStatusCode.Created);
         var read = await http.GetAsync("/v1/kv/settings");
-        (read.Text, read.Headers["ETag"], read.Headers["Content-Type"]).ShouldBe(("""{"limit":3}""", created.Headers["ETag"], "application/json"));
+        read.Text.ShouldBe("""{"limit":3}""");
+        read.Headers["ETag"].ShouldBe(created.Headers["ETag"]);
+        read.Headers["Content-Type"].ShouldBe("application/json");
         (await http.GetAsync("/v1/kv/settings", ("If-None-Match", created.Headers["ETag"]))).Status.ShouldBe(HttpStatusCode.NotModified);
 
         var changed = await http.PutAsync("/v1/kv/settings", new { limit = 5 }, ("If-Match", created.Headers["ETag"]));
@@ -39,21 +41,25 @@ public sealed class ValueTests(RedisServerFixture redis)
                      await http.DeleteAsync("/v1/kv/settings", ("If-Match", created.Headers["ETag"])),
                  })
         {
-            (stale.Status, stale.Problem, stale.Headers["ETag"]).ShouldBe((HttpStatusCode.PreconditionFailed, "stale", changed.Headers["ETag"]));
+            stale.Status.ShouldBe(HttpStatusCode.PreconditionFailed);
+            stale.Problem.ShouldBe("stale");
+            stale.Headers["ETag"].ShouldBe(changed.Headers["ETag"]);
             stale.Json.GetProperty("version").GetInt64().ToString(CultureInfo.InvariantCulture).ShouldBe(changed.Headers["ETag"].Trim('"'));
         }
 
         (await http.GetAsync("/v1/kv/settings")).Text.ShouldBe("""{"limit":5}""");
         (await http.DeleteAsync("/v1/kv/settings", ("If-Match", changed.Headers["ETag"]))).Status.ShouldBe(HttpStatusCode.NoContent);
         var gone = await http.GetAsync("/v1/kv/settings");
-        (gone.Status, gone.Problem).ShouldBe((HttpStatusCode.NotFound, "not-found"));
+        gone.Status.ShouldBe(HttpStatusCode.NotFound);
+        gone.Problem.ShouldBe("not-found");
         foreach (var missing in new[]
         {
             await http.PutAsync("/v1/kv/settings", 1, ("If-Match", "*")),
             await http.DeleteAsync("/v1/kv/settings", ("If-Match", "*")),
         })
         {
-            (missing.Status, missing["version"]).ShouldBe((HttpStatusCode.PreconditionFailed, "0"));
+            missing.Status.ShouldBe(HttpStatusCode.PreconditionFailed);
+            missing["version"].ShouldBe("0");
             missing.Headers.ContainsKey("ETag").ShouldBeFalse();
         }
     }
