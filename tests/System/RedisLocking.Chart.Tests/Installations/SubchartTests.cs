@@ -51,6 +51,8 @@ public sealed class SubchartTests(ChartTools tools)
         var names = await Task.WhenAll(releases.Select(async release => (await tools.RenderAsync(release: release)).OfKind("StatefulSet").Single().Name));
 
         names.ShouldBeUnique();
+
+        // The chart truncates its name to 45 characters, and appends "-redis".
         names.ShouldAllBe(name => name.Length <= 51);
     }
 }

@@ -30,12 +30,12 @@ public sealed class StartScriptTests(ChartTools tools) : IDisposable
             (await IsReadyAsync(container, "another")).ShouldBeFalse();
             (await RunCliAsync(password, "CONFIG", "GET", "appendonly")).ShouldBe("appendonly\nyes\n");
             (await RunCliAsync(password, "CONFIG", "GET", "appendfsync")).ShouldBe("appendfsync\neverysec\n");
-            (await RunCliAsync(password, "CONFIG", "GET", "maxmemory")).ShouldBe("maxmemory\n201326592\n");
+            (await RunCliAsync(password, "CONFIG", "GET", "maxmemory")).ShouldBe($"maxmemory\n{192 * 1024 * 1024}\n");
             (await RunCliAsync(password, "CONFIG", "GET", "maxmemory-policy")).ShouldBe("maxmemory-policy\nnoeviction\n");
-            var process = $"/proc/{redis.Id.ToString(CultureInfo.InvariantCulture)}";
-            (await File.ReadAllTextAsync($"{process}/cmdline")).ShouldStartWith("redis-server");
-            (await File.ReadAllTextAsync($"{process}/cmdline")).ShouldNotContain(password);
-            (await File.ReadAllTextAsync($"{process}/environ")).ShouldNotContain("REDISCLI_AUTH");
+            var procDirectory = $"/proc/{redis.Id.ToString(CultureInfo.InvariantCulture)}";
+            (await File.ReadAllTextAsync($"{procDirectory}/cmdline")).ShouldStartWith("redis-server");
+            (await File.ReadAllTextAsync($"{procDirectory}/cmdline")).ShouldNotContain(password);
+            (await File.ReadAllTextAsync($"{procDirectory}/environ")).ShouldNotContain("REDISCLI_AUTH");
         }
         finally
         {

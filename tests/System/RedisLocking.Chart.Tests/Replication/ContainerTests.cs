@@ -32,8 +32,8 @@ public sealed class ContainerTests(ChartTools tools) : RunningChart(tools)
     {
         // Without hairpin traffic, a pod gets no response from its own Service.
         const string OwnService = "127.0.0.20";
-        using var silent = new TcpListener(IPAddress.Parse(OwnService), Network.RedisPort);
-        silent.Start();
+        using var silentListener = new TcpListener(IPAddress.Parse(OwnService), Network.RedisPort);
+        silentListener.Start();
 
         await Pods[2].StartAsync(Replicated, DisableFailover);
         await Pods[1].StartAsync(Replicated, text => DisableFailover(ShortenHairpinInterval(text)).Replace(Pods[1].Address, OwnService));

@@ -13,6 +13,7 @@ public sealed class PrimaryRestartTests(ChartTools tools) : RunningChart(tools)
         var staleContents = await File.ReadAllBytesAsync(appendOnlyFile);
         await Client.StoreAndAcquireAsync();
 
+        // Restart Redis with the previous contents of its append-only file, which lack the latest writes.
         await Pods[0].Redis.KillAsync();
         await File.WriteAllBytesAsync(appendOnlyFile, staleContents);
         await Pods[0].StartAsync(Replicated);

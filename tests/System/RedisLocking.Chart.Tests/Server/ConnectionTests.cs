@@ -47,7 +47,8 @@ public sealed class ConnectionTests(ChartTools tools)
     {
         var server = (await tools.RenderAsync(Installation.All[name].Values)).GetPod("Deployment", "locks-redis-locking").Containers.Single();
 
-        (server.GetVariable("Redis__ReplicaAcks"), server.GetVariable("Store__MemoryLimit")).ShouldBe((acks, memoryLimit));
+        server.GetVariable("Redis__ReplicaAcks").ShouldBe(acks);
+        server.GetVariable("Store__MemoryLimit").ShouldBe(memoryLimit);
     }
 
     [Fact]
@@ -71,7 +72,9 @@ public sealed class ConnectionTests(ChartTools tools)
         var mount = container.Mounts.Single(candidate => candidate.Text("name") == "redis-password");
         var secret = pod.Volumes.Single(candidate => candidate.Text("name") == "redis-password")["secret"]!;
         var item = secret["items"].Items().Single();
-        (secret.Text("secretName"), item.Text("key"), mount["subPath"]).ShouldBe(("s", "p", null));
+        secret.Text("secretName").ShouldBe("s");
+        item.Text("key").ShouldBe("p");
+        mount["subPath"].ShouldBeNull();
         container.GetVariable("Redis__PasswordFile").ShouldBe($"{mount.Text("mountPath")}/{item.Text("path")}");
         container.Environment.Select(variable => variable.Text("name")).ShouldNotContain("REDIS_PASSWORD");
     }

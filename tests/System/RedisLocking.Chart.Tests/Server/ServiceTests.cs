@@ -39,6 +39,8 @@ public sealed class ServiceTests(ChartTools tools) : IDisposable
 
         using var http = new HttpClient { BaseAddress = service.Address };
         (await http.GetAsync("readyz")).StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
+
+        // The service must still be running after a failed readiness check.
         (await http.GetAsync("readyz")).StatusCode.ShouldBe(HttpStatusCode.ServiceUnavailable);
         (await http.GetAsync("healthz")).StatusCode.ShouldBe(HttpStatusCode.OK);
     }

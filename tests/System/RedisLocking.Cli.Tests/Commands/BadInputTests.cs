@@ -116,14 +116,14 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
     [Fact]
     public async Task Missing_Redis_password_is_reported()
     {
-        await using var locked = await RedisServer.StartAsync(new RedisServerOptions { Password = "secret" });
+        await using var protectedRedis = await RedisServer.StartAsync(new RedisServerOptions { Password = "secret" });
 
         // The timeout must exceed the client's connect timeout of 5 seconds, because the cause of the failure is unknown until then.
-        var result = await Redislock.RunAsync(redis.Server, "run", "--redis", locked.Endpoint, "--timeout", "15s", "--key", "k", "--", "true");
+        var result = await Redislock.RunAsync(redis.Server, "run", "--redis", protectedRedis.Endpoint, "--timeout", "15s", "--key", "k", "--", "true");
 
         result.ExitCode.ShouldBe(ExitStatus.Unavailable);
         result.Error.ShouldContain("password");
-        (await Redislock.RunAsync(redis.Server, "run", "--redis", locked.ConnectionString, "--key", "k", "--", "true")).ExitCode.ShouldBe(0);
+        (await Redislock.RunAsync(redis.Server, "run", "--redis", protectedRedis.ConnectionString, "--key", "k", "--", "true")).ExitCode.ShouldBe(0);
     }
 
     [Fact]

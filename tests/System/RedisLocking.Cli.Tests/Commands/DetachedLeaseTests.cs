@@ -18,9 +18,9 @@ public sealed class DetachedLeaseTests(RedisServerFixture redis) : IClassFixture
         renewed.Output.ShouldBe("script: renewed, expires in 10 min\n");
         (await Redislock.RunAsync(redis.Server, "release", handle)).ExitCode.ShouldBe(0);
 
-        var again = await Redislock.RunAsync(redis.Server, "release", handle);
-        again.ExitCode.ShouldBe(ExitStatus.Lost);
-        again.Error.ShouldStartWith("redislock: the lease had already expired");
+        var secondRelease = await Redislock.RunAsync(redis.Server, "release", handle);
+        secondRelease.ExitCode.ShouldBe(ExitStatus.Lost);
+        secondRelease.Error.ShouldStartWith("redislock: the lease had already expired");
         (await Redislock.RunAsync(redis.Server, "renew", handle)).ExitCode.ShouldBe(ExitStatus.Lost);
     }
 

@@ -101,9 +101,9 @@ public sealed class InspectionTests(RedisServerFixture redis) : IClassFixture<Re
         broken.ExitCode.ShouldBe(0);
         broken.Output.ShouldStartWith("broken: force-released from slow job; a resource that has seen the token ");
         (await run.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Lost);
-        var again = await Redislock.RunAsync(redis.Server, "break", "broken", "--yes");
-        again.ExitCode.ShouldBe(1);
-        again.Error.ShouldBe("redislock: lock 'broken' is not held.\n");
+        var secondBreak = await Redislock.RunAsync(redis.Server, "break", "broken", "--yes");
+        secondBreak.ExitCode.ShouldBe(1);
+        secondBreak.Error.ShouldBe("redislock: lock 'broken' is not held.\n");
     }
 
     [Fact]

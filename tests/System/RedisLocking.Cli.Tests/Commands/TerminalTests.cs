@@ -35,7 +35,8 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
 
         output.ShouldContain("o: released, in its minimum hold");
         json.Select(info => (bool?)info!["holders"]![0]!["released"]).ShouldBe([true, null]);
-        (cells.Length, cells[2]).ShouldBe((5, "o"));
+        cells.Length.ShouldBe(5);
+        cells[2].ShouldBe("o");
     }
 
     [Fact]
@@ -61,14 +62,14 @@ public sealed class TerminalTests(RedisServerFixture redis) : IClassFixture<Redi
     [Theory]
     [InlineData("y\n", 0)]
     [InlineData("n\n", 1)]
-    public async Task Break_prompts_for_confirmation_on_a_terminal(string input, int held)
+    public async Task Break_prompts_for_confirmation_on_a_terminal(string input, int remainingLockCount)
     {
-        await Redislock.RunAsync(redis.Server, "acquire", "--key", $"prompt {held}", "--ttl", "10m", "--owner", "job 7");
+        await Redislock.RunAsync(redis.Server, "acquire", "--key", $"prompt {remainingLockCount}", "--ttl", "10m", "--owner", "job 7");
 
-        var output = await RunInTerminalAsync(input, "break", $"'prompt {held}'");
+        var output = await RunInTerminalAsync(input, "break", $"'prompt {remainingLockCount}'");
 
         output.ShouldContain("is held by job 7. Force-release it? [y/N]");
-        (await redis.Server.CliAsync("EXISTS", $"locks:{{prompt {held}}}")).Number.ShouldBe(held);
+        (await redis.Server.CliAsync("EXISTS", $"locks:{{prompt {remainingLockCount}}}")).Number.ShouldBe(remainingLockCount);
     }
 
     private async Task<string> RunInTerminalAsync(string input, params string[] arguments)

@@ -29,7 +29,8 @@ public sealed class WaitsTests
         wait.EnumerateObject().Select(field => field.Name).ShouldBe(["name", "holds", "owner", "machine", "processId", "waited", "holders"]);
         wait.GetProperty("holds")[0].GetString().ShouldBe("c\td");
         wait.GetProperty("waited").GetDouble().ShouldBeInRange(0.5, 300);
-        (none.ExitCode, none.Output).ShouldBe((0, "[]\n"));
+        none.ExitCode.ShouldBe(0);
+        none.Output.ShouldBe("[]\n");
     }
 
     [Fact]

@@ -38,6 +38,8 @@ public sealed class MultipleServersTests
         foreach (var server in redis.Servers.Concat(redis.Sentinels))
             await server.CliAsync("ACL", "SETUSER", "app", "on", ">secret", "allchannels", "~*", "+@all");
         await sentinel.CliAsync("SENTINEL", "SET", RedisWithSentinels.ServiceName, "down-after-milliseconds", "1000");
+
+        // The Sentinel uses the default user, so its pings now fail. The doctor connects as "app", and still reaches the replica.
         await replica.CliAsync("ACL", "SETUSER", "default", "-ping");
         await Eventually.BecomesTrueAsync(
             async () => (await sentinel.CliAsync("SENTINEL", "REPLICAS", RedisWithSentinels.ServiceName)).Items.Select(RedisInfo.ParsePairs)

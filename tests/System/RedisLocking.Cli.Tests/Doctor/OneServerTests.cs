@@ -19,6 +19,8 @@ public sealed class OneServerTests
         diagnosis.Checks.Where(check => check.Status == Status.Skipped).Select(check => check.Id).ShouldBe(["sentinels", "replica-acks"]);
         (await redis.CliAsync("DBSIZE")).Number.ShouldBe(3);
         (await redis.CliAsync("MGET", "locks:{mutex}", "locks:token", "store:revision")).Texts.ShouldBe(["mine", "7", "7"]);
+
+        // The doctor must not have run FLUSH*, KEYS, SCRIPT FLUSH, ACL, or a CONFIG command other than GET.
         (await redis.CliAsync("INFO", "commandstats")).Text!.ShouldNotMatch(@"cmdstat_(flush|keys|config\|(?!get)|script\|flush|acl)");
     }
 
@@ -36,6 +38,8 @@ public sealed class OneServerTests
     public async Task Doctor_warns_when_memory_is_nearly_full_and_fails_when_it_is_full()
     {
         await using var redis = await RedisServer.StartAsync();
+
+        // Allocate a string of 50 MB, and set maxmemory so that 92% of it is used. The doctor warns at 90%.
         await redis.CliAsync("SETRANGE", "filler", "50000000", "x");
         var memoryInfo = (await redis.CliAsync("INFO", "memory")).Text!.Split("\r\n");
         var used = Node.ParseNumber(Node.ParsePairs(memoryInfo, ':')["used_memory"]);

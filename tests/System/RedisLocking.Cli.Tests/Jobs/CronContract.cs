@@ -59,7 +59,8 @@ public abstract class CronContract
         (await RunAsync("exit 3", "--attempts", "1")).ExitCode.ShouldBe(3);
         var givenUp = await RunAsync("echo ran", "--attempts", "1");
 
-        (givenUp.ExitCode, givenUp.Output).ShouldBe((ExitStatus.AttemptsExhausted, ""));
+        givenUp.ExitCode.ShouldBe(ExitStatus.AttemptsExhausted);
+        givenUp.Output.ShouldBe("");
         givenUp.Error.ShouldContain("has no attempts left");
     }
 
@@ -99,8 +100,9 @@ public abstract class CronContract
             RunCronLineAsync(hourly, "echo", "incremental"), RunCronLineAsync(hourly, "echo", "full"),
             RunCronLineAsync(daily, "echo", "incremental"), RunCronLineAsync(daily, "echo", "full"));
 
-        others.Select(result => (result.ExitCode, result.Output, HasWarning(result)))
-            .ShouldBe([(0, "", false), (0, "", true), (0, "", true), (ExitStatus.Conflict, "", true)]);
+        others.Select(result => result.ExitCode).ShouldBe([0, 0, 0, ExitStatus.Conflict]);
+        others.Select(result => result.Output).ShouldBe(["", "", "", ""]);
+        others.Select(HasWarning).ShouldBe([false, true, true, true]);
         others[3].Error.ShouldContain($"at {hourly} (UTC). Each job");
         others[3].Error.ShouldNotContain("incremental");
 
@@ -123,7 +125,8 @@ public abstract class CronContract
 
     private static string? GetSkipReason(Redislock.Result result)
     {
-        (result.ExitCode, result.Output).ShouldBe((0, ""), result.Error);
+        result.ExitCode.ShouldBe(0, result.Error);
+        result.Output.ShouldBe("", result.Error);
         var lastEvent = result.Error.TrimEnd().Split('\n')[^1];
         return JsonDocument.Parse(lastEvent).RootElement.GetProperty("why").GetString();
     }

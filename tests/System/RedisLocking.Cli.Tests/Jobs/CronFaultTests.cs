@@ -56,22 +56,24 @@ public sealed class CronFaultTests
 
         var result = await RunAsync(service);
 
-        (result.ExitCode, result.Output).ShouldBe((ExitStatus.Conflict, ""));
+        result.ExitCode.ShouldBe(ExitStatus.Conflict);
+        result.Output.ShouldBe("");
     }
 
     [Fact]
     public async Task Host_whose_clock_is_ahead_waits_for_the_clock_of_the_store()
     {
-        var times = new List<long>();
+        var requestTimestamps = new List<long>();
         await using var service = new ScriptedService(request =>
         {
-            times.Add(TimeProvider.System.GetTimestamp());
+            requestTimestamps.Add(TimeProvider.System.GetTimestamp());
             return request.Method == "GET" ? CreateStatusResponse(_due.AddSeconds(-2)) : Problem(403, "forbidden");
         });
 
         await RunAsync(service);
 
-        TimeProvider.System.GetElapsedTime(times[0], times[1]).ShouldBeGreaterThan(TimeSpan.FromSeconds(1.9));
+        // The store's clock is 2 seconds before the occurrence, so the host waits that long before its next request.
+        TimeProvider.System.GetElapsedTime(requestTimestamps[0], requestTimestamps[1]).ShouldBeGreaterThan(TimeSpan.FromSeconds(1.9));
     }
 
     [Theory]

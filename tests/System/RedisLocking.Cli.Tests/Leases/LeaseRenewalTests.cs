@@ -18,12 +18,12 @@ public sealed class LeaseRenewalTests
     [Fact]
     public async Task Each_renewal_restarts_the_TTL()
     {
-        var store = new ScriptedBackend(_ => Task.FromResult(true));
+        var backend = new ScriptedBackend(_ => Task.FromResult(true));
         using var stop = new CancellationTokenSource();
-        var lost = CreateRenewal(store).RenewUntilLostAsync(stop.Token);
+        var lost = CreateRenewal(backend).RenewUntilLostAsync(stop.Token);
 
         for (var renewal = 1; renewal <= 5; renewal++)
-            await AdvanceAsync(10, () => store.Renewals == renewal);
+            await AdvanceAsync(10, () => backend.Renewals == renewal);
 
         lost.IsCompleted.ShouldBeFalse();
         await stop.CancelAsync();
@@ -48,18 +48,19 @@ public sealed class LeaseRenewalTests
         _time.StepWallClock(TimeSpan.FromSeconds(30));
         await AdvanceAsync(1, () => lost.IsCompleted);
 
+        // The lease is considered expired at 29 seconds, and 31 have passed.
         (await lost).ShouldBe(new LeaseLoss("no renewal succeeded", TimeSpan.FromSeconds(-2)));
     }
 
     [Fact]
     public async Task Renewal_is_retried_during_an_outage_until_the_warning_time()
     {
-        var store = new ScriptedBackend(_ => throw new LockUnavailableException("job", "Redis is unavailable."));
-        var lost = CreateRenewal(store).RenewUntilLostAsync(CancellationToken.None);
+        var backend = new ScriptedBackend(_ => throw new LockUnavailableException("job", "Redis is unavailable."));
+        var lost = CreateRenewal(backend).RenewUntilLostAsync(CancellationToken.None);
 
-        await AdvanceAsync(10, () => store.Renewals == 1);
+        await AdvanceAsync(10, () => backend.Renewals == 1);
         for (var attempt = 2; attempt <= 9; attempt++)
-            await AdvanceAsync(1, () => store.Renewals == attempt);
+            await AdvanceAsync(1, () => backend.Renewals == attempt);
         lost.IsCompleted.ShouldBeFalse();
         await AdvanceAsync(1, () => lost.IsCompleted);
 
@@ -69,14 +70,14 @@ public sealed class LeaseRenewalTests
     [Fact]
     public async Task Successful_renewal_after_failures_keeps_the_lease()
     {
-        var store = new ScriptedBackend(number => number < 3 ? throw new LockUnavailableException("job", "Redis is unavailable.") : Task.FromResult(true));
+        var backend = new ScriptedBackend(number => number < 3 ? throw new LockUnavailableException("job", "Redis is unavailable.") : Task.FromResult(true));
         using var stop = new CancellationTokenSource();
-        var lost = CreateRenewal(store).RenewUntilLostAsync(stop.Token);
+        var lost = CreateRenewal(backend).RenewUntilLostAsync(stop.Token);
 
-        await AdvanceAsync(10, () => store.Renewals == 1);
-        await AdvanceAsync(1, () => store.Renewals == 2);
-        await AdvanceAsync(1, () => store.Renewals == 3);
-        await AdvanceAsync(10, () => store.Renewals == 4);
+        await AdvanceAsync(10, () => backend.Renewals == 1);
+        await AdvanceAsync(1, () => backend.Renewals == 2);
+        await AdvanceAsync(1, () => backend.Renewals == 3);
+        await AdvanceAsync(10, () => backend.Renewals == 4);
 
         lost.IsCompleted.ShouldBeFalse();
         await stop.CancelAsync();
@@ -86,10 +87,10 @@ public sealed class LeaseRenewalTests
     public async Task Pending_renewal_is_abandoned_at_the_warning_time()
     {
         var never = new TaskCompletionSource<bool>();
-        var store = new ScriptedBackend(_ => never.Task);
-        var lost = CreateRenewal(store).RenewUntilLostAsync(CancellationToken.None);
+        var backend = new ScriptedBackend(_ => never.Task);
+        var lost = CreateRenewal(backend).RenewUntilLostAsync(CancellationToken.None);
 
-        await AdvanceAsync(10, () => store.Renewals == 1);
+        await AdvanceAsync(10, () => backend.Renewals == 1);
         await AdvanceAsync(9, () => lost.IsCompleted);
 
         (await lost).ShouldNotBeNull().Remaining.ShouldBe(TimeSpan.FromSeconds(10));
@@ -98,7 +99,7 @@ public sealed class LeaseRenewalTests
     [Fact]
     public async Task TTL_is_measured_from_when_the_renewal_was_sent()
     {
-        var store = new ScriptedBackend(number =>
+        var backend = new ScriptedBackend(number =>
         {
             // The first renewal takes 4 seconds.
             if (number == 1)
@@ -106,10 +107,10 @@ public sealed class LeaseRenewalTests
             return Task.FromResult(true);
         });
         using var stop = new CancellationTokenSource();
-        var lost = CreateRenewal(store).RenewUntilLostAsync(stop.Token);
-        await AdvanceAsync(10, () => store.Renewals == 1);
+        var lost = CreateRenewal(backend).RenewUntilLostAsync(stop.Token);
+        await AdvanceAsync(10, () => backend.Renewals == 1);
 
-        await AdvanceAsync(6, () => store.Renewals == 2);
+        await AdvanceAsync(6, () => backend.Renewals == 2);
 
         lost.IsCompleted.ShouldBeFalse();
         await stop.CancelAsync();
@@ -118,14 +119,15 @@ public sealed class LeaseRenewalTests
     [Fact]
     public async Task Process_that_was_paused_past_the_TTL_has_no_grace_period()
     {
-        var lease = CreateRenewal(new ScriptedBackend(_ => Task.FromResult(true)));
+        var renewal = CreateRenewal(new ScriptedBackend(_ => Task.FromResult(true)));
         _time.Advance(TimeSpan.FromSeconds(31));
 
-        (await lease.RenewUntilLostAsync(CancellationToken.None).WithTestTimeout()).ShouldNotBeNull().Remaining.ShouldBe(TimeSpan.FromSeconds(-2));
+        // The lease is considered expired at 29 seconds, and 31 have passed.
+        (await renewal.RenewUntilLostAsync(CancellationToken.None).WithTestTimeout()).ShouldNotBeNull().Remaining.ShouldBe(TimeSpan.FromSeconds(-2));
     }
 
-    private LeaseRenewal CreateRenewal(ScriptedBackend store) =>
-        new(store, new AcquiredLease("handle", "job", 1, Times.Ttl, _time.GetTimestamp()), Times, _time);
+    private LeaseRenewal CreateRenewal(ScriptedBackend backend) =>
+        new(backend, new AcquiredLease("handle", "job", 1, Times.Ttl, _time.GetTimestamp()), Times, _time);
 
     private async Task AdvanceAsync(double seconds, Func<bool> until)
     {

@@ -67,13 +67,14 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
             redis.Server, "elect", "--name", "lost", "--value", "v", "--grace", "500ms",
             "--", "sh", "-c", "trap '' TERM; echo leads $REDISLOCK_KEY $REDISLOCK_TOKEN; echo $$; while :; do sleep 0.1; done");
         var token = ParseToken(await leader.NextLineAsync(), "lost");
-        var command = Pids.Parse(await leader.NextLineAsync());
+        var commandPid = Pids.Parse(await leader.NextLineAsync());
 
         (await Redislock.RunAsync(redis.Server, "break", "lost", "--yes")).ExitCode.ShouldBe(0);
 
         ParseToken(await leader.NextLineAsync(), "lost").ShouldBeGreaterThan(token);
-        Pids.IsAlive(command).ShouldBeFalse();
-        Pids.IsAlive(Pids.Parse(await leader.NextLineAsync())).ShouldBeTrue();
+        Pids.IsAlive(commandPid).ShouldBeFalse();
+        var restartedCommandPid = Pids.Parse(await leader.NextLineAsync());
+        Pids.IsAlive(restartedCommandPid).ShouldBeTrue();
         leader.Signal(Redislock.SigInt);
         var result = await leader.WaitForExitAsync();
         result.ExitCode.ShouldBe(ExitStatus.Interrupted);
@@ -148,31 +149,31 @@ public sealed class ElectTests(RedisServerFixture redis) : IClassFixture<RedisSe
         await using var leader = Redislock.Start(
             redis.Server, "elect", "--name", "killed", "--ttl", "3s", "--", "sh", "-c", "sleep 1; echo leads; echo $$; exec sleep 300");
         await leader.NextLineAsync();
-        var command = Pids.Parse(await leader.NextLineAsync());
+        var commandPid = Pids.Parse(await leader.NextLineAsync());
         await using var candidate = Redislock.Start(redis.Server, ["elect", "--name", "killed", "--value", "second", .. BlockingCommand]);
         await WaitUntilQueuedAsync("killed");
 
         leader.KillImmediately();
 
         await candidate.NextLineAsync();
-        await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(command), "the command was killed");
+        await Eventually.BecomesTrueAsync(() => !Pids.IsAlive(commandPid), "the command was killed");
         (await GetLeaderValueAsync("killed")).ShouldBe("second");
     }
 
     [Fact]
     public async Task Candidate_waits_for_Redis_to_become_available()
     {
-        await using var late = await RedisServer.StartAsync();
-        await late.KillAsync();
+        await using var lateRedis = await RedisServer.StartAsync();
+        await lateRedis.KillAsync();
         await using var candidate = Redislock.StartWith(
-            new() { ["REDISLOCK_REDIS"] = late.ConnectionString, ["REDISLOCK_TIMEOUT"] = "1s" }, ["elect", "--name", "late", .. BlockingCommand]);
+            new() { ["REDISLOCK_REDIS"] = lateRedis.ConnectionString, ["REDISLOCK_TIMEOUT"] = "1s" }, ["elect", "--name", "late", .. BlockingCommand]);
         await using var once = Redislock.StartWith(
-            new() { ["REDISLOCK_REDIS"] = late.ConnectionString, ["REDISLOCK_TIMEOUT"] = "1s" },
+            new() { ["REDISLOCK_REDIS"] = lateRedis.ConnectionString, ["REDISLOCK_TIMEOUT"] = "1s" },
             ["elect", "--once", "--name", "late", .. BlockingCommand]);
         (await once.WaitForExitAsync()).ExitCode.ShouldBe(ExitStatus.Unavailable);
         await candidate.WaitForErrorAsync("Retrying.");
 
-        await late.RestartAsync();
+        await lateRedis.RestartAsync();
 
         ParseToken(await candidate.NextLineAsync(), "late").ShouldBeGreaterThan(0);
         await candidate.WriteAsync("end\n");

@@ -25,7 +25,8 @@ public sealed class FirstProcessTests(RedisServerFixture redis) : IClassFixture<
         var result = await run.WaitForExitAsync();
 
         var zombieCount = result.Output.Trim().Split('\n')[^1];
-        (result.ExitCode, zombieCount).ShouldBe((3, "0"));
+        result.ExitCode.ShouldBe(3);
+        zombieCount.ShouldBe("0");
     }
 
     [Theory]

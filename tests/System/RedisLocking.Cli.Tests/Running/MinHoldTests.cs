@@ -35,7 +35,8 @@ public sealed class MinHoldTests(RedisServerFixture redis, LockServerFixture ser
 
         var result = await run.WaitForExitAsync();
 
-        (result.ExitCode, result.Output).ShouldBe((ExitStatus.Usage, ""));
+        result.ExitCode.ShouldBe(ExitStatus.Usage);
+        result.Output.ShouldBe("");
         result.Error.ShouldContain("--min-hold needs a newer lock service");
     }
 }

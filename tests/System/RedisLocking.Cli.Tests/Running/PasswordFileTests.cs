@@ -18,6 +18,7 @@ public sealed class PasswordFileTests : IDisposable
             environment, "run", "--key", "job", "--ttl", "12s", "--grace", "1s", "--", "sh", "-c", "echo held; read line");
         await run.NextLineAsync();
 
+        // Change the password, write it with a byte order mark and a Windows line break, and force the tool to reconnect.
         await redis.CliAsync("ACL", "SETUSER", "job", "resetpass", ">second");
         await File.WriteAllTextAsync(_file, "\uFEFFsecond\r\n");
         (await redis.CliAsync("CLIENT", "KILL", "USER", "job")).Number.ShouldBeGreaterThan(0);

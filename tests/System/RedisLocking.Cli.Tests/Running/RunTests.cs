@@ -28,6 +28,7 @@ public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServ
 
         var result = await Redislock.RunAsync(redis.Server, ["run", "--key", "around-bytes", "--", "sh", "-c", Script, "sh", .. Redislock.Command]);
 
+        // The bytes of the three arguments and the variable: two invalid arguments, "ü" in UTF-8, and the invalid variable.
         result.Output.Trim().ShouldBe("61 e9 61 e8 c3 bc 64 e9");
     }
 
@@ -101,6 +102,7 @@ public sealed class RunTests(RedisServerFixture redis) : IClassFixture<RedisServ
         // .NET ignores SIGPIPE, and the command must not inherit that.
         var result = await Redislock.RunAsync(redis.Server, "run", "--key", "pipe", "--", "bash", "-c", "yes | head -n 1; echo ${PIPESTATUS[0]}");
 
+        // The exit code 141 is 128 plus the number of SIGPIPE.
         result.Output.ShouldBe("y\n141\n");
     }
 

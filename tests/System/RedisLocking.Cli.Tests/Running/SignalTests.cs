@@ -60,7 +60,7 @@ public sealed class SignalTests(RedisServerFixture redis) : IClassFixture<RedisS
         var child = Pids.Parse(await run.NextLineAsync());
 
         run.Signal(Redislock.SigInt);
-        await Task.Delay(300);
+        await Task.Delay(300); // If the first interrupt had killed the command, it would exit during this time.
         Pids.IsAlive(child).ShouldBeTrue();
         run.Signal(Redislock.SigInt);
 

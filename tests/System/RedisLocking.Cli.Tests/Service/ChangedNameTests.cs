@@ -33,7 +33,8 @@ public sealed class ChangedNameTests
 
         var failure = await Should.ThrowAsync<CommandException>(() => RunAsync(service, command, name));
 
-        (failure.ExitCode, failure.Message.Contains("a proxy changes the path", StringComparison.Ordinal)).ShouldBe((ExitStatus.Usage, true));
+        failure.ExitCode.ShouldBe(ExitStatus.Usage);
+        failure.Message.ShouldContain("a proxy changes the path", Case.Sensitive);
         service.Requests.Count.ShouldBe(hasJobs ? 1 : 2);
         service.Requests.ShouldAllBe(request => request.Method == "GET");
     }

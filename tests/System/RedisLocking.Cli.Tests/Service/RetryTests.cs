@@ -32,7 +32,8 @@ public sealed class RetryTests
         (await AcquireAsync(service, InfiniteWaitRequest with { Wait = TimeSpan.FromSeconds(50) })).ShouldNotBeNull();
 
         service.Requests.Count.ShouldBe(3);
-        service.Requests.Select(sent => (sent.Key, sent.Body)).Distinct().ShouldHaveSingleItem().Key.ShouldNotBeNull();
+        var repeatedRequest = service.Requests.DistinctBy(sent => (sent.Key, sent.Body)).ShouldHaveSingleItem();
+        repeatedRequest.Key.ShouldNotBeNull();
     }
 
     [Theory]
@@ -61,6 +62,7 @@ public sealed class RetryTests
     [Fact]
     public async Task Retried_request_does_not_exceed_the_total_wait()
     {
+        // The first request fails, and its retry gets no response. After the wait has elapsed, a new request without a wait finds the lock held.
         await using var service = new ScriptedService(request => request switch
         {
             { Number: 1 } => Unavailable,
@@ -76,6 +78,7 @@ public sealed class RetryTests
     [Fact]
     public async Task Stale_in_progress_record_does_not_block_a_free_lock()
     {
+        // A request with a wait is always reported as in progress, but a new request without a wait acquires the lock.
         await using var service = new ScriptedService(request => request.Wait == "0ms" ? Acquired : Problem(409, "request-in-progress"));
 
         (await AcquireAsync(service, InfiniteWaitRequest)).ShouldNotBeNull();
@@ -114,6 +117,8 @@ public sealed class RetryTests
             new Uri($"http://127.0.0.1:{LoopbackPort.Pick()}"), apiKey: null, _messages.Add, TimeSpan.FromSeconds(2), time);
 
         var acquiring = backend.AcquireAsync(InfiniteWaitRequest, CancellationToken.None);
+
+        // The wait fails after an outage of one minute, so each step advances the clock past that.
         await Eventually.BecomesTrueAsync(
             () =>
             {
@@ -160,6 +165,7 @@ public sealed class RetryTests
     [Fact]
     public async Task Lease_whose_first_renewal_fails_is_released()
     {
+        // The retry delays the acquisition by a significant part of the short TTL, so redislock renews the lease before using it.
         await using var service = new ScriptedService(request => request switch
         {
             { Number: 1 } => Unavailable,
@@ -209,6 +215,8 @@ public sealed class RetryTests
     public async Task Run_paused_past_its_TTL_exits_with_76_even_if_the_service_is_unavailable()
     {
         await using var service = new ScriptedService(request => request.Method == "DELETE" ? Unavailable : Acquired);
+
+        // The command pauses redislock for the whole TTL, and then prints a line.
         await using var run = Redislock.StartWith(
             new() { ["REDISLOCK_SERVER"] = service.Address, ["REDISLOCK_TIMEOUT"] = "3s" }, "run", "--key", "job", "--ttl", "5s",
             "--", "sh", "-c", "kill -STOP $PPID; sleep 5; echo over");

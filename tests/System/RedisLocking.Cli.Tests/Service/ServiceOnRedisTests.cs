@@ -47,6 +47,8 @@ public sealed class ServiceOnRedisTests
         await oldService.StopAsync();
         await using var newService = await LockServer.StartAtAsync(address, settings);
         await WaitUntilBothAreQueuedAsync();
+
+        // Redis restarts without its data, so both locks are free.
         await redis.KillAsync();
         await redis.RestartAsync();
 

@@ -84,7 +84,9 @@ public sealed class ServiceTests : IAsyncLifetime
         await using var run = Redislock.StartWith(new() { ["REDISLOCK_SERVER"] = proxy.Address }, "run", "--key", "job", "--", "echo", "done");
         var result = await run.WaitForExitAsync();
 
-        (result.ExitCode, result.Output, result.Error).ShouldBe((0, "done\n", ""));
+        result.ExitCode.ShouldBe(0);
+        result.Output.ShouldBe("done\n");
+        result.Error.ShouldBe("");
         proxy.DuplicatedMethods.ShouldContain("DELETE");
         (await _service.RunAsync("run", "--key", "job", "--", "true")).ExitCode.ShouldBe(0);
     }
@@ -185,9 +187,9 @@ public sealed class ServiceTests : IAsyncLifetime
             $"Service:ApiKeys:0:Hash=sha256:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)))}",
             "Service:ApiKeys:0:Scopes:0=read");
 
-        var unknown = await guarded.RunAsync("list");
-        unknown.ExitCode.ShouldBe(ExitStatus.AccessDenied);
-        unknown.Error.ShouldContain("REDISLOCK_API_KEY");
+        var withoutKey = await guarded.RunAsync("list");
+        withoutKey.ExitCode.ShouldBe(ExitStatus.AccessDenied);
+        withoutKey.Error.ShouldContain("REDISLOCK_API_KEY");
         (await guarded.RunAsync("list", "--api-key", key)).ExitCode.ShouldBe(0);
         await using var run = Redislock.StartWith(
             new() { ["REDISLOCK_SERVER"] = guarded.Address, ["REDISLOCK_API_KEY"] = key }, "run", "--key", "k", "--", "true");
