@@ -9,6 +9,7 @@ namespace RedisLocking.Abstractions.Tests.DetachedLeases;
 public sealed class HandleTextTests
 {
     private const int ChecksumBytes = 4;
+    private const int MaxOwnerLength = 128;
 
     // Use a fixed secret. One test reads its first byte as the lock type, and a random byte could be a valid type.
     private static readonly DetachedGrant Grant = new(
@@ -63,8 +64,9 @@ public sealed class HandleTextTests
     [Fact]
     public void Handle_with_the_maximum_number_of_locks_preserves_their_order()
     {
+        var longestOwner = new string('é', MaxOwnerLength);
         var grants = Enumerable.Range(0, ILockProvider.MaxLocks)
-            .Select(number => Grant with { Name = new LockName($"{number:D4}".PadRight(LockName.MaxBytes, 'x')), Owner = new string('é', 128) });
+            .Select(number => Grant with { Name = new LockName($"{number:D4}".PadRight(LockName.MaxBytes, 'x')), Owner = longestOwner });
 
         var handle = LeaseHandleFormat.Write([.. grants]);
 
@@ -124,7 +126,8 @@ public sealed class HandleTextTests
         AssertRejected(LeaseHandleFormat.Write([Grant with { Ttl = TimeSpan.FromTicks(ticks) }]).Value);
 
     [Fact]
-    public void Handle_with_an_invalid_owner_is_rejected() => AssertRejected(LeaseHandleFormat.Write([Grant with { Owner = new string('a', 129) }]).Value);
+    public void Handle_with_an_invalid_owner_is_rejected() =>
+        AssertRejected(LeaseHandleFormat.Write([Grant with { Owner = new string('a', MaxOwnerLength + 1) }]).Value);
 
     [Fact]
     public void Handle_without_locks_is_rejected() => AssertRejected(LeaseHandleFormat.Write([]).Value);
@@ -136,13 +139,13 @@ public sealed class HandleTextTests
     [Fact]
     public void LeaseId_changes_when_any_field_of_the_grant_changes()
     {
-        var secret = Grant.Secret.ToArray();
-        secret[^1] ^= 1;
+        var alteredSecret = Grant.Secret.ToArray();
+        alteredSecret[^1] ^= 1;
 
         DetachedGrant[] altered =
         [
             Grant with { Name = "document:43" }, Grant with { Kind = "r" }, Grant with { Owner = null }, Grant with { Owner = "eve" },
-            Grant with { Ttl = TimeSpan.FromHours(1) }, Grant with { Token = new FencingToken(7) }, Grant with { Secret = secret },
+            Grant with { Ttl = TimeSpan.FromHours(1) }, Grant with { Token = new FencingToken(7) }, Grant with { Secret = alteredSecret },
         ];
 
         altered.Append(Grant).Select(grant => grant.LeaseId).ShouldBeUnique();
@@ -153,7 +156,10 @@ public sealed class HandleTextTests
     {
         var metadata = LeaseIdText.Parse((Grant with { Kind = "s5" }).LeaseId);
 
-        (metadata.IsDetached, metadata.Machine, metadata.ProcessId, metadata.Owner).ShouldBe((true, null, null, "ada"));
+        metadata.IsDetached.ShouldBeTrue();
+        metadata.Machine.ShouldBeNull();
+        metadata.ProcessId.ShouldBeNull();
+        metadata.Owner.ShouldBe("ada");
         metadata.Since.ShouldBe(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
         Grant.LeaseId.ShouldNotContain(Convert.ToHexStringLower(Grant.Secret.Span));
     }

@@ -51,7 +51,9 @@ public sealed class LeaseHandleTests
 
         handle.ShouldBe(same);
         handle.GetHashCode().ShouldBe(same.GetHashCode());
-        (handle == same, handle != other, handle == other).ShouldBe((true, true, false));
+        (handle == same).ShouldBeTrue();
+        (handle != other).ShouldBeTrue();
+        (handle == other).ShouldBeFalse();
         handle.Equals((object)"abc").ShouldBeFalse();
     }
 

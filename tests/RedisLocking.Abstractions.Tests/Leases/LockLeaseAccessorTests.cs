@@ -70,16 +70,19 @@ public sealed class LockLeaseAccessorTests
     public async Task Work_that_outlives_a_scope_sees_the_enclosing_lease()
     {
         var handlerCompleted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Task<(ILockLease?, ILockLease?)> backgroundWork;
+        Task<(ILockLease? CurrentLease, ILockLease? InnerLease)> backgroundWork;
         using (_accessor.Enter(_outer))
         {
             using (_accessor.Enter(_inner))
                 backgroundWork = ReadLaterAsync();
             handlerCompleted.SetResult();
-            (await backgroundWork).ShouldBe((_outer, null));
+
+            var (currentLease, innerLease) = await backgroundWork;
+            currentLease.ShouldBe(_outer);
+            innerLease.ShouldBeNull();
         }
 
-        async Task<(ILockLease?, ILockLease?)> ReadLaterAsync()
+        async Task<(ILockLease? CurrentLease, ILockLease? InnerLease)> ReadLaterAsync()
         {
             _accessor.Lease.ShouldBeSameAs(_inner);
             await handlerCompleted.Task;

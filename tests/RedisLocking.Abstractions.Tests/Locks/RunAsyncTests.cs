@@ -193,7 +193,6 @@ public sealed class RunAsyncTests : IDisposable
         });
 
         acquired.ShouldBeTrue();
-
         ran.ShouldBeTrue();
         await _lock.Received(1).TryAcquireAsync(TimeSpan.Zero, CancellationToken.None);
         await _lease.Received(1).ReleaseAsync();
@@ -218,12 +217,12 @@ public sealed class RunAsyncTests : IDisposable
     [Fact]
     public async Task Lock_extension_methods_reject_null_arguments_with_the_parameter_name()
     {
-        IDistributedLock none = null!;
+        IDistributedLock nullLock = null!;
         Func<ILockLease, CancellationToken, Task> body = (_, _) => Task.CompletedTask;
 
-        (await Should.ThrowAsync<ArgumentNullException>(async () => await none.TryAcquireAsync())).ParamName.ShouldBe("distributedLock");
-        (await Should.ThrowAsync<ArgumentNullException>(() => none.RunAsync(body))).ParamName.ShouldBe("distributedLock");
-        (await Should.ThrowAsync<ArgumentNullException>(() => none.TryRunAsync(body))).ParamName.ShouldBe("distributedLock");
+        (await Should.ThrowAsync<ArgumentNullException>(async () => await nullLock.TryAcquireAsync())).ParamName.ShouldBe("distributedLock");
+        (await Should.ThrowAsync<ArgumentNullException>(() => nullLock.RunAsync(body))).ParamName.ShouldBe("distributedLock");
+        (await Should.ThrowAsync<ArgumentNullException>(() => nullLock.TryRunAsync(body))).ParamName.ShouldBe("distributedLock");
         (await Should.ThrowAsync<ArgumentNullException>(() => _lock.RunAsync(null!))).ParamName.ShouldBe("body");
         (await Should.ThrowAsync<ArgumentNullException>(() => _lock.TryRunAsync(null!))).ParamName.ShouldBe("body");
         await _lock.DidNotReceiveWithAnyArgs().AcquireAsync(default, default);

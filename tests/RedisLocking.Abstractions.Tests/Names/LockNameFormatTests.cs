@@ -37,7 +37,7 @@ public sealed class LockNameFormatTests
     [Fact]
     public void Format_writes_numbers_in_the_invariant_culture()
     {
-        var before = CultureInfo.CurrentCulture;
+        var originalCulture = CultureInfo.CurrentCulture;
         try
         {
             CultureInfo.CurrentCulture = new CultureInfo("") { NumberFormat = { NumberDecimalSeparator = "," } };
@@ -45,7 +45,7 @@ public sealed class LockNameFormatTests
         }
         finally
         {
-            CultureInfo.CurrentCulture = before;
+            CultureInfo.CurrentCulture = originalCulture;
         }
     }
 
@@ -94,6 +94,7 @@ public sealed class LockNameFormatTests
         Should.Throw<ArgumentException>(() => LockName.Format(default)).Message.ShouldContain("must not be empty");
     }
 
+    // Each brace is escaped as three characters, so the name has 2 + (341 * 3) = 1,025 bytes.
     [Fact]
     public void Format_rejects_a_name_that_is_too_long_after_escaping() =>
         Should.Throw<ArgumentException>(() => LockName.Format($"a:{new string('{', 341)}")).Message.ShouldContain("1025");

@@ -45,6 +45,8 @@ public sealed class LockNameTests
 
         exception.ParamName.ShouldBe("value");
         exception.Message.ShouldContain($"1 to 1,024 bytes of UTF-8; this one has {bytes}");
+
+        // The message must not include the whole name.
         exception.Message.Length.ShouldBeLessThan(300);
     }
 

@@ -26,10 +26,11 @@ public sealed class LockPoliciesTests
     [Fact]
     public void Setting_a_default_value_explicitly_does_not_affect_policy_equality()
     {
-        var named = new LockPolicy { WhenValueIsMissing = WhenValueIsMissing.Reject };
+        var withExplicitDefault = new LockPolicy { WhenValueIsMissing = WhenValueIsMissing.Reject };
 
-        (named, named.GetHashCode()).ShouldBe((new LockPolicy(), new LockPolicy().GetHashCode()));
-        named.ShouldNotBe(new LockPolicy { WhenValueIsMissing = WhenValueIsMissing.Proceed });
+        withExplicitDefault.ShouldBe(new LockPolicy());
+        withExplicitDefault.GetHashCode().ShouldBe(new LockPolicy().GetHashCode());
+        withExplicitDefault.ShouldNotBe(new LockPolicy { WhenValueIsMissing = WhenValueIsMissing.Proceed });
     }
 
     [Fact]

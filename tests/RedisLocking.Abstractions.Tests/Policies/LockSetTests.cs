@@ -34,7 +34,8 @@ public sealed class LockSetTests : IDisposable
 
         lease.Name.ShouldBe("b");
         lease.Parts.Select(part => part.Name.Value).ShouldBe(["b", "a"]);
-        (lease.LeaseId, lease.FencingToken).ShouldBe((lease.Parts[0].LeaseId, lease.Parts[0].FencingToken));
+        lease.LeaseId.ShouldBe(lease.Parts[0].LeaseId);
+        lease.FencingToken.ShouldBe(lease.Parts[0].FencingToken);
     }
 
     [Fact]
@@ -94,11 +95,11 @@ public sealed class LockSetTests : IDisposable
     [Fact]
     public async Task Lock_set_applies_the_mode_of_the_policy_to_each_lock()
     {
-        await using var reader = (await CreateSet(new LockPolicy { Mode = LockMode.Read }).TryAcquireAsync(BothNames, default)).Lease.ShouldNotBeNull();
-        await using var other = (await CreateSet(new LockPolicy { Mode = LockMode.Read }).TryAcquireAsync(["a"], default)).Lease.ShouldNotBeNull();
+        await using var readerOfBoth = (await CreateSet(new LockPolicy { Mode = LockMode.Read }).TryAcquireAsync(BothNames, default)).Lease.ShouldNotBeNull();
+        await using var readerOfA = (await CreateSet(new LockPolicy { Mode = LockMode.Read }).TryAcquireAsync(["a"], default)).Lease.ShouldNotBeNull();
 
-        other.ShouldBeAssignableTo<IReadWriteLease>()!.Mode.ShouldBe(LockMode.Read);
-        reader.Parts.ShouldAllBe(part => part is IReadWriteLease);
+        readerOfA.ShouldBeAssignableTo<IReadWriteLease>()!.Mode.ShouldBe(LockMode.Read);
+        readerOfBoth.Parts.ShouldAllBe(part => part is IReadWriteLease);
         (await CreateSet(new LockPolicy { Mode = LockMode.Write }).TryAcquireAsync(["b"], default)).ConflictingName.ShouldBe("b");
     }
 

@@ -18,8 +18,12 @@ public sealed class LockedAttributeTests
     {
         var attribute = new LockedAttribute("a");
 
-        (attribute.Wait, attribute.Ttl, attribute.Policy, attribute.ShareHeld).ShouldBe((null, null, null, false));
-        (attribute.WaitMilliseconds, attribute.TtlMilliseconds).ShouldBe((0, 0));
+        attribute.Wait.ShouldBeNull();
+        attribute.Ttl.ShouldBeNull();
+        attribute.Policy.ShouldBeNull();
+        attribute.ShareHeld.ShouldBeFalse();
+        attribute.WaitMilliseconds.ShouldBe(0);
+        attribute.TtlMilliseconds.ShouldBe(0);
     }
 
     [Fact]
@@ -29,7 +33,8 @@ public sealed class LockedAttributeTests
 
         attribute.Wait.ShouldBe(Timeout.InfiniteTimeSpan);
         attribute.Ttl.ShouldBe(TimeSpan.FromSeconds(1.5));
-        (attribute.WaitMilliseconds, attribute.TtlMilliseconds).ShouldBe((-1, 1500));
+        attribute.WaitMilliseconds.ShouldBe(-1);
+        attribute.TtlMilliseconds.ShouldBe(1500);
     }
 
     [Fact]

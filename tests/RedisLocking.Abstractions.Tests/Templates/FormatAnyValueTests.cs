@@ -29,9 +29,9 @@ public sealed class FormatAnyValueTests
     [Fact]
     public void Different_values_produce_different_lock_names()
     {
-        var valid = CreatePairs().Where(pair => IsUnicode(pair.A) && IsUnicode(pair.B)).Distinct().ToList();
+        var distinctPairs = CreatePairs().Where(pair => IsUnicode(pair.A) && IsUnicode(pair.B)).Distinct().ToList();
 
-        valid.Select(pair => Pair.FormatAnyValue(pair.A, pair.B)).Distinct().Count().ShouldBe(valid.Count);
+        distinctPairs.Select(pair => Pair.FormatAnyValue(pair.A, pair.B)).Distinct().Count().ShouldBe(distinctPairs.Count);
     }
 
     [Theory]

@@ -121,11 +121,15 @@ public sealed class LockTemplateFormatTests
     public void Name_that_is_too_long_is_reported_with_the_longest_placeholder_but_not_its_value()
     {
         var template = LockTemplate.Parse("a:{x}/{y}");
+
+        // The literals and the first value use 4 of the 1,024 bytes.
         template.Format("1", new string('v', 1020)).Value.Length.ShouldBe(1024);
 
         var exception = Should.Throw<LockTemplateValueException>(() => template.Format("1", new string('v', 1021)));
 
         exception.Message.ShouldBe("The value of {y} makes the name of the lock longer than 1024 bytes.");
+
+        // The limit applies to the UTF-8 bytes of the escaped values.
         Should.Throw<LockTemplateValueException>(() => template.Format(new string('/', 400), "1")).Placeholder.Path.ShouldBe("x");
         Should.Throw<LockTemplateValueException>(() => template.Format("1", new string('é', 10_000)));
     }

@@ -59,8 +59,8 @@ public sealed class LockTemplateParseTests
 
         exception.Message.ShouldStartWith("The lock template '");
         exception.Message.ShouldContain(message);
-        LockTemplate.TryParse(text, out var none).ShouldBeFalse();
-        none.ShouldBeNull();
+        LockTemplate.TryParse(text, out var template).ShouldBeFalse();
+        template.ShouldBeNull();
     }
 
     [Fact]

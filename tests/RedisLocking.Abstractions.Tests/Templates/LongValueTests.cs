@@ -53,13 +53,13 @@ public sealed class LongValueTests
         {
             var first = "x" + string.Concat(random.GetItems(alphabet, random.Next(200)));
             var second = "y" + string.Concat(random.GetItems(alphabet, random.Next(1025, 5000)));
-            var full = $"é:{Escape(first)}/{Escape(second)}:end";
+            var fullName = $"é:{Escape(first)}/{Escape(second)}:end";
 
             // The name keeps its first 200 characters, or 199 to avoid splitting a surrogate pair.
-            var prefixLength = char.IsHighSurrogate(full[199]) ? 199 : 200;
-            var prefix = full[..prefixLength];
+            var prefixLength = char.IsHighSurrogate(fullName[199]) ? 199 : 200;
+            var prefix = fullName[..prefixLength];
 
-            template.FormatAnyValue(first, second).Value.ShouldBe($"{prefix}%%{Hash(full)}");
+            template.FormatAnyValue(first, second).Value.ShouldBe($"{prefix}%%{Hash(fullName)}");
         }
 
         static string Escape(string value) => value.Replace("%", "%25").Replace(":", "%3A").Replace("{", "%7B");
@@ -71,12 +71,13 @@ public sealed class LongValueTests
         var template = LockTemplate.Parse("user:{name}");
         var colons = new string(':', 1_000_000);
         _ = template.FormatAnyValue(colons[..2000]); // Exclude one-time allocations.
-        var before = GC.GetAllocatedBytesForCurrentThread();
+        var allocatedBefore = GC.GetAllocatedBytesForCurrentThread();
 
         template.FormatAnyValue(colons);
         Should.Throw<LockTemplateValueException>(() => template.Format(colons));
 
-        (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBeLessThan(500_000);
+        // The escaped value would have three million characters.
+        (GC.GetAllocatedBytesForCurrentThread() - allocatedBefore).ShouldBeLessThan(500_000);
     }
 
     private static string Repeat(string text, int count) => string.Concat(Enumerable.Repeat(text, count));
