@@ -31,10 +31,11 @@ public sealed class NameSpellingTests
         foreach (var declared in new[] { type, $"{type}?" })
         {
             var message = (await Verify.DiagnosticsAsync(CreateNamesClass(declared, $"{{|RL0011:{{{hole}}}|}}"))).ShouldHaveSingleItem();
-            var advised = CreateNamesClass(declared, message[message.IndexOf('{', StringComparison.Ordinal)..(message.LastIndexOf('}') + 1)]);
+            var suggestedHole = message[message.IndexOf('{', StringComparison.Ordinal)..(message.LastIndexOf('}') + 1)];
+            var correctedSource = CreateNamesClass(declared, suggestedHole);
 
-            await Verify.DiagnosticsAsync(advised);
-            (await CompileAndRunAsync(advised)).ShouldBe(LockTemplate.Parse("a:{x}").Format(spelling));
+            await Verify.DiagnosticsAsync(correctedSource);
+            (await CompileAndRunAsync(correctedSource)).ShouldBe(LockTemplate.Parse("a:{x}").Format(spelling));
         }
 
         string CreateNamesClass(string declared, string written) =>
@@ -74,10 +75,10 @@ public sealed class NameSpellingTests
     [InlineData($$"""LockName.Format($"day:{DateTimeOffset.Now:O}"); {{Endpoint}}""", "")]
     public async Task Format_mismatch_is_a_warning_if_a_template_has_the_same_shape(string statements, string types)
     {
-        var found = await FindWithWarningsAsErrorsAsync(CreateSource(statements) + types);
+        var diagnostic = await FindWithWarningsAsErrorsAsync(CreateSource(statements) + types);
 
-        found.IsWarningAsError.ShouldBeTrue();
-        found.GetMessage(CultureInfo.InvariantCulture).ShouldStartWith("The lock template 'day:{");
+        diagnostic.IsWarningAsError.ShouldBeTrue();
+        diagnostic.GetMessage(CultureInfo.InvariantCulture).ShouldStartWith("The lock template 'day:{");
     }
 
     [Theory]

@@ -6,7 +6,7 @@ namespace RedisLocking.Analyzers.Tests.Readers;
 public sealed class FencedAttributeTests
 {
     private const string Fenced = "{|RL0009:Fenced<int>|}";
-    private const string Guard = "put it on the endpoint or the request, or guard a transaction in the method";
+    private const string GuardAdvice = "put it on the endpoint or the request, or guard a transaction in the method";
 
     internal const string Attribute = """
         public sealed class FencedAttribute<T> : Attribute, IFencedWork
@@ -19,8 +19,8 @@ public sealed class FencedAttributeTests
         """;
 
     [Theory]
-    [InlineData($"public class Orders {{ [{Fenced}] public void Pay() {{ }} }}", Guard)]
-    [InlineData($"class Chat : Microsoft.AspNetCore.SignalR.Hub {{ [{Fenced}] public void Send() {{ }} }}", Guard)]
+    [InlineData($"public class Orders {{ [{Fenced}] public void Pay() {{ }} }}", GuardAdvice)]
+    [InlineData($"class Chat : Microsoft.AspNetCore.SignalR.Hub {{ [{Fenced}] public void Send() {{ }} }}", GuardAdvice)]
     [InlineData($"class Edit : Microsoft.AspNetCore.Mvc.RazorPages.PageModel {{ [{Fenced}] public void OnPost() {{ }} }}", "put it on the class of the page")]
     [InlineData(
         $"record Pay : IRequest; [{Fenced}] class Handler : IRequestHandler<Pay> "

@@ -53,12 +53,15 @@ public sealed class MissingRegistrationTests
             .ShouldHaveSingleItem().ShouldEndWith("AddLocking() outside of AddMediatR(…) is only for endpoints");
 
     [Fact]
-    public async Task RL0010_includes_the_name_of_a_missing_package() =>
-        (await Verify.ProgramDiagnosticsAsync(
-            CreateProgram("", Lambda),
-            project => project.WithMetadataReferences(
-                project.MetadataReferences.Where(reference => Path.GetFileName(reference.Display) != "RedisLocking.AspNetCore.dll"))))
-        .ShouldHaveSingleItem().ShouldEndWith("of the package RedisLocking.AspNetCore");
+    public async Task RL0010_includes_the_name_of_a_missing_package()
+    {
+        var messages = await Verify.ProgramDiagnosticsAsync(CreateProgram("", Lambda), RemoveAspNetCorePackage);
+
+        messages.ShouldHaveSingleItem().ShouldEndWith("of the package RedisLocking.AspNetCore");
+
+        static Project RemoveAspNetCorePackage(Project project) => project.WithMetadataReferences(
+            project.MetadataReferences.Where(reference => Path.GetFileName(reference.Display) != "RedisLocking.AspNetCore.dll"));
+    }
 
     [Theory]
     [InlineData("Endpoints", Lambda + "record Pay;")]
@@ -105,10 +108,10 @@ public sealed class MissingRegistrationTests
         var project = AnalyzedCode.CreateProject(workspace, CreateProgram("", RemoveMarkup(Lambda) + """[Locked("a")] record Pay;""")).AsExecutable();
         var model = (await project.Documents.Last().GetSemanticModelAsync())!;
 
-        var found = await model.Compilation.WithAnalyzers(AnalyzedCode.Analyzers)
+        var diagnostics = await model.Compilation.WithAnalyzers(AnalyzedCode.Analyzers)
             .GetAnalyzerSemanticDiagnosticsAsync(model, filterSpan: null, CancellationToken.None);
 
-        found.Select(diagnostic => diagnostic.Id).ShouldBe(["RL0009", "RL0010"], ignoreOrder: true);
+        diagnostics.Select(diagnostic => diagnostic.Id).ShouldBe(["RL0009", "RL0010"], ignoreOrder: true);
     }
 
     private static string RemoveMarkup(string source) => MarkedCode.Read(source).Text;

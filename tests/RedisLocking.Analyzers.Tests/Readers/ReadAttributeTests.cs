@@ -6,7 +6,7 @@ namespace RedisLocking.Analyzers.Tests.Readers;
 [Tier.Unit]
 public sealed class ReadAttributeTests
 {
-    private const string Start =
+    private const string HostSetup =
         "var builder = WebApplication.CreateBuilder(); builder.Services.AddEndpointLocking().AddMediatRLocking(); var app = builder.Build();";
 
     [Theory]
@@ -43,11 +43,11 @@ public sealed class ReadAttributeTests
         [Locked("a")] static int Pay() => 1; }
         """)]
     [InlineData("""app.MapPost("/", typeof(Orders).GetMethod("Pay")!.CreateDelegate<Action>()); class Orders { [Locked("a")] public static void Pay() { } }""")]
-    public Task Attribute_on_a_possible_handler_function_is_not_reported(string source) => Verify.ProgramDiagnosticsAsync(Start + source);
+    public Task Attribute_on_a_possible_handler_function_is_not_reported(string source) => Verify.ProgramDiagnosticsAsync(HostSetup + source);
 
     [Fact]
     public Task Attribute_on_a_method_that_generated_code_maps_is_not_reported() => Verify.ProgramDiagnosticsAsync(
-        Start + """class Orders { [Locked("a")] public static int Pay() => 1; }""",
+        HostSetup + """class Orders { [Locked("a")] public static int Pay() => 1; }""",
         project => project.AddDocument("Routes.g.cs", """class Routes { void Map(WebApplication app) => app.MapPost("/", Orders.Pay); }""").Project);
 
     [Theory]
@@ -78,12 +78,12 @@ public sealed class ReadAttributeTests
     [InlineData("""app.MapPost("/", () => 1).WithLockAttributesOf(typeof(Pay<>)); [Locked("a")] class Pay<T>;""")]
     [InlineData("""void Map(Type type) => app.MapPost("/", () => 1).WithLockAttributesOf(type); [Idempotent] record Pay : IRequest;""")]
     [InlineData("""app.MapPost("/", () => 1).WithMetadata(typeof(Pay).GetCustomAttributes(true)); [Idempotent] record Pay : IRequest;""")]
-    public Task Attribute_on_an_endpoint_class_is_not_reported(string source) => Verify.ProgramDiagnosticsAsync(Start + source);
+    public Task Attribute_on_an_endpoint_class_is_not_reported(string source) => Verify.ProgramDiagnosticsAsync(HostSetup + source);
 
     [Theory]
     [InlineData("""[Locked("a")] record Pay : IRequest<int>; [Locked("a")] record struct Watch : IStreamRequest<int>;""")]
     [InlineData("""[Locked("a")] record Base; record Middle : Base; class Outer { record Pay : Middle, IRequest; }""")]
-    public Task Attribute_on_a_MediatR_request_is_not_reported(string source) => Verify.ProgramDiagnosticsAsync(Start + source);
+    public Task Attribute_on_a_MediatR_request_is_not_reported(string source) => Verify.ProgramDiagnosticsAsync(HostSetup + source);
 
     [Theory]
     [InlineData("""public static class Orders { [Locked("a")] public static void Pay() { } }""")]
