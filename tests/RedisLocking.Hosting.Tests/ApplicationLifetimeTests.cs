@@ -30,17 +30,20 @@ public sealed class ApplicationLifetimeTests : IDisposable
     [InlineData(false)]
     public async Task Job_or_elected_service_starts_after_startup_and_stops_before_other_services(bool isJob)
     {
-        using var host = await BuildAsync(isJob, waits: true);
+        using var host = await BuildAsync(isJob, waitsForApplicationStart: true);
         var starting = host.StartAsync();
         await _slow.Starting.Task.WithTestTimeout();
+
+        // A warning is logged if startup takes 30 seconds.
         _time.Advance(TimeSpan.FromSeconds(30));
         _log.Lines.ShouldHaveSingleItem().ShouldContain("set WaitsForApplicationStart to false");
 
         _slow.MayStart.SetResult();
         await starting.WithTestTimeout();
         (await _work.Entered.Task.WithTestTimeout()).ShouldBeTrue("the application had started");
-        var stopping = host.StopAsync();
 
+        // The slow service hasn't been allowed to stop, so the lease must be released before it stops.
+        var stopping = host.StopAsync();
         await Eventually.BecomesTrueAsync(() => _locks.Held.Count == 0, "the lease is released");
         (await _locks.Job("work").GetStatusAsync()).Attempts.ShouldBe(isJob ? 1 : 0);
         _slow.MayStop.SetResult();
@@ -52,7 +55,7 @@ public sealed class ApplicationLifetimeTests : IDisposable
     [InlineData(false)]
     public async Task Job_or_elected_service_starts_during_startup_if_WaitsForApplicationStart_is_false(bool isJob)
     {
-        using var host = await BuildAsync(isJob, waits: false);
+        using var host = await BuildAsync(isJob, waitsForApplicationStart: false);
         var starting = host.StartAsync();
 
         (await _work.Entered.Task.WithTestTimeout()).ShouldBeFalse("the application had not started");
@@ -66,14 +69,15 @@ public sealed class ApplicationLifetimeTests : IDisposable
     [Fact]
     public async Task Candidate_stops_without_an_error_if_its_provider_is_disposed_after_a_failed_startup()
     {
-        using var host = await BuildAsync(isJob: false, waits: false);
+        using var host = await BuildAsync(isJob: false, waitsForApplicationStart: false);
         _slow.MayStart.SetException(new IOException("The migration has failed."));
         await Should.ThrowAsync<IOException>(() => host.StartAsync());
         await _work.Entered.Task.WithTestTimeout();
 
         await _locks.DisposeAsync();
 
-        await host.Services.GetServices<IHostedService>().OfType<BackgroundService>().Single().ExecuteTask!.WithTestTimeout();
+        var candidate = host.Services.GetServices<IHostedService>().OfType<BackgroundService>().Single();
+        await candidate.ExecuteTask!.WithTestTimeout();
         _log.Count(nameof(ObjectDisposedException)).ShouldBe(0);
     }
 
@@ -83,7 +87,7 @@ public sealed class ApplicationLifetimeTests : IDisposable
         _work.UncancelableWork = new TaskCompletionSource();
         _slow.MayStart.SetResult();
         _slow.MayStop.SetResult();
-        using var host = await BuildAsync(isJob: false, waits: true);
+        using var host = await BuildAsync(isJob: false, waitsForApplicationStart: true);
         await host.StartAsync();
         await _work.Entered.Task.WithTestTimeout();
 
@@ -96,18 +100,19 @@ public sealed class ApplicationLifetimeTests : IDisposable
         await stopping.WithTestTimeout();
     }
 
-    private async Task<IHost> BuildAsync(bool isJob, bool waits)
+    private async Task<IHost> BuildAsync(bool isJob, bool waitsForApplicationStart)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
         builder.Services.AddSingleton<ILockProvider>(_locks).AddSingleton<TimeProvider>(_time).AddSingleton<ILoggerFactory>(_log).AddSingleton(_work);
         if (isJob)
         {
+            // A failed run leaves an incomplete occurrence, which the host resumes without waiting for the schedule.
             await Should.ThrowAsync<IOException>(() => _locks.Job("work").RunOnceAsync(_time.GetUtcNow(), (_, _) => throw new IOException()));
-            builder.Services.AddCronJob<Work>("work", "@daily", options => options.WaitsForApplicationStart = waits);
+            builder.Services.AddCronJob<Work>("work", "@daily", options => options.WaitsForApplicationStart = waitsForApplicationStart);
         }
         else
         {
-            builder.Services.AddLeaderElectedService<Work>("work", options => options.WaitsForApplicationStart = waits);
+            builder.Services.AddLeaderElectedService<Work>("work", options => options.WaitsForApplicationStart = waitsForApplicationStart);
         }
 
         builder.Services.AddHostedService(_ => _slow);

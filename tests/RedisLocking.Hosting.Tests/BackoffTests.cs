@@ -12,13 +12,17 @@ public sealed class BackoffTests
         foreach (var seconds in new[] { 1, 2, 4, 8, 16, 30, 30 })
             backoff.GetNextDelay().TotalSeconds.ShouldBeInRange(seconds / 2.0, seconds);
 
-        Enumerable.Range(0, 50).Select(_ => backoff.GetNextDelay()).Distinct().Count().ShouldBeGreaterThan(40);
+        // With jitter, almost all delays differ even after the maximum is reached.
+        var delays = Enumerable.Range(0, 50).Select(_ => backoff.GetNextDelay());
+        delays.Distinct().Count().ShouldBeGreaterThan(40);
     }
 
     [Fact]
     public void Backoff_resets_after_a_leadership_of_30_seconds()
     {
         var backoff = new Backoff();
+
+        // Raise the delay to its maximum.
         for (var failure = 0; failure < 10; failure++)
             backoff.GetNextDelay();
 

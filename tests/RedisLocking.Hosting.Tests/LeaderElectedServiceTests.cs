@@ -16,10 +16,13 @@ public sealed class LeaderElectedServiceTests : IAsyncDisposable
         var first = await StartLeaderAsync("server-1");
         var second = await StartStandbyAsync("server-2");
 
-        (first.Run.IsRunning, second.Run.Runs).ShouldBe((true, 0));
-        (first.Status.IsLeader, second.Status.IsLeader).ShouldBe((true, false));
+        first.Run.IsRunning.ShouldBeTrue();
+        second.Run.Runs.ShouldBe(0);
+        first.Status.IsLeader.ShouldBeTrue();
+        second.Status.IsLeader.ShouldBeFalse();
         first.Status.FencingToken.ShouldBe(first.Run.Leadership!.FencingToken);
-        (first.Status.Since, second.Status.Since).ShouldBe((_time.GetUtcNow(), null));
+        first.Status.Since.ShouldBe(_time.GetUtcNow());
+        second.Status.Since.ShouldBeNull();
         (await _locks.Election("billing").GetLeaderAsync())!.Value.ShouldBe("server-1");
     }
 
@@ -38,7 +41,9 @@ public sealed class LeaderElectedServiceTests : IAsyncDisposable
 
         var stopping = first.StopAsync();
         await draining.Task.WithTestTimeout();
-        (first.Status.IsLeader, second.Run.Runs).ShouldBe((true, 0));
+        first.Status.IsLeader.ShouldBeTrue();
+        second.Run.Runs.ShouldBe(0);
+
         drained.SetResult();
         await stopping.WithTestTimeout();
 
@@ -57,7 +62,9 @@ public sealed class LeaderElectedServiceTests : IAsyncDisposable
 
         await Eventually.BecomesTrueAsync(() => second.Run.IsRunning && !first.Run.IsRunning, "the second server ran the service, and the first one did not");
         await WaitForCandidatesAsync(1);
-        (first.Status.IsLeader, first.Status.LastFailure).ShouldBe((false, null));
+        first.Status.IsLeader.ShouldBeFalse();
+        first.Status.LastFailure.ShouldBeNull();
+
         await second.StopAsync();
         await Eventually.BecomesTrueAsync(() => first.Run.Runs == 2, "the first server led again");
     }
@@ -65,11 +72,11 @@ public sealed class LeaderElectedServiceTests : IAsyncDisposable
     [Fact]
     public async Task Leader_resigns_and_delays_its_next_campaign_if_the_service_fails()
     {
-        var fails = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var first = await StartLeaderAsync("server-1", _ => fails.Task);
+        var work = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var first = await StartLeaderAsync("server-1", _ => work.Task);
         var second = await StartStandbyAsync("server-2");
 
-        fails.SetException(new InvalidOperationException("no invoices"));
+        work.SetException(new InvalidOperationException("no invoices"));
 
         await Eventually.BecomesTrueAsync(() => second.Run.IsRunning, "the second server ran the service meanwhile");
         await Eventually.BecomesTrueAsync(() => _time.ArmedTimers > 0, "the first server paused");
@@ -85,8 +92,11 @@ public sealed class LeaderElectedServiceTests : IAsyncDisposable
     {
         var first = await StartLeaderAsync("server-1", _ => Task.CompletedTask);
         await Eventually.BecomesTrueAsync(() => _time.ArmedTimers > 0, "the server paused");
+
+        // With jitter, the first delay is between 500 ms and 1 second.
         _time.Advance(TimeSpan.FromMilliseconds(499));
-        (_time.ArmedTimers, first.Run.Runs).ShouldBe((1, 1));
+        _time.ArmedTimers.ShouldBe(1);
+        first.Run.Runs.ShouldBe(1);
 
         _time.Advance(TimeSpan.FromMilliseconds(501));
 
@@ -97,6 +107,7 @@ public sealed class LeaderElectedServiceTests : IAsyncDisposable
     [Fact]
     public async Task Instance_that_cannot_campaign_reports_the_failure_and_retries()
     {
+        // A campaign fails while its name is held as a mutex.
         var mutex = await _locks.Mutex("billing").AcquireAsync(TimeSpan.Zero);
         var server = await StartAsync("server-1");
         await Eventually.BecomesTrueAsync(() => server.Status.LastFailure is not null, "the server could not campaign");

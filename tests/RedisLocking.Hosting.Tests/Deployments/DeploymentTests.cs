@@ -43,6 +43,7 @@ public sealed class DeploymentTests
             await fleet.AdvanceAsync(random.Next(12));
         }
 
+        // Restart all hosts once more, so that any interrupted occurrence completes before the check.
         await fleet.RecreateAsync(current with { IsOld = false }, minutesDown: 0);
 
         fleet.Ledger.FindFaults().ShouldBeEmpty();

@@ -10,16 +10,17 @@ public sealed partial class CronJobTests
     [Theory]
     [InlineData("Shop", "00:00 #2")]
     [InlineData("Billing", null)]
-    public async Task Incomplete_occurrence_of_another_schedule_is_resumed_only_by_the_same_application(string application, string? run)
+    public async Task Incomplete_occurrence_of_another_schedule_is_resumed_only_by_the_same_application(string application, string? expectedRun)
     {
-        var shop = _locks.Job("report", new() { Scheduler = new("Shop") { Schedule = "0 * * * * (UTC)" } });
-        await Should.ThrowAsync<IOException>(() => shop.RunOnceAsync(Midnight, (_, _) => throw new IOException()));
+        // The Shop application leaves the 00:00 occurrence of an hourly schedule incomplete.
+        var shopJob = _locks.Job("report", new() { Scheduler = new("Shop") { Schedule = "0 * * * * (UTC)" } });
+        await Should.ThrowAsync<IOException>(() => shopJob.RunOnceAsync(Midnight, (_, _) => throw new IOException()));
 
         await using var server = await StartAsAsync(application, "5 * * * *");
 
         await WaitUntilNextDueAsync(5, server);
-        _runs.SingleOrDefault().ShouldBe(run);
-        server.Log.Count(TwoApplicationsWarning).ShouldBe(run is null ? 1 : 0);
+        _runs.SingleOrDefault().ShouldBe(expectedRun);
+        server.Log.Count(TwoApplicationsWarning).ShouldBe(expectedRun is null ? 1 : 0);
     }
 
     [Theory]
@@ -47,7 +48,8 @@ public sealed partial class CronJobTests
 
         _runs.ShouldBe(["00:01 #1", "00:01 #1"]);
         (await _locks.Job("billing:report").GetStatusAsync()).StartedBy!.Application.ShouldBe("Billing");
-        (shop.Log.Count(TwoApplicationsWarning) + billing.Log.Count(TwoApplicationsWarning)).ShouldBe(0);
+        shop.Log.Count(TwoApplicationsWarning).ShouldBe(0);
+        billing.Log.Count(TwoApplicationsWarning).ShouldBe(0);
     }
 
     [Fact]

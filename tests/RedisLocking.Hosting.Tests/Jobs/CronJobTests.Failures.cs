@@ -12,14 +12,14 @@ public sealed partial class CronJobTests
         await using var server = await StartAsync((run, _) => throw new IOException(Record(run)));
         await _time.UntilArmedAsync();
 
-        _time.Advance(TimeSpan.FromSeconds(30));
+        _time.Advance(TimeUntilFirstMinute);
         for (var attempt = 1; attempt <= 2; attempt++)
         {
             await Eventually.BecomesTrueAsync(() => server.Log.Count($"in attempt {attempt} of 3") == 1, "the failure is logged");
             await _time.UntilArmedAsync();
             _locks.Held.ShouldBe(["report"]);
             _runs.Count.ShouldBe(attempt);
-            _time.Advance(TimeSpan.FromSeconds(10));
+            _time.Advance(TimeSpan.FromSeconds(10)); // The default RetryDelay.
         }
 
         await WaitUntilNextDueAsync(2, server);
@@ -33,7 +33,7 @@ public sealed partial class CronJobTests
         await using var old = await StartAsync(
             (run, cancellationToken) => Task.WhenAll(Succeed(run, cancellationToken), Task.Delay(Timeout.Infinite, cancellationToken)));
         await _time.UntilArmedAsync();
-        _time.Advance(TimeSpan.FromSeconds(30));
+        _time.Advance(TimeUntilFirstMinute);
         await Eventually.BecomesTrueAsync(() => _runs.Count == 1, "the job runs");
         await using var deployed = await StartAsync();
 
@@ -50,10 +50,10 @@ public sealed partial class CronJobTests
         var outage = _locks.Fail("report");
         await using var server = await StartAsync();
         await _time.UntilArmedAsync();
-        _time.Advance(TimeSpan.FromSeconds(35));
+        _time.Advance(TimeUntilFirstMinute + TimeSpan.FromSeconds(5));
         await _time.UntilArmedAsync();
         server.Log.Count("cannot run job 'report' now").ShouldBeGreaterThan(0);
-        server.ReadMetrics().ShouldHaveSingleItem().ShouldEndWith(" 0");
+        ShouldReportNoSuccess(server);
 
         outage.Dispose();
         _time.Advance(TimeSpan.FromSeconds(30));
@@ -72,7 +72,7 @@ public sealed partial class CronJobTests
             return Succeed(run, cancellationToken);
         });
         await _time.UntilArmedAsync();
-        _time.Advance(TimeSpan.FromSeconds(30));
+        _time.Advance(TimeUntilFirstMinute);
         await Eventually.BecomesTrueAsync(() => _locks.History.Any(entry => entry.Kind == LockEventKind.Unavailable), "the completion has failed");
         await _time.UntilArmedAsync();
 
@@ -86,11 +86,11 @@ public sealed partial class CronJobTests
     [Fact]
     public async Task Job_that_hangs_after_losing_its_lease_does_not_block_the_schedule()
     {
-        var never = new TaskCompletionSource();
+        var hangingWork = new TaskCompletionSource();
         await using var server = await StartAsync(
-            (run, cancellationToken) => Task.WhenAll(Succeed(run, cancellationToken), run.Attempt == 1 ? never.Task : Task.CompletedTask));
+            (run, cancellationToken) => Task.WhenAll(Succeed(run, cancellationToken), run.Attempt == 1 ? hangingWork.Task : Task.CompletedTask));
         await _time.UntilArmedAsync();
-        _time.Advance(TimeSpan.FromSeconds(30));
+        _time.Advance(TimeUntilFirstMinute);
         await Eventually.BecomesTrueAsync(() => _runs.Count == 1, "the job runs");
 
         // The three timers detect a hang, an ignored cancellation, and the timeout for the work to stop.
@@ -107,6 +107,7 @@ public sealed partial class CronJobTests
     [Fact]
     public async Task Run_with_a_future_date_logs_an_error_and_is_not_reported_as_a_success()
     {
+        // Record a run while the clock is 30 days ahead, and then correct the clock.
         _time.StepWallClock(TimeSpan.FromDays(30));
         await _locks.Job("report").RunOnceAsync(Midnight.AddDays(30), Succeed);
         _time.StepWallClock(TimeSpan.FromDays(-30));
@@ -115,7 +116,7 @@ public sealed partial class CronJobTests
 
         await Eventually.BecomesTrueAsync(
             () => server.Log.Count("has started 2030-01-31 00:00:00Z, but the store's time is 2030-01-01") == 1, "the error is logged");
-        server.ReadMetrics().ShouldHaveSingleItem().ShouldEndWith(" 0");
+        ShouldReportNoSuccess(server);
     }
 
     [Fact]
@@ -127,4 +128,7 @@ public sealed partial class CronJobTests
         var emptyRecord = new JobStatus(Midnight, LastStarted: null, Attempts: 0, LastCompleted: null, LastSuccess: null);
         planner.SelectNext(emptyRecord, since: Midnight).Occurrence.ShouldBe(Midnight + Minute);
     }
+
+    // The only metric is the time of the last success, which is 0 if there is none.
+    private static void ShouldReportNoSuccess(CronServer server) => server.ReadMetrics().ShouldHaveSingleItem().ShouldEndWith(" 0");
 }

@@ -13,13 +13,13 @@ public sealed partial class CronJobTests
     [InlineData("2 * * * *", "UTC", 62)]
     [InlineData("1 * * * *", "Asia/Kathmandu", 76)]
     [InlineData("*/2 * * * *", "UTC", 32)]
-    public async Task Changed_schedule_applies_from_its_next_occurrence(string cron, string zone, int next)
+    public async Task Changed_schedule_applies_from_its_next_occurrence(string cron, string zone, int nextDueMinute)
     {
         await RunUntilHalfPastAsync("1 * * * *");
 
         await using var deployed = await StartWithRunAllAsync(cron, zone);
 
-        await WaitUntilNextDueAsync(next, deployed);
+        await WaitUntilNextDueAsync(nextDueMinute, deployed);
         _runs.ShouldBe(["00:01 #1"]);
         deployed.Log.Count($"was 1 * * * * (UTC), and is {cron} ({zone}) on this instance").ShouldBe(1);
     }
@@ -29,21 +29,21 @@ public sealed partial class CronJobTests
     [InlineData("1,10,20 * * * *", "UTC", "00:20 #1")]
     [InlineData("1,25 * * * *", "UTC", null)]
     public async Task Occurrence_missed_during_a_deployment_runs_if_both_schedules_have_it_and_otherwise_logs_a_warning(
-        string cron, string zone, string? run)
+        string cron, string zone, string? expectedRun)
     {
         await RunUntilHalfPastAsync("1,20 * * * *");
 
         await using var deployed = await StartWithRunAllAsync(cron, zone);
 
         await WaitUntilNextDueAsync(61, deployed);
-        _runs.Skip(1).SingleOrDefault().ShouldBe(run);
-        deployed.Log.Count("is not complete for 2030-01-01 00:20:00Z").ShouldBe(run is null ? 1 : 0);
+        _runs.Skip(1).SingleOrDefault().ShouldBe(expectedRun);
+        deployed.Log.Count("is not complete for 2030-01-01 00:20:00Z").ShouldBe(expectedRun is null ? 1 : 0);
     }
 
     [Theory]
     [InlineData("1,20 * * * *", 61, "00:20 #1")]
     [InlineData("2,20 * * * *", 62, null)]
-    public async Task Occurrence_missed_by_an_old_host_runs_only_if_its_last_run_matches_the_schedule(string cron, int next, string? run)
+    public async Task Occurrence_missed_by_an_old_host_runs_only_if_its_last_run_matches_the_schedule(string cron, int nextDueMinute, string? expectedRun)
     {
         var old = new OldScheduler(_locks, "report", CronSchedule.Parse("1,20 * * * *", "UTC"), MissedRuns.RunLatest, _time);
         _time.Advance(Minute);
@@ -52,37 +52,38 @@ public sealed partial class CronJobTests
 
         await using var deployed = await CronServer.StartAsync(_locks, _time, cron, Succeed);
 
-        await WaitUntilNextDueAsync(next, deployed);
-        _runs.ShouldBe(run is null ? ["00:01 #1"] : ["00:01 #1", run]);
+        await WaitUntilNextDueAsync(nextDueMinute, deployed);
+        _runs.ShouldBe(expectedRun is null ? ["00:01 #1"] : ["00:01 #1", expectedRun]);
     }
 
     [Theory]
     [InlineData("1 * * * *", "40 * * * *", 1)]
     [InlineData("1,40 * * * *", "1,40 * * * *", 0)]
-    public async Task Warning_is_logged_for_a_missed_occurrence_if_its_schedule_might_have_been_rolled_back(string previous, string cron, int warnings)
+    public async Task Warning_is_logged_for_a_missed_occurrence_if_its_schedule_might_have_been_rolled_back(
+        string previousCron, string cron, int expectedWarnings)
     {
-        await RunUntilHalfPastAsync(previous);
+        await RunUntilHalfPastAsync(previousCron);
         await using (var first = await CronServer.StartAsync(_locks, _time, cron, Succeed))
             await WaitUntilNextDueAsync(40, first);
         _time.Advance(15 * Minute);
 
-        await using var again = await CronServer.StartAsync(_locks, _time, cron, Succeed);
+        await using var restarted = await CronServer.StartAsync(_locks, _time, cron, Succeed);
 
         await Eventually.BecomesTrueAsync(() => _runs.Contains("00:40 #1"), "the server has caught up");
-        again.Log.Count("treats 2030-01-01 00:40:00Z as missed").ShouldBe(warnings);
+        restarted.Log.Count("treats 2030-01-01 00:40:00Z as missed").ShouldBe(expectedWarnings);
     }
 
     [Theory]
     [InlineData("1 * * * *", 1)]
     [InlineData("0,1 * * * *", 60)]
-    public void Skip_drops_an_occurrence_that_was_due_during_a_run_only_if_the_run_has_the_same_schedule(string cron, int next)
+    public void Skip_drops_an_occurrence_that_was_due_during_a_run_only_if_the_run_has_the_same_schedule(string cron, int nextDueMinute)
     {
-        var own = new JobScheduler("Shop") { Schedule = $"{cron} (UTC)" };
+        var scheduler = new JobScheduler("Shop") { Schedule = $"{cron} (UTC)" };
         var now = Midnight + Minute + TimeSpan.FromSeconds(1);
-        var status = new JobStatus(now, LastStarted: Midnight, Attempts: 2, LastCompleted: Midnight, LastSuccess: now) { StartedBy = own };
+        var status = new JobStatus(now, LastStarted: Midnight, Attempts: 2, LastCompleted: Midnight, LastSuccess: now) { StartedBy = scheduler };
 
-        var planner = new CronPlanner(own, CronSchedule.Parse(cron, "UTC"), MissedRuns.Skip);
-        planner.SelectNext(status, since: Midnight).Occurrence.ShouldBe(Midnight + (next * Minute));
+        var planner = new CronPlanner(scheduler, CronSchedule.Parse(cron, "UTC"), MissedRuns.Skip);
+        planner.SelectNext(status, since: Midnight).Occurrence.ShouldBe(Midnight + (nextDueMinute * Minute));
     }
 
     [Fact]
@@ -106,6 +107,8 @@ public sealed partial class CronJobTests
     public async Task Warning_is_logged_for_an_occurrence_that_is_dropped_because_of_a_canary()
     {
         await RunUntilHalfPastAsync("1,20 * * * *");
+
+        // Simulate a canary that recorded a different schedule before the 00:20 occurrence.
         await _locks.Job("report", new() { Scheduler = JobSchedulers.ProcessDefault with { Schedule = "50 * * * * (UTC)" } })
             .RecordSchedulerAsync(Midnight + (2 * Minute));
 
@@ -211,6 +214,7 @@ public sealed partial class CronJobTests
         _time.Advance(29 * Minute);
     }
 
+    /// <summary>Advances the clock from its start one minute at a time, and waits for the instances to handle each minute.</summary>
     private async Task AdvanceAsync(int minutes, params CronServer[] servers)
     {
         await WaitUntilNextDueAsync(1, servers);

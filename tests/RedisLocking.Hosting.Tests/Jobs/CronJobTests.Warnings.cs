@@ -10,6 +10,7 @@ public sealed partial class CronJobTests
     {
         await using var server = await StartRunAsync("1,4 * * * *", (_, cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken));
 
+        // The run starts at 00:01. The warnings are due after 3 minutes, when it delays 00:04, and after 6 minutes.
         _time.Advance(2 * Minute);
         server.Log.Count("and delays").ShouldBe(0);
         _time.Advance(9 * Minute);
@@ -21,13 +22,13 @@ public sealed partial class CronJobTests
     [Fact]
     public async Task Run_that_ignores_its_cancellation_and_then_returns_logs_two_warnings()
     {
-        var end = new TaskCompletionSource();
-        await using var server = await StartRunAsync(EachMinute, (_, _) => end.Task);
+        var workMayComplete = new TaskCompletionSource();
+        await using var server = await StartRunAsync(EachMinute, (_, _) => workMayComplete.Task);
 
         server.RequestStop();
         await _time.UntilArmedAsync(2);
         _time.Advance(TimeSpan.FromSeconds(5));
-        end.SetResult();
+        workMayComplete.SetResult();
         await server.StopAsync();
 
         server.Log.Count("is still running 00:00:05 after its cancellation").ShouldBe(1);
@@ -37,6 +38,7 @@ public sealed partial class CronJobTests
     [Fact]
     public async Task Interrupted_run_that_starts_late_under_Skip_logs_a_warning()
     {
+        // A failed run leaves the 00:00 occurrence incomplete, and the next instance starts at 00:10.
         await Should.ThrowAsync<IOException>(() => _locks.Job("report").RunOnceAsync(Midnight, (_, _) => throw new IOException()));
         _time.Advance(9.5 * Minute);
 
@@ -52,7 +54,7 @@ public sealed partial class CronJobTests
         var server = await CronServer.StartAsync(
             _locks, _time, cron, (run, cancellationToken) => Task.WhenAll(Succeed(run, cancellationToken), work(run, cancellationToken)));
         await _time.UntilArmedAsync();
-        _time.Advance(Minute / 2);
+        _time.Advance(TimeUntilFirstMinute);
         await Eventually.BecomesTrueAsync(() => _runs.Count == 1, "the job runs");
         return server;
     }

@@ -14,9 +14,12 @@ public sealed partial class CronJobTests : IDisposable
 
     private static readonly DateTimeOffset Midnight = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan TimeUntilFirstMinute = TimeSpan.FromSeconds(30);
 
     private readonly ManualTime _time = new(Midnight.AddSeconds(30));
     private readonly TestLocks _locks;
+
+    // The started runs, each as its occurrence and its attempt number, such as "00:01 #1".
     private readonly ConcurrentQueue<string> _runs = new();
 
     public CronJobTests() => _locks = new TestLocks(_time);
@@ -39,9 +42,9 @@ public sealed partial class CronJobTests : IDisposable
         }
 
         _runs.ShouldBe(["00:01 #1", "00:02 #1", "00:03 #1"]);
-        var success = (await _locks.Job("report").GetStatusAsync()).LastSuccess.ShouldNotBeNull().ToUnixTimeSeconds();
+        var lastSuccessUnixTime = (await _locks.Job("report").GetStatusAsync()).LastSuccess.ShouldNotBeNull().ToUnixTimeSeconds();
         foreach (var server in new[] { a, b, c })
-            server.ReadMetrics().ShouldBe([$"RedisLocking redislocking.job.last_success s [redislocking.job.name, report] {success}"]);
+            server.ReadMetrics().ShouldBe([$"RedisLocking redislocking.job.last_success s [redislocking.job.name, report] {lastSuccessUnixTime}"]);
     }
 
     [Fact]
@@ -74,6 +77,7 @@ public sealed partial class CronJobTests : IDisposable
     [InlineData(MissedRuns.Skip)]
     public async Task MissedRuns_determines_which_occurrences_run_after_downtime(MissedRuns rule, params string[] expected)
     {
+        // The 00:00 occurrence completes, and then no instance is up until 00:35:30.
         await _locks.Job("report").RunOnceAsync(Midnight, (_, _) => Task.CompletedTask);
         _time.Advance(35 * Minute);
 
@@ -90,18 +94,20 @@ public sealed partial class CronJobTests : IDisposable
     [InlineData(MissedRuns.Skip, "00:01 #1")]
     public async Task MissedRuns_determines_which_occurrences_run_after_a_long_run(MissedRuns rule, params string[] expected)
     {
-        var end = new TaskCompletionSource();
-        Task Work(JobRun run, CancellationToken cancellationToken) => Task.WhenAll(Succeed(run, cancellationToken), end.Task);
-        await using var a = await CronServer.StartAsync(_locks, _time, EachMinute, Work, options => options.MissedRuns = rule);
+        var workMayComplete = new TaskCompletionSource();
+        Task Work(JobRun run, CancellationToken cancellationToken) => Task.WhenAll(Succeed(run, cancellationToken), workMayComplete.Task);
+        await using var running = await CronServer.StartAsync(_locks, _time, EachMinute, Work, options => options.MissedRuns = rule);
         await _time.UntilArmedAsync();
-        _time.Advance(TimeSpan.FromSeconds(30));
+        _time.Advance(TimeUntilFirstMinute);
         await Eventually.BecomesTrueAsync(() => _runs.Count == 1, "the job runs");
+
+        // The 00:01 run is still in progress when the 00:02 and 00:03 occurrences become due.
         _time.Advance(2.25 * Minute);
-        await using var b = await CronServer.StartAsync(_locks, _time, EachMinute, Work, options => options.MissedRuns = rule);
+        await using var joining = await CronServer.StartAsync(_locks, _time, EachMinute, Work, options => options.MissedRuns = rule);
 
-        end.SetResult();
+        workMayComplete.SetResult();
 
-        await WaitUntilNextDueAsync(4, a, b);
+        await WaitUntilNextDueAsync(4, running, joining);
         _runs.ShouldBe(expected);
     }
 

@@ -55,6 +55,8 @@ public sealed class CronScheduleTests
             var schedule = CronSchedule.Parse(cron, zone);
             var latest = schedule.GetNext(Parse(day + " 00:00Z"));
             var end = latest.AddDays(4);
+
+            // The step is just under 5 minutes, so that the times don't all fall on whole minutes.
             for (var now = latest; now < end; now = now.AddSeconds(299.5))
             {
                 while (schedule.GetNext(latest) <= now)

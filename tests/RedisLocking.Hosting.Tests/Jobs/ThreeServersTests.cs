@@ -35,6 +35,8 @@ public sealed class ThreeServersTests
         using var completions = new RecordedCompletions();
         using var end = new CancellationTokenSource();
         var first = DateTimeOffset.UtcNow.ToUnixTimeSeconds() - due;
+
+        // Record the preceding second as complete, so that the workers start at the first occurrence and catch up.
         await redis.CliAsync("HMSET", "locks:{report}:job", "started", Format(first - 1), "completed", Format(first - 1));
         await completions.WatchAsync(redis);
 
