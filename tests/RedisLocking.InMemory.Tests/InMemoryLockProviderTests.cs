@@ -72,6 +72,8 @@ public sealed class InMemoryLockProviderTests
         unavailable.Message.ShouldBe("The provider of lock 'order:42' was disposed during the wait for the lock.");
         Should.Throw<LockLostException>(holder.ThrowIfLost).Message.ShouldContain("its provider was disposed");
         (await holder.ReleaseAsync()).ShouldBeTrue();
+
+        // A second release returns the same result.
         (await holder.ReleaseAsync()).ShouldBeTrue();
     }
 }

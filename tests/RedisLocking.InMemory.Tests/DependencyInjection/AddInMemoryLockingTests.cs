@@ -118,10 +118,10 @@ public sealed class AddInMemoryLockingTests
     [Fact]
     public void Registration_methods_reject_null_arguments()
     {
-        IServiceCollection none = null!;
+        IServiceCollection nullServices = null!;
 
-        Should.Throw<ArgumentNullException>(() => none.AddInMemoryLocking()).ParamName.ShouldBe("services");
-        Should.Throw<ArgumentNullException>(() => none.AddKeyedInMemoryLocking("jobs")).ParamName.ShouldBe("services");
+        Should.Throw<ArgumentNullException>(() => nullServices.AddInMemoryLocking()).ParamName.ShouldBe("services");
+        Should.Throw<ArgumentNullException>(() => nullServices.AddKeyedInMemoryLocking("jobs")).ParamName.ShouldBe("services");
         Should.Throw<ArgumentNullException>(() => _services.AddKeyedInMemoryLocking(null!)).ParamName.ShouldBe("key");
     }
 }

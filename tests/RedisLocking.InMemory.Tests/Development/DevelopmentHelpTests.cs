@@ -56,7 +56,11 @@ public sealed class DevelopmentHelpTests : IDisposable
     {
         await OrderThenStockAsync();
         await OrderThenStockAsync();
+
+        // The order is reversed here, but the inner request doesn't wait.
         await _locks.Mutex("stock:7").RunAsync(Wait, (_, _) => _locks.Mutex("order:42").RunAsync(DoNothing));
+
+        // These locks aren't nested, so they have no order.
         await _locks.Mutex("order:42").RunAsync(Wait, DoNothing);
         await _locks.Mutex("stock:7").RunAsync(Wait, DoNothing);
 
@@ -66,6 +70,7 @@ public sealed class DevelopmentHelpTests : IDisposable
     [Fact]
     public async Task Hints_are_still_reported_after_thousands_of_lock_names()
     {
+        // Exceed the 1,024 lock orders that the provider tracks.
         for (var number = 0; number < 3000; number++)
             await _locks.Mutex("outer")
                 .RunAsync(Wait, (_, _) => _locks.Mutex("inner:" + number.ToString(CultureInfo.InvariantCulture)).RunAsync(Wait, DoNothing));

@@ -20,12 +20,14 @@ public sealed class FlowRuleTests : IDisposable
     {
         using var locks = CreateProvider(new() { DevelopmentHelp = true });
         var first = await locks.Mutex("a").AcquireAsync(Wait);
+
+        // A request that doesn't wait must not add a warning.
         (await locks.Mutex("a").TryAcquireAsync()).ShouldBeNull();
 
-        var second = locks.Mutex("a").AcquireAsync(Wait).AsTask();
+        var waiting = locks.Mutex("a").AcquireAsync(Wait).AsTask();
         await first.DisposeAsync();
 
-        await using var lease = await second.WithTestTimeout();
+        await using var lease = await waiting.WithTestTimeout();
         _warnings.Lines.ShouldHaveSingleItem().ShouldMatch($"requests lock 'a' again at {CallSitePattern}, .* acquired at {CallSitePattern}");
     }
 

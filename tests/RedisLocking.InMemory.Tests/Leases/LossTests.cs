@@ -16,18 +16,20 @@ public sealed class LossTests : IDisposable
     [Theory]
     [InlineData(3)]
     [InlineData(100)]
-    public async Task A_callback_that_blocks_or_throws_delays_no_other_lease(int leases)
+    public async Task A_callback_that_blocks_or_throws_delays_no_other_lease(int leaseCount)
     {
-        List<CancellationToken> lost = [];
-        for (var index = 0; index < leases; index++)
+        List<CancellationToken> lostTokens = [];
+        for (var index = 0; index < leaseCount; index++)
         {
             var lease = await _locks.Mutex($"{index}").AcquireAsync(TimeSpan.Zero);
+
+            // The first callback throws, and the others block until the test is disposed.
             lease.Lost.Register(index == 0 ? () => throw new InvalidOperationException("Test failure.") : _unblock.Wait);
-            lost.Add(lease.Lost);
+            lostTokens.Add(lease.Lost);
         }
 
         _locks.Dispose();
 
-        lost.ShouldAllBe(token => token.IsCancellationRequested);
+        lostTokens.ShouldAllBe(token => token.IsCancellationRequested);
     }
 }

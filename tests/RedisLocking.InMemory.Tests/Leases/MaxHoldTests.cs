@@ -55,6 +55,8 @@ public sealed class MaxHoldTests : IDisposable
         _time.Advance(MaxHold);
 
         (await lease.ReleaseAsync()).ShouldBeFalse();
+
+        // A second release returns the same result.
         (await lease.ReleaseAsync()).ShouldBeFalse();
     }
 
@@ -73,14 +75,15 @@ public sealed class MaxHoldTests : IDisposable
     [Theory]
     [InlineData(60, 1000)]
     [InlineData(4.5, 500)]
-    public async Task RetryAfter_never_exceeds_the_remaining_MaxHold(double maxHold, int hint)
+    public async Task RetryAfter_never_exceeds_the_remaining_MaxHold(double maxHoldSeconds, int expectedMilliseconds)
     {
-        await using var lease = await _locks.Mutex("order:42", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(maxHold) }).AcquireAsync(TimeSpan.Zero);
+        var options = new LeaseOptions { MaxHold = TimeSpan.FromSeconds(maxHoldSeconds) };
+        await using var lease = await _locks.Mutex("order:42", options).AcquireAsync(TimeSpan.Zero);
         _time.Advance(TimeSpan.FromSeconds(4));
 
         var conflict = await Should.ThrowAsync<LockConflictException>(async () => await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero));
 
-        conflict.RetryAfter.ShouldBe(TimeSpan.FromMilliseconds(hint));
+        conflict.RetryAfter.ShouldBe(TimeSpan.FromMilliseconds(expectedMilliseconds));
     }
 
     [Fact]

@@ -32,13 +32,13 @@ public sealed class TokenTests
     [Fact]
     public async Task Fencing_token_of_a_later_provider_is_greater()
     {
-        using var before = new InMemoryLockProvider(timeProvider: _time);
-        var token = await AcquireTokenAsync(before, "a");
+        using var firstProvider = new InMemoryLockProvider(timeProvider: _time);
+        var token = await AcquireTokenAsync(firstProvider, "a");
         _time.Advance(TimeSpan.FromTicks(TimeSpan.TicksPerMicrosecond));
 
-        using var after = new InMemoryLockProvider(timeProvider: _time);
+        using var laterProvider = new InMemoryLockProvider(timeProvider: _time);
 
-        (await AcquireTokenAsync(after, "a")).ShouldBeGreaterThan(token);
+        (await AcquireTokenAsync(laterProvider, "a")).ShouldBeGreaterThan(token);
     }
 
     private static async Task<FencingToken> AcquireTokenAsync(InMemoryLockProvider locks, string name)

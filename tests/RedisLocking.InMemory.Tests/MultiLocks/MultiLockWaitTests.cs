@@ -28,6 +28,8 @@ public sealed class MultiLockWaitTests : IDisposable
 
         (await Should.ThrowAsync<LockConflictException>(() => waiting.WithTestTimeout())).Name.ShouldBe(new LockName("b"));
         _time.ArmedTimers.ShouldBe(0);
-        await using var free = await _locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
+
+        // The failed call must not have left "a" locked.
+        await using var next = await _locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
     }
 }

@@ -81,7 +81,7 @@ public sealed class HandOffTests : IDisposable
         var mutex = _locks.Mutex("order:42", new LeaseOptions { MaxHold = TimeSpan.FromMinutes(1) });
         var holder = await mutex.AcquireAsync(TimeSpan.Zero);
         var waiting = mutex.AcquireAsync(Wait).AsTask();
-        _time.ArmedTimers.ShouldBe(2);
+        _time.ArmedTimers.ShouldBe(2); // The holder's MaxHold and the waiter's timeout.
 
         await holder.DisposeAsync();
         await (await waiting.WithTestTimeout()).DisposeAsync();
@@ -92,13 +92,13 @@ public sealed class HandOffTests : IDisposable
     [Fact]
     public async Task Name_of_a_released_lock_is_garbage_collected()
     {
-        var forgotten = await AcquireAndReleaseAsync();
+        var releasedNames = await AcquireAndReleaseAsync();
 
         GC.Collect();
         GC.WaitForPendingFinalizers();
         GC.Collect();
 
-        forgotten.ShouldAllBe(name => !name.IsAlive);
+        releasedNames.ShouldAllBe(name => !name.IsAlive);
 
         async Task<List<WeakReference>> AcquireAndReleaseAsync()
         {
@@ -145,7 +145,10 @@ public sealed class HandOffTests : IDisposable
 
             if (await waiting.WithTestTimeout() is { } lease)
                 (await lease.ReleaseAsync()).ShouldBeTrue();
-            (await (await _mutex.AcquireAsync(TimeSpan.Zero)).ReleaseAsync()).ShouldBeTrue();
+
+            // Whichever side won, the lock must be free now.
+            var next = await _mutex.AcquireAsync(TimeSpan.Zero);
+            (await next.ReleaseAsync()).ShouldBeTrue();
         }
     }
 }
