@@ -47,6 +47,7 @@ public sealed class BlockingCallerTests
         error.ShouldContain("ThreadPool.SetMinThreads");
     }
 
+    /// <summary>Returns the output of the worker. Its <c>BlockingCallers.Run</c> method describes the setups.</summary>
     private static async Task<List<string>> RunOnRedisAsync(string setup, bool usesOldestClient = false)
     {
         await using var server = await RedisServer.StartAsync();

@@ -24,6 +24,8 @@ public sealed class DocumentedUseTests(RedisServerFixture redis) : IAsyncDisposa
         application.Throttle();
         await application.TransferAsync();
         (await application.GetOrCreateAsync("a", key => key + "1")).ShouldBe("a1");
+
+        // The second call finds the cached value under the read lock.
         (await application.GetOrCreateAsync("a", key => key + "2")).ShouldBe("a1");
 
         application.CompletedSteps.ShouldBe(

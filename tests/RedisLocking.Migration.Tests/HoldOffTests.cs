@@ -27,13 +27,13 @@ public sealed class HoldOffTests : IDisposable
         await using var locks = CreateQuorum(servers, ShortDuration);
         using var factory = new DistributedLockFactory(locks);
 
-        var first = await Task.WhenAll(Enumerable.Range(0, 20).Select(number => factory.CreateLockAsync($"first:{number}", LongDuration)));
+        var redLocks = await Task.WhenAll(Enumerable.Range(0, 20).Select(number => factory.CreateLockAsync($"first:{number}", LongDuration)));
 
-        first.ShouldAllBe(redLock => redLock.IsAcquired);
-        await using var other = CreateQuorum(servers, ShortDuration);
-        using var otherFactory = new DistributedLockFactory(other) { DefaultWait = TimeSpan.Zero };
+        redLocks.ShouldAllBe(redLock => redLock.IsAcquired);
+        await using var otherLocks = CreateQuorum(servers, ShortDuration);
+        using var otherFactory = new DistributedLockFactory(otherLocks) { DefaultWait = TimeSpan.Zero };
         (await otherFactory.CreateLockAsync("first:0", LongDuration)).Status.ShouldBe(RedLockStatus.Conflicted);
-        await Task.WhenAll(first.Select(redLock => redLock.DisposeAsync().AsTask()));
+        await Task.WhenAll(redLocks.Select(redLock => redLock.DisposeAsync().AsTask()));
         _log.Count(HoldOffSkippedMessage).ShouldBe(1);
 
         // Resetting the statistics hides the data loss, but both providers remember that the servers have voted before.
@@ -62,8 +62,8 @@ public sealed class HoldOffTests : IDisposable
     {
         await using var servers = await ThreeServers.StartAsync();
         await servers.WaitForUptimeAsync(ShortDuration);
-        await using (var plain = CreateQuorum(servers, ShortDuration, "plain"))
-            await Should.ThrowAsync<LockUnavailableException>(async () => await plain.Mutex("report").TryAcquireAsync());
+        await using (var withoutAdapter = CreateQuorum(servers, ShortDuration, "plain"))
+            await Should.ThrowAsync<LockUnavailableException>(async () => await withoutAdapter.Mutex("report").TryAcquireAsync());
 
         // A token counter shows that RedisLocking has used the server before.
         await servers.All[0].CliAsync("SET", "counted:token", "7");
@@ -100,6 +100,8 @@ public sealed class HoldOffTests : IDisposable
         await using var handle = await new DistributedSynchronizationProvider(locks, new LeaseOptions { Ttl = LongDuration }).AcquireLockAsync("other");
 
         redLock.IsAcquired.ShouldBeTrue();
+
+        // The TTLs must be close to the hold-off of 1 minute, instead of the requested 5 minutes.
         foreach (var key in new[] { "locks:{red}", "locks:{other}" })
         {
             var ttls = await Task.WhenAll(servers.All.Select(server => server.CliAsync("PTTL", key)));

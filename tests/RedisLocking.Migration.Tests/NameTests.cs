@@ -40,10 +40,12 @@ public sealed class NameTests(RedisServerFixture redis)
         var provider = new DistributedSynchronizationProvider(locks);
         foreach (var name in Names)
         {
-            var shelf = provider.CreateUpgradeableReaderWriterLock(name);
+            var readerWriterLock = provider.CreateUpgradeableReaderWriterLock(name);
             var semaphore = provider.CreateSemaphore(name, 1);
-            (shelf.Name, semaphore.Name).ShouldBe((name, name));
-            await using (var reader = await shelf.AcquireUpgradeableReadLockAsync())
+            readerWriterLock.Name.ShouldBe(name);
+            semaphore.Name.ShouldBe(name);
+
+            await using (var reader = await readerWriterLock.AcquireUpgradeableReadLockAsync())
                 await reader.UpgradeToWriteLockAsync();
             await using var permit = await semaphore.AcquireAsync();
             (await provider.TryAcquireSemaphoreAsync(name, 1)).ShouldBeNull();
@@ -94,6 +96,8 @@ public sealed class NameTests(RedisServerFixture redis)
     {
         var provider = new DistributedSynchronizationProvider(locks);
         using var factory = new DistributedLockFactory(locks) { DefaultWait = TimeSpan.Zero };
+
+        // In UTF-8, both added names would have the same bytes as "cut \uD83D".
         string[] names = [.. Names, "cut \uD83E", "cut \uFFFD"];
 
         await using var all = await provider.TryAcquireAllLocksAsync(names);
@@ -103,7 +107,8 @@ public sealed class NameTests(RedisServerFixture redis)
         {
             provider.CreateLock(name).Name.ShouldBe(name);
             await using var failed = await factory.CreateLockAsync(name, Expiry);
-            (failed.IsAcquired, failed.Resource).ShouldBe((false, name));
+            failed.IsAcquired.ShouldBeFalse();
+            failed.Resource.ShouldBe(name);
         }
     }
 }

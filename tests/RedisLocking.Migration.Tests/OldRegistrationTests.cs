@@ -28,6 +28,7 @@ public sealed class OldRegistrationTests(RedisServerFixture redis) : IDisposable
     [Fact]
     public Task Startup_warns_once_if_the_original_factory_is_registered_as_its_class()
     {
+        // Adding the adapter twice must not duplicate the warning.
         _services.AddRedLockFactory().AddRedLockFactory().AddSingleton(_ => CreateRedLockFactory());
 
         return ShouldWarnAsync("RedLockFactory has a registration");

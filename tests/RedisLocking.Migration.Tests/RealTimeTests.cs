@@ -43,9 +43,11 @@ public sealed class RealTimeTests(RedisServerFixture redis)
         await using var holder = await factory.CreateLockAsync(_name, Expiry);
         var stopwatch = Stopwatch.StartNew();
 
-        var waiter = await factory.CreateLockAsync(_name, Expiry, Wait, Wait).WithTestTimeout();
+        var failed = await factory.CreateLockAsync(_name, Expiry, Wait, Wait).WithTestTimeout();
 
-        waiter.Status.ShouldBe(RedLockStatus.Conflicted);
+        failed.Status.ShouldBe(RedLockStatus.Conflicted);
+
+        // The default wait is 400 ms. The bound leaves a margin of 50 ms.
         stopwatch.Elapsed.ShouldBeGreaterThan(Wait + TimeSpan.FromMilliseconds(350));
     }
 

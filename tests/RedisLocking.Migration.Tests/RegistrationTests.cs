@@ -8,6 +8,8 @@ namespace RedisLocking.Migration.Tests;
 [Tier.Unit]
 public sealed class RegistrationTests
 {
+    private const string UnreachableRedis = "127.0.0.1:1";
+
     [Fact]
     public async Task AddDistributedLockProviders_registers_every_provider_interface()
     {
@@ -34,16 +36,16 @@ public sealed class RegistrationTests
     [Theory]
     [InlineData(0)]
     [InlineData(30)]
-    public async Task Call_without_a_retry_time_fails_immediately_when_the_default_wait_is_zero(int wait)
+    public async Task Call_without_a_retry_time_fails_immediately_when_the_default_wait_is_zero(int waitSeconds)
     {
         await using var services = new ServiceCollection().AddTestLocking().AddRedLockFactory(TimeSpan.Zero).BuildServiceProvider();
         using var otherHolder = services.GetRequiredService<TestLocks>().Hold("a");
 
         var factory = services.GetRequiredService<IDistributedLockFactory>();
-        var failed = factory.CreateLockAsync("a", TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(wait), retryTime: TimeSpan.Zero);
+        var acquiring = factory.CreateLockAsync("a", TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(waitSeconds), retryTime: TimeSpan.Zero);
 
-        failed.IsCompleted.ShouldBeTrue();
-        (await failed).Status.ShouldBe(RedLockStatus.Conflicted);
+        acquiring.IsCompleted.ShouldBeTrue();
+        (await acquiring).Status.ShouldBe(RedLockStatus.Conflicted);
     }
 
     [Fact]
@@ -70,11 +72,12 @@ public sealed class RegistrationTests
     {
         using var old = new TestLocks();
         await using var services = new ServiceCollection()
-            .AddRedisLocking("127.0.0.1:1")
-            .AddKeyedRedisLocking("billing", "127.0.0.1:1")
+            .AddRedisLocking(UnreachableRedis)
+            .AddKeyedRedisLocking("billing", UnreachableRedis)
             .TogetherWith(_ => (IDistributedLockFactory)new DistributedLockFactory(old))
             .BuildServiceProvider();
 
+        // TogetherWith wraps only the provider that was registered last.
         services.GetRequiredService<ILockProvider>().ShouldBeOfType<RedisLockProvider>();
         services.GetRequiredKeyedService<ILockProvider>("billing").ShouldNotBeOfType<RedisLockProvider>();
         services.GetRequiredService<ILockAdministration>().ShouldNotBeNull();
@@ -86,7 +89,7 @@ public sealed class RegistrationTests
     {
         using var old = new TestLocks();
         await using var services = new ServiceCollection()
-            .AddRedisLocking("127.0.0.1:1")
+            .AddRedisLocking(UnreachableRedis)
             .TogetherWith(_ => (IDistributedLockFactory)new DistributedLockFactory(old))
             .BuildServiceProvider();
 

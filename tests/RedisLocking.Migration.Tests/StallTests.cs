@@ -20,9 +20,10 @@ public sealed class StallTests
         await using var connected = await factory.CreateLockAsync("connected", Wait, Wait, TimeSpan.Zero);
         await using var reader = await provider.AcquireUpgradeableReadLockAsync("shelf", Wait);
 
+        // Pause Redis for 3.5 seconds. The default operation deadline is 2 seconds.
         await server.CliAsync("CLIENT", "PAUSE", "3500");
-        var redLock = factory.CreateLockAsync("red", Wait, Wait, Wait);
-        var upgrade = reader.UpgradeToWriteLockAsync(Wait).AsTask();
+        var acquiringRedLock = factory.CreateLockAsync("red", Wait, Wait, Wait);
+        var upgrading = reader.UpgradeToWriteLockAsync(Wait).AsTask();
         var handles = await Task.WhenAll(
             provider.AcquireLockAsync("mutex", Wait).AsTask(),
             provider.AcquireReadLockAsync("reader", Wait).AsTask(),
@@ -30,10 +31,10 @@ public sealed class StallTests
             provider.AcquireSemaphoreAsync("permit", 2, Wait).AsTask(),
             Task.Factory.StartNew(
                 () => provider.AcquireLock("blocking", Wait), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
-        await upgrade;
+        await upgrading;
 
-        await using var acquired = await redLock;
-        acquired.IsAcquired.ShouldBeTrue();
+        await using var redLock = await acquiringRedLock;
+        redLock.IsAcquired.ShouldBeTrue();
         handles.ShouldAllBe(handle => !handle.HandleLostToken.IsCancellationRequested);
         await Task.WhenAll(handles.Select(handle => handle.DisposeAsync().AsTask()));
     }

@@ -19,12 +19,15 @@ public sealed class TwoClientTests
         var provider = new DistributedSynchronizationProvider(locks);
         var firstClientId = (await ConnectBothClientsAsync(previous, provider)).Min();
 
+        // Route new connections to the next server, and disconnect only the first client, which has the lower ID.
         proxy.ServerPort = next.Port;
         await previous.CliAsync("CLIENT", "KILL", "ID", firstClientId.ToString(CultureInfo.InvariantCulture));
         await Eventually.BecomesTrueAsync(
             async () =>
             {
                 await using var moved = await provider.AcquireLockAsync(Guid.NewGuid().ToString());
+
+                // The first acquisition on a server creates its fencing token counter.
                 return (await next.CliAsync("EXISTS", "locks:token")).Number == 1;
             },
             "the first client had moved");
@@ -47,6 +50,8 @@ public sealed class TwoClientTests
         // Warm up: the first writer that leaves the queue loads the script for it.
         (await provider.TryAcquireWriteLockAsync("shelf", TimeSpan.FromMilliseconds(20))).ShouldBeNull();
         await Eventually.BecomesTrueAsync(async () => (await server.CliAsync("EXISTS", "locks:{shelf}:queue")).Number == 0, "the writer had left");
+
+        // Each asynchronous writer times out and leaves the queue. The synchronous reader that follows must not find its entry.
         for (var round = 0; round < 20; round++)
         {
             (await provider.TryAcquireWriteLockAsync("shelf", TimeSpan.FromMilliseconds(20))).ShouldBeNull();

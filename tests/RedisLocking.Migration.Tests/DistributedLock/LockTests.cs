@@ -27,16 +27,16 @@ public sealed class LockTests : IDisposable
     [Fact]
     public async Task Adapter_mutex_has_one_holder_at_a_time()
     {
-        var report = _provider.CreateLock("report");
-        var handle = await report.AcquireAsync();
+        var reportLock = _provider.CreateLock("report");
+        var handle = await reportLock.AcquireAsync();
 
         (await _provider.CreateLock("report").TryAcquireAsync()).ShouldBeNull();
         (await _locks.Mutex("report").TryAcquireAsync()).ShouldBeNull();
         await handle.DisposeAsync();
 
-        await using var next = await report.TryAcquireAsync();
+        await using var next = await reportLock.TryAcquireAsync();
         next.ShouldNotBeNull();
-        report.Name.ShouldBe("report");
+        reportLock.Name.ShouldBe("report");
     }
 
     [Fact]
@@ -149,17 +149,20 @@ public sealed class LockTests : IDisposable
     public async Task Wait_behind_a_deadlock_of_other_callers_throws_TimeoutException()
     {
         var forever = System.Threading.Timeout.InfiniteTimeSpan;
+
+        // Two flows deadlock: each holds one lock and waits for the other's.
         await using var first = await HoldingFlow.StartAsync(() => _locks.Mutex("a").AcquireAsync(forever));
         await using var second = await HoldingFlow.StartAsync(() => _locks.Mutex("b").AcquireAsync(forever));
         _ = first.Start(() => _locks.Mutex("b").AcquireAsync(forever));
         _ = second.Start(() => _locks.Mutex("a").AcquireAsync(forever));
-        var adapted = _provider.CreateLock("a").AcquireAsync(Timeout).AsTask();
-        var direct = _locks.Mutex("a").AcquireAsync(Timeout).AsTask();
+
+        var adapterWait = _provider.CreateLock("a").AcquireAsync(Timeout).AsTask();
+        var directWait = _locks.Mutex("a").AcquireAsync(Timeout).AsTask();
 
         _time.Advance(Timeout);
 
-        await Should.ThrowAsync<LockDeadlockException>(direct.WithTestTimeout());
-        await Should.ThrowAsync<TimeoutException>(adapted);
+        await Should.ThrowAsync<LockDeadlockException>(directWait.WithTestTimeout());
+        await Should.ThrowAsync<TimeoutException>(adapterWait);
     }
 
     [Theory]

@@ -5,6 +5,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Migration.Tests;
 
 /// <summary>Tests the read, write and upgradeable read locks of the DistributedLock adapter.</summary>
+/// <remarks>An upgradeable read lock consists of a read lock and a mutex, whose name has the suffix "/upgradeable".</remarks>
 [Tier.Unit]
 public sealed class ReaderWriterLockTests : IDisposable
 {
@@ -88,28 +89,28 @@ public sealed class ReaderWriterLockTests : IDisposable
     public async Task Second_concurrent_upgrade_throws_DeadlockException()
     {
         await using var upgradeable = await _cart.AcquireUpgradeableReadLockAsync();
-        var other = await _locks.ReadLock("cart").AcquireAsync(TimeSpan.Zero);
-        var upgrading = other.TryUpgradeAsync(System.Threading.Timeout.InfiniteTimeSpan).AsTask();
+        var otherReader = await _locks.ReadLock("cart").AcquireAsync(TimeSpan.Zero);
+        var otherUpgrade = otherReader.TryUpgradeAsync(System.Threading.Timeout.InfiniteTimeSpan).AsTask();
 
         await Should.ThrowAsync<DeadlockException>(upgradeable.UpgradeToWriteLockAsync().AsTask().WithTestTimeout());
 
         await upgradeable.DisposeAsync();
-        await (await upgrading.WithTestTimeout())!.DisposeAsync();
+        await (await otherUpgrade.WithTestTimeout())!.DisposeAsync();
     }
 
     [Theory]
     [InlineData("cart")]
     [InlineData("cart/upgradeable")]
-    public async Task HandleLostToken_obtained_before_an_upgrade_signals_a_later_loss(string lost)
+    public async Task HandleLostToken_obtained_before_an_upgrade_signals_a_later_loss(string lostLockName)
     {
         var handle = await _cart.AcquireUpgradeableReadLockAsync();
-        var token = handle.HandleLostToken;
+        var lostToken = handle.HandleLostToken;
         await handle.UpgradeToWriteLockAsync();
-        token.IsCancellationRequested.ShouldBeFalse();
+        lostToken.IsCancellationRequested.ShouldBeFalse();
 
-        _locks.Lose(lost);
+        _locks.Lose(lostLockName);
 
-        await token.WaitForCancellationAsync();
+        await lostToken.WaitForCancellationAsync();
         await handle.DisposeAsync();
         _locks.Held.ShouldBeEmpty();
     }
@@ -118,11 +119,11 @@ public sealed class ReaderWriterLockTests : IDisposable
     public async Task Upgradeable_read_timeout_covers_both_underlying_locks()
     {
         using var writer = _locks.Hold("cart");
-        var other = _locks.Hold("cart/upgradeable");
+        var upgradeMutexHolder = _locks.Hold("cart/upgradeable");
         var acquiring = _cart.AcquireUpgradeableReadLockAsync(Timeout).AsTask();
         await _time.UntilArmedAsync();
         _time.Advance(Timeout / 2);
-        other.Dispose();
+        upgradeMutexHolder.Dispose();
         await Eventually.BecomesTrueAsync(() => _locks.Held.Contains(new LockName("cart/upgradeable")), "the mutex was acquired");
         await _time.UntilArmedAsync();
 
@@ -137,7 +138,7 @@ public sealed class ReaderWriterLockTests : IDisposable
     {
         var handle = await _cart.AcquireUpgradeableReadLockAsync();
         await handle.DisposeAsync();
-        await handle.DisposeAsync();
+        await handle.DisposeAsync(); // A second disposal must not throw.
 
         await Should.ThrowAsync<ObjectDisposedException>(async () => await handle.TryUpgradeToWriteLockAsync());
         Should.Throw<ObjectDisposedException>(() => handle.HandleLostToken);

@@ -13,16 +13,17 @@ public sealed class SemaphoreTests : IDisposable
     [Fact]
     public async Task Semaphore_admits_at_most_maxCount_holders()
     {
-        var senders = new DistributedSynchronizationProvider(_locks).CreateSemaphore("mail", 2);
-        var first = await senders.AcquireAsync();
-        await using var second = await senders.AcquireAsync();
-        (await senders.TryAcquireAsync()).ShouldBeNull();
+        var semaphore = new DistributedSynchronizationProvider(_locks).CreateSemaphore("mail", 2);
+        var first = await semaphore.AcquireAsync();
+        await using var second = await semaphore.AcquireAsync();
+        (await semaphore.TryAcquireAsync()).ShouldBeNull();
 
         await first.DisposeAsync();
 
-        await using var next = await senders.TryAcquireAsync();
+        await using var next = await semaphore.TryAcquireAsync();
         next.ShouldNotBeNull();
-        (senders.Name, senders.MaxCount).ShouldBe(("mail", 2));
+        semaphore.Name.ShouldBe("mail");
+        semaphore.MaxCount.ShouldBe(2);
     }
 
     [Theory]

@@ -19,6 +19,7 @@ public sealed class RecoveryTests(RedisServerFixture redis) : IDisposable
     private readonly RecordedLog _log = new(LogLevel.Warning);
     private readonly string _name = Guid.NewGuid().ToString("N");
 
+    /// <summary>Gets the Redis key of the lock. The key prefix is also the lock name.</summary>
     private string Key => $"{_name}:{{{_name}}}";
 
     public void Dispose() => _log.Dispose();
@@ -56,6 +57,8 @@ public sealed class RecoveryTests(RedisServerFixture redis) : IDisposable
         {
             await server.KillAsync();
             await server.RestartAsync();
+
+            // Let the restart hold-off, which equals the expiry, pass before the next server restarts.
             await Task.Delay(Expiry * 2);
         }
 
@@ -71,6 +74,7 @@ public sealed class RecoveryTests(RedisServerFixture redis) : IDisposable
         await using var locks = CreateProvider();
         await using var redLock = await AcquireAsync(locks.TogetherWith(original));
 
+        // Delete the lock in both libraries.
         await redis.Server.CliAsync("DEL", Key, $"redlock:{_name}");
 
         await WaitForReacquisitionAsync(redLock);
@@ -110,6 +114,8 @@ public sealed class RecoveryTests(RedisServerFixture redis) : IDisposable
     {
         await using var locks = CreateProvider();
         var redLock = await AcquireAsync(locks);
+
+        // Simulate another holder, so that the adapter loses the lock and keeps trying to reacquire it.
         var competingLeaseId = redLock.LockId + "0";
         await redis.Server.CliAsync("SET", Key, competingLeaseId, "PX", "300000");
         await WaitForStatusAsync(redLock, RedLockStatus.Conflicted);

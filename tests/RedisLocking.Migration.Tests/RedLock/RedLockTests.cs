@@ -11,6 +11,7 @@ public sealed class RedLockTests : IDisposable
     private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Retry = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DefaultWait = TimeSpan.FromMilliseconds(400);
 
     private readonly ManualTime _time = new();
     private readonly TestLocks _locks;
@@ -78,11 +79,11 @@ public sealed class RedLockTests : IDisposable
     [InlineData(0, 1)]
     [InlineData(-1, 1)]
     [InlineData(1, 0)]
-    public async Task Call_without_a_wait_or_retry_time_acquires_a_briefly_held_lock(int wait, int retry)
+    public async Task Call_without_a_wait_or_retry_time_acquires_a_briefly_held_lock(int waitSeconds, int retrySeconds)
     {
         var otherHolder = _locks.Hold("report");
-        var waiting = _factory.CreateLockAsync("report", Expiry, TimeSpan.FromSeconds(wait), TimeSpan.FromSeconds(retry));
-        _time.Advance(TimeSpan.FromMilliseconds(399));
+        var waiting = _factory.CreateLockAsync("report", Expiry, TimeSpan.FromSeconds(waitSeconds), TimeSpan.FromSeconds(retrySeconds));
+        _time.Advance(DefaultWait - TimeSpan.FromMilliseconds(1));
 
         otherHolder.Dispose();
 
@@ -95,7 +96,7 @@ public sealed class RedLockTests : IDisposable
     {
         var otherHolder = _locks.Hold("report");
         var waiting = _factory.CreateLockAsync("report", Expiry, TimeSpan.FromMilliseconds(50), Retry);
-        _time.Advance(TimeSpan.FromMilliseconds(399));
+        _time.Advance(DefaultWait - TimeSpan.FromMilliseconds(1));
 
         otherHolder.Dispose();
 
@@ -109,7 +110,7 @@ public sealed class RedLockTests : IDisposable
         var otherHolder = _locks.Hold("report");
         var waiting = _factory.CreateLockAsync("report", Expiry);
 
-        _time.Advance(TimeSpan.FromMilliseconds(400));
+        _time.Advance(DefaultWait);
         otherHolder.Dispose();
 
         (await waiting.WithTestTimeout()).Status.ShouldBe(RedLockStatus.Conflicted);
@@ -120,11 +121,11 @@ public sealed class RedLockTests : IDisposable
     {
         using var locks = new TestLocks(_time, new DeadlockOptions { Order = { "a", "b" } });
         using var factory = new DistributedLockFactory(locks);
-        await using var second = await locks.Mutex("b").AcquireAsync(Wait);
+        await using var leaseOnB = await locks.Mutex("b").AcquireAsync(Wait);
 
-        await using var first = await factory.CreateLockAsync("a", Expiry);
+        await using var redLockOnA = await factory.CreateLockAsync("a", Expiry);
 
-        first.IsAcquired.ShouldBeTrue();
+        redLockOnA.IsAcquired.ShouldBeTrue();
     }
 
     [Fact]
@@ -133,6 +134,8 @@ public sealed class RedLockTests : IDisposable
         var released = await _factory.CreateLockAsync("released", Expiry);
         var lost = await _factory.CreateLockAsync("lost", Expiry);
         released.ExtendCount.ShouldBe(0);
+
+        // The count increases three times per expiry.
         _time.Advance(Expiry / 3);
         lost.ExtendCount.ShouldBe(1);
         _locks.Lose("lost");
@@ -141,7 +144,8 @@ public sealed class RedLockTests : IDisposable
         await released.DisposeAsync();
         _time.Advance(Expiry);
 
-        (released.ExtendCount, lost.ExtendCount).ShouldBe((4, 1));
+        released.ExtendCount.ShouldBe(4);
+        lost.ExtendCount.ShouldBe(1);
     }
 
     [Fact]
@@ -224,6 +228,7 @@ public sealed class RedLockTests : IDisposable
         await Should.ThrowAsync<ArgumentNullException>(() => _factory.CreateLockAsync(null!, Expiry));
         Should.Throw<ArgumentOutOfRangeException>(() => new DistributedLockFactory(_locks) { DefaultWait = Timeout.InfiniteTimeSpan })
             .Message.ShouldContain("between 0 and 1 min");
+
         await using var reader = await _locks.ReadLock("report").AcquireAsync(TimeSpan.Zero);
         (await Should.ThrowAsync<LockUnavailableException>(() => _factory.CreateLockAsync("report", Expiry))).IsOtherKind.ShouldBeTrue();
 

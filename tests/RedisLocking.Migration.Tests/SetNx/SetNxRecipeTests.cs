@@ -53,6 +53,7 @@ public sealed class SetNxRecipeTests(RedisServerFixture redis) : IAsyncDisposabl
 
         (await TryAcquireUntilExpiryAsync(Deployment.Both, LongExpiry)).ShouldBeFalse();
 
+        // The new deployment ignores the old key, so only a leftover lease could block it.
         (await TryAcquireUntilExpiryAsync(Deployment.New, LongExpiry)).ShouldBeTrue();
     }
 

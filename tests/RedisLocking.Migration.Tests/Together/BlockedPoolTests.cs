@@ -15,11 +15,15 @@ public sealed class BlockedPoolTests
     {
         await using var server = await RedisServer.StartAsync();
         await using var worker = await WorkerProcess.StartAsync(server, "migrate", "starved", ExpiryMilliseconds.ToString(CultureInfo.InvariantCulture));
+
+        // Wait for one expiry, so that the leases depend on extensions by the time the pool is blocked.
         await Task.Delay(ExpiryMilliseconds);
 
         await worker.SendAsync("block");
 
         (await worker.NextLineAsync()).ShouldBe("blocked");
+
+        // These are the keys of the old libraries. RedLock.net adds the prefix "redlock:" to the lock name.
         var expiredAt = await Task.WhenAll(WaitForExpiryAsync(server, "mutex"), WaitForExpiryAsync(server, "redlock:redlock")).WithTestTimeout();
 
         // For each lost lease, the worker prints "lost NAME TIMESTAMP".

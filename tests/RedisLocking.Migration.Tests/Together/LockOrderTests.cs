@@ -46,21 +46,21 @@ public sealed class LockOrderTests : IDisposable
     {
         var first = await HoldingFlow.StartAsync(() => _both.Mutex("a").AcquireAsync(TimeSpan.Zero));
         var second = await HoldingFlow.StartAsync(() => _both.Mutex("b").AcquireAsync(TimeSpan.Zero));
-        var older = first.Start(() => _both.Mutex("b").AcquireAsync(Timeout.InfiniteTimeSpan));
+        var olderWait = first.Start(() => _both.Mutex("b").AcquireAsync(Timeout.InfiniteTimeSpan));
 
         await Should.ThrowAsync<LockDeadlockException>(second.Start(() => _both.Mutex("a").AcquireAsync(Timeout.InfiniteTimeSpan)).WithTestTimeout());
 
         await second.DisposeAsync();
-        await using var lease = await older.WithTestTimeout();
+        await using var lease = await olderWait.WithTestTimeout();
     }
 
     [Fact]
     public async Task Deadlock_victim_receives_DeadlockException_through_the_adapter()
     {
         using var deadlock = _inner.Deadlock("a");
-        var adapted = new DistributedSynchronizationProvider(_both).CreateLock("a");
+        var adaptedLock = new DistributedSynchronizationProvider(_both).CreateLock("a");
 
-        await Should.ThrowAsync<Medallion.Threading.DeadlockException>(() => adapted.AcquireAsync(TimeSpan.FromMinutes(5)).WithTestTimeout());
+        await Should.ThrowAsync<Medallion.Threading.DeadlockException>(() => adaptedLock.AcquireAsync(TimeSpan.FromMinutes(5)).WithTestTimeout());
     }
 
     [Fact]

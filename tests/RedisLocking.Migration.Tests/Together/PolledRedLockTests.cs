@@ -6,6 +6,7 @@ using RedLockNet;
 namespace RedisLocking.Migration.Tests;
 
 /// <summary>Tests how a <c>TogetherWith</c> lease polls its RedLock.net lock, which doesn't signal a loss.</summary>
+/// <remarks>The lease polls ten times per expiry, and is lost if the lock hasn't been extended for 90% of the expiry.</remarks>
 [Tier.Unit]
 public sealed class PolledRedLockTests : IDisposable
 {
@@ -47,6 +48,7 @@ public sealed class PolledRedLockTests : IDisposable
         _time.Advance(Expiry * 0.8);
         lost.IsCancellationRequested.ShouldBeFalse();
 
+        // Stop just before the lock would expire in Redis.
         _time.Advance(Expiry * 0.19);
 
         await lost.WaitForCancellationAsync();

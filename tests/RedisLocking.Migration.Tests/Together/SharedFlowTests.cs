@@ -30,7 +30,8 @@ public sealed class SharedFlowTests : IDisposable
         await using var second = await _both.Mutex("b").AcquireAsync(Forever);
         using var scope = new LockLeaseAccessor().Enter(first);
 
-        await using var own = await _memory.Mutex("a").AcquireAsync(Forever);
+        // This request would violate both the order and the recursion rule if the leases of the other provider counted.
+        await using var memoryLease = await _memory.Mutex("a").AcquireAsync(Forever);
 
         Should.Throw<LockHeldByFlowException>(() => _memory.Mutex("a").AcquireAsync(Forever).AsTask());
     }
@@ -41,9 +42,11 @@ public sealed class SharedFlowTests : IDisposable
     {
         for (var number = 1; number <= 62; number++)
             await _both.Mutex($"wrapped:{number}").AcquireAsync(Forever);
-        await using var last = await _memory.Mutex("a").AcquireAsync(Forever);
-        await using var latest = await _memory.Mutex("b").AcquireAsync(Forever);
-        await using var beyond = await _memory.Mutex("c").AcquireAsync(Forever);
+
+        // The list has room for 64 entries. When it is full, a new request replaces the latest entry.
+        await using var lease63 = await _memory.Mutex("a").AcquireAsync(Forever);
+        await using var lease64 = await _memory.Mutex("b").AcquireAsync(Forever);
+        await using var lease65 = await _memory.Mutex("c").AcquireAsync(Forever);
 
         Should.Throw<LockHeldByFlowException>(() => _memory.Mutex("a").TryAcquireAsync().AsTask());
     }
@@ -51,16 +54,16 @@ public sealed class SharedFlowTests : IDisposable
     [Fact]
     public async Task Deadlock_is_detected_when_a_flow_also_holds_a_lease_of_another_provider()
     {
-        var first = await HoldingFlow.StartAsync(() => _both.Mutex("a").AcquireAsync(TimeSpan.Zero));
-        await using var second = await _both.Mutex("b").AcquireAsync(TimeSpan.Zero);
-        await using var other = await _memory.Mutex("a").AcquireAsync(TimeSpan.Zero);
-        var older = first.Start(() => _both.Mutex("b").AcquireAsync(Forever));
+        var otherFlow = await HoldingFlow.StartAsync(() => _both.Mutex("a").AcquireAsync(TimeSpan.Zero));
+        await using var leaseOnB = await _both.Mutex("b").AcquireAsync(TimeSpan.Zero);
+        await using var memoryLease = await _memory.Mutex("a").AcquireAsync(TimeSpan.Zero);
+        var olderWait = otherFlow.Start(() => _both.Mutex("b").AcquireAsync(Forever));
 
-        var victim = _both.Mutex("a").AcquireAsync(Forever);
+        var victimWait = _both.Mutex("a").AcquireAsync(Forever);
 
-        await Should.ThrowAsync<LockDeadlockException>(victim.WithTestTimeout());
-        await second.DisposeAsync();
-        await using var lease = await older.WithTestTimeout();
+        await Should.ThrowAsync<LockDeadlockException>(victimWait.WithTestTimeout());
+        await leaseOnB.DisposeAsync();
+        await using var lease = await olderWait.WithTestTimeout();
     }
 
     [Fact]

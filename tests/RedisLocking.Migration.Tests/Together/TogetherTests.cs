@@ -38,7 +38,8 @@ public sealed class TogetherTests : IDisposable
             (await _inner.Mutex("a").TryAcquireAsync()).ShouldBeNull();
             (await _old.Mutex("a").TryAcquireAsync()).ShouldBeNull();
             (await _both.Mutex("a").TryAcquireAsync()).ShouldBeNull();
-            (lease.Name.Value, lease.FencingToken).ShouldBe(("a", _inner.History[0].Token!.Value));
+            lease.Name.Value.ShouldBe("a");
+            lease.FencingToken.ShouldBe(_inner.History[0].Token!.Value);
             (await lease.ReleaseAsync()).ShouldBeTrue();
         }
 
@@ -61,7 +62,7 @@ public sealed class TogetherTests : IDisposable
     [Fact]
     public async Task Wait_time_covers_the_locks_of_both_libraries()
     {
-        using var old = _old.Hold("a");
+        using var oldHolder = _old.Hold("a");
         var innerHolder = _inner.Hold("a");
         var acquiring = _both.Mutex("a").TryAcquireAsync(Wait).AsTask();
         await _time.UntilArmedAsync();
@@ -80,7 +81,7 @@ public sealed class TogetherTests : IDisposable
     public async Task Canceling_the_wait_for_the_old_lock_releases_the_RedisLocking_lock()
     {
         using var cancellation = new CancellationTokenSource();
-        using var old = _old.Hold("a");
+        using var oldHolder = _old.Hold("a");
         var acquiring = _both.Mutex("a").AcquireAsync(Timeout.InfiniteTimeSpan, cancellation.Token).AsTask();
         await Eventually.BecomesTrueAsync(() => _inner.Held.Count == 1, "the RedisLocking lock was acquired");
 
@@ -93,14 +94,14 @@ public sealed class TogetherTests : IDisposable
     [Fact]
     public async Task Wait_for_the_old_lock_continues_after_MaxHold_elapses()
     {
-        var old = _old.Hold("a");
+        var oldHolder = _old.Hold("a");
         var acquiring = _both.Mutex("a", new LeaseOptions { MaxHold = TimeSpan.FromSeconds(1) }).AcquireAsync(Timeout.InfiniteTimeSpan).AsTask();
         await Eventually.BecomesTrueAsync(() => _inner.Held.Count == 1, "the RedisLocking lock was acquired");
         _time.Advance(TimeSpan.FromSeconds(1));
         await Eventually.BecomesTrueAsync(
             () => _inner.History.Count(lockEvent => lockEvent.Kind == LockEventKind.Acquired) == 2, "the RedisLocking lock was acquired again");
 
-        old.Dispose();
+        oldHolder.Dispose();
 
         await using var lease = await acquiring.WithTestTimeout();
         lease.Lost.IsCancellationRequested.ShouldBeFalse();
@@ -129,6 +130,8 @@ public sealed class TogetherTests : IDisposable
         await lease.Lost.WaitForCancellationAsync();
         Should.Throw<LockLostException>(lease.ThrowIfLost).Message.ShouldContain("the old library lost it");
         (await lease.ReleaseAsync()).ShouldBeFalse();
+
+        // A second release returns the same result.
         (await lease.ReleaseAsync()).ShouldBeFalse();
         AssertNothingIsHeld();
     }
@@ -157,8 +160,10 @@ public sealed class TogetherTests : IDisposable
         await using var other = await _both.ReadLock("a").AcquireAsync(TimeSpan.Zero);
         (await _old.WriteLock("a").TryAcquireAsync()).ShouldBeNull();
         (await _both.WriteLock("a").TryAcquireAsync()).ShouldBeNull();
+
         await using var writer = await _both.WriteLock("b").AcquireAsync(TimeSpan.Zero);
         (await _old.ReadLock("b").TryAcquireAsync()).ShouldBeNull();
+
         await using var permit = await _both.Semaphore("c", 1).AcquireAsync(TimeSpan.Zero);
         (await _old.Semaphore("c", 1).TryAcquireAsync()).ShouldBeNull();
     }
@@ -166,11 +171,11 @@ public sealed class TogetherTests : IDisposable
     [Fact]
     public async Task A_nested_call_shares_the_lease_in_both_libraries()
     {
-        var reader = _both.ReadLock("a", new() { ShareHeld = true });
+        var sharingReadLock = _both.ReadLock("a", new() { ShareHeld = true });
 
-        await _both.WriteLock("a").RunAsync(async (writer, stop) =>
+        await _both.WriteLock("a").RunAsync(async (writer, cancellationToken) =>
         {
-            (await reader.RunAsync((shared, _) => Task.FromResult(shared.LeaseId), stop)).ShouldBe(writer.LeaseId);
+            (await sharingReadLock.RunAsync((shared, _) => Task.FromResult(shared.LeaseId), cancellationToken)).ShouldBe(writer.LeaseId);
             writer.ThrowIfLost();
         });
 
@@ -190,8 +195,8 @@ public sealed class TogetherTests : IDisposable
             lease.ThrowIfLost();
         }
 
-        var readers = new DistributedSynchronizationProvider(_both).CreateUpgradeableReaderWriterLock("b");
-        var exception = await Should.ThrowAsync<NotSupportedException>(async () => await readers.AcquireUpgradeableReadLockAsync());
+        var upgradeableLock = new DistributedSynchronizationProvider(_both).CreateUpgradeableReaderWriterLock("b");
+        var exception = await Should.ThrowAsync<NotSupportedException>(async () => await upgradeableLock.AcquireUpgradeableReadLockAsync());
         exception.Message.ShouldContain("does not support upgrades");
         AssertNothingIsHeld();
     }
