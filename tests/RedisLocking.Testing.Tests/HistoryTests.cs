@@ -20,7 +20,7 @@ public sealed class HistoryTests : IAsyncDisposable
         _time.Advance(TimeSpan.FromSeconds(2));
 
         await lease.ReleaseAsync();
-        await lease.ReleaseAsync();
+        await lease.ReleaseAsync(); // A second release must not add an event.
 
         _locks.History.ShouldBe(
         [
@@ -32,7 +32,8 @@ public sealed class HistoryTests : IAsyncDisposable
     [Fact]
     public async Task History_records_each_lock_of_AllOf()
     {
-        await (await _locks.AllOf("a", "b").AcquireAsync(TimeSpan.Zero)).ReleaseAsync();
+        var lease = await _locks.AllOf("a", "b").AcquireAsync(TimeSpan.Zero);
+        await lease.ReleaseAsync();
 
         _locks.History.Select(lockEvent => $"{lockEvent.Kind} {lockEvent.Name}").ShouldBe(["Acquired a", "Acquired b", "Released a", "Released b"]);
     }
@@ -90,8 +91,8 @@ public sealed class HistoryTests : IAsyncDisposable
     [Fact]
     public async Task AllOf_rejects_locks_of_another_TestLocks_instance()
     {
-        await using var others = new TestLocks();
+        await using var otherProvider = new TestLocks();
 
-        Should.Throw<ArgumentException>(() => _locks.AllOf(_locks.Mutex("a"), others.Mutex("b"))).Message.ShouldContain("belongs to another provider");
+        Should.Throw<ArgumentException>(() => _locks.AllOf(_locks.Mutex("a"), otherProvider.Mutex("b"))).Message.ShouldContain("belongs to another provider");
     }
 }

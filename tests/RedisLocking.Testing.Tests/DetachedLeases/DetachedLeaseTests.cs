@@ -113,7 +113,8 @@ public sealed class DetachedLeaseTests : IAsyncDisposable
     public async Task Forced_release_is_recorded_as_a_loss_for_each_holder()
     {
         var reader = await _locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero);
-        var detached = _locks.Attach(await (await _locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero)).DetachAsync(Ttl));
+        var otherReader = await _locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero);
+        var detached = _locks.Attach(await otherReader.DetachAsync(Ttl));
 
         var forced = (await _locks.Administration.ForceReleaseAsync("catalog")).ShouldNotBeNull();
 

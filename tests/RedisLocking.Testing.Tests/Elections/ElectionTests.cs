@@ -7,6 +7,8 @@ namespace RedisLocking.Testing.Tests.Elections;
 [Tier.Unit]
 public sealed class ElectionTests : IDisposable
 {
+    private const string NoLeader = "-";
+
     private static readonly TimeSpan NoWait = TimeSpan.Zero;
 
     private readonly FakeTimeProvider _time = new();
@@ -64,15 +66,17 @@ public sealed class ElectionTests : IDisposable
     {
         var candidate = Billing;
         await using var first = await candidate.CampaignAsync("first").WithTestTimeout();
-        var second = Billing.CampaignAsync("second").AsTask();
+        var secondCampaign = Billing.CampaignAsync("second").AsTask();
 
         _locks.Lose("billing");
 
         first.Lost.IsCancellationRequested.ShouldBeTrue();
         (await Should.ThrowAsync<LockLostException>(() => first.ProclaimAsync("still here").AsTask().WithTestTimeout()))
             .Message.ShouldContain("the test revoked it");
-        await using var successor = await second.WithTestTimeout();
+        await using var successor = await secondCampaign.WithTestTimeout();
         (await Billing.GetLeaderAsync().WithTestTimeout()).ShouldNotBeNull().Value.ShouldBe("second");
+
+        // The previous leader can campaign again, but finds the successor leading.
         (await candidate.TryCampaignAsync("again", NoWait).WithTestTimeout()).ShouldBeNull();
     }
 
@@ -108,20 +112,21 @@ public sealed class ElectionTests : IDisposable
     public async Task Observer_receives_nothing_during_an_outage_and_then_receives_the_current_state()
     {
         await using var changes = Billing.ObserveAsync(TestContext.Current.CancellationToken).GetAsyncEnumerator(TestContext.Current.CancellationToken);
-        (await ReadNextLeaderAsync(changes)).ShouldBe("-");
+        (await ReadNextLeaderAsync(changes)).ShouldBe(NoLeader);
         await using var first = await Billing.CampaignAsync("first").WithTestTimeout();
         (await ReadNextLeaderAsync(changes)).ShouldBe("first");
         var waiting = Billing.CampaignAsync("second").AsTask();
         var outage = _locks.Fail("billing");
-        var next = changes.MoveNextAsync().AsTask();
+        var nextChange = changes.MoveNextAsync().AsTask();
 
         _locks.Lose("billing");
         await using var second = await waiting.WithTestTimeout();
-        next.IsCompleted.ShouldBeFalse();
+        nextChange.IsCompleted.ShouldBeFalse();
         outage.Dispose();
 
-        (await next.WithTestTimeout()).ShouldBeTrue();
-        (changes.Current.Leader?.Value, changes.Current.Previous?.Value).ShouldBe(("second", "first"));
+        (await nextChange.WithTestTimeout()).ShouldBeTrue();
+        changes.Current.Leader.ShouldNotBeNull().Value.ShouldBe("second");
+        changes.Current.Previous.ShouldNotBeNull().Value.ShouldBe("first");
     }
 
     [Fact]
@@ -131,6 +136,7 @@ public sealed class ElectionTests : IDisposable
         using var slow = _locks.Delay("billing", TimeSpan.FromSeconds(2));
         var campaign = Billing.TryCampaignAsync("second", TimeSpan.FromSeconds(3)).AsTask();
 
+        // The delay uses 2 of the 3 seconds, so the campaign times out 1 second after it.
         _time.Advance(TimeSpan.FromSeconds(2));
         _time.Advance(TimeSpan.FromSeconds(1));
 
@@ -160,6 +166,6 @@ public sealed class ElectionTests : IDisposable
     private static async Task<string> ReadNextLeaderAsync(IAsyncEnumerator<LeadershipChange> changes)
     {
         (await changes.MoveNextAsync().AsTask().WithTestTimeout()).ShouldBeTrue();
-        return changes.Current.Leader?.Value ?? "-";
+        return changes.Current.Leader?.Value ?? NoLeader;
     }
 }

@@ -76,7 +76,7 @@ public sealed class FailTests : IAsyncDisposable
     [Fact]
     public async Task Disposing_one_outage_twice_does_not_end_another_outage()
     {
-        using var all = _locks.Fail();
+        using var totalOutage = _locks.Fail();
         var singleOutage = _locks.Fail("order:42");
 
         singleOutage.Dispose();

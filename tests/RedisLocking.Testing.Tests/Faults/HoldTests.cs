@@ -42,7 +42,8 @@ public sealed class HoldTests : IAsyncDisposable
 
         otherHolder.Dispose();
 
-        (await (await waiting).ReleaseAsync()).ShouldBeTrue();
+        var lease = await waiting;
+        (await lease.ReleaseAsync()).ShouldBeTrue();
         _locks.History.ShouldNotContain(lockEvent => lockEvent.Kind == LockEventKind.Refused);
     }
 
@@ -64,14 +65,16 @@ public sealed class HoldTests : IAsyncDisposable
     public async Task Waiters_are_served_in_arrival_order_after_Hold_is_disposed()
     {
         var otherHolder = _locks.Hold("order:42");
-        var waiting = Enumerable.Range(0, 5).Select(_ => _locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan).WithTestTimeout()).ToList();
+        var waiters = Enumerable.Range(0, 5).Select(_ => _locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan).WithTestTimeout()).ToList();
 
         otherHolder.Dispose();
 
-        foreach (var next in waiting)
+        foreach (var waiter in waiters)
         {
-            var lease = await next;
-            waiting.Count(other => other.IsCompleted).ShouldBe(waiting.IndexOf(next) + 1);
+            var lease = await waiter;
+
+            // Only this waiter and those that arrived before it have acquired the lock.
+            waiters.Count(other => other.IsCompleted).ShouldBe(waiters.IndexOf(waiter) + 1);
             await lease.ReleaseAsync();
         }
     }

@@ -43,17 +43,17 @@ public sealed class LoseTests : IAsyncDisposable
     [Fact]
     public async Task Lose_hands_off_the_lock_to_a_waiter_with_a_greater_token()
     {
-        var lost = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+        var lostLease = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
         var waiting = _locks.Mutex("order:42").AcquireAsync(Timeout.InfiniteTimeSpan).WithTestTimeout();
 
         _locks.Lose("order:42");
 
         var next = await waiting;
-        next.FencingToken.ShouldBeGreaterThan(lost.FencingToken);
-        (await lost.ReleaseAsync()).ShouldBeFalse();
+        next.FencingToken.ShouldBeGreaterThan(lostLease.FencingToken);
+        (await lostLease.ReleaseAsync()).ShouldBeFalse();
         next.ThrowIfLost();
         _locks.History.Select(lockEvent => (lockEvent.Kind, lockEvent.Token)).ShouldBe(
-            [(LockEventKind.Acquired, lost.FencingToken), (LockEventKind.Lost, lost.FencingToken), (LockEventKind.Acquired, next.FencingToken)]);
+            [(LockEventKind.Acquired, lostLease.FencingToken), (LockEventKind.Lost, lostLease.FencingToken), (LockEventKind.Acquired, next.FencingToken)]);
     }
 
     [Fact]
@@ -94,10 +94,10 @@ public sealed class LoseTests : IAsyncDisposable
     [Fact]
     public async Task Lose_cancels_the_work_of_RunAsync_and_makes_it_throw()
     {
-        var running = _locks.Mutex("order:42").RunAsync((_, stop) =>
+        var running = _locks.Mutex("order:42").RunAsync((_, cancellationToken) =>
         {
             _locks.Lose("order:42");
-            return Task.Delay(Timeout.InfiniteTimeSpan, stop);
+            return Task.Delay(Timeout.InfiniteTimeSpan, cancellationToken);
         });
 
         await Should.ThrowAsync<LockLostException>(() => running.WithTestTimeout());
@@ -121,13 +121,13 @@ public sealed class LoseTests : IAsyncDisposable
     {
         using (_locks.LoseWhenGranted("order:42"))
         {
-            var lost = await _locks.CreateOrderLock(kind).AcquireAsync(TimeSpan.Zero);
-            Should.Throw<LockLostException>(lost.ThrowIfLost);
-            (await lost.ReleaseAsync()).ShouldBeFalse();
+            var lostLease = await _locks.CreateOrderLock(kind).AcquireAsync(TimeSpan.Zero);
+            Should.Throw<LockLostException>(lostLease.ThrowIfLost);
+            (await lostLease.ReleaseAsync()).ShouldBeFalse();
         }
 
-        var kept = await _locks.CreateOrderLock(kind).AcquireAsync(TimeSpan.Zero);
-        kept.ThrowIfLost();
+        var laterLease = await _locks.CreateOrderLock(kind).AcquireAsync(TimeSpan.Zero);
+        laterLease.ThrowIfLost();
     }
 
     [Fact]
@@ -135,7 +135,9 @@ public sealed class LoseTests : IAsyncDisposable
     {
         using var loss = _locks.LoseWhenGranted();
 
-        Should.Throw<LockLostException>((await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero)).ThrowIfLost);
+        var lease = await _locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+
+        Should.Throw<LockLostException>(lease.ThrowIfLost);
     }
 
     [Fact]

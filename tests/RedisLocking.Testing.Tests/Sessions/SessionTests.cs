@@ -22,13 +22,13 @@ public sealed class SessionTests : IDisposable
     public async Task Lose_revokes_one_session_lease_without_affecting_the_session_or_its_other_leases()
     {
         await using var session = await _locks.OpenSessionAsync(LeaseOptions.DefaultTtl);
-        var lost = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
-        var kept = await session.Mutex("order:43").AcquireAsync(TimeSpan.Zero);
+        var lostLease = await session.Mutex("order:42").AcquireAsync(TimeSpan.Zero);
+        var otherLease = await session.Mutex("order:43").AcquireAsync(TimeSpan.Zero);
 
         _locks.Lose("order:42");
 
-        lost.Lost.IsCancellationRequested.ShouldBeTrue();
-        kept.ThrowIfLost();
+        lostLease.Lost.IsCancellationRequested.ShouldBeTrue();
+        otherLease.ThrowIfLost();
         session.Lost.IsCancellationRequested.ShouldBeFalse();
         _locks.Held.ShouldBe([new LockName("order:43")]);
     }
