@@ -64,9 +64,9 @@ public sealed class HandleTextTests
     [Fact]
     public void Handle_with_the_maximum_number_of_locks_preserves_their_order()
     {
-        var longestOwner = new string('é', MaxOwnerLength);
+        var maxLengthOwner = new string('é', MaxOwnerLength);
         var grants = Enumerable.Range(0, ILockProvider.MaxLocks)
-            .Select(number => Grant with { Name = new LockName($"{number:D4}".PadRight(LockName.MaxBytes, 'x')), Owner = longestOwner });
+            .Select(number => Grant with { Name = new LockName($"{number:D4}".PadRight(LockName.MaxBytes, 'x')), Owner = maxLengthOwner });
 
         var handle = LeaseHandleFormat.Write([.. grants]);
 
