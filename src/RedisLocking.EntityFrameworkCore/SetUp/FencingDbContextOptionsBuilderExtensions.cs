@@ -19,7 +19,7 @@ public static class FencingDbContextOptionsBuilderExtensions
     /// </para>
     /// <para>
     /// <c>GuardAsync</c> works without this call, with these limitations: it doesn't detect a savepoint, it doesn't detect a deadlock that you catch on
-    /// MySQL or SQL Server, and the context remains closed after it loses its connection.
+    /// MySQL or SQL Server, it sets no idle limit on MySQL or MariaDB, and the context remains closed after it loses its connection.
     /// </para>
     /// </remarks>
     public static DbContextOptionsBuilder UseFencing(this DbContextOptionsBuilder options, TimeSpan? idleLimit = null)

@@ -33,7 +33,7 @@ internal sealed class UnsavedHandlerChanges
     /// <exception cref="InvalidOperationException">The save includes such a change, or would have included it.</exception>
     public void ThrowIfSaveIncludesChanges(DbContext context)
     {
-        // After a reload, it's unknown whether a save was meant to include the discarded changes. Only the first one is rejected.
+        // After a reload, it's unknown whether a save was meant to include the discarded changes. Only the first save is rejected.
         var discarded = Interlocked.Exchange(ref _discardedChangesDescription, null);
         if (discarded is not null)
             throw CreateRejection(context, discarded);

@@ -171,7 +171,8 @@ internal sealed class CronSchedule
     // AWS has six fields with the year last, and requires '?' for either the day or the weekday. Here, those positions are the hour and the month.
     private static bool IsAwsFormat(string[] fields) => fields is [_, _, "?", _, _, _] or [_, _, _, _, "?", _];
 
-    // An expression is an interval if one of its time fields, which precede the three date fields, has a wildcard, a range or a step.
+    // An expression is an interval if it's @hourly, @every_minute or @every_second, or if one of its time fields, which precede the three date
+    // fields, has a wildcard, a range or a step.
     private static bool IsInterval(string[] fields)
     {
         if (fields is [var name])

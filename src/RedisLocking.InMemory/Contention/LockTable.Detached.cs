@@ -9,15 +9,20 @@ internal sealed partial class LockTable
 {
     private const string ReleasedByOtherReason = "another caller released the detached lease";
 
-    /// <summary>Detached leases by their IDs. Only a handle can produce such an ID.</summary>
+    /// <summary>The detached leases, by lease ID.</summary>
     private readonly Dictionary<string, DetachedHolder> _detached = new(StringComparer.Ordinal);
 
+    /// <summary>
+    /// Detaches a lease. An ordinary lease is replaced with a new detached lease. For an attached lease, the existing detached lease continues.
+    /// </summary>
     public Detachment Detach(InMemoryLease lease, TimeSpan? ttl)
     {
         if (lease.Terms.Session is not null)
             throw SessionText.CreateNotDetachableException(lease.Name);
 
-        var grant = lease is AttachedLease attached ? ReturnToHandle(attached, ttl) : ReplaceWithDetached(lease, ttl ?? lease.Terms.Ttl);
+        var grant = lease is AttachedLease attached
+            ? DetachAttachedLease(attached, ttl)
+            : ReplaceWithDetached(lease, ttl ?? lease.Terms.Ttl);
         if (grant is null)
             throw CreateLostException(lease);
         return new Detachment(grant, new InMemoryDetachedLease(grant, this));
@@ -101,7 +106,7 @@ internal sealed partial class LockTable
         MinHoldPlaceholder? placeholder;
         lock (_gate)
         {
-            if (holder.Node.List is null)
+            if (holder.IsRemoved_NeedsGate)
                 return false;
             if (!holder.Attached.Remove(lease))
                 return false;
@@ -118,7 +123,7 @@ internal sealed partial class LockTable
         return true;
     }
 
-    // Replaces a lease with a detached lease. Returns null if the lease is no longer held.
+    // Replaces a lease with a detached lease. Returns null if the lease is no longer held, in which case its node is in no list.
     private DetachedGrant? ReplaceWithDetached(InMemoryLease lease, TimeSpan ttl)
     {
         var secret = DetachedGrant.CreateSecret();
@@ -150,15 +155,15 @@ internal sealed partial class LockTable
         return holder.Grant;
     }
 
-    // Returns an attached lease to its handle. Returns null if the detached lease no longer exists.
-    private DetachedGrant? ReturnToHandle(AttachedLease lease, TimeSpan? ttl)
+    // Removes the attachment and renews the existing detached lease. Returns null if that lease no longer exists.
+    private DetachedGrant? DetachAttachedLease(AttachedLease lease, TimeSpan? ttl)
     {
         var holder = lease.Holder;
         DetachedTtl.ThrowIfDifferent(ttl, holder.Grant.Ttl);
         var now = _leases.ReadClock();
         lock (_gate)
         {
-            if (_isClosed || holder.Node.List is null)
+            if (_isClosed || holder.IsRemoved_NeedsGate)
                 return null;
             if (!holder.Attached.Remove(lease))
                 return null;
@@ -176,7 +181,7 @@ internal sealed partial class LockTable
         bool isExpired;
         lock (_gate)
         {
-            if (_isClosed || holder.Node.List is null)
+            if (_isClosed || holder.IsRemoved_NeedsGate)
                 return;
 
             if (holder.Attached.Count > 0)

@@ -38,6 +38,9 @@ internal sealed class DetachedHolder : IHolder, ILifetimeOwner
 
     public LinkedListNode<IHolder> Node { get; }
 
+    /// <summary>Gets a value indicating whether the detached lease has been removed from the holders of its lock.</summary>
+    public bool IsRemoved_NeedsGate => Node.List is null;
+
     /// <summary>
     /// Gets the leases through which this process holds the detached lease. It does not expire while there are any. Guarded by the table's
     /// gate.

@@ -111,7 +111,9 @@ internal static class JobEndpoints
         }
     }
 
-    /// <summary>Checks the memory limit for a new job record. Returns null if there is no limit, or if the record already exists.</summary>
+    /// <summary>Waits until the memory limit admits a new job record.</summary>
+    /// <returns>An object to dispose after the write, or null if no limit applies or the record already exists.</returns>
+    /// <exception cref="ProblemException">The record doesn't fit, or Redis didn't respond.</exception>
     private static async Task<IDisposable?> AdmitIfNewAsync(HttpContext context, IJobRecords records, LockName name)
     {
         var reserve = context.RequestServices.GetService<LockReserve>();

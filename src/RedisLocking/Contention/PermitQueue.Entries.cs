@@ -3,7 +3,7 @@ namespace RedisLocking.Contention;
 /// <summary>
 /// Contains the transitions that maintain queue entries in Redis for the first waiters, up to <see cref="LockKind.MaxQueueEntries"/>.
 /// The entries exist even while this process holds every permit, so that only Redis decides whether a permit is available, and each
-/// waiter's outcome is based on a reply.
+/// waiter's outcome is based on a reply. Each coordinator that isn't idle manages one queue entry.
 /// </summary>
 internal sealed partial class PermitQueue
 {
@@ -13,10 +13,13 @@ internal sealed partial class PermitQueue
     private int _writerQueueEntryCount;
     private int _nonWriterQueueEntryCount;
 
-    /// <summary>Returns the counter for the group's queue entries in Redis. Writers have a separate counter, because they have a separate limit.</summary>
-    private ref int GetQueueEntryCount(WaiterGroup group) => ref group.Kind.AllowsMultipleHolders ? ref _nonWriterQueueEntryCount : ref _writerQueueEntryCount;
+    /// <summary>
+    /// Returns a writable reference to the counter for the group's queue entries in Redis. Writers have a separate counter, because they have a
+    /// separate limit.
+    /// </summary>
+    private ref int GetEntryCounterRef(WaiterGroup group) => ref group.Kind.AllowsMultipleHolders ? ref _nonWriterQueueEntryCount : ref _writerQueueEntryCount;
 
-    private bool HasRoomFor(WaiterGroup group) => GetQueueEntryCount(group) < group.Kind.MaxQueueEntries;
+    private bool HasRoomFor(WaiterGroup group) => GetEntryCounterRef(group) < group.Kind.MaxQueueEntries;
 
     /// <summary>Returns the coordinator that will be the first to find out whether the group's waiters can acquire the lock.</summary>
     private PermitCoordinator GetCoordinator(WaiterGroup group)
@@ -39,7 +42,7 @@ internal sealed partial class PermitQueue
             if (group is null || !HasRoomFor(group))
                 return;
 
-            var coordinator = AddQueueEntry_NeedsGate(group, inFront: false, out var join);
+            var coordinator = AddCoordinator_NeedsGate(group, inFront: false, out var join);
             AddStep_NeedsGate(coordinator, join);
         }
     }
@@ -51,7 +54,7 @@ internal sealed partial class PermitQueue
     /// <param name="inFront">
     /// Whether that reader waited in Redis. If so, the others waited with it, and they join at the front to keep its position.
     /// </param>
-    private void AddFollowers_NeedsGate(bool inFront)
+    private void AddCoordinatorsForReaders_NeedsGate(bool inFront)
     {
         while (_writerQueueEntryCount == 0)
         {
@@ -59,7 +62,7 @@ internal sealed partial class PermitQueue
             if (group is null || !group.Kind.IsReader)
                 return;
 
-            var coordinator = AddQueueEntry_NeedsGate(group, inFront, out var join);
+            var coordinator = AddCoordinator_NeedsGate(group, inFront, out var join);
             AddStep_NeedsGate(coordinator, join);
         }
     }
@@ -76,12 +79,12 @@ internal sealed partial class PermitQueue
     /// <param name="group">The group that needs a queue entry in Redis.</param>
     /// <param name="inFront">Whether the entry joins at the front of the queue in Redis.</param>
     /// <param name="join">Receives the step with which the new coordinator joins that queue.</param>
-    private PermitCoordinator AddQueueEntry_NeedsGate(WaiterGroup group, bool inFront, out Step join)
+    private PermitCoordinator AddCoordinator_NeedsGate(WaiterGroup group, bool inFront, out Step join)
     {
         var coordinator = new PermitCoordinator(this, group, stripe, keys) { LatestArrival = _latestArrival, IsFollower = inFront };
         stripe.Add_NeedsGate(coordinator);
         group.Coordinators.AddLast(coordinator.Node);
-        GetQueueEntryCount(group)++;
+        GetEntryCounterRef(group)++;
         join = coordinator.Start_NeedsGate(inFront);
         return coordinator;
     }
@@ -94,6 +97,8 @@ internal sealed partial class PermitQueue
         if (group.Coordinators.Count <= group.Waiters.Count)
             return;
         Withdraw_NeedsGate(group.Coordinators.Last!.Value);
+
+        // An overdue waiter might be waiting for the withdrawn coordinator's reply, so another call must replace it.
         _needsReplacementCall = _hasOverdueWaiters;
     }
 
@@ -119,6 +124,6 @@ internal sealed partial class PermitQueue
         if (coordinator.IsIdle)
             _idleCount--;
         else
-            GetQueueEntryCount(group)--;
+            GetEntryCounterRef(group)--;
     }
 }

@@ -37,7 +37,7 @@ internal sealed partial class PermitQueue
 
         // A follower doesn't admit more followers, because a continuous stream of readers would starve a writer in another process.
         if (group.Kind.IsReader && !coordinator.IsFollower)
-            AddFollowers_NeedsGate(inFront: hasWaited);
+            AddCoordinatorsForReaders_NeedsGate(inFront: hasWaited);
 
         var overdue = TakeOverdue_NeedsGate(replied: null, failure: null);
         return step with { RejectedWaiters = overdue };

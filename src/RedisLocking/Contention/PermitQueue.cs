@@ -49,7 +49,7 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
             return Step.RecordWaiterMetric(waitersAhead: _waiterCount - 1);
         }
 
-        var added = AddQueueEntry_NeedsGate(group, inFront: false, out var join);
+        var added = AddCoordinator_NeedsGate(group, inFront: false, out var join);
         _ = AdvanceToUncoveredGroup_NeedsGate(); // The group might now have a coordinator for each waiter.
         coordinator = added;
         if (!HasSteps)

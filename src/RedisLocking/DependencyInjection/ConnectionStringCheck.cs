@@ -7,7 +7,7 @@ namespace RedisLocking.DependencyInjection;
 
 /// <summary>
 /// Makes the application fail to start if it has no connection string, unless it has replaced the provider. A host with a test server is exempt,
-/// because the test might never use a lock.
+/// because the test might never use a lock. A host that only generates an API document at build time is also exempt.
 /// </summary>
 internal sealed class ConnectionStringCheck(IServiceProvider services, IOptionsMonitor<RedisLockOptions> options) : IHostedService
 {

@@ -32,7 +32,7 @@ internal static class LeaseClock
     public static TimeSpan GetDeadline(TimeSpan sent, TimeSpan ttl) => sent + ttl - GetMargin(ttl);
 
     /// <summary>
-    /// Returns when the next renewal is due: after a third of the TTL, which leaves time for two more attempts before the lease is lost. The time is
+    /// Returns when the next renewal is due: after a third of the TTL, which leaves almost two thirds of the TTL for retries. The time is
     /// rounded down to a multiple of 1/600 of the TTL, so that the renewals of many leases are due together and can be batched.
     /// </summary>
     public static TimeSpan GetRenewalTime(TimeSpan sent, TimeSpan ttl)

@@ -34,12 +34,22 @@ internal sealed class RedisSession : ILockSession
     /// <summary>The leases that became invalid with the session and might not have been released yet.</summary>
     private readonly ConcurrentQueue<RedisLease> _invalidatedLeases = [];
     private readonly MultiLockAcquirer _multiLockAcquirer;
+
+    /// <summary>Runs <see cref="CloseOnceAsync"/> once. All callers of <see cref="CloseAsync"/> share its result.</summary>
     private readonly Lazy<Task<bool>> _closing;
+
+    /// <summary>The lease on the session's key. It's null while the session is being opened, so methods that can run then check for null.</summary>
     private volatile RedisLease _lease = null!;
     private SessionMutexKind _mutex = null!;
     private Func<LockName, IElection> _createElection = null!;
+
+    /// <summary>Completes when the leases that were lost with the session have been reported. It's already complete if the session wasn't lost.</summary>
     private volatile Task _lossReported = Task.CompletedTask;
+
+    /// <summary>Set when <see cref="CloseAsync"/> is called. New calls are then rejected.</summary>
     private volatile bool _isClosed;
+
+    /// <summary>Set when the close starts to release <see cref="_invalidatedLeases"/>. A lease that is queued later must be released separately.</summary>
     private volatile bool _isReleasing;
 
     /// <summary>Initializes a new instance of the <see cref="RedisSession"/> class.</summary>
@@ -55,7 +65,7 @@ internal sealed class RedisSession : ILockSession
         _keys = keys;
         _services = services;
         _sessions = sessions;
-        _kind = new SessionKind(sessionStore, services, OnLost);
+        _kind = new SessionKind(sessionStore, services, OnSessionLost);
         _table = new LockTable(services);
         _multiLockAcquirer = sessions.CreateMultiLockAcquirer(layout, _table);
         _closing = new Lazy<Task<bool>>(CloseOnceAsync);
@@ -216,7 +226,8 @@ internal sealed class RedisSession : ILockSession
         ObjectDisposedException.ThrowIf(IsProviderClosing, typeof(ILockProvider));
     }
 
-    private void OnLost(RedisLease lease)
+    /// <summary>Called when the lease on the session's key is lost, which also invalidates all leases in the session.</summary>
+    private void OnSessionLost(RedisLease lease)
     {
         _lease = lease; // The lease can be lost before OpenAsync has stored it.
         var reported = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -250,6 +261,9 @@ internal sealed class RedisSession : ILockSession
         _sessions.Remove(this);
         await _lossReported.ConfigureAwait(false);
         var failure = await ReleaseLeasesAsync().ConfigureAwait(false);
+
+        // With ReleaseInBackground, a lease that its holder has already disposed can still have a pending release. Those releases are tracked
+        // per provider, so wait for all of them.
         await _services.Host.Background.WaitForAllAsync().ConfigureAwait(false);
         var wasValid = await release.ConfigureAwait(false);
 

@@ -19,7 +19,10 @@ internal partial class RunningRequest
     /// <summary>Gets the innermost fenced transaction of the current async flow, or null.</summary>
     public static OpenTransaction? CurrentTransaction => Find(static request => request.Transaction is not null)?.Transaction;
 
-    /// <summary>Gets a value indicating whether the request has a fenced transaction, whose guard makes the next holder wait for the commit.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the request is <c>[Fenced]</c>, even if its transaction hasn't begun yet. The guard of that transaction makes
+    /// the next holder wait for the commit.
+    /// </summary>
     public bool IsFenced { get; init; }
 
     /// <summary>Gets the fenced transaction that the request runs in, or null if there is none.</summary>
