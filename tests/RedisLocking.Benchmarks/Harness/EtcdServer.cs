@@ -27,12 +27,12 @@ internal sealed class EtcdServer : IAsyncDisposable
         var directory = Directory.Exists(SharedMemoryPath)
             ? Path.Combine(SharedMemoryPath, Path.GetRandomFileName())
             : Directory.CreateTempSubdirectory("etcd-").FullName;
-        var client = GetLoopbackUrl(LoopbackPort.Pick());
-        var peer = GetLoopbackUrl(LoopbackPort.Pick());
+        var clientUrl = GetLoopbackUrl(LoopbackPort.Pick());
+        var peerUrl = GetLoopbackUrl(LoopbackPort.Pick());
         string[] arguments =
         [
-            "--data-dir", directory, "--listen-client-urls", client, "--advertise-client-urls", client,
-            "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", $"default={peer}", "--log-level", "error",
+            "--data-dir", directory, "--listen-client-urls", clientUrl, "--advertise-client-urls", clientUrl,
+            "--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl, "--initial-cluster", $"default={peerUrl}", "--log-level", "error",
         ];
         Process process;
         try
@@ -47,7 +47,7 @@ internal sealed class EtcdServer : IAsyncDisposable
         // Drain the output, so that etcd never blocks on a full pipe.
         _ = process.StandardError.ReadToEndAsync(stop);
         _ = process.StandardOutput.ReadToEndAsync(stop);
-        var server = new EtcdServer(process, directory, new Uri(client));
+        var server = new EtcdServer(process, directory, new Uri(clientUrl));
         using var http = new HttpClient { BaseAddress = server.Address };
         await Eventually.BecomesTrueAsync(() => IsHealthyAsync(http, stop), "etcd is healthy");
         return server;

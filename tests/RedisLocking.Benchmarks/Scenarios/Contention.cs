@@ -20,8 +20,8 @@ internal sealed record ContentionResult(
 /// <summary>Runs turns in which waiters in one or more processes acquire the same lock as often as possible.</summary>
 /// <param name="workers">The worker processes.</param>
 /// <param name="redis">The connection that reads the command counts.</param>
-/// <param name="turn">The duration of a turn.</param>
-internal sealed class Contention(WorkerPool workers, RedisClient redis, TimeSpan turn)
+/// <param name="turnDuration">The duration of a turn.</param>
+internal sealed class Contention(WorkerPool workers, RedisClient redis, TimeSpan turnDuration)
 {
     private static int _sequence;
 
@@ -35,15 +35,15 @@ internal sealed class Contention(WorkerPool workers, RedisClient redis, TimeSpan
         var before = await ServerCommands.ReadAsync(redis);
         var lockName = $"contended:{_sequence}";
         _sequence++;
-        var request = new ContendRequest(lockName, participant, kinds, Waiters: 0, work, SharedStart.GetStartTimestamp(), turn);
-        var replies = await workers.SendToAllAsync<ContendReply>(process => request with { Waiters = waiters[process] }, waiters.Count, turn);
+        var request = new ContendRequest(lockName, participant, kinds, Waiters: 0, work, SharedStart.GetStartTimestamp(), turnDuration);
+        var replies = await workers.SendToAllAsync<ContendReply>(process => request with { Waiters = waiters[process] }, waiters.Count, turnDuration);
         var commands = (await ServerCommands.ReadAsync(redis)).Since(before);
 
         RecordedHold[] holds = [.. replies.SelectMany(reply => reply.Holds)];
         CheckExclusion(participant, holds);
         var acquisitions = replies.Sum(reply => reply.Acquisitions);
         return new ContentionResult(
-            acquisitions / turn.TotalSeconds,
+            acquisitions / turnDuration.TotalSeconds,
             new LatencyHistogram(replies.Select(reply => reply.Waits)),
             Stopwatch.GetElapsedTime(0, replies.Max(reply => reply.MaxWait)),
             Stopwatch.GetElapsedTime(0, replies.Max(reply => reply.MaxWriterWait)),

@@ -36,8 +36,8 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
     public async IAsyncEnumerable<Measurement> RunAsync(BenchmarkRun run)
     {
         await using var redis = await run.ConnectAsync();
-        var turn = run.GetTurnDuration(seconds: 1, quickSeconds: 0.3);
-        var local = new Contention(await run.ConnectSharedWorkersAsync(run.Endpoint), redis, turn);
+        var turnDuration = run.GetTurnDuration(seconds: 1, quickSeconds: 0.3);
+        var local = new Contention(await run.ConnectSharedWorkersAsync(run.Endpoint), redis, turnDuration);
         string[] allParticipants = [participants[0], RedisLockingParticipant.ShortTurnsTitle, .. participants.Skip(1)];
         int[] waitersByProcess = [.. Enumerable.Repeat(Waiters / Processes, Processes)];
         yield return await MeasureAsync(run, "1 process", allParticipants, local, [Waiters]);
@@ -49,7 +49,7 @@ internal sealed class ContentionScenario(string name, string summary, IReadOnlyL
 
         if (run.Network is null)
             yield break;
-        var remote = new Contention(await run.ConnectSharedWorkersAsync(run.Network.Endpoint), redis, turn);
+        var remote = new Contention(await run.ConnectSharedWorkersAsync(run.Network.Endpoint), redis, turnDuration);
         yield return await MeasureAsync(run, $"{Processes} processes, network, work", allParticipants, remote, waitersByProcess, Work);
         if (this != Mutex)
             yield break;

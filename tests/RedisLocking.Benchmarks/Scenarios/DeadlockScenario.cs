@@ -27,6 +27,8 @@ internal sealed class DeadlockScenario : IScenario
         var length = run.GetTurnDuration(seconds: 60, quickSeconds: 3);
         var maxWait = run.GetTurnDuration(seconds: 30, quickSeconds: 3);
         await using var workers = await run.StartWorkersAsync(Processes);
+
+        // Warm up the worker processes. The results of this turn are discarded.
         await TakeTurnAsync(workers, earlySearch, length: WarmUp, wait: WarmUp);
 
         var measurement = new Measurement(Name, $"{Processes * TasksEach} workers, {Processes} processes, {Locks} locks", "pairs/s");

@@ -37,11 +37,13 @@ internal static class EntryListings
             var startedAt = Stopwatch.GetTimestamp();
             await list();
             var elapsed = Stopwatch.GetElapsedTime(startedAt);
-            var slow = (long)await admin.ExecuteAsync("SLOWLOG", "LEN");
+            var slowLogEntries = (long)await admin.ExecuteAsync("SLOWLOG", "LEN");
             var commands = (await ServerCommands.ReadAsync(redis)).Since(before);
             measurement.Add(
                 name, [elapsed.TotalSeconds],
-                ("scripts", commands.Scripts), ("µs for each script", (double)commands.ScriptMicroseconds / commands.Scripts), ("slow log entries", slow));
+                ("scripts", commands.Scripts),
+                ("µs for each script", (double)commands.ScriptMicroseconds / commands.Scripts),
+                ("slow log entries", slowLogEntries));
         }
     }
 

@@ -26,48 +26,49 @@ internal sealed class FailedAcquireScenario : IScenario
     {
         await using var redis = await run.ConnectAsync();
         await using var locks = redis.CreateProvider(run.KeyPrefix);
-        await using var set = await ParticipantSet.OpenAsync(redis, locks, run.KeyPrefix);
-        IWaitingParticipant[] participants = [.. Compared.Select(title => set.Get(title))];
-        await using var others = await run.StartWorkersAsync(participants.Length);
+        await using var participantSet = await ParticipantSet.OpenAsync(redis, locks, run.KeyPrefix);
+        IWaitingParticipant[] participants = [.. Compared.Select(title => participantSet.Get(title))];
+        await using var holderProcesses = await run.StartWorkersAsync(participants.Length);
 
-        foreach (var (name, holder) in new[] { (HeldHere, "here"), (HeldElsewhere, "elsewhere") })
+        foreach (var (lockName, holderLocation) in new[] { (HeldHere, "here"), (HeldElsewhere, "elsewhere") })
         {
-            foreach (var workers in run.Options.Workers ?? DefaultWorkers)
+            foreach (var workerCount in run.Options.Workers ?? DefaultWorkers)
             {
                 // Reacquire the locks for each case, because the raw lock isn't renewed.
-                var held = new List<IAsyncDisposable>();
+                var localLeases = new List<IAsyncDisposable>();
                 foreach (var participant in participants)
-                    held.Add(await participant.AcquireAsync(HeldHere, run.Stop));
-                await others.SendToAllAsync<AcquiredReply>(other => new AcquireRequest(HeldElsewhere, participants[other].Name));
+                    localLeases.Add(await participant.AcquireAsync(HeldHere, run.Stop));
+                await holderProcesses.SendToAllAsync<AcquiredReply>(
+                    processIndex => new AcquireRequest(HeldElsewhere, participants[processIndex].Name));
 
-                yield return await MeasureAsync(run, redis, participants, workers, name, holder);
+                yield return await MeasureAsync(run, redis, participants, workerCount, lockName, holderLocation);
 
-                foreach (var hold in held)
-                    await hold.DisposeAsync();
-                await others.SendToAllAsync<ReleasedReply>(_ => new ReleaseRequest(TimeSpan.Zero));
+                foreach (var lease in localLeases)
+                    await lease.DisposeAsync();
+                await holderProcesses.SendToAllAsync<ReleasedReply>(_ => new ReleaseRequest(TimeSpan.Zero));
             }
         }
     }
 
     private async Task<Measurement> MeasureAsync(
-        BenchmarkRun run, RedisClient redis, IReadOnlyList<IWaitingParticipant> participants, int workers, string name, string holder)
+        BenchmarkRun run, RedisClient redis, IReadOnlyList<IWaitingParticipant> participants, int workerCount, string lockName, string holderLocation)
     {
-        var turn = run.GetTurnDuration(seconds: 0.4, quickSeconds: 0.1);
+        var turnDuration = run.GetTurnDuration(seconds: 0.4, quickSeconds: 0.1);
         var rounds = await run.AlternateAsync([.. participants.Select(CreateTurn)]);
 
-        var concurrency = workers == 1 ? "1 worker" : $"{workers} workers";
-        var measurement = new Measurement(Name, $"{concurrency}, held {holder}", "failed attempts/s");
+        var concurrency = workerCount == 1 ? "1 worker" : $"{workerCount} workers";
+        var measurement = new Measurement(Name, $"{concurrency}, held {holderLocation}", "failed attempts/s");
         foreach (var (participant, results) in participants.Zip(rounds))
             measurement.Add(participant.Name, [.. results.Select(result => result.Load)], ("commands", results.Median(result => result.Commands)));
         return measurement;
 
         Func<Task<(LoadResult Load, double Commands)>> CreateTurn(IWaitingParticipant participant)
         {
-            var work = participant.CreateWorker([name], areFree: false);
+            var work = participant.CreateWorker([lockName], areFree: false);
             return async () =>
             {
                 var before = await ServerCommands.ReadAsync(redis);
-                var load = await Load.RunAsync(workers, turn, (_, clock) => work(clock), run.Stop);
+                var load = await Load.RunAsync(workerCount, turnDuration, (_, clock) => work(clock), run.Stop);
                 var after = await ServerCommands.ReadAsync(redis);
                 return (load, (double)after.Since(before).All / load.Operations);
             };

@@ -21,7 +21,7 @@ internal static class FreeLocks
             .Chunk(TotalNames / workers)
             .Take(workers)
             .ToArray();
-        var turn = run.GetTurnDuration(seconds: 0.1, quickSeconds: 0.01);
+        var turnDuration = run.GetTurnDuration(seconds: 0.1, quickSeconds: 0.01);
         var results = await run.AlternateAsync(TurnsInRound, [.. participants.Select(CreateTurn)]);
         foreach (var (participant, turns) in participants.Zip(results))
         {
@@ -36,7 +36,7 @@ internal static class FreeLocks
         Func<Task<LoadResult>> CreateTurn(IParticipant participant)
         {
             var work = Array.ConvertAll(namesByWorker, names => participant.CreateWorker(names, areFree: true));
-            return () => Load.RunAsync(workers, turn, (worker, clock) => work[worker](clock), run.Stop);
+            return () => Load.RunAsync(workers, turnDuration, (worker, clock) => work[worker](clock), run.Stop);
         }
     }
 }

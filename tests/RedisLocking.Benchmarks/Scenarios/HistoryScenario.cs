@@ -42,16 +42,19 @@ internal sealed class HistoryScenario : IScenario
         await using var withHistory = redis.OpenStore(run.KeyPrefix + "-kept");
         await using var plain = redis.OpenStore(run.KeyPrefix + "-plain");
         await withHistory.History.EnableAsync(new HistoryLimits { MaxVersions = RetainedVersions }, run.Stop);
+
+        // Fill the history of every key before the measurement.
         for (var version = 0; version <= RetainedVersions; version++)
             await withHistory.ChangeAllAsync([.. Enumerable.Range(0, Keys).Select(key => EntryChange.Put($"{key}", version))], run.Stop);
 
-        var turn = run.GetTurnDuration(seconds: 1, quickSeconds: 0.1);
+        var turnDuration = run.GetTurnDuration(seconds: 1, quickSeconds: 0.1);
         var rounds = await run.AlternateAsync(
             async () =>
             {
                 // Advance the revision so that the previous turn's versions are old, and this turn removes as many versions as it adds.
-                var last = (await withHistory.PutAsync("0", 0)).ModifyRevision;
-                await redis.Database.StringSetAsync($"{run.KeyPrefix}-kept:revision", $"h{last + TwoMinutesInMicroseconds}");
+                // The "h" prefix in the revision key indicates that the store has a history.
+                var lastRevision = (await withHistory.PutAsync("0", 0)).ModifyRevision;
+                await redis.Database.StringSetAsync($"{run.KeyPrefix}-kept:revision", $"h{lastRevision + TwoMinutesInMicroseconds}");
                 return await MeasureAsync(withHistory);
             },
             () => MeasureAsync(plain));
@@ -73,7 +76,7 @@ internal sealed class HistoryScenario : IScenario
         }
 
         Task<LoadResult> PutAsync(RedisVersionedStore store) => Load.RunAsync(
-            Workers, turn,
+            Workers, turnDuration,
             async (_, clock) =>
             {
                 var done = 0L;

@@ -57,7 +57,7 @@ internal sealed class IdleScenario : IScenario
     // The turns together last about as long as a waiter's longest polling interval, so they include polls even if those come in bursts.
     private async Task<IEnumerable<Measurement>> CompareFreeLocksAsync(BenchmarkRun run, IdleCase[] cases)
     {
-        var turn = run.GetTurnDuration(seconds: 0.12, quickSeconds: 0.01);
+        var turnDuration = run.GetTurnDuration(seconds: 0.12, quickSeconds: 0.01);
         var sites = cases.SelectMany(idleCase => new[] { idleCase.WithWaiters, idleCase.WithoutWaiters });
         var ratesBySite = await run.AlternateAsync(FreeLocks.TurnsInRound, [.. sites.Select(CreateTurn)]);
         var ratesByCase = ratesBySite.Chunk(2);
@@ -65,7 +65,7 @@ internal sealed class IdleScenario : IScenario
             .Add("with waiters", GetMicrosecondsByRound(rates[0]))
             .Add("without waiters", GetMicrosecondsByRound(rates[1])));
 
-        Func<Task<double>> CreateTurn(IdleSite site) => () => site.MeasureFreeLocksAsync(turn);
+        Func<Task<double>> CreateTurn(IdleSite site) => () => site.MeasureFreeLocksAsync(turnDuration);
     }
 
     // Converts the pairs per second of each turn to the microseconds per pair in each round.

@@ -45,7 +45,7 @@ internal sealed class IdleSite(BenchmarkRun run, Awaited awaited) : IAsyncDispos
     }
 
     /// <summary>Returns the acquire and release pairs per second of one caller in the worker process.</summary>
-    public async Task<double> MeasureFreeLocksAsync(TimeSpan turn) => (await Worker.SendAsync<NumberReply>(new FreeLocksRequest(turn))).Value;
+    public async Task<double> MeasureFreeLocksAsync(TimeSpan turnDuration) => (await Worker.SendAsync<NumberReply>(new FreeLocksRequest(turnDuration))).Value;
 
     /// <summary>Releases the locks, and measures how many waiters acquire and release theirs and how long that takes.</summary>
     public async Task<(double Served, TimeSpan Time)> ServeAsync()

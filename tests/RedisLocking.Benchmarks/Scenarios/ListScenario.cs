@@ -33,10 +33,10 @@ internal sealed class ListScenario : IScenario
         await using var locks = redis.CreateProvider(run.KeyPrefix);
         var count = run.Options.Quick ? 100_000 : 1_000_000;
         await RunInBatchesAsync(redis, run, count, CreateLocksScript);
-        var slowBefore = await GetSlowLogLengthAsync(redis);
+        var slowLogLengthBefore = await GetSlowLogLengthAsync(redis);
 
-        var ours = new LatencyHistogram();
-        var raw = new LatencyHistogram();
+        var listLatencies = new LatencyHistogram();
+        var scanLatencies = new LatencyHistogram();
         string? cursor = null;
         var scanCursor = "0";
         for (var page = 0; page < MeasuredPages; page++)
@@ -44,22 +44,22 @@ internal sealed class ListScenario : IScenario
             run.Stop.ThrowIfCancellationRequested();
             var startedAt = Stopwatch.GetTimestamp();
             cursor = (await locks.Administration.ListAsync("listed:", cursor, PageSize)).Next;
-            ours.Add(Stopwatch.GetTimestamp() - startedAt);
+            listLatencies.Add(Stopwatch.GetTimestamp() - startedAt);
 
             startedAt = Stopwatch.GetTimestamp();
             var scanReply = await redis.Database.ExecuteAsync("SCAN", scanCursor, "COUNT", PageSize);
             var cursorAndKeys = (RedisResult[])scanReply!;
             scanCursor = (string)cursorAndKeys[0]!;
-            raw.Add(Stopwatch.GetTimestamp() - startedAt);
+            scanLatencies.Add(Stopwatch.GetTimestamp() - startedAt);
         }
 
-        var slow = await GetSlowLogLengthAsync(redis) - slowBefore;
+        var newSlowLogEntries = await GetSlowLogLengthAsync(redis) - slowLogLengthBefore;
         await RunInBatchesAsync(redis, run, count, DeleteLocksScript);
         foreach (var (fraction, name) in new[] { (0.5, "p50"), (0.99, "p99") })
         {
             yield return new Measurement(Name, $"a page of {PageSize} of {count:N0} locks, {name}", "ms")
-                .Add("ListAsync", [ours.GetPercentileMicroseconds(fraction) / 1000], ("slow log entries", slow))
-                .Add("SCAN", [raw.GetPercentileMicroseconds(fraction) / 1000]);
+                .Add("ListAsync", [listLatencies.GetPercentileMicroseconds(fraction) / 1000], ("slow log entries", newSlowLogEntries))
+                .Add("SCAN", [scanLatencies.GetPercentileMicroseconds(fraction) / 1000]);
         }
 
         yield return await EntryListings.MeasureAsync(run, Name, count);

@@ -32,14 +32,15 @@ internal sealed class OptimisticScenario : IScenario
         await using var redis = await run.ConnectAsync();
         await using var store = new RedisVersionedStore(
             redis.Connection, new RedisStoreOptions { KeyPrefix = run.KeyPrefix + "-store", OperationDeadline = TimeSpan.FromSeconds(10) });
-        var raw = await Task.WhenAll(Enumerable.Range(0, Workers).Select(worker => WatchedCounter.ConnectAsync(run.Endpoint, $"{run.KeyPrefix}:raw:{worker}")));
+        var watchedCounters = await Task.WhenAll(
+            Enumerable.Range(0, Workers).Select(worker => WatchedCounter.ConnectAsync(run.Endpoint, $"{run.KeyPrefix}:raw:{worker}")));
         var sequence = store.Sequence("bench");
-        var turn = run.GetTurnDuration(seconds: 0.5, quickSeconds: 0.1);
+        var turnDuration = run.GetTurnDuration(seconds: 0.5, quickSeconds: 0.1);
         long attempts = 0, conflicts = 0;
 
         var uncontended = await run.AlternateAsync(
             CreateTurn(worker => IncrementAsync(store, $"own:{worker}")),
-            CreateTurn(async worker => await raw[worker].TryIncrementAsync()));
+            CreateTurn(async worker => await watchedCounters[worker].TryIncrementAsync()));
         yield return Compare("entries of their own", "additions/s", "transactions of the store", "WATCH, MULTI, EXEC", uncontended);
 
         var shared = await run.AlternateAsync(
@@ -61,12 +62,12 @@ internal sealed class OptimisticScenario : IScenario
         var oneByOne = await run.AlternateAsync(CreateTurn(async _ => await sequence.NextAsync()), incrBaseline);
         yield return Compare("one sequence", "numbers/s", "one by one", "INCR", oneByOne);
 
-        foreach (var connection in raw)
-            await connection.DisposeAsync();
+        foreach (var counter in watchedCounters)
+            await counter.DisposeAsync();
 
         // The operation receives the index of its worker.
         Func<Task<LoadResult>> CreateTurn(Func<int, Task> operation) =>
-            () => Load.RunAsync(Workers, turn, (worker, clock) => RepeatAsync(operation, worker, clock), run.Stop);
+            () => Load.RunAsync(Workers, turnDuration, (worker, clock) => RepeatAsync(operation, worker, clock), run.Stop);
 
         async Task IncrementWithConditionAsync(IDatabase database, RedisKey key)
         {

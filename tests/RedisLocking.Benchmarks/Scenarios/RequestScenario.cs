@@ -59,12 +59,13 @@ internal sealed class RequestScenario : IScenario
 
     private async Task<Measurement> MeasureAsync(BenchmarkRun run, HttpClient http, string title, int workers, (string Path, string Title)[] endpoints)
     {
-        var turn = run.GetTurnDuration(seconds: 0.2, quickSeconds: 0.05);
+        var turnDuration = run.GetTurnDuration(seconds: 0.2, quickSeconds: 0.05);
         var rounds = await run.AlternateAsync(TurnsInRound, [.. endpoints.Select(endpoint => CreateTurn(endpoint.Path))]);
         var concurrency = workers == 1 ? "1 client" : $"{workers} clients";
         return Compare(title + concurrency, [.. endpoints.Select(endpoint => endpoint.Title)], rounds);
 
-        Func<Task<TurnResult>> CreateTurn(string path) => () => RunTurnAsync(workers, turn, worker => PostAsync(http, $"{path}/{worker}"), run.Stop);
+        Func<Task<TurnResult>> CreateTurn(string path) =>
+            () => RunTurnAsync(workers, turnDuration, worker => PostAsync(http, $"{path}/{worker}"), run.Stop);
     }
 
     private static async Task PostAsync(HttpClient http, string address)

@@ -18,11 +18,14 @@ internal sealed class UncontendedPairs(BenchmarkRun run, RedisLockProvider locks
     /// <param name="rawPairs">The number of raw acquire and release pairs that correspond to one operation.</param>
     public async Task<Measurement> MeasureAsync(string title, int workers, Func<RedisLockProvider, int, string, IDistributedLock> createLock, int rawPairs = 1)
     {
-        var turn = run.GetTurnDuration(seconds: 0.4, quickSeconds: 0.1);
+        var turnDuration = run.GetTurnDuration(seconds: 0.4, quickSeconds: 0.1);
         var rounds = await run.AlternateAsync(
             () => Load.RunAsync(
-                workers, turn, (worker, clock) => RunWorkerAsync(name => createLock(locks, worker, name), $"{scenario}:{worker}", clock), run.Stop),
-            () => Load.RunAsync(workers, turn, (worker, clock) => RunRawWorkerAsync(worker, rawPairs, clock), run.Stop));
+                workers,
+                turnDuration,
+                (worker, clock) => RunWorkerAsync(name => createLock(locks, worker, name), $"{scenario}:{worker}", clock),
+                run.Stop),
+            () => Load.RunAsync(workers, turnDuration, (worker, clock) => RunRawWorkerAsync(worker, rawPairs, clock), run.Stop));
         return new Measurement(scenario, title, "pairs/s")
             .Add(RedisLockingParticipant.Title, rounds[0])
             .Add(rawPairs == 1 ? RawParticipant.Title : $"{RawParticipant.Title}, {rawPairs} pairs", rounds[1]);

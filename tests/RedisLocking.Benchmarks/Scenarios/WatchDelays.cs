@@ -35,7 +35,7 @@ internal static class WatchDelays
 
         compared.Add(("idle PING", () => MeasurePingAsync(watchers[0])));
 
-        var turn = run.GetTurnDuration(seconds: 1, quickSeconds: 0.1);
+        var turnDuration = run.GetTurnDuration(seconds: 1, quickSeconds: 0.1);
         var rounds = await run.AlternateAsync([.. compared.Select(candidate => CreateTurn(candidate.Sample))]);
         await store.History.DisableAsync(run.Stop);
 
@@ -43,7 +43,7 @@ internal static class WatchDelays
             measurement.Add(candidate.Name, turns.Select(delays => delays.Median()), ("p99", turns.SelectMany(delays => delays).Percentile(0.99)));
         return measurement;
 
-        Func<Task<List<double>>> CreateTurn(Func<Task<TimeSpan>> sample) => () => SampleAsync(sample, turn);
+        Func<Task<List<double>>> CreateTurn(Func<Task<TimeSpan>> sample) => () => SampleAsync(sample, turnDuration);
     }
 
     private static async Task<TimeSpan> MeasurePingAsync(WorkerProcess watcher)
@@ -52,10 +52,10 @@ internal static class WatchDelays
         return Stopwatch.GetElapsedTime(0, ping.Ticks);
     }
 
-    private static async Task<List<double>> SampleAsync(Func<Task<TimeSpan>> sample, TimeSpan turn)
+    private static async Task<List<double>> SampleAsync(Func<Task<TimeSpan>> sample, TimeSpan turnDuration)
     {
         var delays = new List<double>();
-        for (var clock = new TurnClock(turn); clock.IsRunning || delays.Count == 0;)
+        for (var clock = new TurnClock(turnDuration); clock.IsRunning || delays.Count == 0;)
         {
             var delay = await sample();
             delays.Add(delay.TotalMicroseconds);

@@ -69,6 +69,7 @@ internal sealed class WatchesScenario : IScenario
         }));
         try
         {
+            // Let the watches start, so that their initial traffic isn't attributed to the puts.
             await Task.Delay(SettleTime, run.Stop);
             var bytesBeforePuts = proxy.BytesToClient;
             foreach (var key in writtenKeys)
@@ -84,6 +85,7 @@ internal sealed class WatchesScenario : IScenario
                     throw new TimeoutException("The watches did not get all changes.");
             }
 
+            // Include the traffic that follows the last change.
             await Task.Delay(SettleTime, run.Stop);
             return (bytesBeforePuts - bytesBeforeWatches, proxy.BytesToClient - bytesBeforePuts);
         }

@@ -15,25 +15,26 @@ internal sealed class ContendWork(ParticipantSet participants, ContendRequest re
 
     public async Task<WorkerReply> RunAsync(CancellationToken cancellationToken)
     {
-        WaiterStatistics[] records = [.. Enumerable.Range(0, request.Waiters).Select(_ => new WaiterStatistics())];
+        WaiterStatistics[] waiterStatistics = [.. Enumerable.Range(0, request.Waiters).Select(_ => new WaiterStatistics())];
 
         // Simulates the work under the lock by completing each added task after the requested time.
         using var work = request.Work > TimeSpan.Zero ? new DelayLine<TaskCompletionSource>(request.Work, done => done.SetResult()) : null;
         using var turnOver = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         turnOver.CancelAfter(SharedStart.TimeUntil(_end) + TimerError);
         await SharedStart.WaitAsync(request.StartAt, cancellationToken);
-        await Task.WhenAll(records.Select(record => Task.Run(() => RunWaiterAsync(record, work, turnOver.Token), cancellationToken)));
+        await Task.WhenAll(
+            waiterStatistics.Select(statistics => Task.Run(() => RunWaiterAsync(statistics, work, turnOver.Token), cancellationToken)));
 
         return new ContendReply(
-            records.Sum(record => record.Acquisitions),
-            new LatencyHistogram(records.Select(record => record.Waits.ToSparse())).ToSparse(),
-            records.Max(record => record.MaxWait),
-            records.Max(record => record.MaxWriterWait),
-            [.. records.SelectMany(record => record.Holds)]);
+            waiterStatistics.Sum(statistics => statistics.Acquisitions),
+            new LatencyHistogram(waiterStatistics.Select(statistics => statistics.Waits.ToSparse())).ToSparse(),
+            waiterStatistics.Max(statistics => statistics.MaxWait),
+            waiterStatistics.Max(statistics => statistics.MaxWriterWait),
+            [.. waiterStatistics.SelectMany(statistics => statistics.Holds)]);
     }
 
     // Waits are measured from the start of the turn to its end, so a starved waiter shows up in the longest wait.
-    private async Task RunWaiterAsync(WaiterStatistics record, DelayLine<TaskCompletionSource>? work, CancellationToken turnOver)
+    private async Task RunWaiterAsync(WaiterStatistics statistics, DelayLine<TaskCompletionSource>? work, CancellationToken turnOver)
     {
         for (var requestedAt = request.StartAt; requestedAt < _end; requestedAt = Stopwatch.GetTimestamp())
         {
@@ -45,23 +46,23 @@ internal sealed class ContendWork(ParticipantSet participants, ContendRequest re
             }
             catch (OperationCanceledException) when (turnOver.IsCancellationRequested)
             {
-                record.AddWait(request.Kinds[kindIndex], _end - requestedAt);
+                statistics.AddWait(request.Kinds[kindIndex], _end - requestedAt);
                 return;
             }
 
             await using (lease)
             {
                 var acquiredAt = Stopwatch.GetTimestamp();
-                record.AddWait(request.Kinds[kindIndex], Math.Min(acquiredAt, _end) - requestedAt);
+                statistics.AddWait(request.Kinds[kindIndex], Math.Min(acquiredAt, _end) - requestedAt);
                 if (acquiredAt < _end)
-                    record.Acquisitions++;
+                    statistics.Acquisitions++;
                 if (work is null)
                     continue;
 
                 var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
                 work.Add(done);
                 await done.Task;
-                record.Holds.Add(new RecordedHold(request.Kinds[kindIndex], acquiredAt, Stopwatch.GetTimestamp()));
+                statistics.Holds.Add(new RecordedHold(request.Kinds[kindIndex], acquiredAt, Stopwatch.GetTimestamp()));
             }
         }
     }

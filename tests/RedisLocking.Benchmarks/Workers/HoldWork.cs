@@ -34,11 +34,11 @@ internal sealed class HoldWork(RedisClient redis, ILockProvider locks, RawLock r
         for (var window = 0; window < request.Windows; window++)
             shares.Add(await ReadCpuShareAsync(request.Window, cancellationToken));
         var commands = (await ServerCommands.ReadAsync(redis)).Since(commandsBefore);
-        var timers = time.PeakActive;
+        var peakTimers = time.PeakActive;
         var timersCreated = time.Created - timersBefore;
 
         var lostCount = await ReleaseAllAndCountLostAsync(leases, cancellationToken);
-        return new HoldReply(shares, (double)bytes / request.Count, timers, timersCreated, commands.Scripts, commands.All, lostCount);
+        return new HoldReply(shares, (double)bytes / request.Count, peakTimers, timersCreated, commands.Scripts, commands.All, lostCount);
     }
 
     private static async Task<int> ReleaseAllAndCountLostAsync(IAsyncDisposable[] leases, CancellationToken cancellationToken)
@@ -77,10 +77,10 @@ internal sealed class HoldWork(RedisClient redis, ILockProvider locks, RawLock r
 
     private static async Task<double> ReadCpuShareAsync(TimeSpan window, CancellationToken cancellationToken)
     {
-        var cpu = Environment.CpuUsage.TotalTime;
+        var cpuTimeBefore = Environment.CpuUsage.TotalTime;
         var startedAt = Stopwatch.GetTimestamp();
         await Task.Delay(window, cancellationToken);
-        return (Environment.CpuUsage.TotalTime - cpu) / Stopwatch.GetElapsedTime(startedAt);
+        return (Environment.CpuUsage.TotalTime - cpuTimeBefore) / Stopwatch.GetElapsedTime(startedAt);
     }
 
     private static Task ForEachAsync(int count, Func<int, ValueTask> action, CancellationToken cancellationToken) =>
