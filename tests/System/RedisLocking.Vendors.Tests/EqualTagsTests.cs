@@ -14,11 +14,14 @@ public sealed class EqualTagsTests(VendorServers servers) : FeatureChecks(server
         foreach (var target in targets)
             await (await target.AcquireAsync(TimeSpan.Zero)).ReleaseAsync();
 
+        // After the releases, only one token counter per lock remains. Braces in a lock name are percent-encoded.
         var keys = (await FirstPrimary.CliAsync("KEYS", "counted:*")).Texts;
         keys.ShouldBe(
             ["counted:token:{a}:expiring", "counted:token:{b}:expiring", "counted:token:{c}:expiring", "counted:token:{%7Bd%7D}:expiring"],
             ignoreOrder: true);
         foreach (var key in keys)
+
+            // Each counter expires within ten minutes.
             (await FirstPrimary.CliAsync("TTL", key!)).Number.ShouldBeInRange(1, 600);
     }
 

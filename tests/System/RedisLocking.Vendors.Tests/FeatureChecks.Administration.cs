@@ -39,14 +39,14 @@ public abstract partial class FeatureChecks
         static void ConfigureDeadlockSearch(RedisLockOptions options) => options.Deadlocks.SearchAfter = TimeSpan.FromMilliseconds(50);
         var locks = OpenLocks(ConfigureDeadlockSearch);
         var others = OpenLocks(ConfigureDeadlockSearch);
-        var first = await HoldingFlow.StartAsync(() => locks.Mutex("a").AcquireAsync(TimeSpan.Zero));
-        var second = await HoldingFlow.StartAsync(() => others.Mutex("b").AcquireAsync(TimeSpan.Zero));
+        var firstFlow = await HoldingFlow.StartAsync(() => locks.Mutex("a").AcquireAsync(TimeSpan.Zero));
+        var secondFlow = await HoldingFlow.StartAsync(() => others.Mutex("b").AcquireAsync(TimeSpan.Zero));
 
-        var firstWait = first.Start(() => locks.Mutex("b").AcquireAsync(LongDuration));
-        var secondWait = second.Start(() => others.Mutex("a").AcquireAsync(LongDuration));
-        var victim = await Task.WhenAny(firstWait, secondWait).WithTestTimeout();
+        var firstWait = firstFlow.Start(() => locks.Mutex("b").AcquireAsync(LongDuration));
+        var secondWait = secondFlow.Start(() => others.Mutex("a").AcquireAsync(LongDuration));
+        var victimWait = await Task.WhenAny(firstWait, secondWait).WithTestTimeout();
 
-        (await Should.ThrowAsync<LockDeadlockException>(victim)).Cycle.Count.ShouldBe(2);
+        (await Should.ThrowAsync<LockDeadlockException>(victimWait)).Cycle.Count.ShouldBe(2);
     }
 
     [Fact]

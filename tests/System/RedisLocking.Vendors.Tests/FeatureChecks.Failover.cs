@@ -28,7 +28,7 @@ public abstract partial class FeatureChecks
 
         // A connecting client waits for all cluster nodes, so connect both clients of this provider before pausing a replica.
         var shortTimeoutLocks = OpenLocks(options => options.ReplicaAcks = 1);
-        await WaitUntilAcquiredAsync(shortTimeoutLocks, "0 of 1 replicas");
+        await WaitUntilAcquiredAsync(shortTimeoutLocks, errorToRetry: "0 of 1 replicas");
         var replica = _vendor.Replicas[^1];
         replica.Pause();
         try
@@ -59,19 +59,19 @@ public abstract partial class FeatureChecks
 
         (await GetUnavailableMessageAsync(locks, "first")).ShouldContain("grants nothing for another");
 
-        await WaitUntilAcquiredAsync(locks, "grants nothing for another");
+        await WaitUntilAcquiredAsync(locks, errorToRetry: "grants nothing for another");
     }
 
     [Fact]
     public async Task Tokens_and_versions_increase_across_a_restart_without_data()
     {
-        var before = await OpenLocks().Mutex("job").AcquireAsync(TimeSpan.Zero);
-        var entry = await OpenStoreFor("order").PutAsync("order", 1);
+        var leaseBeforeRestart = await OpenLocks().Mutex("job").AcquireAsync(TimeSpan.Zero);
+        var entryBeforeRestart = await OpenStoreFor("order").PutAsync("order", 1);
 
         await _vendor.RestartAsync();
 
-        (await OpenLocks().Mutex("job").AcquireAsync(TimeSpan.Zero)).FencingToken.ShouldBeGreaterThan(before.FencingToken);
-        (await OpenStoreFor("order").PutAsync("order", 1, Expected.Absent)).Version.ShouldBeGreaterThan(entry.Version);
+        (await OpenLocks().Mutex("job").AcquireAsync(TimeSpan.Zero)).FencingToken.ShouldBeGreaterThan(leaseBeforeRestart.FencingToken);
+        (await OpenStoreFor("order").PutAsync("order", 1, Expected.Absent)).Version.ShouldBeGreaterThan(entryBeforeRestart.Version);
     }
 
     private protected async Task CheckInitializationAndPromotionAsync()
@@ -85,6 +85,7 @@ public abstract partial class FeatureChecks
 
         await _vendor.FailOverAsync();
 
+        // After the promotion, the hold-off applies both to the existing provider and to a new one.
         foreach (var provider in (RedisLockProvider[])[locks, OpenLocks(ConfigureHoldOff)])
         {
             foreach (var name in OnEveryPrimary)

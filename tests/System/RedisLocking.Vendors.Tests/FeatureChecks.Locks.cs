@@ -32,6 +32,7 @@ public abstract partial class FeatureChecks
 
         await first.ReleaseAsync();
 
+        // The release passed the lock to the waiter, so the previous holder can't reacquire it.
         (await locks.Mutex("job").TryAcquireAsync()).ShouldBeNull();
         (await wait.WithTestTimeout()).FencingToken.ShouldBeGreaterThan(first.FencingToken);
     }
@@ -103,6 +104,7 @@ public abstract partial class FeatureChecks
         var others = OpenLocks();
         var multiLease = await locks.AllOf("a", "b", "c").AcquireAsync(TimeSpan.Zero);
 
+        // Lock "0" is free and "c" is held. The last acquisition shows that this failed attempt didn't keep "0".
         (await others.AllOf("0", "c").TryAcquireAsync()).ShouldBeNull();
         (await multiLease.ReleaseAsync()).ShouldBeTrue();
 
@@ -152,6 +154,8 @@ public abstract partial class FeatureChecks
         var earlyTransaction = database.CreateTransaction();
         var lateTransaction = database.CreateTransaction();
         var key = $"{_prefix}-data:{{order:42}}";
+
+        // A queued command completes only when its transaction executes, so it can't be awaited here.
         _ = earlyTransaction.StringSetAsync(key, "held");
         _ = lateTransaction.StringSetAsync(key, "late");
 

@@ -10,23 +10,25 @@ public abstract partial class FeatureChecks
         const int Releases = 10;
         var locks = OpenLocks();
         var others = OpenLocks();
+
+        // COMMAND INFO returns an empty item for a command that the server doesn't have.
         var commandInfo = await FirstPrimary.CliAsync("COMMAND", "INFO", "DELEX", "DELIFEQ");
-        var hasCommand = commandInfo.Items.Any(description => description.Items.Count > 0);
-        var before = await CountNativeDeletesAsync();
-        var released = 0;
+        var hasNativeCommand = commandInfo.Items.Any(description => description.Items.Count > 0);
+        var nativeDeletesBefore = await CountNativeDeletesAsync();
+        var releaseCount = 0;
 
         // Retry until enough releases are native, because a lease that a stall prolongs is released by the script.
         await Eventually.BecomesTrueAsync(
             async () =>
             {
-                var lease = await locks.Mutex($"order:{released}").AcquireAsync(TimeSpan.Zero);
-                released++;
+                var lease = await locks.Mutex($"order:{releaseCount}").AcquireAsync(TimeSpan.Zero);
+                releaseCount++;
                 (await lease.ReleaseAsync()).ShouldBeTrue();
                 (await others.Administration.FindAsync(lease.Name)).ShouldBeNull();
-                if (!hasCommand)
-                    return released >= Releases;
+                if (!hasNativeCommand)
+                    return releaseCount >= Releases;
 
-                var nativeDeletes = await CountNativeDeletesAsync() - before;
+                var nativeDeletes = await CountNativeDeletesAsync() - nativeDeletesBefore;
                 return nativeDeletes >= Releases;
             },
             "ten locks were released with the native command, if the server has one");
@@ -38,9 +40,11 @@ public abstract partial class FeatureChecks
         var locks = OpenLocks(options => options.ReleaseInBackground = true);
         IDistributedLock[] targets = [locks.Mutex("a"), locks.Semaphore("a", 1), locks.ReadLock("a"), locks.WriteLock("a"), locks.AllOf("a", "b")];
 
+        // No attempt waits, so each one would throw if the pending release of the previous lease made the lock busy.
         foreach (var target in targets.SelectMany(target => Enumerable.Repeat(target, 3)))
             await (await target.AcquireAsync(TimeSpan.Zero)).DisposeAsync();
 
+        // Disposing the provider waits for its background releases, so another provider then finds the locks free.
         await locks.DisposeAsync();
         (await OpenLocks().AllOf("a", "b").TryAcquireAsync()).ShouldNotBeNull();
     }

@@ -19,6 +19,8 @@ public abstract partial class FeatureChecks
             await Should.ThrowAsync<VersionConflictException>(() => store.PutAsync(first.Key, 3, first.Version).AsTask());
 
             await store.DeleteAsync(first.Key);
+
+            // A recreated entry doesn't reuse the versions from before its deletion.
             (await other.PutAsync(first.Key, 4)).Version.ShouldBeGreaterThan(first.Version + 1);
         }));
     }
@@ -50,7 +52,7 @@ public abstract partial class FeatureChecks
         (await OpenStoreFor("shop").ListAllAsync<int>(KeyRange.Group("shop")).Select(entry => entry.Key).ToArrayAsync()).ShouldBe(keys);
 
         await store.DeleteAsync(keys[0]);
-        (await store.CountAsync(KeyRange.Group("shop"))).ShouldBe(59);
+        (await store.CountAsync(KeyRange.Group("shop"))).ShouldBe(keys.Length - 1);
     }
 
     [Fact]
@@ -66,6 +68,8 @@ public abstract partial class FeatureChecks
         {
             (await Should.ThrowAsync<StoreUnavailableException>(() => store.PutAsync("{node}:session", 1, Lifetime.Of(session)).AsTask()))
                 .Message.ShouldContain("CROSSSLOT");
+
+            // This profile can't tie a value to a session. Use the lease instead, so that the remaining checks apply to all profiles.
             await store.PutAsync("{node}:session", 1, Lifetime.Of(lease));
         }
         else

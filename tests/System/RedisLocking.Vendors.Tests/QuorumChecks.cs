@@ -35,9 +35,10 @@ public sealed class QuorumChecks
         (await lease.ReleaseAsync()).ShouldBeTrue();
         (await others.Mutex("job").AcquireAsync(options.OperationDeadline)).FencingToken.ShouldBeGreaterThan(lease.FencingToken);
 
+        // A majority loses its data, so it can't tell whether the lock is held and must not grant it.
         await first.RestartAsync();
         await second.RestartAsync();
-        using var later = new RedisQuorumLockProvider(options);
-        await Should.ThrowAsync<LockUnavailableException>(() => later.Mutex("job").TryAcquireAsync().AsTask());
+        using var newProvider = new RedisQuorumLockProvider(options);
+        await Should.ThrowAsync<LockUnavailableException>(() => newProvider.Mutex("job").TryAcquireAsync().AsTask());
     }
 }

@@ -39,10 +39,10 @@ internal sealed record CampaignReport(
     private string WriteTimelineFiles(Violation violation, int number)
     {
         var folder = Directory.CreateDirectory(Path.Combine(AppContext.BaseDirectory, "campaigns")).FullName;
-        var file = Path.Combine(folder, FormattableString.Invariant($"{Plan.Topology}-{Plan.Seed}-{number}.svg").Replace(' ', '-'));
-        File.WriteAllText(file, Timeline.Draw($"{violation.Check}: {violation.Message} ({Plan})", violation.Excerpt));
-        File.WriteAllLines(Path.ChangeExtension(file, ".txt"), Events.OrderBy(item => item.At).Select(item => item.ToString()));
-        return file;
+        var imagePath = Path.Combine(folder, FormattableString.Invariant($"{Plan.Topology}-{Plan.Seed}-{number}.svg").Replace(' ', '-'));
+        File.WriteAllText(imagePath, Timeline.Draw($"{violation.Check}: {violation.Message} ({Plan})", violation.Excerpt));
+        File.WriteAllLines(Path.ChangeExtension(imagePath, ".txt"), Events.OrderBy(item => item.At).Select(item => item.ToString()));
+        return imagePath;
     }
 
     // Summarizes steady-state resource usage. The first quarter of each process's samples is skipped, because it includes JIT compilation and connecting.

@@ -9,6 +9,9 @@ public sealed class CampaignTests(ITestOutputHelper output)
     // Each topology uses a different seed, so that together they cover nearly all faults in the available time.
     private const int FirstSeed = 21;
 
+    // A campaign without violations proves little unless it has more acquisitions than this.
+    private const int GrantThreshold = 50;
+
     // These faults take several seconds, so each topology gets one of them.
     private static readonly Dictionary<string, ProbedFault> LastFaults = new()
     {
@@ -69,11 +72,11 @@ public sealed class CampaignTests(ITestOutputHelper output)
 
     private async Task ShouldBeCleanAsync(CampaignPlan plan)
     {
-        var report = await Campaign.RunAsync(plan with { MinGrants = 51 });
+        var report = await Campaign.RunAsync(plan with { MinGrants = GrantThreshold + 1 });
 
         output.WriteLine(report.ToString());
         report.IsClean.ShouldBeTrue(report.ToString());
-        report.Verdict.Counts.Grants.ShouldBeGreaterThan(50);
+        report.Verdict.Counts.Grants.ShouldBeGreaterThan(GrantThreshold);
         report.Verdict.Counts.Faults.ShouldNotBeEmpty();
     }
 }

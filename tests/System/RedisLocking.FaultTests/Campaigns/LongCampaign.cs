@@ -55,18 +55,18 @@ internal static class LongCampaign
     private static Settings? Parse(string[] options)
     {
         var values = options.Chunk(2).ToDictionary(pair => pair[0], pair => pair.ElementAtOrDefault(1));
-        var minutes = values.GetValueOrDefault("--minutes", "60");
-        var seed = values.GetValueOrDefault("--seed", "1");
+        var minutesText = values.GetValueOrDefault("--minutes", "60");
+        var seedText = values.GetValueOrDefault("--seed", "1");
         var areKnown = values.Keys.All(name => name is "--minutes" or "--seed" or "--topology" or "--faults");
         if (!areKnown)
             return null;
-        if (!double.TryParse(minutes, CultureInfo.InvariantCulture, out var length) || length is not > 0)
+        if (!double.TryParse(minutesText, CultureInfo.InvariantCulture, out var minutes) || minutes is not > 0)
             return null;
-        if (!int.TryParse(seed, CultureInfo.InvariantCulture, out var number))
+        if (!int.TryParse(seedText, CultureInfo.InvariantCulture, out var seed))
             return null;
 
         var faults = values.GetValueOrDefault("--faults")?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return new Settings(Minutes: length, Seed: number, values.GetValueOrDefault("--topology"), faults);
+        return new Settings(Minutes: minutes, Seed: seed, values.GetValueOrDefault("--topology"), faults);
     }
 
     private sealed record Settings(double Minutes, int Seed, string? Topology, string[]? FaultWords)

@@ -83,11 +83,13 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
         // A process that is killed right after it's elected, as the final leader can be, might not have reported its token.
         var maxUnreported = successionTimes["killed"].Count + 1;
         leaderTokens.Count.ShouldBeGreaterThan(Rounds - maxUnreported);
+
+        // Each guarded write appends its leader's fencing token to the list, so an accepted write by a previous leader would break the order.
         var writtenReply = await server.CliAsync("LRANGE", WriteListKey, "0", "-1");
-        var written = writtenReply.Texts.Select(token => long.Parse(token!, CultureInfo.InvariantCulture)).ToList();
-        written.ShouldBe(written.Order());
+        var writtenTokens = writtenReply.Texts.Select(token => long.Parse(token!, CultureInfo.InvariantCulture)).ToList();
+        writtenTokens.ShouldBe(writtenTokens.Order());
         output.WriteLine(
-            $"{leaderTokens.Count} leaders, {written.Count} guarded writes; "
+            $"{leaderTokens.Count} leaders, {writtenTokens.Count} guarded writes; "
             + $"observed {observer.LeaderTokens.Count} and {flakyObserver.LeaderTokens.Count} of them");
         foreach (var observed in new[] { observer.LeaderTokens, flakyObserver.LeaderTokens })
         {
@@ -106,10 +108,10 @@ public sealed class FiveCandidatesTests(ITestOutputHelper output)
 
     private static async Task<string> DescribeStateAsync(RedisServer server)
     {
-        var held = (await server.CliAsync("GET", "locks:{billing}")).Text;
-        var observed = (await server.CliAsync("HGETALL", "locks:{billing}:leader")).Texts;
+        var holderValue = (await server.CliAsync("GET", "locks:{billing}")).Text;
+        var leaderRecord = (await server.CliAsync("HGETALL", "locks:{billing}:leader")).Texts;
         var queue = (await server.CliAsync("ZRANGE", "locks:{billing}:queue", "0", "-1", "WITHSCORES")).Texts;
-        return $"Held by '{held}', leader record {string.Join(' ', observed)}, queued {string.Join(' ', queue)}.";
+        return $"Held by '{holderValue}', leader record {string.Join(' ', leaderRecord)}, queued {string.Join(' ', queue)}.";
     }
 
     private static async Task InjectFaultAsync(CandidateProcess candidate, LeaderInfo leader, string fault)

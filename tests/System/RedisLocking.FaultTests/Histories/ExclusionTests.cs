@@ -22,6 +22,8 @@ public sealed class ExclusionTests
 
         violation.Check.ShouldBe("one holder at a time");
         violation.Message.ShouldBe("a and b held job concurrently, and no fault explains it");
+
+        // Each of the two leases has four events: Requested, Granted, Releasing and Released.
         violation.Excerpt.Count.ShouldBe(8);
     }
 
@@ -36,14 +38,14 @@ public sealed class ExclusionTests
 
     [Fact]
     public void Overlap_that_outlasts_a_fault_window_is_a_violation() =>
-        new HistoryBuilder().Held("a", 0, 120, 1).Held("b", 50, 130, 2).SingleViolation(Failover).Message.ShouldEndWith("no fault explains it");
+        new HistoryBuilder().Held("a", 0, 120, token: 1).Held("b", 50, 130, token: 2).SingleViolation(Failover).Message.ShouldEndWith("no fault explains it");
 
     [Fact]
     public void Overlap_can_span_adjacent_fault_windows()
     {
-        var next = Failover with { Windows = [new FaultWindow(Ms(90), Ms(140), "another one"), .. Failover.Windows] };
+        var twoWindows = Failover with { Windows = [new FaultWindow(Ms(90), Ms(140), "another one"), .. Failover.Windows] };
 
-        new HistoryBuilder().Held("a", 0, 120, 1).Held("b", 50, 130, 2).Check(next).Counts.DocumentedDoubleHolds.ShouldBe(1);
+        new HistoryBuilder().Held("a", 0, 120, token: 1).Held("b", 50, 130, token: 2).Check(twoWindows).Counts.DocumentedDoubleHolds.ShouldBe(1);
     }
 
     [Fact]
@@ -84,7 +86,10 @@ public sealed class ExclusionTests
 
     [Fact]
     public void Attempt_with_an_unknown_outcome_is_not_treated_as_a_holder() =>
-        new HistoryBuilder().Attempt("a", 0, 0, attemptId => new Unavailable(Ms(5), "a", attemptId)).Held("b", 3, 20, token: 2).Check().IsClean.ShouldBeTrue();
+        new HistoryBuilder()
+            .Attempt("a", at: 0, wait: 0, attemptId => new Unavailable(Ms(5), "a", attemptId))
+            .Held("b", 3, 20, token: 2)
+            .Check().IsClean.ShouldBeTrue();
 
     [Fact]
     public void Acquisition_after_a_lost_lease_is_not_a_violation() =>
@@ -103,26 +108,26 @@ public sealed class ExclusionTests
     [Fact]
     public void Lease_is_held_until_its_deadline_unless_it_is_lost_or_released_or_the_process_exits()
     {
-        Func<int, HistoryEvent> kept = attemptId => new StillHeld(Ms(1), "a", attemptId) { Until = Ms(100) };
+        Func<int, HistoryEvent> heldUntil100 = attemptId => new StillHeld(Ms(1), "a", attemptId) { Until = Ms(100) };
 
-        new HistoryBuilder().Granted("a", 0, token: 1, kept).Held("b", 50, 60, token: 2).Check().IsClean.ShouldBeFalse();
-        new HistoryBuilder().Granted("a", 0, token: 1, kept, _ => new Exited(Ms(20), "a")).Held("b", 50, 60, token: 2).Check().IsClean.ShouldBeTrue();
-        new HistoryBuilder().Granted("a", 0, token: 1, kept, attemptId => new Lost(Ms(20), "a", attemptId)).Held("b", 50, 60, token: 2)
+        new HistoryBuilder().Granted("a", 0, token: 1, heldUntil100).Held("b", 50, 60, token: 2).Check().IsClean.ShouldBeFalse();
+        new HistoryBuilder().Granted("a", 0, token: 1, heldUntil100, _ => new Exited(Ms(20), "a")).Held("b", 50, 60, token: 2).Check().IsClean.ShouldBeTrue();
+        new HistoryBuilder().Granted("a", 0, token: 1, heldUntil100, attemptId => new Lost(Ms(20), "a", attemptId)).Held("b", 50, 60, token: 2)
             .Check().IsClean.ShouldBeTrue();
-        new HistoryBuilder().Granted("a", 0, token: 1, kept, attemptId => new Releasing(Ms(20), "a", attemptId)).Held("b", 50, 60, token: 2)
+        new HistoryBuilder().Granted("a", 0, token: 1, heldUntil100, attemptId => new Releasing(Ms(20), "a", attemptId)).Held("b", 50, 60, token: 2)
             .Check().IsClean.ShouldBeTrue();
     }
 
     [Fact]
     public void Overlapping_readers_are_not_a_violation() =>
-        new HistoryBuilder().Held("a", 0, 10, 1, @as: HeldAs.Reader).Held("b", 2, 12, 2, @as: HeldAs.Reader).Check().IsClean.ShouldBeTrue();
+        new HistoryBuilder().Held("a", 0, 10, token: 1, @as: HeldAs.Reader).Held("b", 2, 12, token: 2, @as: HeldAs.Reader).Check().IsClean.ShouldBeTrue();
 
     [Fact]
     public void Writer_overlapping_a_reader_is_a_violation_in_either_order()
     {
-        new HistoryBuilder().Held("a", 0, 10, 1, @as: HeldAs.Reader).Held("b", 2, 12, 2, @as: HeldAs.Writer)
+        new HistoryBuilder().Held("a", 0, 10, token: 1, @as: HeldAs.Reader).Held("b", 2, 12, token: 2, @as: HeldAs.Writer)
             .SingleViolation().Check.ShouldBe("one holder at a time");
-        new HistoryBuilder().Held("a", 0, 10, 1, @as: HeldAs.Writer).Held("b", 2, 12, 2, @as: HeldAs.Reader)
+        new HistoryBuilder().Held("a", 0, 10, token: 1, @as: HeldAs.Writer).Held("b", 2, 12, token: 2, @as: HeldAs.Reader)
             .SingleViolation().Check.ShouldBe("one holder at a time");
     }
 

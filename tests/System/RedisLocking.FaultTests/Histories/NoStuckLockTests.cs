@@ -7,9 +7,11 @@ public sealed class NoStuckLockTests
     [Fact]
     public void Stuck_lock_is_reported_with_its_attempts()
     {
-        var violation = CreateProbe().Then(new Unavailable(Ms(5), "a", 1)).Then(new Stuck(Ms(900), "a", "probe-1")).SingleViolation();
+        var violation = CreateProbe().Then(new Unavailable(Ms(5), "a", AttemptId: 1)).Then(new Stuck(Ms(900), "a", "probe-1")).SingleViolation();
 
         violation.Message.ShouldBe("probe-1 stayed in Redis without a holder");
+
+        // The excerpt contains the request, its result and the Stuck event.
         violation.Excerpt.Count.ShouldBe(3);
     }
 
@@ -30,11 +32,11 @@ public sealed class NoStuckLockTests
 
     [Fact]
     public void Rejecting_the_only_caller_of_a_lock_is_a_violation() =>
-        CreateProbe().Then(new Rejected(Ms(5), "a", 1)).SingleViolation().Check.ShouldBe("no lock is stuck");
+        CreateProbe().Then(new Rejected(Ms(5), "a", AttemptId: 1)).SingleViolation().Check.ShouldBe("no lock is stuck");
 
     [Fact]
     public void Unavailable_result_for_the_only_caller_is_not_a_violation() =>
-        CreateProbe().Then(new Unavailable(Ms(5), "a", 1)).Check().IsClean.ShouldBeTrue();
+        CreateProbe().Then(new Unavailable(Ms(5), "a", AttemptId: 1)).Check().IsClean.ShouldBeTrue();
 
     [Fact]
     public void Rejections_without_a_holder_are_a_violation_only_beyond_the_tolerance()
@@ -47,13 +49,14 @@ public sealed class NoStuckLockTests
     public void Rejections_with_a_holder_in_between_are_not_a_violation() =>
         CreateRejections(apart: 31_000).Held("b", 500, 510, token: 1).Check().IsClean.ShouldBeTrue();
 
-    private static HistoryBuilder CreateProbe() => new HistoryBuilder().Then(new Requested(Ms(0), "a", 1, "probe-1", HeldAs.Mutex, TimeSpan.Zero));
+    private static HistoryBuilder CreateProbe() =>
+        new HistoryBuilder().Then(new Requested(Ms(0), "a", AttemptId: 1, "probe-1", HeldAs.Mutex, TimeSpan.Zero));
 
     private static HistoryBuilder CreateStuckAfter(Closed closed) =>
-        CreateProbe().Then(new Unavailable(Ms(15), "a", 1)).Then(closed).Then(new Stuck(Ms(9000), "a", "probe-1"));
+        CreateProbe().Then(new Unavailable(Ms(15), "a", AttemptId: 1)).Then(closed).Then(new Stuck(Ms(9000), "a", "probe-1"));
 
     private static HistoryBuilder CreateRejections(double apart) =>
         new HistoryBuilder()
-            .Attempt("a", 0, 0, attemptId => new Rejected(Ms(1), "a", attemptId))
-            .Attempt("a", apart, 0, attemptId => new Rejected(Ms(apart + 1), "a", attemptId));
+            .Attempt("a", at: 0, wait: 0, attemptId => new Rejected(Ms(1), "a", attemptId))
+            .Attempt("a", at: apart, wait: 0, attemptId => new Rejected(Ms(apart + 1), "a", attemptId));
 }

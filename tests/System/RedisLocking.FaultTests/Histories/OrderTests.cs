@@ -13,6 +13,8 @@ public sealed class OrderTests
 
         violation.Check.ShouldBe("tokens increase in acquisition order");
         violation.Message.ShouldBe("job was granted with token 1 after it had been granted with 7");
+
+        // The excerpt contains the request and the acquisition of both leases, and the flush.
         violation.Excerpt.Count.ShouldBe(5);
         violation.Excerpt.ShouldContain(flush);
     }
@@ -33,13 +35,13 @@ public sealed class OrderTests
 
     [Fact]
     public void Concurrent_readers_can_receive_tokens_in_any_order() =>
-        new HistoryBuilder().Held("a", 3, 10, 2, requestedAt: 0, @as: HeldAs.Reader).Held("b", 4, 12, 1, requestedAt: 0, @as: HeldAs.Reader)
+        new HistoryBuilder().Held("a", 3, 10, token: 2, requestedAt: 0, @as: HeldAs.Reader).Held("b", 4, 12, token: 1, requestedAt: 0, @as: HeldAs.Reader)
             .Check().IsClean.ShouldBeTrue();
 
     [Fact]
     public void Writer_must_have_a_greater_token_than_all_previous_readers() =>
-        new HistoryBuilder().Held("a", 3, 10, 3, @as: HeldAs.Reader, requestedAt: 0).Held("b", 4, 11, 5, @as: HeldAs.Reader, requestedAt: 0)
-            .Held("c", 12, 13, 4, @as: HeldAs.Writer, requestedAt: 0)
+        new HistoryBuilder().Held("a", 3, 10, token: 3, @as: HeldAs.Reader, requestedAt: 0).Held("b", 4, 11, token: 5, @as: HeldAs.Reader, requestedAt: 0)
+            .Held("c", 12, 13, token: 4, @as: HeldAs.Writer, requestedAt: 0)
             .SingleViolation().Message.ShouldBe("job was granted with token 4 after it had been granted with 5");
 
     [Fact]
@@ -48,10 +50,10 @@ public sealed class OrderTests
 
     [Fact]
     public void Duplicate_lease_ID_is_a_violation_even_across_locks() =>
-        new HistoryBuilder().Held("a", 0, 10, 1, id: "v1/x").Held("b", 20, 30, 2, lockName: "other", id: "v1/x")
+        new HistoryBuilder().Held("a", 0, 10, token: 1, id: "v1/x").Held("b", 20, 30, token: 2, lockName: "other", id: "v1/x")
             .SingleViolation().Message.ShouldBe("2 grants have the lease id v1/x");
 
     [Fact]
     public void Equal_tokens_on_different_locks_are_not_a_violation() =>
-        new HistoryBuilder().Held("a", 0, 10, 7, lockName: "one").Held("b", 20, 30, 7, lockName: "two").Check().IsClean.ShouldBeTrue();
+        new HistoryBuilder().Held("a", 0, 10, token: 7, lockName: "one").Held("b", 20, 30, token: 7, lockName: "two").Check().IsClean.ShouldBeTrue();
 }

@@ -8,12 +8,12 @@ public sealed class PermitsTests
 
     [Fact]
     public void Holders_up_to_the_permit_count_are_not_a_violation() =>
-        CreateTwoHolders().Held("c", 10, 12, 3, @as: OneOfTwo).Check().IsClean.ShouldBeTrue();
+        CreateTwoHolders().Held("c", 10, 12, token: 3, @as: OneOfTwo).Check().IsClean.ShouldBeTrue();
 
     [Fact]
     public void Exceeding_the_permit_count_is_reported_with_all_holders()
     {
-        var violation = CreateTwoHolders().Held("c", 9, 12, 3, @as: OneOfTwo).SingleViolation();
+        var violation = CreateTwoHolders().Held("c", 9, 12, token: 3, @as: OneOfTwo).SingleViolation();
 
         violation.Check.ShouldBe("permits never above n");
         violation.Message.ShouldBe("3 held job concurrently, each as one permit of 2");
@@ -25,7 +25,7 @@ public sealed class PermitsTests
     {
         var rules = new CampaignRules { Windows = [new FaultWindow(Ms(8), Ms(20), "a failover")] };
 
-        var verdict = CreateTwoHolders().Held("c", 9, 12, 3, @as: OneOfTwo).Check(rules);
+        var verdict = CreateTwoHolders().Held("c", 9, 12, token: 3, @as: OneOfTwo).Check(rules);
 
         verdict.Violations.ShouldBeEmpty();
         verdict.Counts.DocumentedDoubleHolds.ShouldBe(1);
@@ -33,7 +33,8 @@ public sealed class PermitsTests
 
     [Fact]
     public void Larger_permit_count_applies_while_the_count_changes() =>
-        CreateTwoHolders().Held("c", 9, 12, 3, @as: HeldAs.OnePermitOf(3)).Check().IsClean.ShouldBeTrue();
+        CreateTwoHolders().Held("c", 9, 12, token: 3, @as: HeldAs.OnePermitOf(3)).Check().IsClean.ShouldBeTrue();
 
-    private static HistoryBuilder CreateTwoHolders() => new HistoryBuilder().Held("a", 0, 10, 1, @as: OneOfTwo).Held("b", 2, 10, 2, @as: OneOfTwo);
+    private static HistoryBuilder CreateTwoHolders() =>
+        new HistoryBuilder().Held("a", 0, 10, token: 1, @as: OneOfTwo).Held("b", 2, 10, token: 2, @as: OneOfTwo);
 }

@@ -42,9 +42,10 @@ public sealed class RandomHistoryTests
     [MemberData(nameof(Seeds))]
     public void Checker_detects_an_attempt_that_never_completes(int seed) => CheckCorrupted(seed, (events, random) =>
     {
+        // Remove the result of an attempt in the first half, so that the history continues long after its wait time.
         var pending = events.OfType<Requested>().ElementAt(random.Next(LeaseCount / 2));
-        var others = events.Where(historyEvent => (historyEvent as AttemptEvent)?.AttemptId != pending.AttemptId);
-        return [.. others, pending with { Wait = Ms(20) }];
+        var otherEvents = events.Where(historyEvent => (historyEvent as AttemptEvent)?.AttemptId != pending.AttemptId);
+        return [.. otherEvents, pending with { Wait = Ms(20) }];
     }).ShouldContain("every wait ends");
 
     private static IEnumerable<string> CheckCorrupted(int seed, Func<IReadOnlyList<HistoryEvent>, Random, IReadOnlyList<HistoryEvent>> corrupt)

@@ -9,8 +9,8 @@ public sealed class VerdictTests
         new HistoryBuilder()
             .Held("a", 0, 10, token: 1)
             .Held("a", 11, 20, token: 2, outcome: ReleaseOutcome.Unknown)
-            .Attempt("b", 0, 0, attemptId => new Rejected(Ms(2), "b", attemptId))
-            .Attempt("b", 3, 0, attemptId => new Unavailable(Ms(4), "b", attemptId))
+            .Attempt("b", at: 0, wait: 0, attemptId => new Rejected(Ms(2), "b", attemptId))
+            .Attempt("b", at: 3, wait: 0, attemptId => new Unavailable(Ms(4), "b", attemptId))
             .Granted("c", 30, token: 3, attemptId => new Lost(Ms(31), "c", attemptId))
             .Writes("a", 5, 1, WriteOutcome.Accepted)
             .Then(new Fault(Ms(3), "redis", "SIGKILL", Ms(3)))
@@ -37,13 +37,20 @@ public sealed class VerdictTests
     [Fact]
     public void Inconsistent_history_throws()
     {
+        // A result without a request.
         Should.Throw<InvalidDataException>(() => new HistoryBuilder().Then(new Rejected(Ms(1), "a", 1)).Check());
-        Should.Throw<InvalidDataException>(() => new HistoryBuilder().Attempt("a", 0, 0, attemptId => new StillHeld(Ms(1), "a", attemptId)).Check());
+
+        // A lease event without an acquisition.
+        Should.Throw<InvalidDataException>(() => new HistoryBuilder().Attempt("a", at: 0, wait: 0, attemptId => new StillHeld(Ms(1), "a", attemptId)).Check());
+
+        // Two results for one attempt.
         Should.Throw<InvalidDataException>(() => new HistoryBuilder()
-            .Attempt("a", 0, 0, attemptId => new Rejected(Ms(1), "a", attemptId), attemptId => new Rejected(Ms(2), "a", attemptId))
+            .Attempt("a", at: 0, wait: 0, attemptId => new Rejected(Ms(1), "a", attemptId), attemptId => new Rejected(Ms(2), "a", attemptId))
             .Check());
+
+        // Two requests with the same attempt ID.
         Should.Throw<InvalidDataException>(() => new HistoryBuilder()
-            .Attempt("a", 0, 0, attemptId => new Requested(Ms(1), "a", attemptId, "job", HeldAs.Mutex, Ms(0)))
+            .Attempt("a", at: 0, wait: 0, attemptId => new Requested(Ms(1), "a", attemptId, "job", HeldAs.Mutex, Ms(0)))
             .Check());
     }
 }

@@ -21,6 +21,8 @@ public sealed class LostFromReplyTests
         await using var run = await SeededRun.StartAsync(Ttl);
         await using var a = run.OpenThroughProxy();
         await using var b = run.OpenDirectly();
+
+        // Connect and load the scripts before the proxy holds any traffic.
         await a.Mutex("warm-up").RunAsync((_, _) => Task.CompletedTask);
         run.Network.HoldReplies();
         var acquiring = run.TryAcquireAsync("a", a, TimeSpan.Zero);
@@ -31,14 +33,14 @@ public sealed class LostFromReplyTests
 
         var lease = (await acquiring)!;
         var repliedAt = Clock.Now;
-        var other = run.TryAcquireAsync("b", b, SeededRun.LongWait);
+        var otherAcquisition = run.TryAcquireAsync("b", b, SeededRun.LongWait);
 
         // Keep checking the first lease until the other caller has held the lock for 300 ms.
         TimeSpan? otherAcquiredAt = null;
         while (otherAcquiredAt is null || Clock.Now < otherAcquiredAt + TimeSpan.FromMilliseconds(300))
         {
             await Task.Delay(10);
-            if (other.IsCompleted)
+            if (otherAcquisition.IsCompleted)
                 otherAcquiredAt ??= Clock.Now;
 
             if (measuresFromReply)
@@ -47,7 +49,7 @@ public sealed class LostFromReplyTests
                 run.RecordIfStillHeld(lease);
         }
 
-        run.RecordIfStillHeld((await other)!);
+        run.RecordIfStillHeld((await otherAcquisition)!);
         run.Network.PassRequests();
         return await run.CheckHistoryAsync();
     }

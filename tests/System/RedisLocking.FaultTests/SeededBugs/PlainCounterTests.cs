@@ -11,6 +11,7 @@ public sealed class PlainCounterTests(ITestOutputHelper output)
     [Fact]
     public async Task Campaign_detects_a_plain_token_counter_after_FLUSHALL()
     {
+        // Make the script increment the counter without regard to the server's clock.
         var bug = new RequestRewriter("return math.max(number + 1, number == 0 and now + tick + LEAD + 1 or now), nil", "return number + 1, nil");
 
         var report = await RunAsync("plain counter", () => SingleServer.StartInMemoryAsync(bug));
@@ -27,12 +28,12 @@ public sealed class PlainCounterTests(ITestOutputHelper output)
         report.IsClean.ShouldBeTrue(report.ToString());
     }
 
-    private async Task<CampaignReport> RunAsync(string name, Func<Task<CampaignServers>> servers)
+    private async Task<CampaignReport> RunAsync(string name, Func<Task<CampaignServers>> startServers)
     {
         var report = await Campaign.RunAsync(new CampaignPlan
         {
             Topology = name,
-            StartServers = servers,
+            StartServers = startServers,
             Faults = [new FlushedData()],
             Seed = 5,
             Length = TimeSpan.FromSeconds(4),

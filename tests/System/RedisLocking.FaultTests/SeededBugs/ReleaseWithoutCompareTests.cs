@@ -21,10 +21,12 @@ public sealed class ReleaseWithoutCompareTests
         await using var a = run.OpenThroughProxy();
         await using var b = run.OpenDirectly();
         await using var c = run.OpenDirectly();
+
+        // Connect and load the scripts before the proxy holds any traffic.
         await a.Mutex("warm-up").RunAsync((_, _) => Task.CompletedTask);
-        var late = (await run.TryAcquireAsync("a", a, TimeSpan.Zero))!;
+        var first = (await run.TryAcquireAsync("a", a, TimeSpan.Zero))!;
         run.Network.HoldRequests();
-        var releasing = run.ReleaseAsync(late);
+        var releasing = run.ReleaseAsync(first);
         var second = (await run.TryAcquireAsync("b", b, SeededRun.LongWait))!;
 
         // Wait for the renewal that immediately follows a handoff. If it ran after the deletion, it would detect the loss.

@@ -11,6 +11,7 @@ public sealed class RenewalThatCreatesTests
     [Fact]
     public async Task Checker_detects_a_renewal_that_recreates_the_key()
     {
+        // Make the renewal script write the key instead of reporting that the lease is lost.
         var bug = new RequestRewriter("    replies = replies or {}\n    replies[i] = 0\n", "    call('SET', KEYS[i], ARGV[1 + i], 'PX', ttl)\n");
 
         (await RunAsync(bug)).ShouldBe(["one holder at a time"]);

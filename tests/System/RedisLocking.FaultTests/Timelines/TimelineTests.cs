@@ -7,6 +7,13 @@ namespace RedisLocking.FaultTests.Timelines;
 
 public sealed class TimelineTests
 {
+    // The values of the "class" attribute in the SVG.
+    private const string ExclusiveLeaseClass = "alone";
+    private const string FailedWaitClass = "in-vain";
+
+    // Coordinates are rounded to two decimal places.
+    private const double PixelTolerance = 0.02;
+
     private static readonly XNamespace Svg = "http://www.w3.org/2000/svg";
 
     [Fact]
@@ -17,7 +24,7 @@ public sealed class TimelineTests
 
         var picture = Draw(excerpt);
 
-        FindRects(picture, "alone").Count.ShouldBe(2);
+        FindRects(picture, ExclusiveLeaseClass).Count.ShouldBe(2);
         FindRects(picture, "wait").Count.ShouldBe(2);
         FindRects(picture, "fault").ShouldHaveSingleItem().Element(Svg + "title")!.Value.ShouldContain("failover");
     }
@@ -26,19 +33,25 @@ public sealed class TimelineTests
     public void Timeline_draws_leases_in_their_lanes_with_proportional_widths()
     {
         // The timeline spans from the first request at -1 ms to the last reply at 21 ms.
-        var holds = FindRects(Draw(new HistoryBuilder().Held("a", 0, 10, token: 1).Held("b", 10, 20, token: 2).Events), "alone");
+        var holds = FindRects(Draw(new HistoryBuilder().Held("a", 0, 10, token: 1).Held("b", 10, 20, token: 2).Events), ExclusiveLeaseClass);
 
         GetNumber(holds[0], "y").ShouldBeLessThan(GetNumber(holds[1], "y"));
-        GetNumber(holds[0], "width").ShouldBe(GetNumber(holds[1], "width"), 0.02);
-        (GetNumber(holds[0], "x") + GetNumber(holds[0], "width")).ShouldBe(GetNumber(holds[1], "x"), 0.02);
+        GetNumber(holds[0], "width").ShouldBe(GetNumber(holds[1], "width"), PixelTolerance);
+        (GetNumber(holds[0], "x") + GetNumber(holds[0], "width")).ShouldBe(GetNumber(holds[1], "x"), PixelTolerance);
     }
 
     [Fact]
     public void Timeline_has_a_lane_for_each_process_and_lock()
     {
-        var texts = Draw(new HistoryBuilder().Held("a", 0, 1, 1).Held("a", 2, 3, 2).Held("a", 0, 1, 1, lockName: "other").Held("b", 4, 5, 3).Events)
-            .Elements(Svg + "text").Select(text => text.Value);
+        var history = new HistoryBuilder()
+            .Held("a", 0, 1, token: 1)
+            .Held("a", 2, 3, token: 2)
+            .Held("a", 0, 1, token: 1, lockName: "other")
+            .Held("b", 4, 5, token: 3);
 
+        var texts = Draw(history.Events).Elements(Svg + "text").Select(text => text.Value);
+
+        // Only a lane's label contains two consecutive spaces, which separate the process from the lock.
         texts.Where(text => text.Contains("  ")).ShouldBe(["a  job", "a  other", "b  job"]);
     }
 
@@ -54,7 +67,7 @@ public sealed class TimelineTests
     [Fact]
     public void Timeline_escapes_special_characters_in_names()
     {
-        var picture = Draw(new HistoryBuilder().Held("<a href='x'>&", 0, 1, 1, lockName: "\"job\"\u0001\ud800").Events);
+        var picture = Draw(new HistoryBuilder().Held("<a href='x'>&", 0, 1, token: 1, lockName: "\"job\"\u0001\ud800").Events);
 
         picture.Elements(Svg + "text").ShouldContain(text => text.Value == "<a href='x'>&  \"job\"\uFFFD\uFFFD");
         picture.Descendants(Svg + "a").ShouldBeEmpty();
@@ -69,12 +82,12 @@ public sealed class TimelineTests
     {
         var history = new HistoryBuilder()
             .Granted("a", 0, 1, attemptId => new Lost(Ms(5), "a", attemptId))
-            .Attempt("b", 0, 3, attemptId => new Rejected(Ms(3), "b", attemptId));
+            .Attempt("b", at: 0, wait: 3, attemptId => new Rejected(Ms(3), "b", attemptId));
 
         var picture = Draw(history.Events);
 
         FindRects(picture, "lost").Count.ShouldBe(1);
-        FindRects(picture, "in-vain").Count.ShouldBe(1);
+        FindRects(picture, FailedWaitClass).Count.ShouldBe(1);
     }
 
     [Fact]
@@ -87,7 +100,9 @@ public sealed class TimelineTests
         var picture = Draw(builder.Events);
 
         GetNumber(picture, "height").ShouldBeLessThan(2_000);
-        (FindRects(picture, "alone").Count + FindRects(picture, "wait").Count).ShouldBe(Timeline.MaxMarks);
+        (FindRects(picture, ExclusiveLeaseClass).Count + FindRects(picture, "wait").Count).ShouldBe(Timeline.MaxMarks);
+
+        // The 5,000 leases and their 5,000 waits make 10,000 marks, of which 4,000 are drawn.
         picture.Elements(Svg + "text").Last().Value.ShouldBe("6000 waits and holds are left out");
     }
 

@@ -38,14 +38,17 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         foreach (var name in await CreateNamePerPrimaryAsync())
         {
             var lease = await locks.Mutex(name).AcquireAsync(LongWait);
+
+            // The arguments are the wait time and the TTL, in milliseconds.
             await worker.SendAsync($"acquire {name} 50000 30000");
             await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the process waits");
 
             await lease.ReleaseAsync();
 
-            var granted = await worker.NextLineAsync();
-            granted.ShouldStartWith("granted ");
-            long.Parse(granted.Split(' ')[1]).ShouldBeGreaterThan(lease.FencingToken.Value);
+            var grantedLine = await worker.NextLineAsync();
+            grantedLine.ShouldStartWith("granted ");
+            var workerToken = long.Parse(grantedLine.Split(' ')[1]);
+            workerToken.ShouldBeGreaterThan(lease.FencingToken.Value);
             await worker.SendAsync("release");
             (await worker.NextLineAsync()).ShouldBe("released true");
         }
@@ -58,12 +61,14 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         await using var other = topology.Open();
         var name = CreateName();
         var slot = await Cluster.GetSlotAsync(name);
-        var from = await Cluster.GetPrimaryAsync(slot);
+        var sourceNode = await Cluster.GetPrimaryAsync(slot);
         var lease = await locks.Mutex(name, ShortTtl).AcquireAsync(LongWait);
 
-        await Cluster.MigrateSlotAsync(slot, await FindOtherPrimaryAsync(from));
+        await Cluster.MigrateSlotAsync(slot, await FindOtherPrimaryAsync(sourceNode));
 
-        (await Cluster.GetPrimaryAsync(slot)).ShouldNotBe(from);
+        (await Cluster.GetPrimaryAsync(slot)).ShouldNotBe(sourceNode);
+
+        // Wait beyond the TTL, so that the lease survives only if it's renewed on the new node.
         await Task.Delay(ShortTtl.Ttl!.Value * 1.5);
         lease.ThrowIfLost();
         (await TryAcquireAsync(other, name)).ShouldBeNull();
@@ -79,12 +84,13 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         await using var other = topology.Open();
         var name = CreateName();
         var slot = await Cluster.GetSlotAsync(name);
-        var from = await Cluster.GetPrimaryAsync(slot);
-        var handle = await (await locks.Mutex(name).AcquireAsync(LongWait)).DetachAsync();
+        var sourceNode = await Cluster.GetPrimaryAsync(slot);
+        var lease = await locks.Mutex(name).AcquireAsync(LongWait);
+        var handle = await lease.DetachAsync();
         var waiting = SeparateAsyncFlow.RunAsync(() => other.Mutex(name).AcquireAsync(LongWait).AsTask());
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the other caller is waiting");
 
-        await Cluster.MigrateSlotAsync(slot, await FindOtherPrimaryAsync(from));
+        await Cluster.MigrateSlotAsync(slot, await FindOtherPrimaryAsync(sourceNode));
 
         (await locks.Attach(handle).RenewAsync()).ShouldBeTrue();
         (await locks.Attach(handle).ReleaseAsync()).ShouldBeTrue();
@@ -98,14 +104,14 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         await using var locks = topology.Open();
         var name = CreateName();
         var slot = await Cluster.GetSlotAsync(name);
-        var from = await Cluster.GetPrimaryAsync(slot);
-        var before = await locks.Mutex(name).AcquireAsync(LongWait);
-        await before.ReleaseAsync();
+        var sourceNode = await Cluster.GetPrimaryAsync(slot);
+        var previousLease = await locks.Mutex(name).AcquireAsync(LongWait);
+        await previousLease.ReleaseAsync();
 
         var tryAgainCount = await Cluster.CountTryAgainAsync();
 
         // The token counter has moved and the lock key doesn't exist, so both nodes return TRYAGAIN for a script that needs both keys.
-        var migration = await Cluster.BeginMigrationAsync(slot, await FindOtherPrimaryAsync(from));
+        var migration = await Cluster.BeginMigrationAsync(slot, await FindOtherPrimaryAsync(sourceNode));
         await migration.MoveKeysAsync();
         var acquiring = SeparateAsyncFlow.RunAsync(() => locks.Mutex(name).AcquireAsync(LongWait).AsTask());
         await Eventually.BecomesTrueAsync(async () => await Cluster.CountTryAgainAsync() > tryAgainCount, "a node returned TRYAGAIN");
@@ -113,7 +119,7 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         await migration.FinishAsync();
 
         await using var lease = await acquiring.WithTestTimeout();
-        lease.FencingToken.ShouldBeGreaterThan(before.FencingToken);
+        lease.FencingToken.ShouldBeGreaterThan(previousLease.FencingToken);
     }
 
     [Fact]
@@ -123,17 +129,17 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         await using var other = topology.Open();
         var name = CreateName();
         var slot = await Cluster.GetSlotAsync(name);
-        var from = await Cluster.GetPrimaryAsync(slot);
-        var before = await Cluster.CountTryAgainAsync();
+        var sourceNode = await Cluster.GetPrimaryAsync(slot);
+        var tryAgainCount = await Cluster.CountTryAgainAsync();
         var lease = await locks.Mutex(name).AcquireAsync(LongWait);
         var waiting = SeparateAsyncFlow.RunAsync(() => other.Mutex(name).AcquireAsync(LongWait).AsTask());
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the other caller is waiting");
 
         // The lock key has moved but its queue hasn't, and a release needs both.
-        var migration = await Cluster.BeginMigrationAsync(slot, await FindOtherPrimaryAsync(from));
+        var migration = await Cluster.BeginMigrationAsync(slot, await FindOtherPrimaryAsync(sourceNode));
         await migration.MoveAsync($"locks:{{{name}}}");
         var releasing = lease.ReleaseAsync().AsTask();
-        await Eventually.BecomesTrueAsync(async () => await Cluster.CountTryAgainAsync() > before, "a node returned TRYAGAIN");
+        await Eventually.BecomesTrueAsync(async () => await Cluster.CountTryAgainAsync() > tryAgainCount, "a node returned TRYAGAIN");
         releasing.IsCompleted.ShouldBeFalse();
         waiting.IsCompleted.ShouldBeFalse();
         await migration.MoveKeysAsync();
@@ -154,17 +160,19 @@ public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<Clust
         await using var other = topology.Open();
         var name = CreateName();
         var slot = await Cluster.GetSlotAsync(name);
-        var from = await Cluster.GetPrimaryAsync(slot);
+        var sourceNode = await Cluster.GetPrimaryAsync(slot);
         var lease = await CreateLock(locks).AcquireAsync(LongWait);
         var waiting = SeparateAsyncFlow.RunAsync(() => CreateLock(other).AcquireAsync(LongWait).AsTask());
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync(name))?.Waiters == 1, "the other caller is waiting");
-        var queueEntry = (await from.CliAsync("ZRANGE", $"locks:{{{name}}}:queue", "0", "0")).Texts.ShouldHaveSingleItem();
+        var queueEntry = (await sourceNode.CliAsync("ZRANGE", $"locks:{{{name}}}:queue", "0", "0")).Texts.ShouldHaveSingleItem();
 
         // All keys are still on the source node. A handoff would delete the queue, after which the node rejects every command for it.
-        var before = await Cluster.CountTryAgainAsync();
-        var migration = await Cluster.BeginMigrationAsync(slot, await FindOtherPrimaryAsync(from));
+        var tryAgainCount = await Cluster.CountTryAgainAsync();
+        var migration = await Cluster.BeginMigrationAsync(slot, await FindOtherPrimaryAsync(sourceNode));
         var releasing = lease.ReleaseAsync().AsTask();
-        await Eventually.BecomesTrueAsync(async () => releasing.IsCompleted || await Cluster.CountTryAgainAsync() > before, "the release received a reply");
+        await Eventually.BecomesTrueAsync(
+            async () => releasing.IsCompleted || await Cluster.CountTryAgainAsync() > tryAgainCount,
+            "the release received a reply");
         await migration.MoveKeysAsync();
         await migration.FinishAsync();
 

@@ -30,6 +30,8 @@ public sealed class FailoverTests
         await using var locks = Topology.Open(redis.ConnectionString);
         await using var other = Topology.Open(redis.ConnectionString);
         var lease = await locks.Mutex("held", OutlivesTheFailover).AcquireAsync(LongWait);
+
+        // Wait for both replicas, so that the failover doesn't lose the writes so far.
         await redis.Primary.CliAsync("WAIT", "2", "30000");
 
         await redis.FailoverAsync();
@@ -51,6 +53,8 @@ public sealed class FailoverTests
         var lease = await locks.Mutex("awaited", OutlivesTheFailover).AcquireAsync(LongWait);
         var waiting = SeparateAsyncFlow.RunAsync(() => AcquireAsync(other, "awaited"));
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("awaited"))?.Waiters == 1, "the other caller is waiting");
+
+        // Wait for both replicas, so that the failover doesn't lose the writes so far.
         await redis.Primary.CliAsync("WAIT", "2", "30000");
 
         await redis.FailoverAsync();
@@ -69,6 +73,8 @@ public sealed class FailoverTests
         await using var other = Topology.Open(cluster.ConnectionString);
         var lease = await locks.Mutex("held", OutlivesTheFailover).AcquireAsync(LongWait);
         var primary = await cluster.GetPrimaryAsync(await cluster.GetSlotAsync("held"));
+
+        // Wait for the replica, so that the failover doesn't lose the lease.
         await primary.CliAsync("WAIT", "1", "30000");
 
         var promoted = await cluster.FailoverAsync(primary);
@@ -133,9 +139,9 @@ public sealed class FailoverTests
     }
 
     // Waits until the provider has reconnected, because a release is unconfirmed if its connection fails before the reply.
-    private static async Task WaitForReconnectAsync(RedisLockProvider locks, string probe = "probe")
+    private static async Task WaitForReconnectAsync(RedisLockProvider locks, string probeName = "probe")
     {
-        await using var lease = await SeparateAsyncFlow.RunAsync(() => AcquireAsync(locks, probe));
+        await using var lease = await SeparateAsyncFlow.RunAsync(() => AcquireAsync(locks, probeName));
     }
 
     private static async Task<string> FindNameOnNodeAsync(RedisCluster cluster, RedisServer node)

@@ -16,9 +16,9 @@ public sealed class FailoverUnderLoadTests(ITestOutputHelper output)
     public async Task Locks_are_acquired_promptly_after_a_Sentinel_promotion_under_load(bool usesSentinelEndpoints, bool primaryDies)
     {
         await using var redis = await RedisWithSentinels.StartAsync();
-        var connection = usesSentinelEndpoints ? redis.SentinelConnectionString : redis.ConnectionString;
-        await using var locks = Topology.Open(connection);
-        await using var other = Topology.Open(connection);
+        var connectionString = usesSentinelEndpoints ? redis.SentinelConnectionString : redis.ConnectionString;
+        await using var locks = Topology.Open(connectionString);
+        await using var other = Topology.Open(connectionString);
         await using var clients = new LoopingClients([locks, other], Names);
         await Eventually.BecomesTrueAsync(() => clients.Grants > 50, "locks are granted");
 
@@ -33,8 +33,8 @@ public sealed class FailoverUnderLoadTests(ITestOutputHelper output)
         var firstGrantAt = await WaitForFirstGrantAsync(promoted).WaitAsync(MaxRecoveryTime);
         var recoveryTime = Stopwatch.GetElapsedTime(promotedAt, firstGrantAt);
 
-        var before = clients.Grants;
-        await Eventually.BecomesTrueAsync(() => clients.Grants > before + 50, "locks continue to be granted");
+        var grantsAtRecovery = clients.Grants;
+        await Eventually.BecomesTrueAsync(() => clients.Grants > grantsAtRecovery + 50, "locks continue to be granted");
         await clients.StopAsync();
 
         output.WriteLine(
@@ -47,8 +47,8 @@ public sealed class FailoverUnderLoadTests(ITestOutputHelper output)
     private static async Task<long> WaitForFirstGrantAsync(RedisServer promoted)
     {
         await using var connection = await promoted.ConnectAsync();
-        var last = (await connection.SendAsync("GET", "locks:token")).Text;
-        while ((await connection.SendAsync("GET", "locks:token")).Text == last)
+        var counterAtPromotion = (await connection.SendAsync("GET", "locks:token")).Text;
+        while ((await connection.SendAsync("GET", "locks:token")).Text == counterAtPromotion)
             await Task.Delay(1);
         return Stopwatch.GetTimestamp();
     }

@@ -40,18 +40,19 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
     [Fact]
     public async Task Two_providers_alternate_on_a_lock_with_increasing_tokens()
     {
+        const int AcquisitionsPerProvider = 20;
         var tokens = new List<FencingToken>();
         var gate = new Lock();
 
         await Task.WhenAll(AcquireRepeatedlyAsync(Locks), AcquireRepeatedlyAsync(OtherLocks)).WithTestTimeout();
 
-        tokens.Count.ShouldBe(40);
+        tokens.Count.ShouldBe(2 * AcquisitionsPerProvider);
         tokens.ShouldBe(tokens.Order());
         tokens.ShouldBeUnique();
 
         Task AcquireRepeatedlyAsync(RedisLockProvider locks) => Task.Run(async () =>
         {
-            for (var time = 0; time < 20; time++)
+            for (var iteration = 0; iteration < AcquisitionsPerProvider; iteration++)
             {
                 await using var lease = await locks.Mutex(_name).AcquireAsync(LongWait);
                 lock (gate)
@@ -130,7 +131,8 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
     [Fact]
     public async Task Detached_lease_can_be_renewed_and_released_by_another_provider()
     {
-        var handle = await (await Locks.Mutex(_name).AcquireAsync(LongWait)).DetachAsync();
+        var lease = await Locks.Mutex(_name).AcquireAsync(LongWait);
+        var handle = await lease.DetachAsync();
 
         var attached = OtherLocks.Attach(handle);
         (await attached.RenewAsync()).ShouldBeTrue();

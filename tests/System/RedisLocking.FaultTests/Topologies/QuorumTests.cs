@@ -25,13 +25,13 @@ public sealed class QuorumTests(ITestOutputHelper output)
             var lastTokens = new ConcurrentDictionary<string, FencingToken>();
             var grantCount = 0;
             using var done = new CancellationTokenSource();
-            var faults = InjectFaultsAsync(servers, done.Token);
+            var faultInjection = InjectFaultsAsync(servers, done.Token);
 
             await Task.WhenAll(providers.SelectMany(locks => Names.Select(name => Task.Run(() => AcquireRepeatedlyAsync(locks, name)))))
                 .WaitAsync(TimeSpan.FromMinutes(10));
 
             await done.CancelAsync();
-            var faultCount = await faults;
+            var faultCount = await faultInjection;
             output.WriteLine($"{grantCount} grants, {faultCount} times two servers were down");
             faultCount.ShouldBePositive();
 
@@ -79,15 +79,15 @@ public sealed class QuorumTests(ITestOutputHelper output)
             random.Shuffle(servers);
             var killed = servers[0];
             var other = servers[1];
-            var otherIsStopped = random.Next(2) == 0;
+            var pausesOther = random.Next(2) == 0;
             await killed.KillAsync();
-            if (otherIsStopped)
+            if (pausesOther)
                 other.Pause();
             else
                 await other.KillAsync();
             await Task.Delay(random.Next(50, 500), CancellationToken.None);
             await killed.RestartAsync();
-            if (otherIsStopped)
+            if (pausesOther)
                 other.Resume();
             else
                 await other.RestartAsync();

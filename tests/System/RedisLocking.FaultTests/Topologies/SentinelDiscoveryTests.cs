@@ -12,11 +12,11 @@ public sealed class SentinelDiscoveryTests(RedisWithSentinelsFixture fixture) : 
     [Fact]
     public async Task Unknown_service_error_includes_the_service_name_and_the_Sentinels()
     {
-        var failure = await GetFailureMessageAsync(
+        var message = await GetFailureMessageAsync(
             Redis.SentinelConnectionString.Replace($"serviceName={RedisWithSentinels.ServiceName}", "serviceName=payments", StringComparison.Ordinal));
 
-        failure.ShouldContain("monitor no service 'payments'");
-        failure.ShouldContain(Redis.Sentinels[0].Endpoint);
+        message.ShouldContain("monitor no service 'payments'");
+        message.ShouldContain(Redis.Sentinels[0].Endpoint);
     }
 
     [Fact]
@@ -24,15 +24,17 @@ public sealed class SentinelDiscoveryTests(RedisWithSentinelsFixture fixture) : 
     {
         const string unreachable = "127.0.0.1:1";
 
-        var failure = await GetFailureMessageAsync($"{unreachable},serviceName={RedisWithSentinels.ServiceName}");
+        var message = await GetFailureMessageAsync($"{unreachable},serviceName={RedisWithSentinels.ServiceName}");
 
-        failure.ShouldContain($"no Sentinel responds at {unreachable}");
+        message.ShouldContain($"no Sentinel responds at {unreachable}");
     }
 
     [Fact]
     public async Task One_reachable_Sentinel_is_sufficient_and_can_be_specified_by_host_name()
     {
         var port = Redis.Sentinels[0].Port;
+
+        // The first Sentinel address is unreachable.
         await using var locks = Topology.Open($"127.0.0.1:1,localhost:{port},serviceName={RedisWithSentinels.ServiceName}");
 
         await using var lease = await locks.Mutex("one-sentinel").AcquireAsync(LongWait);
@@ -48,6 +50,8 @@ public sealed class SentinelDiscoveryTests(RedisWithSentinelsFixture fixture) : 
         await using var redis = await RedisWithSentinels.StartAsync("correct-horse", secureSentinels);
         await using var locks = Topology.Open(redis.SentinelConnectionString);
         var lease = await locks.Mutex("secured").AcquireAsync(LongWait);
+
+        // Wait for both replicas, so that the failover doesn't lose the writes so far.
         await redis.Primary.CliAsync("WAIT", "2", "30000");
 
         await redis.FailoverAsync();
@@ -62,8 +66,8 @@ public sealed class SentinelDiscoveryTests(RedisWithSentinelsFixture fixture) : 
             ConnectionString = connectionString,
             OperationDeadline = TimeSpan.FromSeconds(4),
         });
-        var failure = await Should.ThrowAsync<LockUnavailableException>(async () => await locks.Mutex("unreachable").TryAcquireAsync());
-        return failure.Message;
+        var exception = await Should.ThrowAsync<LockUnavailableException>(async () => await locks.Mutex("unreachable").TryAcquireAsync());
+        return exception.Message;
     }
 }
 

@@ -14,6 +14,8 @@ public sealed class SentinelFailoverTests
         await using var redis = await RedisWithSentinels.StartAsync();
         await using var locks = Topology.Open(redis.SentinelConnectionString);
         var lease = await locks.Mutex("held", OutlivesTheFailover).AcquireAsync(LongWait);
+
+        // Wait for both replicas, so that the failover doesn't lose the writes so far.
         await redis.Primary.CliAsync("WAIT", "2", "30000");
 
         await redis.FailoverAsync();
@@ -33,6 +35,8 @@ public sealed class SentinelFailoverTests
         var lease = await locks.Mutex("awaited", OutlivesTheFailover).AcquireAsync(LongWait);
         var waiting = SeparateAsyncFlow.RunAsync(() => other.Mutex("awaited").AcquireAsync(LongWait).AsTask());
         await Eventually.BecomesTrueAsync(async () => (await locks.Administration.FindAsync("awaited"))?.Waiters == 1, "the other caller is waiting");
+
+        // Wait for both replicas, so that the failover doesn't lose the writes so far.
         await redis.Primary.CliAsync("WAIT", "2", "30000");
 
         await redis.FailoverAsync();
@@ -72,6 +76,8 @@ public sealed class SentinelFailoverTests
         await using var other = Topology.Open(redis.SentinelConnectionString);
         await using var session = await locks.OpenSessionAsync(OutlivesTheFailover.Ttl!.Value);
         var replicated = await session.Mutex("kept").AcquireAsync(LongWait);
+
+        // Wait for both replicas, so that the failover doesn't lose the writes so far.
         await redis.Primary.CliAsync("WAIT", "2", "30000");
         ILockLease unreplicated = null!;
 
@@ -93,13 +99,15 @@ public sealed class SentinelFailoverTests
         await using var redis = await RedisWithSentinels.StartAsync();
         await using var locks = Topology.Open(redis.SentinelConnectionString);
         var lease = await locks.Mutex("held", OutlivesTheFailover).AcquireAsync(LongWait);
+
+        // Wait for both replicas, so that the failover doesn't lose the writes so far.
         await redis.Primary.CliAsync("WAIT", "2", "30000");
-        var previous = redis.Primary;
+        var previousPrimary = redis.Primary;
 
         await redis.SwitchOverAsync();
         await using var next = await SeparateAsyncFlow.RunAsync(() => AcquireOnPrimaryAsync(locks, redis.Primary));
 
-        (await previous.CliAsync("EXISTS", $"locks:{{{next.Name}}}")).Number.ShouldBe(0);
+        (await previousPrimary.CliAsync("EXISTS", $"locks:{{{next.Name}}}")).Number.ShouldBe(0);
         lease.ThrowIfLost();
         (await lease.ReleaseAsync()).ShouldBeTrue();
     }

@@ -17,22 +17,22 @@ internal sealed class CorruptedCounter : CampaignFault
     {
         var length = RandomDuration(random, 100, 600);
         var keys = await environment.Servers.GetKeysAsync();
-        var counters = keys.Where(key => key.StartsWith("locks:token", StringComparison.Ordinal)).ToList();
+        var counterKeys = keys.Where(key => key.StartsWith("locks:token", StringComparison.Ordinal)).ToList();
         if (_isGarbage)
         {
-            foreach (var counter in counters)
+            foreach (var counterKey in counterKeys)
             {
-                var primary = await environment.Servers.GetPrimaryAsync(counter);
-                await primary.CliAsync("SET", counter, "not a number");
+                var primary = await environment.Servers.GetPrimaryAsync(counterKey);
+                await primary.CliAsync("SET", counterKey, "not a number");
             }
 
             await Task.Delay(length);
         }
 
-        foreach (var counter in counters)
+        foreach (var counterKey in counterKeys)
         {
-            var primary = await environment.Servers.GetPrimaryAsync(counter);
-            await primary.CliAsync("DEL", counter);
+            var primary = await environment.Servers.GetPrimaryAsync(counterKey);
+            await primary.CliAsync("DEL", counterKey);
         }
 
         return "redis";

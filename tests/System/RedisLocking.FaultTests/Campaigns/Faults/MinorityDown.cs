@@ -19,8 +19,8 @@ internal sealed class MinorityDown : CampaignFault
         var servers = environment.Servers.All.ToArray();
         random.Shuffle(servers);
         var minoritySize = (servers.Length - 1) / 2;
-        servers = servers[..minoritySize];
-        foreach (var server in servers)
+        var minority = servers[..minoritySize];
+        foreach (var server in minority)
         {
             if (_killsServers)
                 await server.KillAsync();
@@ -29,7 +29,7 @@ internal sealed class MinorityDown : CampaignFault
         }
 
         await Task.Delay(length);
-        foreach (var server in servers)
+        foreach (var server in minority)
         {
             if (_killsServers)
                 await server.RestartAsync();
@@ -37,6 +37,6 @@ internal sealed class MinorityDown : CampaignFault
                 server.Resume();
         }
 
-        return string.Join(", ", servers.Select(server => server.Endpoint));
+        return string.Join(", ", minority.Select(server => server.Endpoint));
     }
 }

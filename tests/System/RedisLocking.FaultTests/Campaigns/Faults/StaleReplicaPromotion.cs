@@ -23,9 +23,11 @@ internal sealed class StaleReplicaPromotion(string name, GuardedPair pair, Func<
 
     public override async Task<string> InjectAsync(CampaignEnvironment environment, Random random)
     {
-        var first = random.Next(environment.Workers.Count);
-        var holder = environment.Workers[first];
-        var waiter = environment.Workers[(first + 1) % environment.Workers.Count];
+        var holderIndex = random.Next(environment.Workers.Count);
+        var holder = environment.Workers[holderIndex];
+        var waiter = environment.Workers[(holderIndex + 1) % environment.Workers.Count];
+
+        // The "stay" command makes the worker keep its leases, and "heal" below restores its normal behavior.
         await holder.SendAsync("stay");
         await pair.CutReplicaOffAsync();
         await holder.SendAsync($"keep {UnreplicatedLock} session");
