@@ -16,7 +16,7 @@ namespace RedisLocking;
 /// </para>
 /// <para>
 /// A process reports its oldest waits, up to about 10,000 held locks. With thousands of long waits, detection slows down to limit its traffic to
-/// about 8 MB per second. A wait shorter than <c>SearchAfter</c> causes no traffic.
+/// about 8 MB per second. A wait shorter than <c>SearchAfter</c> causes no traffic, unless its caller holds a lock that a victim has just released.
 /// </para>
 /// <para>
 /// Tracking allocates about 100 bytes per request, unless <c>Detect</c>, <c>Recursion</c>, <c>OutOfOrder</c>, and <c>DevelopmentHelp</c> are all

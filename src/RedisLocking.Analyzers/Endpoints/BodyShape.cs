@@ -84,7 +84,8 @@ internal static class BodyShape
         }
     }
 
-    // Returns null if the member isn't serialized. EqualityContract is a property that the compiler generates for records.
+    // Returns the type of an instance property or a public instance field, or null for any other member. A property's accessibility and [JsonIgnore]
+    // aren't checked. EqualityContract is a property that the compiler generates for records.
     private static ITypeSymbol? FindSerializedType(ISymbol member) => member switch
     {
         IPropertySymbol { IsStatic: false, IsIndexer: false, Name: not "EqualityContract" } property => property.Type,

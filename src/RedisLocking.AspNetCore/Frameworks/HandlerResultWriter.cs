@@ -13,7 +13,10 @@ internal sealed class HandlerResultWriter(Type returnType, IServiceProvider serv
     private readonly Type _declaredType = UnwrapTask(returnType);
     private readonly JsonSerializerOptions _json = services.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions;
 
-    /// <summary>Returns false if ASP.NET Core should write the value, because neither the declared type nor ambient state affects the response.</summary>
+    /// <summary>Executes an <see cref="IResult"/>, or writes another value as JSON.</summary>
+    /// <returns>
+    /// False if nothing was written and ASP.NET Core must write the value. That applies to null, a string, a task, and a value without a JSON contract.
+    /// </returns>
     public async ValueTask<bool> TryWriteAsync(HttpContext context, object? value)
     {
         switch (value)

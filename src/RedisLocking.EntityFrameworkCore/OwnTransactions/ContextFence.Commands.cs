@@ -189,7 +189,7 @@ internal sealed partial class ContextFence
 
     private SqlEffect GetEffect(DbCommand command, CommandFacts facts) => facts.Source switch
     {
-        // These commands aren't part of the request's work, so they get the effect that the fence ignores.
+        // These commands aren't part of the request's work, so they're treated as settings, for which no token is recorded or checked.
         CommandSource.Migrations or CommandSource.Scaffolding or CommandSource.ValueGenerator => SqlEffect.Setting,
         CommandSource.SaveChanges or CommandSource.ExecuteUpdate or CommandSource.ExecuteDelete => SqlEffect.Write,
         CommandSource.LinqQuery when !facts.HasRawSql => SqlEffect.Read,

@@ -28,6 +28,7 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// <para>
 /// <see cref="CommandRules"/> selects the steps for each command. <see cref="FenceChecker"/> skips a step if the database is read-only, or if the fence table
 /// is missing and EF Core hasn't generated a write. If a write can't get a transaction, its token is only checked beforehand, and a warning is logged.
+/// A newer token doesn't reject a query after the handler has committed, or a command that has outlived its request.
 /// </para>
 /// </remarks>
 /// <param name="connection">The connection of the context.</param>

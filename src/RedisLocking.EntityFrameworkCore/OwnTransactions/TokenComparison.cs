@@ -184,8 +184,8 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
     }
 
     /// <summary>
-    /// Determines whether a lease that must be recorded again has already read. Its token was then rolled back or is in another fence table, so a previous
-    /// holder might have committed since that read.
+    /// Determines whether the handler might have read data that its fencing token didn't protect. If a token that was already recorded must be recorded
+    /// again, it was rolled back or is in another fence table, so a previous holder might have committed since the read.
     /// </summary>
     private bool HasReadWithoutToken(HeldLock held)
     {

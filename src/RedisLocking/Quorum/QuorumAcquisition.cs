@@ -15,10 +15,13 @@ namespace RedisLocking.Quorum;
 /// </item>
 /// <item>When a majority has stored the token, the lock is acquired.</item>
 /// </list>
-/// <para>If an acquisition fails, the lock is released on all servers that granted it, including servers that grant it later.</para>
 /// <para>
-/// Tokens always increase, because a write-back succeeds only on a server that has the lease and whose last token is smaller (see
-/// <c>writeback.lua</c>). Each lease ID requests only one vote from each server, so a delayed packet can't acquire the lock again.
+/// If an acquisition fails, the lock is released on all servers that granted it, including servers that grant it later. A failed extension releases
+/// nothing, because the lease might still have a holder.
+/// </para>
+/// <para>
+/// Tokens always increase, because a write-back is sent only to a server whose vote reported a smaller token, and succeeds only if that server still
+/// has the lease (see <c>writeback.lua</c>). Each lease ID requests only one vote from each server, so a delayed packet can't acquire the lock again.
 /// </para>
 /// <para>
 /// Each reply causes a state transition, which runs under the gate and returns the requests that follow from it, or null if there are none.

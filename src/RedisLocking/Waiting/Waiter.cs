@@ -86,8 +86,8 @@ internal abstract partial class Waiter : IScheduled
     public virtual RedisLease[] GetAcquired_NeedsGate() => [];
 
     /// <summary>
-    /// Returns whether the waiter is currently in the specified queue. The order of the two checks matters: if the waiter is queued but not in this
-    /// queue, it has since joined another one.
+    /// Returns whether the waiter is currently in the specified queue. The flag must be read first, because a waiter is assigned to its next queue
+    /// before it's marked as queued. In the opposite order, this method could combine the previous queue with the flag that the next queue has set.
     /// </summary>
     public bool IsIn_NeedsGate(ILocalQueue queue) => _isQueued && _queue == queue;
 
@@ -100,8 +100,8 @@ internal abstract partial class Waiter : IScheduled
     }
 
     /// <summary>
-    /// Starts the timeout and registers for cancellation. Called in the caller's async flow after the waiter has joined its first queue, so the wait
-    /// can complete at any time.
+    /// Starts the timeout and registers for cancellation. Called in the caller's async flow. The waiter is normally in its first queue by then, so
+    /// another thread can complete the wait at any time.
     /// </summary>
     public void Arm(TimeSpan startedAt)
     {

@@ -19,19 +19,19 @@ internal enum StoreReply : byte
 /// <param name="StoreReply">The result of the attempt to store the response.</param>
 internal readonly record struct RunOutcome(StoredResponse? Response, StoreReply StoreReply)
 {
-    /// <inheritdoc cref="RunLifetime.IsLost"/>
+    /// <summary>Gets a value indicating whether the request's lock was lost.</summary>
     public required bool IsLost { get; init; }
 
-    /// <inheritdoc cref="RunLifetime.IsAborted"/>
+    /// <summary>Gets a value indicating whether the application aborted the request.</summary>
     public required bool IsAborted { get; init; }
 
-    /// <inheritdoc cref="RunLifetime.IsStopped"/>
+    /// <summary>Gets a value indicating whether <see cref="RunLifetime"/>, rather than inner middleware, canceled the endpoint.</summary>
     public required bool IsStopped { get; init; }
 
-    /// <inheritdoc cref="CapturedResponse.IsForwarded"/>
+    /// <summary>Gets a value indicating whether part of the response has been forwarded to the client.</summary>
     public required bool IsForwarded { get; init; }
 
-    /// <inheritdoc cref="IdempotencyMiddleware.IsInnermost"/>
+    /// <summary>Gets a value indicating whether the idempotency middleware directly wraps the endpoint.</summary>
     public required bool IsInnermost { get; init; }
 
     /// <summary>Gets a value indicating whether a fenced message committed during the request.</summary>
