@@ -213,10 +213,10 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
     internal bool SpreadsHoldOff { get; init; } = true;
 
     /// <summary>
-    /// Lets an unused server grant locks immediately, even though <see cref="RedisLockOptions.RestartHoldOff"/> is set. Without
-    /// that option, this method does nothing. Call it only before the server is first used: if a server has lost its data, other
-    /// processes might still hold locks that it no longer has. Subsequent calls have no effect, and multiple processes can call it.
-    /// In a Cluster, it makes one call for each of the 16,384 hash slots.
+    /// Lets an unused server grant locks immediately, even though <see cref="RedisLockOptions.RestartHoldOff"/> is set. Without that option, this
+    /// method does nothing. Call it only before the server is first used: it also skips the hold-off of a server that has lost its data, although
+    /// other processes might still hold locks that the server no longer has. It has no effect on a server that already grants locks, so multiple
+    /// processes can call it. In a Cluster, it makes one call for each of the 16,384 hash slots.
     /// </summary>
     /// <exception cref="LockUnavailableException">The server didn't respond.</exception>
     public async Task InitializeAsync(CancellationToken cancellationToken = default)

@@ -23,8 +23,8 @@ namespace RedisLocking;
 /// throw <see cref="NotSupportedException"/>, because they need a single Redis server that maintains the queue order.
 /// </para>
 /// <para>
-/// A server that is new or has lost its data doesn't vote until <see cref="RedisLockOptions.RestartHoldOff"/> has elapsed. No lock can be held before
-/// the first use, so you can call <see cref="InitializeAsync"/> to skip this delay.
+/// A server that is new, was restarted or has lost its data doesn't vote until <see cref="RedisLockOptions.RestartHoldOff"/> has elapsed.
+/// No lock can be held before the first use, so you can call <see cref="InitializeAsync"/> to skip this delay.
 /// </para>
 /// </remarks>
 public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, IHasConnections, IAsyncDisposable, IDisposable
@@ -105,8 +105,9 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
     IEnumerable<ScriptRunner> IHasConnections.Runners => _servers.Select(server => server.Runner);
 
     /// <summary>
-    /// Lets unused servers vote immediately. Call this method only before the servers are first used: if a server has lost its data, its previous
-    /// votes might still be valid. Subsequent calls have no effect, and multiple processes can call it.
+    /// Lets unused servers vote immediately. Call this method only before the servers are first used: it can also admit a server that has lost its
+    /// data, although that server's previous votes might still be valid. It has no effect on a server that already votes, so multiple processes can
+    /// call it.
     /// </summary>
     /// <exception cref="LockUnavailableException">A server didn't respond.</exception>
     public async Task InitializeAsync(CancellationToken cancellationToken = default)

@@ -5,7 +5,10 @@ namespace RedisLocking.Contention;
 /// <summary>Represents the reply of <c>extend.lua</c>. The default value indicates that Redis no longer has the lease.</summary>
 /// <param name="Token">The first of the newly reserved fencing tokens.</param>
 /// <param name="Count">The number of reserved tokens, which can be fewer than requested.</param>
-/// <param name="OthersWait">Whether another process is waiting for the lock.</param>
+/// <param name="OthersWait">
+/// Whether another process is waiting for the lock. For a semaphore or a reader-writer lock, it's also true if the queue is too long to check, or
+/// if a different number of permits applies or is requested.
+/// </param>
 internal readonly record struct ExtendReply(long Token, int Count, bool OthersWait)
 {
     public bool IsHeld => Token != 0;

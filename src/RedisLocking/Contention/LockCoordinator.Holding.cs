@@ -108,7 +108,10 @@ internal partial class LockCoordinator : ILockEntryOwner
         return releaseResult;
     }
 
-    /// <summary>Called when the release has completed, or when it has failed and the ID is being swept.</summary>
+    /// <summary>
+    /// Called when the release has completed or failed, or continues in the background, or when another lease has replaced the entry. Subsequent
+    /// calls have no effect.
+    /// </summary>
     public void OnReleased(LockEntry entry) => EndTurn(entry);
 
     /// <summary>Ensures that the entry's ID is removed from Redis when it's unknown whether the release ran.</summary>

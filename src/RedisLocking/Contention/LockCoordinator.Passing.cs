@@ -46,8 +46,8 @@ internal partial class LockCoordinator
     private bool IsReadyToPass_NeedsGate(LockEntry entry) => _turn.IsReleaseConfirmed && entry.Tokens.Remaining > 0;
 
     /// <summary>
-    /// Returns whether the entry can pass to the next local waiter. That waiter must have the same lease settings. If another process is
-    /// waiting, the budget or the turn must still be running.
+    /// Returns whether the entry can pass to the next local waiter. Passing must be enabled, the entry must be valid and not pinned, and that waiter
+    /// must have the same lease settings. If another process is waiting, the budget or the turn must still be running.
     /// </summary>
     private bool CanPass_NeedsGate(LockEntry entry, TimeSpan now)
     {

@@ -87,7 +87,7 @@ internal partial class LockCoordinator
         if (!failure.IsPermanent)
             return FailAttempt_NeedsGate(failure);
 
-        // Too few replicas have the lock, so no caller can use it.
+        // Too few replicas are known to have the lock, and waiting wouldn't help, so no caller can use it.
         var release = ReleaseUnused_NeedsGate(entry);
         return FailWaiters_NeedsGate(failure, release);
     }

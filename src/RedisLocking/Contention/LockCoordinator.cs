@@ -170,7 +170,8 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
             firstAttempt.Send(this);
     }
 
-    // Opening the connection can take longer than a short TTL, so the lease is measured from the time at which the call is actually sent.
+    // Opening the connection can take longer than a short TTL, so the lease is measured from the time at which the call is actually sent. Only an
+    // unshared coordinator also joins the queue with this call (see SendJoin), so only its queue entry needs that time.
     public override void OnSending(TimeSpan now)
     {
         _sentAt = now;

@@ -46,7 +46,10 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     /// </summary>
     public virtual int MaxQueueEntries => Permits;
 
-    /// <summary>Gets whether two leases on the same lock can exclude each other. If so, a holder must not wait for that lock again.</summary>
+    /// <summary>
+    /// Gets whether a holder can block its own request for the same lock, and so must not wait for that lock again. False only for a semaphore,
+    /// regardless of its number of permits.
+    /// </summary>
     public virtual bool ExcludesItself => true;
 
     /// <summary>Gets whether a holder can hold the lock concurrently with others, which is true for readers and semaphores.</summary>
@@ -82,10 +85,13 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     /// <summary>Gets the component that waits for replicas to acknowledge an acquisition, or null if acknowledgments aren't required.</summary>
     public ReplicaAcks? Acks => services.Acks;
 
-    /// <summary>Gets how long a lock can pass between waiters in this process while other processes are waiting.</summary>
+    /// <summary>
+    /// Gets how long a lock can pass between waiters in this process without another reply from Redis (see <see cref="Turn"/>). Zero disables
+    /// passing.
+    /// </summary>
     public TimeSpan LocalPassBudget => services.LocalPassBudget;
 
-    /// <inheritdoc cref="RedisLockOptions.MaxTurn"/>
+    /// <summary>Gets the maximum length of a <see cref="Turn"/>, which is <see cref="RedisLockOptions.MaxTurn"/> with its default applied.</summary>
     public TimeSpan MaxTurn => services.MaxTurn;
 
     /// <summary>

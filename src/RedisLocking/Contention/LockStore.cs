@@ -66,6 +66,8 @@ internal sealed class LockStore : ILockStore
 
     public bool WasConnected => _runner.Connection.WasConnected;
 
+    // If the client has to read the server's identity, it must do so again after the script, so an acquisition whose reply was lost can't be
+    // verified.
     public bool CanRecoverLostReplies => !_runner.Identity.IsReadByClient;
 
     /// <summary>Gets the prefix of all wake channel names.</summary>

@@ -9,7 +9,7 @@ namespace RedisLocking.Contention;
 /// <summary>
 /// Tracks the locks that callers in this process hold, wait for or request. For a mutex, one coordinator represents all callers in the process, so a
 /// new caller can fail or start waiting without a call to Redis. The waiters for a semaphore or a reader-writer lock share a
-/// <see cref="PermitQueue"/>.
+/// <see cref="PermitQueue"/>, unless local passing is disabled.
 /// </summary>
 internal sealed partial class LockTable
 {
@@ -99,8 +99,8 @@ internal sealed partial class LockTable
     }
 
     /// <summary>
-    /// Adds a waiter if this process already holds or waits for the lock. Returns false if it doesn't, or if the name is in use for
-    /// a different lock type.
+    /// Adds a waiter if this process already has a shared coordinator or a permit queue for the lock. Returns false if it has neither, or if the name
+    /// is in use for a different lock type. A permit that is held without other local waiters has no queue.
     /// </summary>
     public bool TryJoin(RedisLock redisLock, Waiter waiter)
     {

@@ -87,7 +87,10 @@ internal sealed class PermitCoordinator : LockCoordinator
     /// </summary>
     public bool NeedsConfirmationAt(TimeSpan now) => IsIdle || now - _leaseStartedAt < LockKind.LocalPassBudget;
 
-    /// <inheritdoc cref="Turn.NeedsReplyAt"/>
+    /// <summary>
+    /// Returns whether a request should be sent concurrently with the lease that starts now, because a later request would delay the next caller.
+    /// Always false for a reader, whose entry never passes to another waiter.
+    /// </summary>
     public bool NeedsReplyAt(TimeSpan now) => !LockKind.IsReader && Turn.NeedsReplyAt(now);
 
     public Step Start_NeedsGate(bool inFront) => JoinQueue_NeedsGate(inFront);

@@ -15,7 +15,10 @@ internal sealed class LeaseEndCallbacks
 
     /// <summary>Registers a callback that is invoked once when the lease is released or lost, or immediately if that has already happened.</summary>
     /// <param name="lease">The lease.</param>
-    /// <param name="callback">Receives the lease and whether it was lost. A callback that is registered twice is invoked only once.</param>
+    /// <param name="callback">
+    /// Receives the lease and whether it was lost. If the lease is no longer valid when the callback is registered, it's reported as lost even if it
+    /// was released. A callback that is registered twice is invoked only once.
+    /// </param>
     public void Register(RedisLease lease, Action<RedisLease, bool> callback)
     {
         _hasEverRegistered = true;

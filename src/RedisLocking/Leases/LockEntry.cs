@@ -24,7 +24,7 @@ namespace RedisLocking.Leases;
 /// <item>Released or replaced (<see cref="TryEnd"/>, <see cref="Supersede"/>). The entry is no longer renewed.</item>
 /// <item>
 /// Lost (<see cref="TryMarkLost"/>), because the deadline passed, Redis no longer has the entry, the maximum hold time was reached, its session is
-/// over, or the provider was disposed.
+/// over, or the provider was disposed, or for another <see cref="LossCause"/>, such as a forced release.
 /// </item>
 /// </list>
 /// <para>
@@ -103,7 +103,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
         }
     }
 
-    /// <summary>Gets whether the entry was released or lost, or its deadline has passed.</summary>
+    /// <summary>Gets whether the entry was released or lost, its deadline has passed, or its session is over.</summary>
     public bool IsOver => HasEnded || IsOverAt(Host.Clock.Now);
 
     /// <summary>Gets the lock entry of the session that this entry belongs to, or null if it isn't in a session.</summary>
@@ -192,7 +192,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
 
     private bool WasEndedByShutdown => LossCause.FromNumber(_lossCauseNumber) == LossCause.Shutdown;
 
-    /// <inheritdoc cref="IsOver"/>
+    /// <summary>Returns whether the entry was released or lost, its session is over, or its deadline has passed at <paramref name="now"/>.</summary>
     public bool IsOverAt(TimeSpan now) => HasEnded || Session is { HasEnded: true } || now >= ExpiresAt;
 
     /// <summary>Returns whether less than half of the TTL remains, which happens if a renewal is overdue or the maximum hold time is near.</summary>

@@ -9,7 +9,7 @@ public static class RedisLeaseExtensions
 {
     /// <summary>
     /// Makes a Redis transaction conditional on the lease, so that it's executed only if the lease still holds the lock. Otherwise,
-    /// <c>ExecuteAsync</c> returns false and nothing is changed. This method takes one round trip, which also renews the lease.
+    /// <c>ExecuteAsync</c> returns false and nothing is changed. This method takes one round trip per lock, which also renews its lease.
     /// </summary>
     /// <param name="lease">A lease from a <see cref="RedisLockProvider"/>. If it covers multiple locks, the transaction depends on all of them.</param>
     /// <param name="transaction">
@@ -25,7 +25,8 @@ public static class RedisLeaseExtensions
     /// <exception cref="LockLostException">The lease was lost or released.</exception>
     /// <exception cref="LockUnavailableException">Redis didn't respond within the operation deadline.</exception>
     /// <exception cref="ArgumentException">
-    /// The lease is a read lock or a semaphore permit, the lease isn't stored in Redis, or the transaction uses a different logical database.
+    /// The lease is a read lock or a semaphore permit, the lease is from a quorum or isn't stored in Redis, or the transaction uses a different
+    /// logical database.
     /// </exception>
     public static Task GuardAsync(this ILockLease lease, ITransaction transaction)
     {

@@ -27,8 +27,8 @@ internal sealed class MultiLockAcquirer(
     public LockTable Table => table;
 
     /// <summary>
-    /// Acquires all of the locks or none of them. Returns null if a single call can't decide, because the locks are in different hash slots or
-    /// because this process is already requesting one of them.
+    /// Acquires all of the locks or none of them. Returns null if a single call can't decide, because the locks aren't known to be in the same hash
+    /// slot or because this process already has a shared coordinator for one of them that doesn't know it to be held.
     /// </summary>
     public async ValueTask<MultiLockAttempt?> AcquireAllAsync(IReadOnlyList<RedisLock> locks)
     {
@@ -77,7 +77,7 @@ internal sealed class MultiLockAcquirer(
         if (conflictAttempt is not null)
             return conflictAttempt;
 
-        // Each coordinator has received a grant or a failure, and its caller's task reports the outcome.
+        // Either all coordinators have received a grant, or at least one has received a failure. Their callers' tasks report the outcome.
         var leases = await GetLeasesAsync(participants).ConfigureAwait(false);
         return MultiLockAttempt.Acquired(leases);
     }
@@ -159,8 +159,8 @@ internal sealed class MultiLockAcquirer(
     }
 
     /// <summary>
-    /// Returns the coordinators' leases. If the reply was lost, each coordinator has queried the outcome, and either all of them
-    /// hold their locks or none does.
+    /// Returns the coordinators' leases. If the reply was lost, each coordinator queries the outcome separately, so some can succeed while others
+    /// fail. In that case, this method releases the acquired locks and throws.
     /// </summary>
     private static async Task<ILockLease[]> GetLeasesAsync(List<Participant> participants)
     {

@@ -8,7 +8,8 @@ namespace RedisLocking.MultiLocks;
 /// <summary>Acquires multiple locks in Redis as a single lock: in one script call if possible, and otherwise one at a time.</summary>
 internal class RedisMultiLock(RedisLock[] locks, MultiLockAcquirer acquirer) : MultiLock(locks, acquirer.Time)
 {
-    // If metrics or traces are collected, each lock is acquired separately.
+    // If metrics or traces are collected, a caller that has to wait goes through each RedisLock, which records them. MultiLockWaiter would bypass
+    // that.
     private bool HasTelemetryListeners => locks[0].IsObserved;
 
     private bool HasPendingCleanup => Array.Exists(locks, static redisLock => !redisLock.PendingCleanup.IsCompleted);

@@ -14,7 +14,7 @@ internal class MutexKind(LockStore store, ContentionServices services, string id
     private const string Mark = "+";
 
     /// <summary>
-    /// Gets whether this is a plain mutex, whose detached IDs end with the fencing token. The value is false with
+    /// Gets whether the lock type has no ID suffix, so that its detached IDs end with the fencing token. The value is false with
     /// <see cref="RedisLockOptions.ReplicaAcks"/>, because waiting for replicas is a second step after the acquisition.
     /// </summary>
     public override bool CanAcquireDetached => Acks is null && DetachedSuffix.Length == 0;

@@ -5,8 +5,8 @@ using RedisLocking.Diagnostics;
 namespace RedisLocking.Permits;
 
 /// <summary>
-/// Represents the semaphore lock type. If providers specify different numbers of permits, the number of the newest provider applies to all of them,
-/// and the others log a warning once.
+/// Represents the semaphore lock type. If providers specify different numbers of permits, the number of the newest provider applies to all of them.
+/// Each provider that finds a different number in Redis logs a warning once.
 /// </summary>
 internal sealed class SemaphoreKind(int permits, PermitCountMismatchLog mismatchLog, LockStore store, ContentionServices services)
     : PermitKind(LockKinds.Semaphore, KindSuffix.ForSemaphore(permits), store, services)

@@ -28,7 +28,7 @@ internal sealed class FreedChannel(string channel, MonotonicClock clock, Random 
         connection.WhenOpened(multiplexer => _ = multiplexer.TrySubscribeAsync(_channel, (_, lockKey) => Notify(lockKey!)));
     }
 
-    // A server remembers a waiting process only for one handoff window, and each poll by another process resets that time. A waiter must therefore
+    // A server announces a release only if a waiting process has tried to acquire the lock within the last handoff window. A waiter must therefore
     // keep polling at the short interval, even while subscribed.
     public TimeSpan MaxPollInterval => WaitTimes.PollInterval;
 

@@ -125,7 +125,8 @@ internal sealed class QuorumStore : ILockStore
         return reply != 0;
     }
 
-    // Acquires the lock for a caller that doesn't wait. A split vote is retried, because one of the concurrent callers must succeed.
+    // Runs a coordinator's attempt, which doesn't register the process as waiting. A split vote is retried, up to MaxAttempts in total, because the
+    // lock is free and one of the concurrent callers should acquire it.
     private async Task AcquireAsync(BatchedCall call)
     {
         var mayBeFirstUse = _unusedServerAdmission.IsExpected;

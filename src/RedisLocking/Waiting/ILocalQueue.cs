@@ -25,7 +25,10 @@ internal interface ILocalQueue
     /// <summary>Cancels a wait. Does nothing if the waiter has moved to another queue.</summary>
     void Cancel(Waiter waiter, CancellationToken cancellation);
 
-    /// <summary>Called once, when a waiter has waited long enough for deadlock detection to start.</summary>
+    /// <summary>
+    /// Called at most once, when a waiter that might hold other locks has waited long enough for deadlock detection to start. A preferred victim is
+    /// reported immediately.
+    /// </summary>
     void OnLongWait(Waiter waiter, ExecutionContext flow);
 
     /// <summary>Describes the wait, or returns null unless the waiter is in this queue and is known to be blocked by other holders.</summary>

@@ -9,7 +9,8 @@ internal interface IWakeable
     LockKeys Keys { get; }
 
     /// <summary>
-    /// Handles a handoff message. Returns false if the object is no longer waiting. Runs on the client's reader thread, so it must return quickly.
+    /// Handles a handoff message. Returns false if the object neither waits nor holds the lock with that ID, in which case the lock must be released.
+    /// Runs on the client's reader thread, so it must return quickly.
     /// </summary>
     bool OnHandoffMessage(in HandoffMessage handoff);
 

@@ -18,7 +18,10 @@ internal abstract partial class Waiter
     // Indicates that the second detection step, which starts watching for a cycle that blocks this wait, still has to run.
     private bool _mustWatch;
 
-    /// <inheritdoc cref="Core.Locks.Deadlocks.RecentDeadlocks.MustYield"/>
+    /// <summary>
+    /// Gets whether this wait must be the victim if it forms a cycle, because its async flow holds a lock that a victim has just released for the
+    /// other callers in its cycle (see <see cref="Core.Locks.Deadlocks.RecentDeadlocks.MustYield"/>).
+    /// </summary>
     public bool IsPreferredVictim { get; private set; }
 
     /// <summary>

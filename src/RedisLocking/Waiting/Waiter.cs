@@ -124,6 +124,7 @@ internal abstract partial class Waiter : IScheduled
     /// <summary>Handles a timeout or cancellation that occurred between queues. Called after the waiter has joined its next queue.</summary>
     public void CheckTimeoutAndCancellation()
     {
+        // Joining the queue must be visible before the flags are read. OnDue has the matching barrier (see the class remarks).
         Interlocked.MemoryBarrier();
         if (_hasTimedOut)
             Queue.TimeOut(this);
@@ -150,6 +151,8 @@ internal abstract partial class Waiter : IScheduled
         }
 
         BeforeTimeout?.Invoke();
+
+        // The flag must be visible before the queue is read. CheckTimeoutAndCancellation has the matching barrier.
         _hasTimedOut = true;
         Interlocked.MemoryBarrier();
         Queue.TimeOut(this);

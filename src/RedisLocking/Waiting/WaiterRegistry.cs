@@ -62,7 +62,10 @@ internal abstract class WaiterRegistry : IWakeChannel
         return waiting.OnHandoffMessage(handoff);
     }
 
-    /// <summary>Notifies a waiter that its lock was handed to another waiter, whose handoff window might expire unused.</summary>
+    /// <summary>
+    /// Makes a waiter check its lock within one handoff window, because the lock might become free without another message. For example, it was
+    /// handed to another waiter, whose handoff window might expire unused.
+    /// </summary>
     protected void Alert(string leaseId)
     {
         if (_waiting.TryGetValue(leaseId, out var waiting))

@@ -14,7 +14,7 @@ internal sealed class WakeChannel : WaiterRegistry
 {
     // In addition to handoff messages, the scripts Waiting/places.lua and Waiting/alert.lua publish the following:
     //   "echo"                             A probe, which confirms that messages arrive.
-    //   "alert <lease ID>"                 The lock that this ID waits for was handed to another waiter.
+    //   "alert <lease ID>"                 The lock that this ID waits for might become free without a message, for example after a handoff to another waiter.
     //   "ends <milliseconds> <lease ID>"   The lock that this ID waits for might be free after that time, without a handoff.
     private const string ProbeMessage = "echo";
     private const string AlertMessage = "alert ";
