@@ -21,7 +21,10 @@ internal sealed class JobMetrics : IDisposable
             description: "The Unix time at which a cron job last completed on any instance, or 0 if it never has.");
     }
 
-    /// <summary>Sets the time of a job's last success. Null leaves a known time unchanged, because the store might have lost the record.</summary>
+    /// <summary>
+    /// Sets the time of a job's last success. Null leaves a known time unchanged, because the store might have lost the record. If no time is known, null
+    /// creates the series with the value 0.
+    /// </summary>
     public void RecordLastSuccess(LockName job, DateTimeOffset? lastSuccess)
     {
         var unixSeconds = lastSuccess?.ToUnixTimeSeconds() ?? _lastSuccess.GetValueOrDefault(job);

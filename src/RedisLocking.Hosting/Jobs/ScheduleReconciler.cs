@@ -66,7 +66,10 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
 
     private static DateTimeOffset Max(DateTimeOffset first, DateTimeOffset? second) => second > first ? second.Value : first;
 
-    /// <summary>Returns the time since which the recorded schedule applies. Without one, returns the last occurrence or the registration time.</summary>
+    /// <summary>
+    /// Returns the time since which the recorded schedule applies. If no schedule is recorded, returns the last started occurrence, or else the
+    /// registration time.
+    /// </summary>
     private static DateTimeOffset? GetRecordedStart(JobStatus status)
     {
         if (status.ScheduledSince is { } scheduledSince)
@@ -77,6 +80,7 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
 
     private Reconciliation ReconcileFirst(JobStatus status, DateTimeOffset instanceStart)
     {
+        // If no scheduler is recorded, use the one that started the last run. A starter without a schedule made a manual run, so it's ignored.
         var scheduledStarter = status.StartedBy is { Schedule: not null } starter ? starter : null;
         var previous = status.Scheduler ?? scheduledStarter;
         var result = FindUnknownRun(status) is { } unknownRun

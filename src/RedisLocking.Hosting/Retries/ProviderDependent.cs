@@ -40,6 +40,9 @@ internal sealed class ProviderDependent<T>(IServiceProvider services, object? ke
     /// <summary>Gets the job or election. If the application's connection factory throws, so does this property, and the next read tries again.</summary>
     public T Value => _value ??= create();
 
-    /// <summary>Throws at startup if the provider isn't registered or an option is invalid, but not if Redis is unavailable.</summary>
+    /// <summary>
+    /// Throws at startup if the provider isn't registered or an option is invalid, but not if Redis is unavailable. The check is skipped if creating the
+    /// provider might block or fail, for example in the application's connection factory, and during build-time document generation.
+    /// </summary>
     public void ValidateAtStartup() => ProviderCreation.RunIfReady(services, () => _ = Value, key);
 }

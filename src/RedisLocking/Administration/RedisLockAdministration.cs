@@ -232,6 +232,7 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         RedisKey[] scriptKeys = [.. locks.Select(keys => (RedisKey)keys.LockBytes), .. locks.Select(keys => keys.QueueBytes)];
         if (!isCluster)
             return scriptKeys;
+        // The script doesn't read the counter. Its key indicates that the server has hash slots (see is_stranded in Scripting/session.lua).
         return [.. scriptKeys, .. locks.Select(keys => runner.GetCounterKey(keys.Name, isCluster))];
     }
 

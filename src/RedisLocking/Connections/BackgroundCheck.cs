@@ -30,6 +30,7 @@ internal sealed class BackgroundCheck(Func<CancellationToken, Task> check) : IAs
 
     private async Task RunAsync()
     {
+        // Yield, because the caller holds the gate and must assign _running before this loop can clear it.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         while (TakeRequest())
             await check(_closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -23,7 +23,9 @@ internal sealed class ClientFactory(ConfigurationOptions options, ClientCredenti
 
     public bool CanCredentialsChange => credentials.CanChange;
 
-    /// <summary>Gets the reason why the last client couldn't be configured or authenticated, or null if it had no such problem.</summary>
+    /// <summary>
+    /// Gets the reason why the last client couldn't be configured or authenticated, or that its setup is still pending. Null if there is no such problem.
+    /// </summary>
     public string? FailureReason
     {
         get

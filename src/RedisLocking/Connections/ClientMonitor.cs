@@ -65,7 +65,7 @@ internal sealed class ClientMonitor : IAsyncDisposable
         _check = new BackgroundCheck(WatchAsync);
     }
 
-    /// <summary>Reports a problem with a connection or a call. Every failed call is reported here.</summary>
+    /// <summary>Reports a failed connection, or a call that found no primary or received no reply.</summary>
     public void RequestCheck() => _check.Request();
 
     /// <summary>

@@ -18,7 +18,10 @@ internal static class LoginFailure
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
     private const int MaxPolls = 10;
 
-    /// <summary>Describes the rejection. Returns null if the client is connected or failed for another reason.</summary>
+    /// <summary>
+    /// Describes a rejected login, a missing permission to connect, or a failed TLS handshake. Returns null if the client is connected or failed for
+    /// another reason.
+    /// </summary>
     public static async Task<string?> ExplainAsync(IConnectionMultiplexer client, ClientCredentials credentials, string? password)
     {
         for (var polls = 0; polls < MaxPolls && !client.IsConnected; polls++)

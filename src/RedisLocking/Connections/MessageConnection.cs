@@ -45,7 +45,10 @@ internal static class MessageConnection
         }
     }
 
-    /// <summary>Returns the client's connection string without its channel prefix, or null if it has no prefix or its settings are unknown.</summary>
+    /// <summary>
+    /// Returns the client's connection string without its channel prefix. Returns null if it has no prefix, or if its settings are unknown or can't be
+    /// parsed reliably.
+    /// </summary>
     private static string? FindSettingsWithoutPrefix(IConnectionMultiplexer client, ILogger logger)
     {
         if (string.IsNullOrEmpty(client.Configuration))

@@ -1,4 +1,7 @@
 namespace RedisLocking.Connections;
 
-/// <summary>The exception that is thrown if the Sentinels report no usable primary. No command was sent, and the next attempt might succeed.</summary>
+/// <summary>
+/// The exception that is thrown if the Sentinels are unreachable or report no usable primary, or if a key scan finds no node that has all keys of a hash
+/// slot. Nothing was changed, and the next attempt might succeed.
+/// </summary>
 internal sealed class NoPrimaryException(string message) : Exception(message);

@@ -14,7 +14,10 @@ internal sealed class PrimarySearch(MonotonicClock clock)
     private bool _isSearching;
     private TimeSpan _notBefore;
 
-    /// <summary>Starts a search, unless one is running or started very recently. Called for every call that finds no primary.</summary>
+    /// <summary>
+    /// Starts a search, unless one is running or started very recently, or the client is disconnected. Without Sentinels, this method is called for every
+    /// call that finds no primary.
+    /// </summary>
     public void Start(IConnectionMultiplexer multiplexer)
     {
         var wasSearching = Interlocked.Exchange(ref _isSearching, true);

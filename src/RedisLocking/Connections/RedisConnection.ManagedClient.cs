@@ -29,7 +29,8 @@ internal sealed partial class RedisConnection
     }
 
     /// <summary>
-    /// Gets the client for renewals and synchronous calls while the thread pool is blocked, or null for an application-managed client.
+    /// Gets the client that doesn't depend on the thread pool, or null for an application-managed client. It sends synchronous calls, and resends
+    /// renewals whose replies are delayed.
     /// </summary>
     public SpareClient? Spare { get; private init; }
 

@@ -92,7 +92,7 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
             _search.Start(multiplexer);
     }
 
-    /// <summary>Checks whether the client is stuck. Called when a call received no reply.</summary>
+    /// <summary>Checks whether the client is stuck. Called when a connection failed, or when a call received no reply or found no primary.</summary>
     public void OnNoReply()
     {
         Follower?.RequestCheck();
@@ -105,7 +105,9 @@ internal sealed partial class RedisConnection : IAsyncDisposable, IDisposable
     /// <summary>Registers a callback that runs when a client is opened or replaced.</summary>
     public void WhenOpened(Action<IConnectionMultiplexer> callback) => _openedCallbacks.Add(callback);
 
-    /// <summary>Registers a callback that runs when a connection is restored or the primary changes. The server might then be a different one.</summary>
+    /// <summary>
+    /// Registers a callback that runs when a connection is restored, or the client is reconfigured or replaced. The server might then be a different one.
+    /// </summary>
     public void WhenRestored(Action callback) => _restoredCallbacks.Add(callback);
 
     /// <summary>Registers a callback that runs when a connection is opened, restored, reconfigured or lost.</summary>

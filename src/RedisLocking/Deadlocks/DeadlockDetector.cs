@@ -56,7 +56,8 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
     public RecentDeadlocks Recent { get; } = new();
 
     /// <summary>
-    /// Gets the interval between reports. It's short enough that every other report is confirmed by the time a new wait is first checked.
+    /// Gets the interval between reports. It's short enough that the other providers have confirmed their reports by the time a new wait is first
+    /// checked.
     /// </summary>
     private TimeSpan RefreshInterval
     {

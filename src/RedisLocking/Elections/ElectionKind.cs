@@ -24,6 +24,7 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
 
     public override RedisLease CreateLease(LockEntry entry, FencingToken token, int pass)
     {
+        // Pinning prevents the entry from passing to another candidate in this process.
         entry.MarkPinned();
         return new RedisLeadership(this, entry, token);
     }

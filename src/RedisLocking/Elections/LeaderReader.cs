@@ -101,7 +101,8 @@ internal sealed class LeaderReader(ElectionKind kind, LockKeys keys, RedisConnec
         }
     }
 
-    // Create a separate exception for each observer, because throwing an exception modifies its stack trace.
+    // The factory lets each observer receive a separate exception, because throwing an exception modifies its stack trace. Only an unexpected exception
+    // is shared.
     private void FailObservers(ElectionObserver[] observers, Func<Exception> createFailure)
     {
         foreach (var observer in observers)

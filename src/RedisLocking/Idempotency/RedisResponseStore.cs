@@ -48,6 +48,8 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
     {
         ArgumentNullException.ThrowIfNull(answer);
         var keepFor = RecordFormat.ToMilliseconds(answer.KeepFor);
+        // A request can store a second response with the same fencing token. The writer ID and the call number let the script ignore a delayed copy of
+        // the previous call.
         var callNumber = Interlocked.Increment(ref _callCount);
         RedisValue[] arguments = [answer.Token.Value, answer.Request, keepFor, answer.Answer, _writerId, callNumber];
         var reply = await RunAsync(StoreScript, answer.Name, arguments, cancellationToken).ConfigureAwait(false);
@@ -56,8 +58,8 @@ internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, 
 
     private static RedisScript LoadAcquire(TimeSpan? holdOff) => RedisScript.LoadGranting(holdOff, "Idempotency/acquire.lua");
 
-    // The combined script acquires the mutex and starts the records in one call. It can't be used in a Cluster, where the records are in
-    // different hash slots.
+    // The combined script acquires the mutex and starts the records in one call. It can't be used in a Cluster, where the records are in different hash
+    // slots. It also requires a regular mutex of this provider without ShareHeld, because that option can return a lease that is already held.
     private bool CanUseCombinedScript(RedisLock mutex) => !mutex.SharesHeld && mutex.Kind == mutexes && runner.Connection.Cluster.IsKnownToBeStandalone;
 
     private RedisKey GetKey(LockName name) => runner.Keys.ForLock(name).Response;

@@ -9,7 +9,8 @@ namespace RedisLocking.Scripting;
 /// cost of the scripts themselves: network packets, and waking the threads and the server.
 /// </summary>
 /// <remarks>
-/// <para>No call is delayed by a timer. Whenever a call is added or a reply arrives, the queued calls are sent if any of the following is true:</para>
+/// <para>No call is delayed by a timer. Whenever a call is added or a reply arrives, the queued calls are sent if fewer than <c>maxInFlight</c>
+/// dispatches are in flight and any of the following is true:</para>
 /// <list type="bullet">
 /// <item>Very few calls are in flight.</item>
 /// <item>At least as many calls are queued as are in flight, so that Redis runs one group while this process prepares the next.</item>
@@ -20,7 +21,8 @@ namespace RedisLocking.Scripting;
 /// flushed after the thread pool has run the callers that resumed at the same time. In a Cluster, each call is sent immediately and separately,
 /// because a script can access only one hash slot.
 /// </para>
-/// <para>A call from a <see cref="BlockedThread"/> is never delayed, because previous replies and the flush might depend on a starved thread pool.</para>
+/// <para>A call that a <see cref="BlockedThread"/> waits for is never delayed, because previous replies and the flush might depend on a starved thread
+/// pool. This doesn't apply to background calls.</para>
 /// <para>The scheduler's gate also guards the <see cref="PendingCalls"/> of all of its queues.</para>
 /// </remarks>
 /// <param name="cluster">Indicates whether the server is a Cluster.</param>

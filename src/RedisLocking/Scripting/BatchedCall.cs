@@ -1,8 +1,9 @@
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Represents the part of a batched script call that concerns one lock. An instance can be sent again, but only after it has completed. Both
-/// callbacks run on the client's reader thread or on a timer, so they must return quickly and must not run user code.
+/// Represents the part of a batched script call that concerns one lock. An instance can be sent again, but only after it has completed.
+/// <see cref="OnReply"/> and <see cref="OnFailure"/> can run on any thread, including the client's reader thread and a timer thread, so they must return
+/// quickly and must not run user code.
 /// </summary>
 internal abstract class BatchedCall
 {

@@ -58,7 +58,9 @@ internal sealed class KeySpace(string prefix)
     /// </summary>
     public LockKeys ForSessionInSlot(LockName name) => new(this, name) { Lock = $"{prefix}:session:{{{name.Value}}}" };
 
-    /// <summary>Returns the keys of the lock that has the specified main key.</summary>
+    /// <summary>
+    /// Returns the keys of the lock that has the specified main key. Unlike <see cref="TryParseLockKey"/>, this method assumes that the key is valid.
+    /// </summary>
     public LockKeys FromKey(string lockKey) => new(this, Unescape(lockKey[NameOffset..^1]));
 
     /// <summary>
@@ -108,12 +110,12 @@ internal sealed class KeySpace(string prefix)
     }
 
     /// <summary>
-    /// Returns the key of the fencing token counter for a lock. A single server has one counter. A Cluster has one per hash slot,
-    /// so that it's on the same node as its locks.
+    /// Returns the key of the fencing token counter for a lock. A single server has one counter. A Cluster has one per hash slot, so that it's on the
+    /// same node as its locks. <c>ScriptRunner.GetCounterKey</c> also handles a server that requires equal hash tags.
     /// </summary>
     public RedisKey GetCounter(LockName name, bool isCluster) => isCluster ? GetSlotCounter(GetSlot(name), isCluster) : _counter;
 
-    /// <summary>Returns the key of the fencing token counter for a hash slot.</summary>
+    /// <summary>Returns the key of the fencing token counter for a hash slot, or the only counter if the server isn't a Cluster.</summary>
     public RedisKey GetSlotCounter(int slot, bool isCluster) => isCluster ? $"{prefix}:token:{{{HashSlot.GetTag(slot)}}}" : _counter;
 
     /// <summary>

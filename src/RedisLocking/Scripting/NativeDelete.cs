@@ -103,7 +103,8 @@ internal sealed class NativeDelete(KeySpace keys)
         }
         catch (Exception)
         {
-            // There's currently no primary. The connection change that provides one also triggers another probe.
+            // The error is transient, for example because there's no primary. The previous result is used until a connection change triggers another
+            // probe.
         }
 
         Volatile.Write(ref _isProbing, !canProbeAgain);

@@ -50,7 +50,10 @@ internal sealed class RedisScript
     /// <summary>Gets a value indicating whether the script releases a held lock.</summary>
     public bool IsRelease => Operation == "release";
 
-    /// <summary>Gets a value indicating whether the script removes a waiter from a queue.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the script removes an ID from both a lock and its queue. This includes the release of a lease with a minimum hold
+    /// time, which is a variant of that script.
+    /// </summary>
     public bool IsLeave => Operation == "leave";
 
     public string Text { get; }
@@ -67,8 +70,8 @@ internal sealed class RedisScript
     public RedisScript? Flagged { get; }
 
     /// <summary>
-    /// Gets a value indicating whether the script only deletes the lock if its value is exactly the lease ID, so that <see cref="NativeDelete"/> can
-    /// replace it in that case.
+    /// Gets a value indicating whether the script does nothing but delete the lock when the lock's value is exactly the lease ID. In that case,
+    /// <see cref="NativeDelete"/> can replace the script.
     /// </summary>
     public bool IsDeleteIfEqual { get; private init; }
 

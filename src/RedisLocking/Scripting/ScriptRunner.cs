@@ -6,8 +6,9 @@ using StackExchange.Redis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Runs a script on Redis at most once, within a deadline. A call that definitely didn't run is retried while there's time left, but a call that
-/// might have run is never retried. Every client exception is converted to a <see cref="StoreFailure"/>.
+/// Runs a script on Redis at most once, within a deadline. A call that definitely didn't run is retried while there's time left, but a call that might
+/// have run is never retried. Only the idempotent leave script can run twice, because it's also sent through the spare client. Every client exception is
+/// converted to a <see cref="StoreFailure"/>.
 /// </summary>
 internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace keys, MonotonicClock clock)
 {
@@ -200,7 +201,8 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         return CombineLeavesAsync(reply, copy);
     }
 
-    // Only the leave that runs first finds the waiter's ID, so the copy's reply is used if the original call didn't find it.
+    // A reply of 1 means that the ID held the lock. Only the leave that runs first can return it, so the copy's reply is used if the original call
+    // returned 0.
     private static async Task<RedisResult> CombineLeavesAsync(Task<RedisResult> call, Task<RedisResult> copy)
     {
         copy.IgnoreFailure();

@@ -7,7 +7,8 @@ using StackExchange.Redis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Classifies and describes failed calls. A script that returned an error has changed nothing, because all scripts read before they write.
+/// Classifies and describes failed calls. A script that returned an error is treated as not having run, because scripts perform their checks before they
+/// change a lock. It might still have made a change that is safe to repeat, such as starting a restart hold-off or removing a queue entry.
 /// </summary>
 internal static partial class ServerErrors
 {

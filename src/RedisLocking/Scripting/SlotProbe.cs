@@ -52,7 +52,8 @@ internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
     }
 
     /// <summary>
-    /// Probes again in the background if the server might have changed. A server that has gained hash slots reveals that by rejecting a call.
+    /// Probes again in the background if the server might have changed, but only if it was a Cluster or the client now recognizes one. Any other server
+    /// that has gained hash slots reveals that by rejecting a call.
     /// </summary>
     public void Refresh(IConnectionMultiplexer client)
     {

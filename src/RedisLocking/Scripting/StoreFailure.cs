@@ -30,8 +30,8 @@ internal sealed class StoreFailure : Exception
     public bool MayHaveRun { get; }
 
     /// <summary>
-    /// Creates the failure for a call with the keys of multiple locks when the server's layout has changed. The call can't be rebuilt, because a
-    /// Cluster needs a separate call for each lock.
+    /// Creates the failure for a call that was prepared before the server gained or lost its hash slots. The call isn't rebuilt, because it can contain
+    /// the keys of multiple locks, and a Cluster needs a separate call for each lock.
     /// </summary>
     public static StoreFailure CreateSlotsChanged() => new("the server has just gained or lost its hash slots", mayHaveRun: false, innerException: null);
 }

@@ -10,7 +10,8 @@ namespace RedisLocking.Settings;
 /// </summary>
 internal sealed class SectionReader
 {
-    // Shorter names, such as Host and Port, resemble each other by chance, so they aren't suggested for the keys of a shared section.
+    // Shorter names, such as Host and Port, resemble each other by chance, so they aren't suggested for the keys of a shared section. A shorter key also
+    // isn't treated as an abbreviation.
     private const int MinDistinctiveNameLength = 5;
 
     private readonly List<SettingProblem> _problems = [];
