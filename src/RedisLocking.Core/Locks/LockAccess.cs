@@ -24,7 +24,10 @@ internal readonly record struct LockAccess(LockMode Mode, int Permits, TimeSpan?
         return new LockAccess(mode, Permits: 1, MinHold: LeaseOptions.MaxTtl);
     }
 
-    /// <summary>Determines whether this access excludes every caller that the requested access would exclude.</summary>
+    /// <summary>
+    /// Determines whether this access excludes every caller that the requested access would exclude. A reader-writer lock and an exclusive lock never
+    /// substitute for each other.
+    /// </summary>
     public bool Excludes(LockAccess requested) => Mode switch
     {
         LockMode.Write => requested.Mode != LockMode.Exclusive,

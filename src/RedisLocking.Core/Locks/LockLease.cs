@@ -365,15 +365,15 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     protected abstract bool IsExpired();
 
     /// <summary>
-    /// Starts releasing the lock in the store, and completes <paramref name="completion"/> with whether the lease still held it. This method is
-    /// called once.
+    /// Starts releasing the lock in the store, and completes <paramref name="completion"/> with whether the lease still held it. This method is called at most
+    /// once, and never for a lease that was replaced or detached.
     /// </summary>
     protected abstract void BeginRelease(TaskCompletionSource<bool> completion);
 
     /// <summary>Lets the provider take over the release of a disposed lease. Returns true if it did, so that the holder need not wait.</summary>
     protected virtual bool TryContinueInBackground(Task<bool> release) => false;
 
-    /// <summary>Called once when the lease stops being held: before its release is sent, or after it was replaced, detached or lost.</summary>
+    /// <summary>Called once when the lease stops being held: before its release is sent, or after it was replaced, detached, closed or lost.</summary>
     protected abstract void OnEnded(bool lost);
 
     /// <summary>Marks the lease as lost and cancels <see cref="Lost"/>. Returns false if the lease was no longer held.</summary>

@@ -28,8 +28,8 @@ internal sealed class ProviderFeatures
     public TimeSpan MaxTtl { get; init; } = LeaseOptions.MaxTtl;
 
     /// <summary>
-    /// Gets a delegate that lets Redis servers without any RedisLocking data grant locks immediately, instead of after the restart hold-off.
-    /// It's used when migrating from another lock library. The value is null if they already do so, or if the application must opt in.
+    /// Gets a delegate that lets the Redis servers of a quorum grant locks without the restart hold-off, provided that none of them has been used for
+    /// RedisLocking. It's called when migrating from another lock library. The value is null for providers that don't use a quorum.
     /// </summary>
     public Action? ExpectUnusedServers { get; init; }
 

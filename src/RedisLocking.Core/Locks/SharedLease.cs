@@ -24,6 +24,7 @@ internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? onReturn = 
     /// </summary>
     public CancellationToken Lost => !_isBorrowedFromTransaction && owned is LockLease lockLease ? lockLease.Ended : owned.Lost;
 
+    /// <summary>Gets the shared lease as the only part, so that <c>Flatten</c> finds the provider's lease.</summary>
     public IReadOnlyList<ILockLease> Parts { get; } = [owned];
 
     /// <summary>Shares a lease that the flow runs under, or the one that has replaced it.</summary>

@@ -5,8 +5,8 @@ namespace RedisLocking.Core.Optimistic;
 /// <summary>Compares and classifies positions in a history.</summary>
 internal static class ChangePositions
 {
-    // A transaction has fewer than 10,000 changes. For compatibility with the second release of this library, this number and any larger
-    // one mean the end of the revision.
+    // A transaction has fewer than 10,000 changes. For compatibility with the second release of version 0.1.0, this number and any larger one mean the end of
+    // the revision.
     private const int AfterLastChange = 10_000;
 
     public static IComparer<ChangePosition> Order { get; } = Comparer<ChangePosition>.Create(Compare);

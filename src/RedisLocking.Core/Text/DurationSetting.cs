@@ -8,7 +8,10 @@ internal enum DurationFormat
     /// <summary>Not a duration.</summary>
     Invalid,
 
-    /// <summary>A number with a unit (<c>30s</c>), or hours, minutes, and seconds (<c>00:00:30</c>).</summary>
+    /// <summary>
+    /// A number with a unit (<c>30s</c>), hours, minutes, and seconds (<c>00:00:30</c>), a value with explicit days (<c>1.00:00:00</c>), or a value that is
+    /// zero or negative.
+    /// </summary>
     Unambiguous,
 
     /// <summary>A number without a unit (<c>600</c>), which .NET parses as days.</summary>

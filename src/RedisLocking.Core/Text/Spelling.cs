@@ -4,8 +4,8 @@ namespace RedisLocking.Core.Text;
 internal static class Spelling
 {
     /// <summary>
-    /// Returns the only name that differs just by case, or else the only name that differs by one or two letters, or null if there is no
-    /// match or more than one.
+    /// Returns the only name that differs just by case, or else the only name that differs by one or two letters, or null if there is no match or more than
+    /// one. Short names must match more closely.
     /// </summary>
     public static string? FindClosest(string written, IReadOnlyCollection<string> names)
     {

@@ -9,7 +9,7 @@ internal static class Acquisition
 {
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromMilliseconds(int.MaxValue);
 
-    /// <summary>Acquires the lock, or returns null if it's still held when the timeout elapses.</summary>
+    /// <summary>Acquires the lock, or returns null if it's still held when the timeout elapses, or if the wait is aborted to break a deadlock.</summary>
     /// <exception cref="DeadlockException">The async flow already holds the lock, so it would wait for itself.</exception>
     public static ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(
         IDistributedLock distributedLock, TimeProvider time, TimeSpan timeout, CancellationToken cancellationToken)
@@ -23,7 +23,7 @@ internal static class Acquisition
     /// <param name="time">The clock that measures the TTL of a handle that is never disposed.</param>
     /// <param name="timeout">The maximum time to wait, or null to wait indefinitely.</param>
     /// <param name="cancellationToken">A cancellation token that cancels the wait.</param>
-    /// <exception cref="DeadlockException">The async flow already holds the lock, so it would wait for itself.</exception>
+    /// <exception cref="DeadlockException">The async flow already holds the lock, or the wait was aborted to break a deadlock.</exception>
     public static ValueTask<IDistributedSynchronizationHandle> AcquireAsync(
         IDistributedLock distributedLock, TimeProvider time, TimeSpan? timeout, CancellationToken cancellationToken)
     {

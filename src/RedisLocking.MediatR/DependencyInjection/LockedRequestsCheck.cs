@@ -16,6 +16,8 @@ namespace RedisLocking.DependencyInjection;
 /// a host, the error is detected when the first such request is sent. Post-processors that run without the lock cause only a warning, because whether
 /// that's an error depends on what they do.
 /// </summary>
+/// <param name="services">The application's services.</param>
+/// <param name="configuration">The configuration on which <c>AddLocking</c> was called, or null to skip the check of the post-processors.</param>
 internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServiceConfiguration? configuration) : IHostedService
 {
     private ILogger? Logger => services.GetService<ILoggerFactory>()?.CreateLogger(RequestLog.Category);

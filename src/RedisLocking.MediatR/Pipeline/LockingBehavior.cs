@@ -54,7 +54,7 @@ public sealed class LockingBehavior<TRequest, TResponse> : IPipelineBehavior<TRe
     /// <exception cref="LockUnavailableException">The lock store is unavailable, and the policy doesn't allow proceeding without the lock.</exception>
     /// <exception cref="LockLostException">The lease was lost, and either the loss canceled the handler or the policy is to abort.</exception>
     /// <exception cref="LockTemplateValueException">A value in the request can't be used in a lock name.</exception>
-    /// <exception cref="LockHeldByFlowException">The async flow that sends the request already holds the lock.</exception>
+    /// <exception cref="LockHeldByFlowException">The async flow that sends the request already holds the lock, and the request can't share it.</exception>
     public Task<TResponse> Handle(TRequest request, RequestHandlerDelegate<TResponse> next, CancellationToken cancellationToken)
     {
         if (_locks is null)

@@ -43,7 +43,7 @@ public sealed class LockingStreamBehavior<TRequest, TResponse> : IStreamPipeline
     /// <exception cref="LockUnavailableException">The lock store is unavailable, and the policy doesn't allow proceeding without the lock.</exception>
     /// <exception cref="LockLostException">The lease was lost, and either the loss canceled the stream or the policy is to abort.</exception>
     /// <exception cref="LockTemplateValueException">A value in the request can't be used in a lock name.</exception>
-    /// <exception cref="LockHeldByFlowException">The async flow that reads the stream already holds the lock.</exception>
+    /// <exception cref="LockHeldByFlowException">The async flow that reads the stream already holds the lock, and the request can't share it.</exception>
     public IAsyncEnumerable<TResponse> Handle(TRequest request, StreamHandlerDelegate<TResponse> next, CancellationToken cancellationToken) =>
         _locks is null ? next() : StreamLockedAsync(_locks, request, next, cancellationToken);
 

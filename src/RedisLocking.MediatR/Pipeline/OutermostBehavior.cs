@@ -31,6 +31,8 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
     {
         var missingBehaviors = scope.GetRequiredService<MissingBehaviors>();
         var lockingBehavior = missingBehaviors.GetOrCreate<IPipelineBehavior<TRequest, TResponse>, LockingBehavior<TRequest, TResponse>>(scope);
+
+        // Null means that an inner behavior or the application acquires the lock. A fenced request still needs its failure observers.
         if (lockingBehavior is null && !IsFenced)
             return next(cancellationToken);
 
@@ -46,6 +48,8 @@ internal sealed class OutermostBehavior<TRequest, TResponse>(IServiceProvider sc
             .SkipWhile(behavior => behavior is not OutermostBehavior<TRequest, TResponse>)
             .Skip(1)
             .ToList();
+
+        // Either no behavior follows this one, or a decorator hides this one, so the rest of the pipeline is unknown.
         if (innerBehaviors.Count == 0)
         {
             var response = lockingBehavior is null ? next(cancellationToken) : lockingBehavior.Handle(request, next, cancellationToken);

@@ -18,7 +18,7 @@ internal static class RegisteredRequest
         Type type, LockPolicies policies, Func<Type, bool> isRegistered, Action<LockedMessage> validateSetup) =>
         IsHandledUnderLock(type, isRegistered) ? FindSettingsError(type, policies, validateSetup) : null;
 
-    /// <inheritdoc cref="LockedMessage.HasInvalidInner"/>
+    /// <summary>Determines whether the application handles requests of this type, and their <c>Inner</c> refers to a collection or a scalar value.</summary>
     public static bool HasInvalidInner(Type type, Func<Type, bool> isRegistered) =>
         IsHandledUnderLock(type, isRegistered) && LockedMessage.HasInvalidInner(type);
 

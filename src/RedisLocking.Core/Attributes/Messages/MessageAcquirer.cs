@@ -25,6 +25,8 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
         RequestNames names, OpenTransaction? transaction, ApplicationTransactions? applicationTransactions, CancellationToken cancellationToken)
     {
         var deferredLeases = transaction?.DeferredLeases;
+
+        // An application-managed transaction defers the release only of locks that have one holder at a time.
         if (deferredLeases is null && Policy.CanGuard())
             deferredLeases = applicationTransactions?.DeferredLeases;
 

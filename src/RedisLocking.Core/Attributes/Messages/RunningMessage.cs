@@ -63,6 +63,7 @@ internal sealed class RunningMessage : RunningRequest
     /// </summary>
     public IAsyncEnumerable<TItem> HandleAsync<TItem>(Func<IAsyncEnumerable<TItem>> work) => StreamAsync(EnumerateItemsAsync(work), _callerToken);
 
+    // With WhenLost.Abort, a successful request that isn't fenced still fails if its lease was lost, even if only the release reveals the loss.
     protected override async ValueTask ReleaseAsync(ILockLease? lease)
     {
         try

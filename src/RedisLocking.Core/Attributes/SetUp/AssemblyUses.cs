@@ -25,7 +25,7 @@ internal sealed class AssemblyUses
     /// <summary>Gets the driver methods and classes that the assembly references and that can open a database connection.</summary>
     public IReadOnlyList<string> ConnectionApis { get; }
 
-    /// <summary>Gets the cached result for an assembly. Returns null under Native AOT, which doesn't retain this metadata.</summary>
+    /// <summary>Gets the cached result for an assembly. Returns null if its metadata isn't available, as for a dynamic assembly or under Native AOT.</summary>
     public static unsafe AssemblyUses? Get(Assembly assembly)
     {
         if (!RuntimeFeature.IsDynamicCodeSupported)
@@ -38,8 +38,8 @@ internal sealed class AssemblyUses
     public bool References(string type) => _referencedTypes.ContainsValue(type);
 
     /// <summary>
-    /// Determines whether the assembly reads a property of the type, or uses it as a type argument, as in <c>GetMetadata&lt;T&gt;()</c>. Applying an
-    /// attribute does neither.
+    /// Determines whether the assembly reads a property of the type, or uses it as the only type argument of a method, as in <c>GetMetadata&lt;T&gt;()</c>.
+    /// Applying an attribute does neither.
     /// </summary>
     public bool Reads(string type) => _readTypes.Contains(type);
 

@@ -7,15 +7,15 @@ namespace RedisLocking.Core.Attributes.SetUp;
 /// throw while Redis is unavailable.
 /// </summary>
 /// <param name="key">The service key of the provider, if any.</param>
-/// <param name="mayBlockOrFail">Whether the application supplies the client, or has no connection string.</param>
+/// <param name="mayBlockOrFail">Whether the application supplies the client, or lacks a required connection string.</param>
 internal sealed class ProviderCreation(object? key, bool mayBlockOrFail)
 {
     private readonly object? _key = key;
     private volatile bool _mayBlockOrFail = mayBlockOrFail;
 
     /// <summary>
-    /// Runs a startup step that resolves the provider or its store. The step is skipped if it would call or wait for the application's factory, and
-    /// during build-time document generation, when Redis might not exist.
+    /// Runs a startup step that resolves the provider or its store. The step is skipped if it would call or wait for the application's factory, if the
+    /// required connection string is missing, and during build-time document generation, when Redis might not exist.
     /// </summary>
     public static void RunIfReady(IServiceProvider services, Action step, object? key = null)
     {

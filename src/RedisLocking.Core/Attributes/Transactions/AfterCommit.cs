@@ -3,7 +3,10 @@ using Microsoft.Extensions.Logging;
 
 namespace RedisLocking.Core.Attributes.Transactions;
 
-/// <summary>Defers work until the fenced transaction of the current async flow has committed.</summary>
+/// <summary>
+/// Defers work until the fenced transaction of the current async flow has committed. Without a transaction, the work runs immediately. In an
+/// application-managed transaction, the call throws.
+/// </summary>
 internal sealed class AfterCommit(ILoggerFactory? loggers = null) : IAfterCommit
 {
     private readonly ILogger? _logger = loggers?.CreateLogger("RedisLocking.AfterCommit");

@@ -19,7 +19,7 @@ internal sealed class DeferredLeaseSet
     /// <summary>Gets a value indicating whether <see cref="ReleaseAsync"/> has been called. The collection then accepts no more leases.</summary>
     public bool HasEnded => _hasEnded;
 
-    /// <summary>Gets a value indicating whether the leases are waiting for a save rather than for a transaction.</summary>
+    /// <summary>Gets a value indicating whether the leases are waiting for a save (<c>SaveChanges</c>) rather than for a transaction.</summary>
     public bool IsForSave => _releaseTimer is not null;
 
     /// <summary>Gets a value indicating whether a request is using one of the leases.</summary>
@@ -57,7 +57,10 @@ internal sealed class DeferredLeaseSet
         return new MultiLockLease(parts);
     }
 
-    /// <summary>Takes ownership of the lease of a single lock, and lends it to the request that acquired it.</summary>
+    /// <summary>
+    /// Takes ownership of the lease of a single lock, and lends it to the request that acquired it. After <see cref="ReleaseAsync"/>, returns the lease
+    /// unchanged, so that the request releases it.
+    /// </summary>
     public ILockLease TakeOverSingle(ILockLease lease, LockPolicy policy)
     {
         lock (_gate)

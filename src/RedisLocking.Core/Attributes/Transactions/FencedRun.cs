@@ -75,10 +75,11 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
         }
     }
 
-    /// <inheritdoc cref="IUnknownOutcomeMarker.MarkOutcomeUnknownAsync"/>
+    /// <inheritdoc cref="OpenTransaction.MarkOutcomeUnknownAsync"/>
     public Task MarkOutcomeUnknownAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken) =>
         Transaction!.MarkOutcomeUnknownAsync(outcomeUnknown, cancellationToken);
 
+    /// <summary>Waits for the nested requests that are still running, and then writes the stored response, if there is one, and commits.</summary>
     /// <inheritdoc cref="OpenTransaction.CommitAsync"/>
     public async Task CommitAsync(AnswerToKeep? response, CancellationToken cancellationToken)
     {

@@ -79,6 +79,9 @@ internal sealed class OpenTransaction
         }
     }
 
+    /// <summary>
+    /// Writes an "outcome unknown" response if the database's transaction is an <see cref="IUnknownOutcomeMarker"/>. Otherwise, does nothing.
+    /// </summary>
     /// <inheritdoc cref="IUnknownOutcomeMarker.MarkOutcomeUnknownAsync"/>
     public async Task MarkOutcomeUnknownAsync(AnswerToKeep outcomeUnknown, CancellationToken cancellationToken)
     {
@@ -116,6 +119,7 @@ internal sealed class OpenTransaction
     /// <summary>Writes the stored response, if there is one, and commits.</summary>
     /// <exception cref="LockLostException">A lease was lost or rejected. Nothing is committed.</exception>
     /// <exception cref="LockUnavailableException">The database failed. Either nothing is committed, or a retry finds the stored response.</exception>
+    /// <exception cref="InvalidOperationException">A handler in the transaction has thrown, and the exception was caught. Nothing is committed.</exception>
     public async Task CommitAsync(AnswerToKeep? response, CancellationToken cancellationToken)
     {
         ThrowIfFailed();

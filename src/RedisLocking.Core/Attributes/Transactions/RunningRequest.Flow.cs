@@ -30,7 +30,7 @@ internal partial class RunningRequest
 
     /// <summary>
     /// Makes this the current request for the calling <c>async</c> method and the tasks that it starts. Disposing the result hides the lease from
-    /// <see cref="LockLeaseAccessor"/> again.
+    /// <see cref="LockLeaseAccessor"/> again. The result is null if the request has no lock policy.
     /// </summary>
     public IDisposable? Enter()
     {

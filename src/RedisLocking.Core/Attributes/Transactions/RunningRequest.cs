@@ -50,7 +50,7 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     /// <summary>Gets the exception that the handler has thrown. It's set before the <see cref="OnCompleting"/> callbacks run.</summary>
     public Exception? Failure { get; private set; }
 
-    // The individual leases, for the lease accessor. Empty if there is only one.
+    // The individual leases, for the lease accessor. Empty if the lease has no parts.
     private IReadOnlyList<ILockLease> Parts { get; set; } = [];
 
     /// <summary>
@@ -212,12 +212,13 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
         foreach (var action in callbacks)
             action();
 
+        // A fenced request's guard makes the next holder wait for the commit, and a shared lease is released by its owner.
         if (lease is null || IsFenced || lease.IsShared())
             return lease;
 
         if (Transactions is not null)
         {
-            // A read lock or a semaphore permit doesn't fence writes, so its release isn't deferred.
+            // A read lock or a semaphore with multiple permits has concurrent holders and can't guard writes, so its release isn't deferred.
             if (!Policy!.CanGuard())
                 return lease;
 

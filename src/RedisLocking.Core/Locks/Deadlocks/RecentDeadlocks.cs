@@ -82,9 +82,9 @@ internal sealed class RecentDeadlocks
     }
 
     /// <summary>
-    /// Determines whether the current async flow holds a lock that a victim just released for the other callers in its cycle. Such a flow
-    /// acquired the lock instead of them because it was first in the queue. If its next wait recreates the cycle, that wait must be the
-    /// victim, or no caller would ever finish.
+    /// Determines whether the current async flow holds a lock that a victim just released for the other callers in its cycle. Such a flow acquired the lock
+    /// instead of them because it was first in the queue. If its next wait recreates the cycle, that wait must be the victim, or no caller would ever finish.
+    /// The result is always false if the provider uses quick victims.
     /// </summary>
     public bool MustYield(FlowRules rules, TimeSpan now)
     {

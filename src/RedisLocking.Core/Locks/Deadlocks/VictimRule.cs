@@ -7,8 +7,7 @@ namespace RedisLocking.Core.Locks.Deadlocks;
 internal enum VictimRule
 {
     /// <summary>
-    /// The rule of the second release of this library, which aborts a wait immediately if it's the youngest in a cycle, and never
-    /// otherwise.
+    /// The rule of the second release of version 0.1.0, which aborts a wait immediately if it's the youngest in a cycle, and never otherwise.
     /// </summary>
     Youngest,
 

@@ -20,11 +20,11 @@ namespace RedisLocking.Core.Locks.Elections;
 ///   no leader                         no leader        –
 ///   no leader                         a leader         no leader
 ///   a smaller token than any before   as "no leader"
-///   the same token and revision       that leader      –
+///   the same token and value          that leader      –
 ///   the same token, smaller revision  that leader      –  (the same server again, from a snapshot)
 ///   anything else                     any              the leader that was read
 /// </code>
-/// If a value changes twice between two reads, only the second change is reported. A leader that came and went between two
+/// The first read is always reported. If a value changes twice between two reads, only the second change is reported. A leader that came and went between two
 /// reads is not reported.
 /// </remarks>
 internal sealed class LeadershipSequence

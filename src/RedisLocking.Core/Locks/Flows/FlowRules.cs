@@ -56,7 +56,10 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, LockOrd
         return FlowEntry.Add(passedOn: assumesLeaseWasPassedOn ? requested : null);
     }
 
-    /// <summary>Checks that the async flow doesn't already hold an individual lock.</summary>
+    /// <summary>
+    /// Checks that the async flow doesn't already hold an individual lock. A lease that the flow runs under, such as a <c>RunAsync</c> lease, always causes an
+    /// exception. For a lease that the flow acquired directly, <c>DeadlockOptions.Recursion</c> determines whether the request is rejected.
+    /// </summary>
     /// <exception cref="LockHeldByFlowException">The flow would wait for itself.</exception>
     public void CheckRecursion(DistributedLock requested, TimeSpan wait)
     {

@@ -54,7 +54,7 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
         return outcome;
     }
 
-    /// <summary>Returns the outcome of an occurrence that will never run again, or null if it might still run.</summary>
+    /// <summary>Returns the outcome of an occurrence that is already completed or superseded, or null if it might still run.</summary>
     private async Task<JobOutcome?> ReadFinalOutcomeAsync(DateTimeOffset occurrence, CancellationToken cancellationToken)
     {
         try

@@ -12,7 +12,7 @@ internal static class JobRecords
     public static IJobRecords From(ILockProvider locks) =>
         ProviderFeatures.From(locks).Jobs ?? throw new NotSupportedException($"{locks.GetType().Name} does not support jobs.");
 
-    /// <summary>Returns the outcome of an occurrence that will never run again, or null if it can still run.</summary>
+    /// <summary>Returns the outcome of an occurrence that is already completed or superseded, or null otherwise. The attempt limit isn't checked.</summary>
     public static JobOutcome? GetFinalOutcome(this JobStatus status, DateTimeOffset occurrence)
     {
         if (occurrence == status.LastCompleted)

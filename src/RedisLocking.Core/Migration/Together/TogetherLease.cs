@@ -30,6 +30,7 @@ internal sealed class TogetherLease : LockLease
 
     public override TimeSpan? Ttl => _inner.Ttl;
 
+    // LockAccess.From assumes that a third-party lease satisfies any MinHold, but TogetherWith doesn't support MinHold.
     public override LockAccess Access => LockAccess.From(_inner) with { MinHold = null };
 
     public override FlowRules Rules => _provider.Rules;
