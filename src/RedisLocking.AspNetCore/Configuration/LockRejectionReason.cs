@@ -3,13 +3,19 @@ namespace RedisLocking;
 /// <summary>Specifies why a request was rejected.</summary>
 public enum LockRejectionReason
 {
-    /// <summary>Another caller held the lock for the entire wait time.</summary>
+    /// <summary>Another caller held the lock, or a request with the same idempotency key was running, for the entire wait time.</summary>
     Conflict,
 
-    /// <summary>The lock store is unavailable, or the lease was lost. The current holder of the lock is unknown.</summary>
+    /// <summary>
+    /// The lock store or the database is unavailable, or the lease was lost. It's also used if an idempotent request has no complete response to send and
+    /// can be retried.
+    /// </summary>
     Unavailable,
 
-    /// <summary>The lock name can't be determined, because a request value is missing or invalid, or the body can't be read.</summary>
+    /// <summary>
+    /// A value of the lock name is missing or invalid, the body is too large or can't be read, or a duplicate request doesn't accept the encoding of the
+    /// stored response.
+    /// </summary>
     InvalidRequest,
 
     /// <summary>The <c>Idempotency-Key</c> of the request is missing or invalid.</summary>

@@ -24,7 +24,7 @@ internal static class IdempotencyResults
     /// <summary>The request was rejected because its key or its body is missing or invalid.</summary>
     public const string Invalid = "invalid";
 
-    /// <summary>The request failed because the store was unavailable or the stored response couldn't be read.</summary>
+    /// <summary>The request failed because the idempotency store or the database was unavailable, or the stored response couldn't be read.</summary>
     public const string Unavailable = "unavailable";
 
     /// <summary>The endpoint ran without a check for duplicates, because the store was unavailable.</summary>

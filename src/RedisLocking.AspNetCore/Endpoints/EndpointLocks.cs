@@ -91,7 +91,10 @@ internal sealed class EndpointLocks
         return (policies, "own");
     }
 
-    /// <summary>Gets the raw route pattern, or the display name if the endpoint has no route.</summary>
+    /// <summary>
+    /// Gets the raw route pattern, or the display name if the endpoint has no route. The names of idempotency records are derived from the result, so its
+    /// format must not change.
+    /// </summary>
     public static string GetRawRoute(Endpoint endpoint)
     {
         if (endpoint is RouteEndpoint { RoutePattern.RawText: { } pattern })

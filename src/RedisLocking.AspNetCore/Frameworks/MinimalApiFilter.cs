@@ -82,7 +82,7 @@ internal sealed class MinimalApiFilter
         return true;
     }
 
-    /// <summary>Returns the response if the handler must not run, otherwise null.</summary>
+    /// <summary>Checks the bound arguments and reports the start of the handler. Returns the response if the handler must not run, otherwise null.</summary>
     private static async ValueTask<IResult?> CheckAsync(EndpointFilterInvocationContext invocation)
     {
         var arguments = new BoundArguments { ByPosition = invocation.Arguments };

@@ -65,7 +65,10 @@ public static class IdempotentAnswerExtensions
     /// because ASP.NET Core doesn't distinguish the filter's response from the handler's.
     /// </summary>
     /// <param name="context">The request.</param>
-    /// <remarks>This method has no effect if the request isn't idempotent, or if its policy sets <see cref="IdempotencyPolicy.AtMostOnce"/>.</remarks>
+    /// <remarks>
+    /// This method has no effect if the request isn't idempotent. With <c>AtMostOnce</c>, it has no effect after the start of the handler is recorded,
+    /// which for a minimal API happens before its endpoint filters run.
+    /// </remarks>
     public static void DoNotKeepAnswer(this HttpContext context)
     {
         ArgumentNullException.ThrowIfNull(context);

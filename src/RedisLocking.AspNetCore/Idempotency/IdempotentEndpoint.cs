@@ -9,7 +9,7 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <summary>Contains the settings of an idempotent endpoint, which are read once and used for all of its requests.</summary>
 /// <param name="Endpoint">The endpoint that routing selected.</param>
 /// <param name="Policy">The idempotency policy.</param>
-/// <param name="Tags">The route and the policy name, for logs and metrics.</param>
+/// <param name="Tags">The route and the policy name, for logs and metrics. Record names are also derived from the route, so its format must not change.</param>
 /// <param name="Identity">The identity of the endpoint. It's computed on the first request, because that requires all endpoints.</param>
 internal sealed record IdempotentEndpoint(Endpoint Endpoint, IdempotencyPolicy Policy, RequestTags Tags, Lazy<EndpointIdentity> Identity)
 {

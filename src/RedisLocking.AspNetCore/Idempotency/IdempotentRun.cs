@@ -83,8 +83,9 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
     }
 
     /// <summary>
-    /// Runs the endpoint and returns its response, without the body if the body is truncated. Returns null if the response is suppressed, or if the
-    /// endpoint was canceled, because many results then return normally although their output is incomplete.
+    /// Runs the endpoint and returns its response, without the body if the body was forwarded or is truncated. Returns null if the response is suppressed.
+    /// It also returns null if the lock was lost before a commit or the request was aborted, because many results then return normally although their
+    /// output is incomplete. If a timeout caused the abort, the status is still returned.
     /// </summary>
     private static async Task<StoredResponse?> RunEndpointAsync(
         HttpContext context, RunningRequest request, RequestDelegate next, PendingResponse pending, CapturedResponse captured, RunLifetime lifetime)

@@ -15,7 +15,10 @@ internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPol
     /// <summary>Gets the lease on the request's idempotency key.</summary>
     public ILockLease Lease => lease;
 
-    /// <inheritdoc cref="Idempotency.PendingRelease"/>
+    /// <summary>
+    /// Gets or sets the object to which the locking middleware passes its release instead of awaiting it. It's null unless the idempotency middleware
+    /// directly wraps the endpoint.
+    /// </summary>
     public PendingRelease? PendingRelease { get; set; }
 
     public ResponseState State { get; private set; }

@@ -7,7 +7,8 @@ namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>
 /// Determines what cancels an idempotent endpoint. A client that disconnects is expected to retry, so the endpoint continues and its response is
-/// stored. The endpoint is canceled when its lock is lost, because another request can then run, or when the request is aborted.
+/// stored. The endpoint is canceled when its lock is lost, because another request can then run, or when the request is aborted. It's also canceled by a
+/// request timeout, and by a disconnect if the response is streamed and therefore can't be replayed.
 /// </summary>
 internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposable
 {

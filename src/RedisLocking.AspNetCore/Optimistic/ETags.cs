@@ -16,7 +16,10 @@ internal static class ETags
         EntityTagHeaderValue.TryParseList(request.Headers.IfNoneMatch, out var tags)
         && tags.Any(tag => tag.Tag == "*" || tag.Compare(FromVersion(version), useStrongComparison: false));
 
-    /// <summary>Parses an <c>If-Match</c> header, or returns null if it's invalid. A tag that isn't a version matches no entry.</summary>
+    /// <summary>
+    /// Parses an <c>If-Match</c> header, or returns null unless it's a single entity tag or <c>*</c>. A weak tag, or a tag that isn't a version, matches
+    /// no entry.
+    /// </summary>
     public static Expected? ParseIfMatch(StringValues ifMatch)
     {
         if (!EntityTagHeaderValue.TryParseList(ifMatch, out var tags) || tags is not [var tag])

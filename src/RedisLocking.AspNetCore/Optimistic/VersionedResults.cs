@@ -7,7 +7,7 @@ namespace RedisLocking.Optimistic;
 public static class VersionedResults
 {
     /// <summary>
-    /// Returns the value, with its version as <c>ETag</c>. If the client's <c>If-None-Match</c> has the same version, returns 304
+    /// Returns the value, with its version as <c>ETag</c>. If the <c>If-None-Match</c> header of a GET or HEAD request matches that version, returns 304
     /// without the value. If there is no entry, returns 404.
     /// </summary>
     public static IResult ToHttpResult<T>(this Entry<T>? entry) =>

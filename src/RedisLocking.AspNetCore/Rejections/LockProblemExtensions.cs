@@ -10,12 +10,12 @@ namespace RedisLocking;
 public static class LockProblemExtensions
 {
     /// <summary>
-    /// Creates problem details for a lock exception, without writing to the response. The status is 409 for a conflict, 503 for a lost lease or an
-    /// unavailable lock store, and 400 for a value that can't be used in a lock name.
+    /// Creates problem details for a lock exception, without writing to the response. The status is <c>LockingOptions.RejectionStatusCode</c> (409 by
+    /// default) for a conflict, 503 for a lost lease or an unavailable lock store, and 400 for a value that can't be used in a lock name.
     /// </summary>
     /// <param name="exception">The exception that was caught.</param>
     /// <param name="context">The context of the request.</param>
-    /// <returns>The problem details, or null if the exception isn't a lock exception.</returns>
+    /// <returns>The problem details, or null for any other exception, including one that indicates incorrect use of locks.</returns>
     /// <remarks>The problem details never contain a lock name or a request value.</remarks>
     public static ProblemDetails? ToLockProblem(this Exception exception, HttpContext context)
     {

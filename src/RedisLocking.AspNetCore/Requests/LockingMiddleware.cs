@@ -70,6 +70,8 @@ internal sealed class LockingMiddleware(
             rejection = request.ApplyAttempt(attempt);
         }
 
+        // A request that has no lock name and is left to the application's validation also runs as a LockedRequest, so that injecting ILockLease doesn't
+        // throw before that validation runs.
         var hasOrMayAcquireLease = request.Lease is not null || request.MayGetLease;
         var defersToApplicationValidation = endpointLock.NameReader.Rules.NeverRejects && request.Names is { All.Count: 0 };
         if (rejection is not null)

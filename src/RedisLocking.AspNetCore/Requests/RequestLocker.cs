@@ -46,6 +46,7 @@ internal sealed class RequestLocker(
         }
         catch (LockUnavailableException failure) when (policy.WhenUnavailable == WhenUnavailable.Proceed && !failure.IsOtherKind)
         {
+            // A lock type mismatch (IsOtherKind) is excluded. It isn't an outage: another caller holds the name, so the request must not proceed.
             metrics.RecordAttempt(tags, RequestResults.Proceeded, startedAt);
             logger.ProceedingWithoutLock(tags.Route, tags.Policy, failure);
             return default;

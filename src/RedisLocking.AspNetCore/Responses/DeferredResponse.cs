@@ -58,6 +58,7 @@ internal sealed class DeferredResponse : IHttpResponseBodyFeature
         || Response.StatusCode is StatusCodes.Status204NoContent or StatusCodes.Status205ResetContent or StatusCodes.Status304NotModified;
 
     // Kestrel sends unflushed data when the response completes, except over HTTP/3. That isn't guaranteed if other middleware has replaced the body.
+    // HTTP/2 is excluded too, because deferring the first flush saves a packet only with HTTP/1.1 (see DeferredFlush).
     private bool FlushesOnCompletion =>
         HttpProtocol.IsHttp11(_context.Request.Protocol) && _inner.GetType().Assembly == typeof(KestrelServer).Assembly;
 

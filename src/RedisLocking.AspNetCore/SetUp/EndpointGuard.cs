@@ -7,7 +7,8 @@ namespace RedisLocking.AspNetCore.SetUp;
 
 /// <summary>
 /// Prevents an endpoint from running without its middleware. During routing, each endpoint with an attribute is replaced by a copy that first checks
-/// whether the middleware has run. Routing doesn't call this policy for other routes.
+/// whether the middleware has run. If it hasn't, the copy runs it or fails the request (see <see cref="EndpointPipeline"/>). Routing calls this policy
+/// only for routes that have such an endpoint or a dynamic one.
 /// </summary>
 internal sealed class EndpointGuard(EndpointPipeline pipeline, EndpointFinisher finisher) : MatcherPolicy, IEndpointSelectorPolicy
 {

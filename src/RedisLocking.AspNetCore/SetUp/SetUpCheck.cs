@@ -14,8 +14,8 @@ namespace RedisLocking.AspNetCore.SetUp;
 
 /// <summary>Runs the startup checks after all endpoints are mapped and before the server starts listening.</summary>
 /// <remarks>
-/// An application that starts with a released version must still start. Without <c>AddRedisLocks</c>, the checks that those versions didn't have
-/// therefore log an error instead of throwing.
+/// Updating the package must not prevent an existing application from starting. Without <c>AddRedisLocks</c>, the checks that released versions didn't
+/// have therefore log an error instead of throwing.
 /// </remarks>
 internal sealed class SetUpCheck(
     IServiceProvider services,

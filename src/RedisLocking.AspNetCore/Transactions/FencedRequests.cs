@@ -144,6 +144,8 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
     private static void ThrowIfTruncated(HttpContext context, StoredResponse response)
     {
         var isRequestAborted = context.RequestAborted.IsCancellationRequested;
+
+        // The response to a HEAD request can declare a length without having a body.
         if (HttpMethods.IsHead(context.Request.Method))
             return;
         if (!TruncationDetector.IsTruncated(response, context.Response.ContentLength, canceledBeforeStart: isRequestAborted, canceled: isRequestAborted))

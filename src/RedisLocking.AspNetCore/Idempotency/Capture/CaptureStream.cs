@@ -23,8 +23,8 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
     public bool IsStream { get; private set; }
 
     /// <summary>
-    /// Gets a value indicating whether the client sees the end of the response only after the middleware returns. If a response has no length, the
-    /// server sends its end after all middleware has run.
+    /// Gets a value indicating whether the response is buffered and expected to remain so. The client then can't see the end of the response before the
+    /// middleware that captures it sends it.
     /// </summary>
     public bool DefersEnd => !MustForward && !IsDeclaredLengthTooLarge;
 

@@ -9,7 +9,10 @@ internal enum ClientResponse : byte
     /// <summary>The endpoint's response.</summary>
     EndpointResponse,
 
-    /// <summary>The endpoint's response. Outer middleware might commit later. If that commit fails, the stored response is withdrawn.</summary>
+    /// <summary>
+    /// The endpoint's response. If outer middleware then causes a server error, for example because its commit fails, the stored response is withdrawn:
+    /// it's replaced by an unknown outcome, so a duplicate request receives 410.
+    /// </summary>
     WithdrawableResponse,
 
     /// <summary>Status code 410, which a duplicate request would also receive.</summary>
@@ -45,8 +48,8 @@ internal enum ResponseProblem : byte
 /// <param name="MetricResult">The result that is reported in metrics.</param>
 /// <param name="Problem">The problem to log.</param>
 /// <param name="AwaitsRelease">
-/// Whether the key's lock is released before the response is sent. That isn't necessary for a stored response, which a duplicate request can read
-/// while the lock is held.
+/// Whether the key's lock is released before the response is sent. It's true only if the response isn't final, because a retry then needs the lock. A
+/// duplicate request can read a stored response while the lock is held.
 /// </param>
 /// <param name="IsStoredAfterCommit">
 /// Whether the response is stored after a message's commit, so that a crash between the two would let the work run again.

@@ -15,7 +15,10 @@ internal enum StoreReply : byte
 }
 
 /// <summary>Describes the outcome of the first request with an idempotency key.</summary>
-/// <param name="Response">The response, or null if the endpoint was canceled or its response was suppressed.</param>
+/// <param name="Response">
+/// The response, or null if it was suppressed, the lock was lost before a commit, or the request was aborted. It has no body if it was forwarded or
+/// truncated.
+/// </param>
 /// <param name="StoreReply">The result of the attempt to store the response.</param>
 internal readonly record struct RunOutcome(StoredResponse? Response, StoreReply StoreReply)
 {

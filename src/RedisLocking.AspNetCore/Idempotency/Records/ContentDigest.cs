@@ -16,7 +16,10 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// Computes a digest of a request's logical content. White space, escaping, the order of members and parameters, and a form's antiforgery token are
 /// ignored. A body that is neither valid JSON nor a valid form is hashed byte for byte.
 /// </summary>
-/// <remarks>Names that differ only in case keep their order, because model binders treat them as one name and the order determines its value.</remarks>
+/// <remarks>
+/// Names that differ only in case keep their order, because model binders treat them as one name and the order determines its value. The order of
+/// multipart sections and the position of a JSON member that starts with <c>$</c> are also significant.
+/// </remarks>
 internal sealed class ContentDigest
 {
     private const byte Version = 2;

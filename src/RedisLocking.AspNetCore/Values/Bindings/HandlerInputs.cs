@@ -73,7 +73,7 @@ internal static class HandlerInputs
         return new HandlerInput(property.Name, property.PropertyType, source).WithAttributes(property.GetCustomAttributes(inherit: true));
     }
 
-    // Without an attribute, a parameter comes from the route or the query string only if it's a string, or has TryParse or BindAsync.
+    // Without an attribute, a parameter comes from the route or the query string only if it's a string or a string array, or has TryParse or BindAsync.
     private static IEnumerable<HandlerInput> FromMinimalApi(EndpointMetadataCollection metadata)
     {
         var arguments = GetArguments(metadata.GetMetadata<MethodInfo>()).ToList();
