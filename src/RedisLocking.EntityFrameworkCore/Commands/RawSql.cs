@@ -11,6 +11,10 @@ internal static partial class RawSql
     /// <summary>
     /// Returns the strongest effect of the statements. For example, <c>SELECT 1; DELETE FROM orders</c> is a <see cref="SqlEffect.RawWrite"/>.
     /// </summary>
+    /// <remarks>
+    /// A write together with a statement that commits implicitly is <see cref="SqlEffect.Unguardable"/>. A statement that must run first, such as
+    /// <c>SET TRANSACTION</c>, is only a <see cref="SqlEffect.Setting"/> if the command contains nothing but settings and such statements.
+    /// </remarks>
     /// <param name="sql">One or more statements.</param>
     /// <param name="database">The database whose SQL dialect the statements use.</param>
     public static SqlEffect GetEffect(string sql, SqlDatabase database)

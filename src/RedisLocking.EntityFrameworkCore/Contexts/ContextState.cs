@@ -77,7 +77,9 @@ internal sealed class ContextState
     /// </summary>
     public OuterTransaction? LatestTransaction => _outer;
 
-    /// <inheritdoc cref="OuterTransaction.IsExposed"/>
+    /// <summary>
+    /// Gets whether the application has the underlying <c>DbTransaction</c> of the current transaction, with which it can write and commit without EF Core.
+    /// </summary>
     public bool IsExposed => _outer is { IsExposed: true } && _outer.Inner == _connection.CurrentTransaction;
 
     /// <summary>Gets or sets whether the latest command is a LINQ query that contains raw SQL.</summary>
@@ -145,7 +147,10 @@ internal sealed class ContextState
     /// <summary>Notifies the entity history that the results of a command have been read. The context might already be disposed.</summary>
     public void OnResultsRead(Guid commandId) => _history?.OnResultsRead(commandId);
 
-    /// <summary>Registers the context with the locked requests of the current async flow. Each request calls back once when it completes.</summary>
+    /// <summary>
+    /// Registers the context with the locked requests of the current async flow. Each request calls back once when it completes. With the automatic fence,
+    /// this also makes the commit of the context's open transaction depend on the locks of those requests.
+    /// </summary>
     public void RegisterUse()
     {
         if (!_hasFencingTransactionManager || RunningRequest.Innermost is null)
@@ -204,7 +209,10 @@ internal sealed class ContextState
     }
 
     /// <summary>Ties the locks of a request that starts inside the open transaction to that transaction.</summary>
-    /// <remarks>Other requests can run in parallel if they don't use the connection.</remarks>
+    /// <remarks>
+    /// Multiple requests can start in parallel inside one transaction, so this method uses the connection only if the transaction is exposed. The tokens are
+    /// then checked immediately, because the handler can write and commit without EF Core.
+    /// </remarks>
     public void OnRequestStarted(RunningRequest request)
     {
         if (_outer is not { } outer || FencedHandlers.IsRunningInDatabaseOf(Context))

@@ -30,8 +30,9 @@ public static class DbContextGuardExtensions
     /// for every 1,000 entities, so use <c>AsNoTracking</c> for entities that you don't change.
     /// </para>
     /// <para>
-    /// Unsaved changes cause an <c>InvalidOperationException</c>. A change that EF Core hasn't detected is preserved, and causes the exception only if
-    /// the reload would discard it.
+    /// Unsaved changes from before the first guard of the transaction cause an <c>InvalidOperationException</c>. A later guard saves the changes, unless
+    /// they remain from a failed save or a savepoint rollback, or would overwrite a change of another transaction. A change that EF Core hasn't detected is
+    /// preserved, and causes the exception only if the reload would discard it.
     /// </para>
     /// </remarks>
     public static Task GuardAsync(this DbContext context, ILockLease lease, CancellationToken cancellationToken = default)

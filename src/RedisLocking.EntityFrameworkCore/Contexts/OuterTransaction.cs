@@ -30,7 +30,10 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     /// <summary>Gets whether the transaction hasn't ended through EF Core or, as far as its driver knows, in any other way.</summary>
     public bool IsOpen => !DeferredLeases.HasEnded && LocalTransaction.Find(Inner.GetDbTransaction()) is not null;
 
-    /// <summary>Gets the wrapper of the context that began the transaction, or null if the application began it directly on the connection.</summary>
+    /// <summary>
+    /// Gets the wrapper of the context that began the transaction. It's null if the application began the transaction directly on the connection, or if the
+    /// transaction is no longer open.
+    /// </summary>
     public OuterTransaction? Owner
     {
         get
@@ -163,7 +166,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
             watch.SetFailure(CreateEndedByHandlerException());
         watch.ThrowIfFailed();
 
-        // Interceptors of the application may use the context after the commit.
+        // End the watch before the commit, because it would reject a command that an interceptor of the application sends after the commit.
         watch.End();
     }
 

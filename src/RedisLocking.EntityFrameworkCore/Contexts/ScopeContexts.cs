@@ -101,6 +101,8 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
     public override void OnRequestStarted(RunningRequest request)
     {
         SetPreviousLeases(request);
+
+        // A [Fenced] request doesn't need the automatic fence, because its guard makes the next holder wait for the transaction.
         if (request.IsFenced)
             return;
 

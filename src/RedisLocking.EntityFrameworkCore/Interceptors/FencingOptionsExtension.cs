@@ -27,6 +27,10 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
     private bool IsDisabled { get; set; }
 
     /// <summary>Adds the extension to the options. The settings of a previous call are preserved unless this call also sets them.</summary>
+    /// <remarks>
+    /// The exception is <see cref="DbContextFencingOptions.GuardUsage"/>, which a second call clears. The context is then assumed to use <c>[Fenced]</c> or
+    /// <c>GuardAsync</c>, as it is with <c>UseFencing</c> alone.
+    /// </remarks>
     public static void AddTo(DbContextOptionsBuilder options, DbContextFencingOptions added, bool isInTest = false)
     {
         var previous = options.Options.FindExtension<FencingOptionsExtension>();

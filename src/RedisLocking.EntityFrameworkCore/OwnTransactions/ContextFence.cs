@@ -28,7 +28,7 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// <para>
 /// <see cref="CommandRules"/> selects the steps for each command. <see cref="FenceChecker"/> skips a step if the database is read-only, or if the fence table
 /// is missing and EF Core hasn't generated a write. If a write can't get a transaction, its token is only checked beforehand, and a warning is logged.
-/// A newer token doesn't reject a query after the handler has committed, or a command that has outlived its request.
+/// A newer token doesn't reject a query after the handler might have committed a write, or a command that has outlived its request.
 /// </para>
 /// </remarks>
 /// <param name="connection">The connection of the context.</param>
@@ -300,7 +300,8 @@ internal sealed partial class ContextFence(
     }
 
     /// <summary>
-    /// Returns the current locks whose tokens this context hasn't committed. The list is empty in a <c>[Fenced]</c> handler, which records the tokens itself.
+    /// Returns the current locks whose tokens aren't known to be committed in the schema that this context uses. After <see cref="KnownRows"/> is cleared,
+    /// that includes tokens that were already recorded. The list is empty in a <c>[Fenced]</c> handler, which records the tokens itself.
     /// </summary>
     private List<HeldLock> GetUnrecordedLocks()
     {

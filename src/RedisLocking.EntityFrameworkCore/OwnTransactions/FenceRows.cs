@@ -63,7 +63,7 @@ internal sealed class FenceRows(IRelationalConnection connection)
     /// <summary>Determines whether a transaction of the lease on another connection has locked the row in any mode.</summary>
     public bool IsLockedByOther(HeldLock held) => GetLeaseState(held).GetOtherHolders(Connection).Any();
 
-    /// <summary>Returns the locks for which the database server confirms <see cref="IsWrittenByOther"/>.</summary>
+    /// <summary>Returns the locks for which <see cref="IsWrittenByOther"/> is true, unless the database server reports otherwise.</summary>
     /// <exception cref="LockLostException">The database server has terminated the other transaction.</exception>
     public async Task<List<HeldLock>> FindWrittenByOtherAsync(SqlSession session, List<HeldLock> locks, CancellationToken cancellationToken)
     {

@@ -31,7 +31,10 @@ internal sealed class HeldLock
     /// <summary>Gets the values that the lease records in its fence row.</summary>
     public FenceEntry Entry { get; }
 
-    /// <summary>Gets whether a context has recorded the token in any database.</summary>
+    /// <summary>
+    /// Gets whether a context has recorded the token in any fence table. <see cref="LeaseFenceState.IsRecorded"/> is the same fact for one table. Both remain
+    /// true after a rollback.
+    /// </summary>
     public bool WasRecorded => LeaseFenceState.GetAll(Lease).Any(static state => state.IsRecorded);
 
     /// <summary>
@@ -49,7 +52,8 @@ internal sealed class HeldLock
     public bool IsNeededAfterRequest { get; set; }
 
     /// <summary>
-    /// Gets whether the lease's request has completed normally, and only a command that one of its tasks had already started still refers to the lease.
+    /// Gets whether only a command that has outlived its request still refers to the lease: the request has completed, the lease wasn't lost, and no
+    /// transaction, unsaved change or request of the current async flow depends on it.
     /// </summary>
     public bool IsAbandonedByRequest => Request.HasEnded && !IsNeededAfterRequest && !Lease.Lost.IsCancellationRequested && !FromCurrentFlow().Contains(this);
 
@@ -69,7 +73,7 @@ internal sealed class HeldLock
     /// <summary>Gets whether any context or <see cref="SqlFence"/> might have committed a write under the lease.</summary>
     public bool MayHaveCommitted => HasWritten || LeaseFenceState.GetAll(Lease).Any(static state => state.HasGuarded);
 
-    /// <summary>Gets or sets whether the handler has read while a previous holder could still commit.</summary>
+    /// <summary>Gets or sets whether the handler has read while a previous holder could still commit. A later write then logs warning 110.</summary>
     public bool HasUnprotectedRead { get; set; }
 
     /// <summary>Gets or sets the transaction in which the token was last recorded, or null if that statement autocommitted.</summary>

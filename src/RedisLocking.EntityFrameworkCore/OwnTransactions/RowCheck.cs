@@ -9,7 +9,10 @@ internal enum RowState
     /// <summary>The row might have the token of another lease.</summary>
     Unknown,
 
-    /// <summary>The row has had the lease's token, so no previous holder can commit anymore. Reads require this state.</summary>
+    /// <summary>
+    /// The row has had the lease's token, so no previous holder can commit anymore. Reads require this state. It's also cached after a skipped check, so that
+    /// the check isn't attempted before each read.
+    /// </summary>
     Recorded,
 
     /// <summary>The transaction has locked the row with the lease's token in it, so the next holder waits for it. Commits require this state.</summary>

@@ -11,8 +11,8 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// <item>The row is missing or has an older token: this lease's token is recorded (<see cref="RecordAsync"/>).</item>
 /// <item>The row has a newer token: the work is rejected (<see cref="OnNewerToken"/>).</item>
 /// </list>
-/// There are exceptions. <see cref="RecordAsync"/> rejects a very old lost lease even without a newer token, and <see cref="OnNewerToken"/> allows some
-/// commands despite one.
+/// There are exceptions. <see cref="RecordAsync"/> rejects a very old lost lease that has already read, even without a newer token, and
+/// <see cref="OnNewerToken"/> allows some commands despite one.
 /// </remarks>
 internal sealed class TokenComparison(FenceChecker checker, SqlSession session, RowCheck check)
 {
@@ -27,7 +27,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         var pending = await ExcludeWrittenByOtherTransactionAsync(locks, cancellationToken).ConfigureAwait(false);
 
         // SQLite allows only one writer. If another transaction of this async flow has written a fence row, recording any token would wait for it, so
-        // the command runs without recording them.
+        // the command runs without recording them. A lock whose token isn't recorded yet then doesn't protect what the command reads.
         var wouldWaitForItself = Rows.Provider.HasOneWriter && !check.LocksRows && HeldLock.FromCurrentFlow().Exists(Rows.IsWrittenByOther);
         if (wouldWaitForItself)
         {
@@ -109,7 +109,8 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
     {
         var readWithoutToken = locks.FindAll(HasReadWithoutToken);
 
-        // For a very old lost lease, a missing row doesn't prove that there was no newer holder, so reject it.
+        // The cleanup might have removed the row of a newer holder since a very old lost lease has read its data, so reject that lease. MayPredateCleanup is
+        // true only for a lost lease, so ThrowIfLost always throws here.
         var unverifiable = readWithoutToken.Find(held => held.MayPredateCleanup);
         unverifiable?.Lease.ThrowIfLost();
 
@@ -138,7 +139,8 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
     }
 
     /// <summary>
-    /// Rejects the work of a lease whose row has a newer token, except for a query after the handler's write and for a command that has outlived its request.
+    /// Rejects the work of a lease whose row has a newer token, except for a query after a possible write of the handler and for a command that has outlived
+    /// its request.
     /// </summary>
     private void OnNewerToken(HeldLock held)
     {
@@ -150,7 +152,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
             throw Rows.CreateRejection(held);
     }
 
-    // A query is allowed after the handler has committed, because its failure would make the caller retry work that is already stored.
+    // A query is allowed after the handler might have committed, because its failure would make the caller retry work that is already stored.
     private bool MayQueryWhenSuperseded(HeldLock held) => check.IsForQuery && held.MayHaveCommitted;
 
     /// <summary>Caches the state of a row, and makes a row lock known to the other transactions of the lease, so that they don't wait for it.</summary>
@@ -171,13 +173,14 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         transaction.MarkRowLocked(held);
         if (!check.IsCommitNext)
         {
+            // Recording the token has written the row. Verifying it has only acquired a shared lock, which other transactions of the lease can also acquire.
             var holder = transaction.CreateRowHolder(held, session.Connection, isExclusive: hasRecorded);
             Rows.GetLeaseState(held).Add(holder);
         }
         else if (state == RowState.Updated && checker.HasInterceptors)
         {
-            // An interceptor might write through another context before the commit, and must not wait for this row. SqlFence still waits for it,
-            // because its transaction could outlast this one.
+            // An interceptor might write through another context before the commit, and must not wait for this row. IsAutomatic is false so that SqlFence
+            // still waits for it, because the transaction of SqlFence could outlast this one.
             var holder = transaction.CreateRowHolder(held, session.Connection, isExclusive: true) with { IsAutomatic = false };
             Rows.GetLeaseState(held).Add(holder);
         }
@@ -196,6 +199,8 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         if (checker.IsConnectionExposed)
             return held.WasRecorded;
 
+        // If the token was recorded in this database and wasn't rolled back, the row probably lacks it because the context has switched to another schema.
+        // That's harmless before a read, which the token is about to protect. A write, however, might depend on what was read in the previous schema.
         var wasRecordedInThisDatabase = Rows.GetLeaseState(held).IsRecorded;
         var wasRolledBack = held.RecordedIn is { IsOpen: false, HasCommitted: false };
         return wasRecordedInThisDatabase && (check.Effect.Writes() || wasRolledBack);

@@ -105,7 +105,10 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         watch.History.LeftUnsaved.Add(unsaved, areDiscarded: watch.Saves.HasUndoneWrites);
     });
 
-    /// <summary>Rolls back the handler's writes unless they were committed. This method never throws, because that would hide the handler's outcome.</summary>
+    /// <summary>
+    /// Rolls back the handler's writes unless they were committed. A database error during the rollback isn't thrown here, because it would hide the handler's
+    /// outcome.
+    /// </summary>
     public async Task EndAsync()
     {
         watch.HasHandler = false;

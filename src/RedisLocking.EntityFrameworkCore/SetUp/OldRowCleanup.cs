@@ -18,7 +18,8 @@ internal sealed class OldRowCleanup(FencingRegistration registration)
     /// <summary>Removes old fence rows and expired responses, and returns the number of removed rows.</summary>
     public async Task<long> RunAsync(IServiceProvider scope, FencingCleanupOptions options, CancellationToken cancellationToken)
     {
-        // The contexts of a test often share one connection, which a second thread must not use.
+        // With AddFence, the cleanup is skipped in every test, because the contexts of a test often share one connection, which a second thread must not use.
+        // With AddFencing, the application has turned on the cleanup explicitly, so it's skipped only if the context runs without its fence.
         var isDisabled = registration.Options.IsRecommended ? registration.IsInTest(scope) : registration.IsDisabledInTest(scope);
         if (isDisabled)
             return 0;

@@ -125,8 +125,9 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.GuardSt
         });
     }
 
-    // Detects a row that a query filter now hides, because Find would otherwise return an entity that has since been soft-deleted. An entity remains tracked
-    // if it was already hidden, or if the application itself has hidden it.
+    // Detects a row that a query filter now hides, because Find would otherwise return an entity that has since been soft-deleted. A row that fails the filters
+    // is newly hidden if it should still pass them, or if another transaction has changed any of its values. An entity that the application has loaded with
+    // IgnoreQueryFilters or has hidden itself otherwise remains tracked. A reload without a guard never detaches an entity that is known to have been hidden.
     private bool IsNewlyHidden(EntityEntry entry, RowDifferences differences)
     {
         if (!_rows.TryGetFilterResult(entry, out var passesFilters) || passesFilters)

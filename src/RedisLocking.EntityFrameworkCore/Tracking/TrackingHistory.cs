@@ -77,7 +77,10 @@ internal sealed class TrackingHistory
         _unfilteredQueries.Remove(command);
     }
 
-    /// <summary>Returns whether the application has attached, updated or removed the entity without loading it, so that it has no shadow values.</summary>
+    /// <summary>
+    /// Returns whether the application has attached, updated or removed the entity without loading it, so that it has no shadow values. Updates and removals
+    /// are recorded only after the first guard.
+    /// </summary>
     public bool WasNeverLoaded(EntityEntry entry) => _origins.TryGetValue(entry.Entity, out var origin) && origin is not EntityState.Added;
 
     /// <summary>Returns whether the application has attached the entity, so that EF Core assumes that its values came from the database.</summary>

@@ -41,8 +41,9 @@ internal sealed class LeaseFenceState
     public IEnumerable<RowHolder> GetOtherHolders(DbConnection connection) => _holders.Where(holder => holder.Connection != connection && holder.HoldsRow());
 
     /// <summary>
-    /// Returns the results of <see cref="GetOtherHolders"/> that the database server confirms. A transaction might have failed, or might have written a row in
-    /// a different schema than this session uses.
+    /// Returns the results of <see cref="GetOtherHolders"/>, except those that the database server reports as not having written this table. Such a
+    /// transaction might have failed, or might have written a row in a different schema than this session uses. Only an exclusive holder with a session ID
+    /// can be verified, and only on PostgreSQL. All others are returned unverified.
     /// </summary>
     /// <exception cref="LockLostException">
     /// The database server has terminated such a transaction without the driver detecting it. A newer holder might then have an uncommitted token, which no
@@ -80,7 +81,8 @@ internal sealed class LeaseFenceState
 /// <param name="HoldsRow">Returns whether the transaction still has the row lock, as far as its driver knows.</param>
 /// <param name="IsExclusive">Whether the transaction has written the row, so that no other transaction can lock it.</param>
 /// <param name="IsAutomatic">
-/// Whether the library locked the row implicitly, so that the application can't know that another transaction would wait for it.
+/// Whether the library locked the row implicitly, so that the application can't know that another transaction would wait for it. <see cref="SqlFence"/> relies
+/// on such a row lock instead of waiting for it.
 /// </param>
 /// <param name="SessionId">The ID of the database session, if it's known.</param>
 internal sealed record RowHolder(DbConnection Connection, Func<bool> HoldsRow, bool IsExclusive, bool IsAutomatic, object? SessionId = null)

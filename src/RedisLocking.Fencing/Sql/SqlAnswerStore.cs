@@ -87,7 +87,7 @@ public sealed class SqlAnswerStore : IAnswerStore
     /// <exception cref="ArgumentException">The transaction has completed, or its connection is not open.</exception>
     /// <exception cref="InvalidOperationException">The table is missing or has the wrong structure, or the dialect doesn't match the connection.</exception>
     /// <exception cref="DbException">The database reported an error.</exception>
-    /// <remarks>If this method throws, the transaction can no longer commit anything.</remarks>
+    /// <remarks>If this method throws after it has validated its arguments, the transaction can no longer commit anything.</remarks>
     public async Task KeepAsync(DbTransaction transaction, AnswerToKeep answer, CancellationToken cancellationToken = default) =>
         await KeepCoreAsync(transaction, answer, idleLimit: null, cancellationToken).ConfigureAwait(false);
 
@@ -147,7 +147,7 @@ public sealed class SqlAnswerStore : IAnswerStore
         }, cancellationToken);
     }
 
-    /// <summary>Removes the expired records in batches of 1,000. Records that a transaction has locked are skipped.</summary>
+    /// <summary>Removes the expired records in batches of 1,000. Records that a transaction has locked are skipped, except on SQLite.</summary>
     /// <param name="cancellationToken">Cancels the call. Batches that were already removed aren't restored.</param>
     /// <returns>The number of removed records.</returns>
     /// <exception cref="InvalidOperationException">The table is missing or has the wrong structure, or the dialect doesn't match the database.</exception>

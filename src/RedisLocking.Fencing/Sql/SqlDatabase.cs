@@ -28,7 +28,10 @@ internal abstract class SqlDatabase
     /// <inheritdoc cref="SqlFenceDialect.Guard"/>
     public abstract string Guard { get; }
 
-    /// <inheritdoc cref="SqlFenceDialect.Doom"/>
+    /// <summary>
+    /// Gets the SQL with which <see cref="AbortAsync"/> aborts the whole transaction, or null if it uses none. It's also the dialect's
+    /// <see cref="SqlFenceDialect.Doom"/>, which is used with an unknown driver.
+    /// </summary>
     public abstract string? AbortStatement { get; }
 
     /// <summary>
@@ -164,6 +167,9 @@ internal abstract class SqlDatabase
     /// <summary>Returns a query for the first batch of keys whose rows meet the condition. The query doesn't wait for locks.</summary>
     public virtual string SelectBatch(string key, string condition) => $"SELECT {key} FROM {{table}} WHERE {condition} ORDER BY {key} LIMIT {BatchSize}";
 
-    /// <summary>Returns a statement that deletes the rows that meet the condition, except those that a transaction has locked.</summary>
+    /// <summary>
+    /// Returns a statement that deletes the rows that meet the condition, except those that a transaction has locked. SQLite has no row locks, so its
+    /// statement waits for any other writer.
+    /// </summary>
     public abstract string DeleteUnlocked(string key, string condition);
 }

@@ -74,7 +74,7 @@ public sealed class SqlFence
     /// <exception cref="DbException">
     /// The database reported an error, such as a serialization failure (40001). This doesn't mean that the lease is lost. Retry the transaction.
     /// </exception>
-    /// <remarks>If this method fails for any reason, the transaction can no longer be committed.</remarks>
+    /// <remarks>If this method fails after it has validated its arguments, the transaction can no longer be committed.</remarks>
     public Task GuardAsync(DbTransaction transaction, ILockLease lease, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(lease);
@@ -112,7 +112,10 @@ public sealed class SqlFence
     /// There is no ambient scope, the connection has a local transaction, or the fence table is missing or has the wrong structure.
     /// </exception>
     /// <exception cref="DbException">The database reported an error, such as a serialization failure (40001). Retry the scope.</exception>
-    /// <remarks>If this method fails for any reason, the scope can no longer be committed, and the connection is closed.</remarks>
+    /// <remarks>
+    /// If this method fails after it has validated its arguments and enlisted the connection, the scope can no longer be committed, and the connection is
+    /// closed.
+    /// </remarks>
     public Task GuardAsync(DbConnection connection, ILockLease lease, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(lease);
@@ -146,7 +149,12 @@ public sealed class SqlFence
     /// <param name="name">The name of the lock.</param>
     /// <param name="token">The token, such as <see cref="ForcedRelease.FencingToken"/>.</param>
     /// <param name="cancellationToken">Cancels the wait for a transaction of the same lock.</param>
-    /// <inheritdoc cref="GuardAsync(DbTransaction, ILockLease, CancellationToken)"/>
+    /// <exception cref="ArgumentException">The transaction has completed, or its connection is not open.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The fence table is missing or has the wrong structure, or the dialect doesn't match the connection.
+    /// </exception>
+    /// <exception cref="DbException">The database reported an error, such as a serialization failure (40001). Retry the transaction.</exception>
+    /// <remarks>If this method fails after it has validated its arguments, the transaction can no longer be committed.</remarks>
     public Task RaiseAsync(DbTransaction transaction, LockName name, FencingToken token, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
@@ -161,7 +169,7 @@ public sealed class SqlFence
     }
 
     /// <summary>
-    /// Removes the rows of locks that haven't been used for a long time, in batches of 1,000. Rows that a transaction has locked are skipped.
+    /// Removes the rows of locks that haven't been used for a long time, in batches of 1,000. Rows that a transaction has locked are skipped, except on SQLite.
     /// </summary>
     /// <param name="connection">An open connection that isn't in a transaction or a <c>TransactionScope</c>. Each statement commits immediately.</param>
     /// <param name="olderThan">The minimum age of a removed row: 2 to 3,650 days. A holder that was paused for longer might be able to write.</param>

@@ -57,7 +57,8 @@ internal sealed class SqlTable
 
     /// <summary>
     /// Returns the key of a lock in the table. It's the lock name itself, so that operators can find the row. U+0000 is escaped, because PostgreSQL's text
-    /// type doesn't accept it. The backslash is also escaped, because two names could otherwise map to the same key.
+    /// type doesn't accept it. The backslash is also escaped, because two names could otherwise map to the same key. The database can adapt the result: SQL
+    /// Server replaces the end of a long name with a hash, and MySQL uses the UTF-8 bytes.
     /// </summary>
     public object GetKey(LockName name)
     {

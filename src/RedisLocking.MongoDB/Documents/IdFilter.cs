@@ -5,7 +5,7 @@ namespace RedisLocking.Mongo;
 /// <summary>Extracts the document ID from a MongoDB filter.</summary>
 internal static class IdFilter
 {
-    /// <summary>Returns the single value that the filter requires for <c>_id</c>, or null if it allows multiple values.</summary>
+    /// <summary>Returns the single value that the filter requires for <c>_id</c>, or null if it allows multiple values or isn't recognized.</summary>
     /// <remarks>It recognizes <c>{ _id: 7 }</c> and <c>{ _id: { $eq: 7 } }</c>, including inside an <c>$and</c>.</remarks>
     public static BsonValue? FindId(BsonDocument filter)
     {

@@ -13,7 +13,7 @@ namespace RedisLocking;
 /// It requires a replica set or a sharded cluster. To fence a single document without a transaction, use <see cref="FencedDocumentExtensions"/>.
 /// </para>
 /// <para>
-/// <c>GuardAsync</c> needs two round trips, because it first records its transaction so that the next holder can find it.
+/// <c>GuardAsync</c> needs two round trips for each lock, because it first records its transaction so that the next holder can find it.
 /// </para>
 /// </remarks>
 public sealed class MongoFence
@@ -26,7 +26,7 @@ public sealed class MongoFence
 
     private const string LeaseIdField = "leaseId";
 
-    // A holder that is paused for longer than this is stopped only when its own clock shows that its lease has expired.
+    // How long the fence of a lock is retained after its last use. After that, only the lease's own expiration check rejects a holder that was paused.
     private static readonly TimeSpan Retention = TimeSpan.FromDays(30);
 
     private readonly TokenCollection _fences;
@@ -90,8 +90,9 @@ public sealed class MongoFence
     }
 
     /// <summary>
-    /// Records a fencing token without a lease, so that all leases of the lock with a smaller token are rejected, and aborts their open transactions. Call
-    /// this with the token that <see cref="ILockAdministration.ForceReleaseAsync"/> returns. If the fence already has a newer token, nothing changes.
+    /// Records a fencing token without a lease, so that all leases of the lock with a smaller token are rejected. If an open transaction of such a lease
+    /// blocks the write, it's aborted. Call this with the token that <see cref="ILockAdministration.ForceReleaseAsync"/> returns. If the fence already has a
+    /// newer token, nothing changes.
     /// </summary>
     /// <param name="name">The name of the lock.</param>
     /// <param name="token">The token, such as <see cref="ForcedRelease.FencingToken"/>.</param>
