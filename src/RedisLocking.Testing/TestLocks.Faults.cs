@@ -17,9 +17,10 @@ public sealed partial class TestLocks
     public IDisposable Hold() => _store.Faults.Add(new HoldFault(name: null, _store.Faults));
 
     /// <summary>
-    /// Simulates a store outage, during which acquiring, releasing, upgrading, downgrading, detaching, attaching to and administering the
-    /// lock throw <see cref="LockUnavailableException"/>. A lock that is released during the outage becomes available when the outage is
-    /// over. Held leases remain valid. To simulate an outage that is longer than their TTL, also call <see cref="Lose(LockName)"/>.
+    /// Simulates a store outage, during which acquiring, releasing, upgrading, downgrading, detaching and administering the lock throw
+    /// <see cref="LockUnavailableException"/>, as do the operations of its <see cref="IDetachedLease"/>. A regular lease that is released
+    /// during the outage makes the lock available when the outage is over. Held leases remain valid. To simulate an outage that is longer
+    /// than their TTL, also call <see cref="Lose(LockName)"/>.
     /// </summary>
     /// <param name="name">The name of the lock.</param>
     /// <returns>An object that stops the outage when it's disposed.</returns>
@@ -73,7 +74,9 @@ public sealed partial class TestLocks
     /// <returns>An object that releases the lock when it's disposed.</returns>
     public IDisposable Deadlock(LockName name) => _store.Faults.Add(new HoldFault(Validate(name), _store.Faults) { IsDeadlock = true });
 
-    /// <summary>Simulates a slow store by delaying each acquisition and release of the lock, according to the clock of this object.</summary>
+    /// <summary>
+    /// Simulates a slow store by delaying each call for the lock, such as an acquisition or a release, according to the clock of this object.
+    /// </summary>
     /// <param name="name">The name of the lock.</param>
     /// <param name="delay">The delay, which must not be negative. It counts toward the wait for the lock.</param>
     /// <returns>An object that removes the delay when it's disposed.</returns>

@@ -75,7 +75,7 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
     /// <summary>
     /// Gets the service that inspects and force-releases locks. A lock that <see cref="Hold(LockName)"/> simulates appears after the code
     /// under test first requests it. Calls have the same delays and outages as the locks, and a listing is affected by the faults that
-    /// apply to all locks.
+    /// apply to all locks or to the lock whose name equals its prefix.
     /// </summary>
     public ILockAdministration Administration { get; }
 

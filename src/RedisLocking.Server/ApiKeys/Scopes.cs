@@ -15,7 +15,7 @@ internal static class Scopes
     /// <summary>Allows reading values and sequences. It's separate from <see cref="Read"/>, so that monitoring locks doesn't expose stored data.</summary>
     public const string StoreRead = "store-read";
 
-    /// <summary>Includes all other scopes, and allows force-releasing locks.</summary>
+    /// <summary>Includes all other scopes, and allows force-releasing locks and enabling, compacting or disabling the change history.</summary>
     public const string Admin = "admin";
 
     public static readonly string[] All = [Lock, Read, Store, StoreRead, Admin];

@@ -49,8 +49,8 @@ internal sealed class BodyMemory : IDisposable
     /// <summary>Releases the memory of the request's body before the request completes. Call it when the parsed body is counted elsewhere.</summary>
     public static void ReleaseBody(HttpContext context) => context.Features.Get<MemoryReservation>()?.Dispose();
 
-    /// <summary>Reads the body.</summary>
-    /// <exception cref="ProblemException">The memory for large bodies is exhausted.</exception>
+    /// <summary>Reads the body. If it's larger than <see cref="SmallBodySize"/>, reserves its memory until the request completes.</summary>
+    /// <exception cref="ProblemException">The memory for large bodies is exhausted, or is held by calls that Redis hasn't replied to.</exception>
     public async ValueTask<ReadOnlyMemory<byte>> ReadAsync(HttpContext context)
     {
         var length = context.Request.ContentLength;
@@ -97,11 +97,12 @@ internal sealed class BodyMemory : IDisposable
     }
 
     /// <summary>Waits until the memory for the values in a response is available.</summary>
-    /// <inheritdoc cref="ReserveBodyAsync"/>
+    /// <returns>The reservation. It's released when it's disposed or when the request completes.</returns>
+    /// <exception cref="ProblemException">The request was queued for too long, or Redis is unavailable.</exception>
     public ValueTask<MemoryReservation> ReserveResponseAsync(HttpContext context, long bytes) => _responses.ReserveAsync(context, bytes);
 
     /// <summary>Waits until the memory for reading a leader's value is available. This also limits the replies that Redis must buffer.</summary>
-    /// <inheritdoc cref="ReserveBodyAsync"/>
+    /// <inheritdoc cref="ReserveResponseAsync"/>
     public ValueTask<MemoryReservation> ReserveLeaderAsync(HttpContext context) => _leaders.ReserveAsync(context, IElection.MaxValueBytes);
 
     /// <inheritdoc cref="MemoryBudget.ReserveForStreamAsync"/>

@@ -15,7 +15,7 @@ internal static class JsonRequestBody
     /// <param name="context">The request.</param>
     /// <param name="type">The type to read.</param>
     /// <param name="expectedFormat">A description of a valid body, which completes the sentence <c>The body must be</c>.</param>
-    /// <exception cref="ProblemException">The body isn't valid JSON for the type.</exception>
+    /// <exception cref="ProblemException">The body isn't valid JSON for the type, or <see cref="ReadBytesAsync"/> rejects it.</exception>
     public static async Task<T?> ReadAsync<T>(HttpContext context, JsonTypeInfo<T> type, string expectedFormat)
         where T : class
     {
@@ -37,7 +37,7 @@ internal static class JsonRequestBody
         }
     }
 
-    /// <summary>Reads a required body.</summary>
+    /// <summary>Reads a required body. A body that is missing or <c>null</c> is rejected with 400.</summary>
     /// <inheritdoc cref="ReadAsync{T}"/>
     public static async Task<T> ReadRequiredAsync<T>(HttpContext context, JsonTypeInfo<T> type, string expectedFormat)
         where T : class
@@ -47,7 +47,7 @@ internal static class JsonRequestBody
     }
 
     /// <summary>Reads the bytes of the body without a byte-order mark. Returns null if there is no body.</summary>
-    /// <exception cref="ProblemException">The content type is not JSON.</exception>
+    /// <exception cref="ProblemException">The content type is not JSON, or no memory is available for a large body.</exception>
     public static async Task<ReadOnlyMemory<byte>?> ReadBytesAsync(HttpContext context)
     {
         var request = context.Request;

@@ -6,8 +6,9 @@ using RedisLocking.Server.Problems;
 namespace RedisLocking.Server.Bodies;
 
 /// <summary>
-/// Represents memory that requests reserve in FIFO order. A reservation lasts until the request has completed and Redis has replied to its calls. A call
-/// that has timed out is still in flight, and such calls would otherwise accumulate while Redis stalls.
+/// Represents memory that requests reserve in FIFO order. The memory is available again when the reservation is disposed and Redis has replied to the
+/// request's metered calls. A call that has timed out is still in flight, and such calls would otherwise accumulate while Redis stalls. A reservation for
+/// a stream doesn't wait for replies.
 /// </summary>
 /// <remarks>While requests are queued, clients that hold memory for a slow transfer are disconnected. Otherwise, a transfer has no time limit.</remarks>
 internal sealed class MemoryBudget : IDisposable
@@ -62,6 +63,8 @@ internal sealed class MemoryBudget : IDisposable
         var lease = await AcquireOrRejectAsync(bytes, context.RequestAborted);
         if (!lease.IsAcquired)
             throw CreateExhaustedException();
+
+        // Only metered routes have a meter. For large calls, the store sends only one copy at a time to Redis.
         var calls = CallMeter.Current;
         calls?.HasLargeCalls = true;
         var reservation = CreateReservation(context, lease, calls);

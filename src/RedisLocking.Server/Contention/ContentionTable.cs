@@ -2,7 +2,10 @@ using RedisLocking.Server.Events;
 
 namespace RedisLocking.Server.Contention;
 
-/// <summary>Records how long requests waited for each lock in the last five to ten minutes, across all service instances.</summary>
+/// <summary>
+/// Records how long requests waited for each lock in the current and the previous period, across all service instances. That usually covers the last five
+/// to ten minutes. A period is replaced only when the table is used, so the time can be shorter or longer after a pause.
+/// </summary>
 internal sealed class ContentionTable(TimeProvider time) : ILockObserver
 {
     /// <summary>The maximum number of locks that are tracked in one period. Additional locks are ignored.</summary>

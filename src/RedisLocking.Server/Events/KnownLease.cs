@@ -21,7 +21,10 @@ internal sealed class KnownLease(string id, LockEvent acquisition)
     /// <summary>Gets or sets the expiration time according to the acquisition or the last poll. Later renewals aren't reflected.</summary>
     public DateTimeOffset? ExpiresAt { get; set; }
 
-    /// <summary>Gets a value indicating whether the lease was acquired through the service, so that an instance will report its release.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the lease was acquired through the service, so that an instance will report its release. This is also assumed for
+    /// every lease that the first poll finds.
+    /// </summary>
     public bool IsFromService { get; init; } = acquisition.Token is not null;
 
     /// <summary>

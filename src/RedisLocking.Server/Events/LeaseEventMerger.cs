@@ -4,7 +4,7 @@ namespace RedisLocking.Server.Events;
 
 /// <summary>
 /// Merges two sources into one event sequence. Messages from service instances are exact and fast, but can arrive in any order. Polls of the store see all
-/// leases, but later. The start and the end of each lease are reported once.
+/// leases, but later. The start and the end of each lease are reported at most once.
 /// </summary>
 /// <remarks>
 /// <list type="bullet">
@@ -14,6 +14,7 @@ namespace RedisLocking.Server.Events;
 /// A poll proves nothing about a lease that became known after the poll started. A poll skips a lease that is younger than
 /// <see cref="MaxMessageDelay"/>, because the lease's message also contains the fencing token and the wait time.
 /// </item>
+/// <item>The first poll tracks all leases that it finds, even young ones, but reports no acquisition for them.</item>
 /// </list>
 /// </remarks>
 internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector lossDetector, Action<LockEvent> publish)

@@ -1,7 +1,10 @@
 namespace RedisLocking.Server.Idempotency;
 
-/// <summary>Stores which requests have started, and their outcomes. Keys are hashed and values are encrypted, so the store can't read them.</summary>
-/// <remarks>A mark indicates only that the request with a key is finished. It uses much less memory than a record.</remarks>
+/// <summary>Stores which requests have started, and their outcomes. Callers hash the keys and encrypt the outcomes, so the store can't read them.</summary>
+/// <remarks>
+/// A mark indicates only that the request with a key is finished or was withdrawn. It uses much less memory than a record. <c>LossCounter</c> also uses
+/// records and marks, so that only one service instance counts a lost lease.
+/// </remarks>
 internal interface IIdempotencyRecords
 {
     /// <summary>Records the start of a request, unless a request with the same key has already started.</summary>

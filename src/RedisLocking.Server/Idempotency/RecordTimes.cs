@@ -3,7 +3,10 @@ namespace RedisLocking.Server.Idempotency;
 /// <summary>Defines how long idempotency records and marks are retained.</summary>
 internal static class RecordTimes
 {
-    /// <summary>How long a duplicate request receives the first result. It's also the maximum lifetime of a mark.</summary>
+    /// <summary>
+    /// The maximum lifetime of a mark, and the TTL of an acquisition's record unless the TTL of its lease is longer. <c>RecordCompactor</c> shortens the
+    /// record when the lease is released or lost.
+    /// </summary>
     public static readonly TimeSpan Retention = TimeSpan.FromMinutes(10);
 
     /// <summary>

@@ -17,7 +17,7 @@ internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey 
 {
     private readonly RecordEntry _entry = new(key.StorageKey, key.Encrypt(startValue));
 
-    /// <summary>Gets the outcome that <see cref="TryFinishAsync"/> has written.</summary>
+    /// <summary>Gets the outcome that <see cref="TryFinishAsync"/> has sent. If that call failed, the outcome might not be in the store.</summary>
     public StoredOutcome Outcome => StoredOutcome.Create(key.StorageKey, _entry.Outcome ?? throw new InvalidOperationException("The request has no outcome."));
 
     /// <summary>Records the start of the request, unless a request with the same key has already started.</summary>

@@ -8,7 +8,7 @@ namespace RedisLocking.Server.Locks;
 
 /// <summary>
 /// Force-releases locks. A proxy that has lost the response retries the request, and the next holder might have the lock by then. For a short time, the
-/// same request from the same caller therefore receives the first response and releases nothing.
+/// same request from the same caller therefore receives the first response and releases nothing. Only a successful release is replayed.
 /// </summary>
 internal sealed class ForcedReleases(
     ILockAdministration administration, IIdempotencyRecords records, Cleanups cleanups, LockEvents events, TimeProvider time, ILogger<ForcedReleases> logger)
@@ -24,6 +24,7 @@ internal sealed class ForcedReleases(
     /// <param name="name">The lock.</param>
     /// <param name="leaseId">The lease that must still hold the lock. Null allows any holder.</param>
     /// <returns>The result, or null if the lock has no holder or the given lease doesn't hold it.</returns>
+    /// <exception cref="ProblemException">The same request is in progress, or its response wasn't recorded.</exception>
     public async Task<ForcedAnswer?> ForceReleaseAsync(HttpContext context, LockName name, string? leaseId)
     {
         // The length prefix ensures that the name can't be confused with the lease ID.

@@ -16,8 +16,9 @@ namespace RedisLocking.Server.Locks;
 /// </summary>
 /// <remarks>
 /// If the service instance crashes during the request, the start record remains for as long as the request could have taken, and the unused lease expires.
-/// If the response for an acquired lock can't be recorded, the request fails and the lock is released as soon as the store responds. Otherwise, a retry
-/// would wait for its own lock.
+/// If recording the response for an acquired lock fails, the handler checks whether the record was written, as soon as the store responds. If it was, the
+/// lease remains held. If it wasn't, the lease is released, because a retry would otherwise wait for its own lock. The request fails unless the first
+/// check confirms the record.
 /// </remarks>
 internal sealed class IdempotentAcquireHandler(
     IIdempotencyRecords records, RecordCompactor compactor, ILockProvider locks, UnusedLeaseReleaser unusedLeases, Cleanups cleanups)
@@ -76,7 +77,7 @@ internal sealed class IdempotentAcquireHandler(
     }
 
     /// <summary>Replays the response to a previous request with the same key, without writing to the store.</summary>
-    /// <returns>Null if there's no record, or if the store is unavailable.</returns>
+    /// <returns>Null if there's no readable record, or if the store is unavailable.</returns>
     public async Task<IResult?> TryReplayAsync(IdempotencyKey key, LockName name, AcquireParameters parameters, HttpContext context)
     {
         var record = new RequestRecord(records, key, name, startValue: []);
@@ -95,6 +96,7 @@ internal sealed class IdempotentAcquireHandler(
     }
 
     /// <summary>Ensures that the request with this key neither holds nor acquires a lock, even if it hasn't arrived yet.</summary>
+    /// <returns>204, or 409 if the request is still in progress, so the client must retry. 403 if the caller can't access the acquired lock.</returns>
     /// <remarks>The withdrawal writes the mark and then reads the record, and the request does the opposite, so at least one of them sees the other.</remarks>
     public async Task<IResult> WithdrawAsync(IdempotencyKey key, HttpContext context)
     {

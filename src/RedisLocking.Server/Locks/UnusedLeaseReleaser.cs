@@ -5,7 +5,10 @@ using RedisLocking.Server.Stores;
 
 namespace RedisLocking.Server.Locks;
 
-/// <summary>Releases leases whose handle no client has received. MinHold is ignored, because no work was done under the lease.</summary>
+/// <summary>
+/// Releases leases whose handle no client has received, or whose request the client has withdrawn. MinHold is ignored, because no work was done under the
+/// lease.
+/// </summary>
 internal sealed class UnusedLeaseReleaser(ILockProvider locks, Cleanups cleanups, LockEvents events, TimeProvider time)
 {
     /// <summary>Releases the lease, and retries in the background if the store is unavailable.</summary>

@@ -27,6 +27,7 @@ internal sealed class LockOverview(ILockAdministration administration, LockSurve
     }
 
     /// <summary>Returns the current state of the locks. Those that are free or can't be read are omitted, and removed from the index.</summary>
+    /// <exception cref="LockUnavailableException">None of the locks could be read.</exception>
     private async Task<List<LockInfo>> ReadCurrentAsync(IReadOnlyList<IndexedLock> locks, CancellationToken cancellationToken)
     {
         var reads = locks.Select(entry => administration.FindAsync(entry.Name, cancellationToken).AsTask()).ToList();

@@ -2,7 +2,7 @@ namespace RedisLocking.Server.Overview;
 
 /// <summary>
 /// Runs an expensive store operation once for all concurrent callers. The result is then reused for at least ten times the duration of the operation, so
-/// the operation uses at most a tenth of the store's time.
+/// the operation uses at most a tenth of the store's time. An urgent call, or a call after a failure, doesn't wait for that time.
 /// </summary>
 internal sealed class SharedOperation(Func<Task> work, TimeSpan minCooldown, TimeProvider time)
 {

@@ -45,7 +45,10 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
             RetryForLease(key, description, ttl, step);
     }
 
-    /// <summary>Retries a failed step until the store responds. Does nothing if a cleanup with an equal key is already pending.</summary>
+    /// <summary>
+    /// Retries a failed step in the background until it succeeds, the TTL elapses or the service stops. Does nothing if a cleanup with an equal key is
+    /// already pending. If <see cref="MaxPending"/> cleanups are pending, it only logs a warning.
+    /// </summary>
     /// <param name="key">Identifies the cleanup. For a release, it's the handle of the lease.</param>
     /// <param name="description">The step, as the subject of a sentence in the log.</param>
     /// <param name="ttl">The time after which the lease has expired.</param>

@@ -62,13 +62,15 @@ internal sealed class StoreConnection : IHasConnections, IAsyncDisposable
     /// <summary>Determines whether an exception means that the call to Redis failed, or that there is no primary.</summary>
     public static bool IsUnavailable(Exception failure) => failure is StoreFailure or RedisException or TimeoutException or NoPrimaryException;
 
-    /// <summary>Runs a call to Redis.</summary>
-    /// <inheritdoc cref="OpenAsync"/>
+    /// <summary>Runs a call to Redis. The operation deadline applies separately to opening the connection and to the call.</summary>
+    /// <exception cref="TimeoutException">The connection wasn't opened or Redis didn't reply within the operation deadline.</exception>
+    /// <exception cref="RedisException">The connection could not be opened, or the call failed.</exception>
+    /// <exception cref="NoPrimaryException">The Sentinels reported no primary.</exception>
     public async Task<T> ExecuteAsync<T>(Func<IConnectionMultiplexer, Task<T>> operation, CancellationToken cancellationToken)
     {
         var redis = await OpenAsync(cancellationToken);
 
-        // The Redis client has no timeout of its own. Yield, so that the caller doesn't continue on the client's reader thread.
+        // The Redis client's timeout is longer than the deadline. Yield, so that the caller doesn't continue on the client's reader thread.
         return await operation(redis).WaitAsync(_deadline, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
     }
 

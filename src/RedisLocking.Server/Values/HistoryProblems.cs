@@ -14,7 +14,7 @@ internal static class HistoryProblems
         + "`lease-gone`: the lease is no longer valid, and nothing was written.");
 
     /// <summary>Runs a history operation.</summary>
-    /// <exception cref="ProblemException">The history isn't enabled, or no longer contains the revision.</exception>
+    /// <exception cref="ProblemException">The history isn't enabled or no longer contains the revision, or the store rejects an argument.</exception>
     public static async ValueTask<T> RunAsync<T>(Func<ValueTask<T>> operation)
     {
         try

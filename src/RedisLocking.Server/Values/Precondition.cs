@@ -13,6 +13,7 @@ internal static class Precondition
 
     /// <summary>Reads the condition for an existing value: <c>If-Match</c> with its ETag, or with an asterisk for any version.</summary>
     /// <exception cref="ProblemException">The header is missing.</exception>
+    /// <exception cref="BadHttpRequestException">The header is invalid.</exception>
     public static async ValueTask<Comparison> ReadForDeleteAsync(HttpContext context, string key)
     {
         var ifMatch = await ReadIfMatchAsync(context, key);
@@ -22,7 +23,8 @@ internal static class Precondition
     /// <summary>
     /// Reads the condition for a new or existing value: <c>If-Match</c>, or <c>If-None-Match</c> with an asterisk if the value must not exist.
     /// </summary>
-    /// <exception cref="ProblemException">Both headers are missing, both are present, or one is invalid.</exception>
+    /// <exception cref="ProblemException">Both headers are missing, both are present, or <c>If-None-Match</c> isn't an asterisk.</exception>
+    /// <exception cref="BadHttpRequestException"><c>If-Match</c> is invalid.</exception>
     public static async ValueTask<Comparison> ReadForPutAsync(HttpContext context, string key)
     {
         var ifMatch = await ReadIfMatchAsync(context, key);

@@ -7,11 +7,12 @@ public enum LockEventKind
     Acquired,
 
     /// <summary>
-    /// The lock wasn't acquired, because another caller held it until the wait timed out. For an upgrade, the read lease wasn't upgraded.
+    /// The lock wasn't acquired, because another caller held it until the wait timed out, or because the caller was a deadlock victim. For an
+    /// upgrade, the read lease wasn't upgraded.
     /// </summary>
     Refused,
 
-    /// <summary>The store was unavailable during an attempt to acquire, release, detach, attach to or administer the lock.</summary>
+    /// <summary>The store was unavailable during a call for the lock, such as an attempt to acquire, release, renew, detach or administer it.</summary>
     Unavailable,
 
     /// <summary>The lock was released while its lease was valid. An upgrade or downgrade releases the old lease and acquires a new one.</summary>
@@ -26,6 +27,6 @@ public enum LockEventKind
     /// <summary>The lease was detached or returned to its handle. The event contains the fencing token of the detached lease.</summary>
     Detached,
 
-    /// <summary>A detached lease was attached through its handle. It keeps its token.</summary>
+    /// <summary><see cref="IDetachedLease.HoldAsync"/> converted a detached lease to a regular lease. It keeps its token.</summary>
     Attached,
 }

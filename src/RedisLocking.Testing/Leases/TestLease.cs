@@ -16,6 +16,8 @@ internal class TestLease : LockLease, IHeldLease
 
     // The reason for the loss. Only the first one is recorded.
     private string? _lossReason;
+
+    // Whether the lease was lost because the provider was disposed. The inner lock then remains held until the holder releases it.
     private bool _isLostWithProvider;
     private bool _isReleased;
 

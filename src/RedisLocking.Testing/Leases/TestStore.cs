@@ -27,7 +27,7 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
 
     public LockHistory History { get; } = new(time);
 
-    /// <summary>Gets the held leases in acquisition order.</summary>
+    /// <summary>Gets the tracked leases in acquisition order. A detached lease remains in the list after it expires, until a call detects that.</summary>
     public IReadOnlyList<IHeldLease> Held
     {
         get
