@@ -43,6 +43,7 @@ public interface IElection
     /// <param name="value">The value that every process can read: up to 65,536 bytes of UTF-8. It may be empty.</param>
     /// <param name="wait">The maximum time to wait. Specify zero to try once, or <see cref="Timeout.InfiniteTimeSpan"/> to wait indefinitely.</param>
     /// <param name="cancellationToken">A cancellation token that cancels the wait and leaves the queue.</param>
+    /// <returns>The leadership, or null if the wait timed out. Dispose the leadership to resign.</returns>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="wait"/> is negative.</exception>
     /// <inheritdoc cref="CampaignAsync"/>
     ValueTask<ILeadership?> TryCampaignAsync(string value, TimeSpan wait, CancellationToken cancellationToken = default);

@@ -13,6 +13,10 @@ public static class ReadWriteLeaseExtensions
         AsReadWriteLease(lease, "upgraded").TryUpgradeAsync(wait, cancellationToken);
 
     /// <summary>Upgrades a read lease to a write lease like <see cref="TryUpgradeAsync"/>, but throws instead of returning null.</summary>
+    /// <param name="lease">The read lease.</param>
+    /// <param name="wait">The maximum time to wait. Specify zero to try once, or <see cref="Timeout.InfiniteTimeSpan"/> to wait indefinitely.</param>
+    /// <param name="cancellationToken">A cancellation token that cancels the wait. The read lease remains valid.</param>
+    /// <returns>The write lease, which has a new ID and a greater fencing token.</returns>
     /// <exception cref="LockConflictException">
     /// Other readers didn't release the lock within <paramref name="wait"/>, or another reader is already waiting to upgrade. The lease
     /// remains valid.

@@ -83,7 +83,13 @@ public static class DistributedLockExtensions
     /// caller holds the lock.
     /// </summary>
     /// <returns>True if the body ran under the lock. False if another caller holds the lock and the body did not run.</returns>
-    /// <inheritdoc cref="RunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)"/>
+    /// <inheritdoc cref="RunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)" path="/param"/>
+    /// <inheritdoc cref="RunAsync(IDistributedLock, Func{ILockLease, CancellationToken, Task}, CancellationToken)" path="/remarks"/>
+    /// <exception cref="LockLostException">The lease was lost before it was released. The body might have run partially or completely.</exception>
+    /// <exception cref="LockUnavailableException">
+    /// Redis did not respond or rejected the command, or the name is held as a different lock type. The body did not run.
+    /// </exception>
+    /// <exception cref="LockHeldByFlowException">The caller already runs under this lock, and does not share it (<c>ShareHeld</c>).</exception>
     public static Task<bool> TryRunAsync(
         this IDistributedLock distributedLock, Func<ILockLease, CancellationToken, Task> body, CancellationToken cancellationToken = default) =>
         distributedLock.TryRunAsync(TimeSpan.Zero, body, cancellationToken);

@@ -41,6 +41,8 @@ public interface ILockProvider
     /// <see cref="WriteLock"/> with the same name returns the write side. Readers and writers are served in arrival order, so a waiting
     /// writer blocks later readers. The leases implement <see cref="IReadWriteLease"/>.
     /// </summary>
+    /// <param name="name">The name. Reader-writer locks with the same name are the same lock, in every process.</param>
+    /// <param name="options">The lease options, such as the TTL. If null, the provider options are used.</param>
     /// <inheritdoc cref="Mutex"/>
     /// <remarks>
     /// If more than 64 readers of one process are waiting, the rest can overtake a writer of another process. To prevent that, set
@@ -52,6 +54,8 @@ public interface ILockProvider
     /// Returns the write side of a reader-writer lock, which excludes readers and other writers. <see cref="ReadLock"/> with the same name
     /// returns the read side.
     /// </summary>
+    /// <param name="name">The name. Reader-writer locks with the same name are the same lock, in every process.</param>
+    /// <param name="options">The lease options, such as the TTL. If null, the provider options are used.</param>
     /// <inheritdoc cref="Mutex"/>
     IDistributedLock WriteLock(LockName name, LeaseOptions? options = null);
 

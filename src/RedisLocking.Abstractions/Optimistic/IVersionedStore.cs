@@ -37,6 +37,9 @@ public interface IVersionedStore
     /// <exception cref="VersionConflictException">
     /// An entry does not have the version in <see cref="Operation.ExpectedVersion"/>. Nothing was changed.
     /// </exception>
+    /// <exception cref="SequenceExhaustedException">A sequence has too few numbers left. Nothing was changed.</exception>
+    /// <exception cref="SequenceRangeException">A specified range differs from the stored range of the sequence. Nothing was changed.</exception>
+    /// <exception cref="LockLostException">A put binds its entry to a lease or session that is no longer valid. Nothing was changed.</exception>
     /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     /// <exception cref="ArgumentException">Two keys are in different hash slots of a Redis Cluster. The message identifies them.</exception>
     /// <exception cref="InvalidOperationException">A greater-than or less-than comparison was applied to a value of a different type.</exception>

@@ -28,8 +28,8 @@ public sealed class StoreUnavailableException : Exception
 
     /// <summary>
     /// Gets a value indicating whether the request might have been executed or might still be executed, atomically and at most once. If
-    /// false, nothing was changed. The value is true only if the store didn't respond within the timeout, because a request whose reply is
-    /// lost is resent until then.
+    /// false, nothing was changed. A request whose reply is lost is resent, so the value is true only if the store then didn't respond within
+    /// the timeout or rejected the resent request.
     /// </summary>
     public bool MayHaveHappened { get; }
 }

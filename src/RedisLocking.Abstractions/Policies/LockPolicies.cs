@@ -58,7 +58,7 @@ public sealed class LockPolicies
             : throw new ArgumentException($"There is no lock policy '{name}'. {FormatRemedy(name)}", nameof(name));
     }
 
-    /// <summary>Gets the policy that the attribute specifies, with the attribute's settings applied to it.</summary>
+    /// <summary>Gets the policy that the attribute specifies, with the attribute's settings and <see cref="AcceptAnyValue"/> applied to it.</summary>
     /// <exception cref="ArgumentException">
     /// No policy has the specified name, or a setting of the attribute is out of range or conflicts with the policy.
     /// </exception>

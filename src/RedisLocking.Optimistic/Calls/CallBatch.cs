@@ -32,7 +32,7 @@ internal sealed class CallBatch
     /// <summary>Gets the earliest deadline of the pending calls, or null if no call is pending.</summary>
     public TimeSpan? NextDeadline => _calls.Min(call => call.IsCompleted ? default(TimeSpan?) : call.Deadline);
 
-    /// <inheritdoc cref="CallMeter.HasLargeCalls"/>
+    /// <summary>Gets a value indicating whether the meter of any call has <see cref="CallMeter.HasLargeCalls"/>.</summary>
     public bool IsLarge => _calls.Exists(static call => call.Meter is { HasLargeCalls: true });
 
     /// <summary>Passes the reply task of a sent copy of this batch to the meters of its pending calls.</summary>
@@ -58,7 +58,7 @@ internal sealed class CallBatch
     public void RemoveCompleted() => _calls.RemoveAll(call => call.IsCompleted);
 
     /// <summary>Builds the arguments of the script. A call that has completed keeps its position, but is not sent again.</summary>
-    /// <param name="number">The number of this script call, or 0 if it changes nothing.</param>
+    /// <param name="number">The number of this script call, or 0 if it isn't deduplicated (see <see cref="CallKind.Writes"/>).</param>
     /// <param name="recordTtl">The time for which its record is retained, in milliseconds.</param>
     public RedisValue[] BuildArguments(RedisValue number, RedisValue recordTtl)
     {
@@ -77,7 +77,7 @@ internal sealed class CallBatch
     /// <summary>Builds the keys of the script.</summary>
     /// <param name="keys">The key names of the store.</param>
     /// <param name="isCluster">Whether all keys must be in one hash slot.</param>
-    /// <param name="lane">The lane of this script call (see <see cref="LanePool"/>), or null if it changes nothing.</param>
+    /// <param name="lane">The lane of this script call (see <see cref="LanePool"/>), or null if it isn't deduplicated.</param>
     /// <exception cref="ArgumentException">The keys are in multiple hash slots.</exception>
     public RedisKey[] BuildKeys(StoreKeys keys, bool isCluster, string? lane)
     {
@@ -97,6 +97,7 @@ internal sealed class CallBatch
         return [.. redisKeys];
     }
 
+    // The part contains only the number of keys. The script skips such a part, and needs that number to find the keys of the following parts.
     private static byte[] CreateEmptyPart(StoreCall call)
     {
         var part = new PartWriter();
@@ -108,6 +109,7 @@ internal sealed class CallBatch
     private StoreKey GetSlotKeyOrThrow(string? partition)
     {
         var first = _calls[0].Keys[0];
+        // An empty tag identifies a range that doesn't map to one hash slot (see StoreKeys.GetRangeKey).
         if (first.Tag.Length == 0)
         {
             throw new ArgumentException(

@@ -5,7 +5,10 @@ namespace RedisLocking.Optimistic.Calls;
 /// <summary>Describes a kind of store call. Calls of the same kind can share a batch.</summary>
 /// <param name="script">The script that executes them.</param>
 /// <param name="hasRevision">Whether the second key of the script is the revision.</param>
-/// <param name="writes">Whether the calls can change data. Read-only and idempotent calls have no record for deduplication.</param>
+/// <param name="writes">
+/// Whether the calls must be deduplicated with a record in Redis (see <c>record.lua</c>). False for calls that can safely run twice: reads, and
+/// idempotent writes such as the steps of an index build.
+/// </param>
 /// <param name="maxCalls">
 /// The maximum number of calls in a batch. With 32 calls, the cost of sending is small compared with the work. A larger batch would block
 /// Redis for too long.

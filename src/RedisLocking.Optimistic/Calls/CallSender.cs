@@ -17,7 +17,7 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
     private readonly ScriptResender _resender = new(runner, operationDeadline);
     private readonly LanePool _lanes = new();
 
-    /// <summary>Returns the replies in the order of the calls, or null if all calls were completed with an exception.</summary>
+    /// <summary>Returns the replies in the order of the calls, or null if all calls have failed or were canceled.</summary>
     /// <param name="batch">The calls.</param>
     /// <param name="onSlow">Called after each attempt that leaves the batch in flight.</param>
     public async Task<PartReply[]?> SendAsync(CallBatch batch, Action<CallBatch> onSlow)

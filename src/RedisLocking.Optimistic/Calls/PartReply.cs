@@ -23,7 +23,7 @@ internal sealed class PartReply
     /// <summary>Gets the error of a failed part, or null if the part was executed.</summary>
     public string? Error => GetNumber(_start) == FailedMarker ? (string)_values[_start + 1]! : null;
 
-    /// <summary>Gets the last number of the reply.</summary>
+    /// <summary>Gets the last number of the reply without advancing. For a transaction that was executed, this is the revision.</summary>
     public long LastNumber => GetNumber(_start + _length - 1);
 
     public long ReadNumber() => GetNumber(_position++);

@@ -139,6 +139,7 @@ public static class RedisOptimisticServiceCollectionExtensions
 
     private static Action<RedisStoreOptions> WithConnectionString(string connectionString, Action<RedisStoreOptions>? configure)
     {
+        // The connection string might not be configured if the application was started only to generate its OpenAPI document.
         if (!BuildTime.IsGeneratingDocument)
             ArgumentNullException.ThrowIfNull(connectionString);
         return options =>

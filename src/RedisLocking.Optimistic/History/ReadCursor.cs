@@ -18,8 +18,8 @@ internal sealed record ReadCursor(ChangePosition After, ChangePosition? Witness,
     public static ReadCursor At(ChangePosition after) => new(after, after.GetWitness());
 
     /// <summary>
-    /// Returns the cursor after a read that found no change in the range. The result links to the earliest cursor through at most two
-    /// intermediate cursors.
+    /// Returns the cursor at the end of a read, given that the range has no change between this cursor and that position. The result links to
+    /// the earliest cursor through at most two intermediate cursors.
     /// </summary>
     public ReadCursor MoveTo(ChangePosition reached, ChangePosition? witness)
     {

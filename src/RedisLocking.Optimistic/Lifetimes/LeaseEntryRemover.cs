@@ -35,7 +35,8 @@ internal sealed class LeaseEntryRemover(Func<StoreKey, Task> removeAsync)
             if (!lost)
                 await lease.RevokeAsync().ConfigureAwait(false);
 
-            // Leases that become invalid concurrently share one call.
+            // Leases that become invalid concurrently share one call. In a Cluster, it covers only the hash slot of the first lease, so
+            // entries in other slots remain until the next call in their slot.
             var pending = Interlocked.Increment(ref _pendingCount);
             if (pending > 1)
                 return;

@@ -18,6 +18,7 @@ internal static class TransactionReplyReader
     /// <param name="keys">The application's keys, by their position.</param>
     /// <exception cref="VersionConflictException">An entry did not have the version that a put expected.</exception>
     /// <exception cref="SequenceExhaustedException">A sequence had too few numbers.</exception>
+    /// <exception cref="SequenceRangeException">A specified range differed from the stored range of the sequence.</exception>
     public static TransactionReply Read(PartReply reply, TransactionRequest request, IReadOnlyList<StoreKey> keys)
     {
         var outcome = reply.ReadNumber();

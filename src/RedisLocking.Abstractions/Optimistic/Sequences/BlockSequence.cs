@@ -4,8 +4,8 @@ namespace RedisLocking.Optimistic;
 
 /// <summary>
 /// Allocates blocks of numbers from the underlying sequence and issues them locally. The first caller that finds the block empty fetches
-/// the next block while the others wait. A request for more numbers than remain in the block goes directly to the underlying sequence, and
-/// the rest of the block remains available for smaller requests.
+/// the next block while the others wait. A request for a whole block or more, or for more numbers than remain in a partly used block, goes
+/// directly to the underlying sequence, and the rest of the block remains available for smaller requests.
 /// </summary>
 internal sealed class BlockSequence(ISequence sequence, int blockSize) : ISequence
 {

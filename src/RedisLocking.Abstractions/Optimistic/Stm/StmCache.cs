@@ -20,7 +20,7 @@ internal sealed class StmCache(TimeProvider time)
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
 
     // To bound its size, the cache has a current and a previous generation. After this many writes, the current generation replaces the
-    // previous one, whose entries are evicted. The two generations use at most 8 MB per store.
+    // previous one, whose entries are evicted. The two generations contain at most 8 MB of values per store.
     private const int GenerationSize = 2048;
     private const int MaxCachedValueBytes = 2048;
 

@@ -25,7 +25,7 @@ public sealed class StmConflictException : Exception
         HottestKey = hottestKey;
     }
 
-    /// <summary>Gets the number of times that the body ran.</summary>
+    /// <summary>Gets the number of attempts. A run that started with cached entries and that the store rejected isn't counted.</summary>
     public int Attempts { get; }
 
     /// <summary>Gets the entry that caused the most conflicts.</summary>

@@ -11,7 +11,8 @@ public static class StmExtensions
     /// At the two snapshot isolation levels, the first run can use a consistent set of entries that this process cached up to a second ago.
     /// The writes, result or exception of the body take effect only if the commit confirms that these entries are still current. Otherwise,
     /// the body runs again, and the first run doesn't count as an attempt. Repeated access to an entry therefore requires one request
-    /// instead of two. Bodies in the same process that use the same entry run sequentially and never conflict with each other.
+    /// instead of two. Bodies in the same process can run concurrently, but their commits of the same entry are sent one at a time. A conflict
+    /// between them is usually detected without a request, and counts as an attempt.
     /// </remarks>
     /// <param name="store">The store.</param>
     /// <param name="body">The code to run. It must read and write only through its argument.</param>
@@ -19,7 +20,9 @@ public static class StmExtensions
     /// <param name="cancellationToken">
     /// A cancellation token that is checked before each attempt and each request. It doesn't cancel a commit that was already sent.
     /// </param>
-    /// <exception cref="StmConflictException">The body ran 100 times without success.</exception>
+    /// <exception cref="StmConflictException">
+    /// All attempts failed because of conflicts. The limit is <see cref="StmOptions.MaxAttempts"/>, which is 100 by default.
+    /// </exception>
     /// <exception cref="VersionConflictException">
     /// The body put a value that contains a version, and the entry has a different version that this attempt hasn't read.
     /// </exception>

@@ -11,7 +11,7 @@ public enum StmIsolation
 {
     /// <summary>
     /// All entries are read at one revision, and the commit succeeds only if none of them has changed. It also fails if an entry that was
-    /// written without being read has changed. This is the default.
+    /// written without being read has changed since the body's first read. This is the default.
     /// </summary>
     SerializableSnapshot,
 
@@ -27,6 +27,9 @@ public enum StmIsolation
     /// </summary>
     RepeatableReads,
 
-    /// <summary>Each read returns the latest committed value, and the commit checks nothing. Updates can be lost.</summary>
+    /// <summary>
+    /// Each read returns the latest committed value, and the commit doesn't check the entries that were read, so updates can be lost. It still
+    /// checks sequences, required leases, and the <see cref="VersionAttribute"/> property of values that are written.
+    /// </summary>
     ReadCommitted,
 }

@@ -9,6 +9,7 @@ public sealed record StmOptions
 
     /// <summary>Gets the maximum number of times that the body runs before <see cref="StmConflictException"/> is thrown.</summary>
     /// <value>1 to 10,000. Default: 100.</value>
+    /// <remarks>A run that started with cached entries and that the store rejected doesn't count toward this limit.</remarks>
     public int MaxAttempts { get; init; } = 100;
 
     /// <summary>

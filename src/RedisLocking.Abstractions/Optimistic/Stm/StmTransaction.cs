@@ -9,8 +9,9 @@ namespace RedisLocking.Optimistic;
 /// </summary>
 /// <remarks>
 /// A body can read 1,000 distinct keys and write 1,000, including groups and sequences. The call that exceeds a limit throws
-/// <c>ArgumentException</c>. The commit can also check at most 1,000 items: the keys that were read, the leases passed to <c>RequireHeld</c>,
-/// and, with <c>SerializableSnapshot</c>, keys that were only written. With <c>ReadCommitted</c>, the read limit applies to each call.
+/// <c>ArgumentException</c>, but if <c>NextAsync</c> exceeds the write limit, the commit throws instead. The commit can also check at most 1,000
+/// items: the keys that were read, the leases passed to <c>RequireHeld</c>, and, with <c>SerializableSnapshot</c>, keys that were only written.
+/// With <c>ReadCommitted</c>, the read limit applies to each call.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "A SemaphoreSlim without a wait handle holds no resources.")]
 public sealed class StmTransaction

@@ -38,7 +38,7 @@ public static class Compare
     public static Comparison Absent(string key) => Version(key).Equal(0);
 }
 
-/// <summary>Represents a version or a revision, which can be compared with a number from 0 to 2^53 − 1.</summary>
+/// <summary>Represents a version, a revision, a change count or a sequence number, which can be compared with a number from 0 to 2^53 − 1.</summary>
 public readonly struct NumberComparison
 {
     private readonly ComparisonTarget _target;

@@ -68,9 +68,9 @@ public sealed class Comparison
     /// <see cref="Compare"/> instead.
     /// </summary>
     /// <param name="target">The property to examine. For a lease, use <see cref="LeaseComparison.IsHeld"/>.</param>
-    /// <param name="key">The key of the entry, or the name of the group.</param>
+    /// <param name="key">The key of the entry, or the name of the group or the sequence.</param>
     /// <param name="operator">The operator.</param>
-    /// <param name="operand">The value to compare with: a string, or a number in decimal digits.</param>
+    /// <param name="operand">The value to compare with: a string, a number in decimal digits, or JSON.</param>
     /// <exception cref="ArgumentException">The operand isn't valid for the target.</exception>
     public Comparison(ComparisonTarget target, string key, ComparisonOperator @operator, string operand)
         : this(target, key, @operator, operand, lease: null) => ThrowIfInvalid();

@@ -3,7 +3,7 @@ namespace RedisLocking.Optimistic;
 /// <summary>Represents the result of a transaction, as a store returns it.</summary>
 /// <param name="Succeeded">True if <see cref="TransactionRequest.Then"/> was executed. False if <see cref="TransactionRequest.Else"/> was executed.</param>
 /// <param name="Revision">
-/// The revision of the store after the transaction. If the transaction changed something, this is its own revision. 0 if
+/// The revision of the store after the transaction. If the transaction changed an entry, this is its own revision. 0 if
 /// nothing was ever written.
 /// </param>
 /// <param name="Replies">The results of the operations, in their order.</param>

@@ -18,7 +18,7 @@ public sealed class TransactionResult
     /// </summary>
     public bool Succeeded { get; }
 
-    /// <summary>Gets the revision of the store after the transaction. If the transaction changed something, this is its own revision.</summary>
+    /// <summary>Gets the revision of the store after the transaction. If the transaction changed an entry, this is its own revision.</summary>
     public long Revision { get; }
 
     /// <summary>

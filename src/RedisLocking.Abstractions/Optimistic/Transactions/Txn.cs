@@ -94,6 +94,8 @@ public sealed class TxnElse
     /// The version in a value to put doesn't match the version of its entry. Nothing was changed.
     /// </exception>
     /// <exception cref="SequenceExhaustedException">A sequence has fewer numbers left than the transaction requests. Nothing was changed.</exception>
+    /// <exception cref="SequenceRangeException">A specified range differs from the stored range of the sequence. Nothing was changed.</exception>
+    /// <exception cref="LockLostException">A put binds its entry to a lease or session that is no longer valid. Nothing was changed.</exception>
     /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     /// <exception cref="ArgumentException">
     /// There are more than 1,000 operations, a value is larger than 1 MB, an operation occurs twice, or keys are in

@@ -42,6 +42,7 @@ public readonly struct ValueComparison
     /// <summary>Creates a condition that the value is equal to the Boolean.</summary>
     public Comparison Equal(bool flag) => new(ComparisonTarget.Json, _key, ComparisonOperator.Equal, flag ? "true" : "false");
 
+    // The generic overloads have a lower priority, so that an argument such as an int binds to a numeric overload instead of being compared as JSON.
     /// <summary>
     /// Creates a condition that the value has the same JSON content as the specified value, ignoring white space and property order.
     /// </summary>

@@ -10,7 +10,7 @@ namespace RedisLocking.Optimistic;
 /// </param>
 /// <param name="CreateRevision">The revision of the transaction that created the entry.</param>
 /// <param name="ModifyRevision">
-/// The revision of the transaction that last changed the entry. Each transaction that changes something gets the next
+/// The revision of the transaction that last changed the entry. Each transaction that changes an entry gets the next
 /// revision of its store, or of its hash slot in a Redis Cluster. Revisions always increase, even if the store is emptied or
 /// restarted.
 /// </param>
