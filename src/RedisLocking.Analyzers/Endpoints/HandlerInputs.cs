@@ -26,7 +26,10 @@ internal sealed class HandlerInputs
     /// <summary>Gets the names of the parameters that are bound from the route or the query string.</summary>
     public IReadOnlyCollection<string> Names => _names;
 
-    /// <summary>Gets the types to which the body might be deserialized. The collection is empty if no parameter is bound from the body.</summary>
+    /// <summary>
+    /// Gets the types to which the body might be deserialized. A complex parameter of an action is included only if it has <c>[FromBody]</c>.
+    /// Without a <c>[From…]</c> attribute, it sets <see cref="HasUnknownInputs"/> instead.
+    /// </summary>
     public IReadOnlyCollection<INamedTypeSymbol> BodyTypes => _bodyTypes;
 
     public bool MightRead(string name) => HasUnknownInputs || _names.Contains(name, StringComparer.OrdinalIgnoreCase);

@@ -7,9 +7,9 @@ using Microsoft.CodeAnalysis.Operations;
 namespace RedisLocking.Analyzers.Fencing;
 
 /// <summary>
-/// Reports RL0005 if a method acquires a lease and writes to a database, but neither uses the fencing token nor checks whether the lease is
-/// lost. The rule is disabled by default and is only a suggestion, because the check might be in a called method, or a duplicate write might
-/// be harmless.
+/// Reports RL0005 if a method acquires a lease and writes to a database, but doesn't read <c>FencingToken</c>, call <c>ThrowIfLost</c>, or pass
+/// a lease to another method. The rule is disabled by default and is only a suggestion, because the check might be in a called method, or a duplicate
+/// write might be harmless.
 /// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class UnfencedWriteAnalyzer : DiagnosticAnalyzer
@@ -78,6 +78,7 @@ internal sealed class UnfencedWriteAnalyzer : DiagnosticAnalyzer
             var value = argument.Value;
             while (value is IConversionOperation conversion)
                 value = conversion.Operand;
+            // In 'await using (lease.ConfigureAwait(false))', the lease is the argument of an extension method that doesn't check it.
             var isConfigureAwaitReceiver = argument.Parameter is { Ordinal: 0, ContainingSymbol: IMethodSymbol { Name: "ConfigureAwait" } };
             return types.IsLease(value.Type) && !isConfigureAwaitReceiver;
         }

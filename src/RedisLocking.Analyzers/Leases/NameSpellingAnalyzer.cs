@@ -10,7 +10,8 @@ namespace RedisLocking.Analyzers.Leases;
 /// <summary>Reports RL0011 if an interpolated lock name formats a value differently than <c>ValueText</c> in RedisLocking.Core does.</summary>
 /// <remarks>
 /// The diagnostic is a warning if the project has a template with the same shape as the name, and otherwise a suggestion. The shape is the text
-/// without the content of its placeholders. For example, the shape of <c>report:{day}</c> is <c>report:{}</c>.
+/// without the content of its placeholders. For example, the shape of <c>report:{day}</c> is <c>report:{}</c>. <c>FindConflictingTemplate</c>
+/// lists the cases in which the diagnostic remains a suggestion although the shapes are equal.
 /// </remarks>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer

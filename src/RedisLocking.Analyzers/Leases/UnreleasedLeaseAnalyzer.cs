@@ -5,7 +5,10 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace RedisLocking.Analyzers.Leases;
 
-/// <summary>Reports RL0003 if a lease is discarded, or is stored in a local variable and is neither released nor passed to other code.</summary>
+/// <summary>
+/// Reports RL0003 if a lease is discarded, or is stored in a local variable and is neither released nor passed to other code. A lease of a
+/// <see cref="SessionLock"/> isn't reported, because closing the session releases it.
+/// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class UnreleasedLeaseAnalyzer : DiagnosticAnalyzer
 {

@@ -54,7 +54,7 @@ internal static class Frameworks
 
     public static bool IsRequestHandler(INamedTypeSymbol type) => type.Is("MediatR.IRequestHandler", "MediatR.IStreamRequestHandler");
 
-    /// <summary>Determines whether the type is a handler, a consumer, a job or a hosted service of any framework.</summary>
+    /// <summary>Determines whether the type is a handler, a consumer, a job or a hosted service of any framework, by the names of its interfaces.</summary>
     public static bool IsWorker(INamedTypeSymbol type) =>
         type.AllInterfaces.Any(implemented =>
             implemented.NameEndsWith("Handler", "Consumer", "Job", "HostedService") && implemented.GetMembers().Any(IsOrdinaryMethod));

@@ -59,7 +59,8 @@ internal sealed class TypePlaces(AnalyzedProject project)
         return isFastEndpointRequest ? Place.FastEndpointRequest : ClassifyByMembers(type);
     }
 
-    // A type that consists of data is assumed to be a message, and a type that has only methods is assumed to be a service.
+    // A record, a struct or a class without methods is assumed to be a message. Any other class is assumed to be a service, but it might also be
+    // a message if it has public properties.
     private static Place ClassifyByMembers(INamedTypeSymbol type)
     {
         var members = type.WithBaseTypes()

@@ -37,7 +37,8 @@ internal sealed class BreakCommand
                 return ExitCodes.Success;
         }
 
-        // The user confirmed the release only for the holders that were shown. If the holder has changed, the lock is released only with --yes.
+        // The user confirmed the release only for the holders that were shown. If the first of them no longer holds the lock,
+        // the lock is released only with --yes.
         var result = await backend.BreakAsync(name, firstHolder.LeaseId, CancellationToken.None).ConfigureAwait(false);
         if (result is null)
         {

@@ -36,7 +36,8 @@ internal static class RedislockCommand
         if (PositionalArguments.FindMisplaced(parsed, arguments) is { } misplaced)
             return FailWithUsage(host, parsed, misplaced);
 
-        // The commands handle signals themselves: run and elect forward them, and the others shut down gracefully.
+        // Disable the parser's signal handling. The run and elect commands forward signals, and acquire, watch, bench and doctor shut down gracefully.
+        // A signal terminates any other command immediately.
         var configuration = new InvocationConfiguration { ProcessTerminationTimeout = null, EnableDefaultExceptionHandler = false };
         return await parsed.InvokeAsync(configuration).ConfigureAwait(false);
     }

@@ -34,6 +34,8 @@ internal sealed class Sandbox : IAsyncDisposable
         Clock = clock;
         _options = options.Clone();
         _options.KeyPrefix = LockArea.Prefix;
+
+        // A check must report a failed operation immediately, instead of waiting for Redis to recover.
         _options.MaxOutage = TimeSpan.Zero;
     }
 
@@ -66,6 +68,8 @@ internal sealed class Sandbox : IAsyncDisposable
     {
         var options = _options.Clone();
         configure(options);
+
+        // Spreading a restart hold-off would write a key to every hash slot of the user's Redis Cluster.
         return Track(new RedisLockProvider(options, Clock) { SpreadsHoldOff = false });
     }
 

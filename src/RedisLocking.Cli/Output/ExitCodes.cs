@@ -8,7 +8,7 @@ internal static class ExitCodes
 {
     public const int Success = 0;
 
-    /// <summary><c>break</c>: the lock had no holder.</summary>
+    /// <summary><c>break</c>: the lock had no holder, or the lease that the user confirmed no longer held it.</summary>
     public const int NotHeld = 1;
 
     /// <summary>EX_USAGE: the command line is invalid.</summary>

@@ -40,7 +40,7 @@ internal sealed class Report(bool json, TextWriter output, TextWriter error)
             error.WriteLine(Serialize(value, type()));
     }
 
-    /// <summary>Writes a note to standard error. It's omitted with <c>--json</c>, where the results contain the same information.</summary>
+    /// <summary>Writes a note to standard error. With <c>--json</c>, the note is omitted, so that redislock writes only JSON there.</summary>
     public void WriteNote(string text)
     {
         if (!json)

@@ -30,7 +30,10 @@ internal sealed class ProcessSpawner : IDisposable
         ThrowIfError(Posix.ActionsInit(_actions));
     }
 
-    /// <summary>Restores the default action of a signal. .NET ignores SIGPIPE, and if the program inherited that, <c>yes | head</c> would never exit.</summary>
+    /// <summary>
+    /// Restores the default action of a signal. .NET ignores SIGPIPE. If the program inherited that, a write to a closed pipe, as in <c>yes | head</c>,
+    /// would fail with an error instead of silently terminating the writer.
+    /// </summary>
     public ProcessSpawner WithDefaultAction(int signal)
     {
         ThrowIfError(Posix.EmptySignalSet(_signals));
@@ -40,7 +43,7 @@ internal sealed class ProcessSpawner : IDisposable
         return this;
     }
 
-    /// <summary>Blocks all signals for the program except SIGKILL.</summary>
+    /// <summary>Blocks all signals for the program except SIGKILL and SIGSTOP, which can't be blocked.</summary>
     public ProcessSpawner WithAllSignalsBlocked()
     {
         ThrowIfError(Posix.FillSignalSet(_signals));

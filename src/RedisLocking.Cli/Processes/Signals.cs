@@ -8,7 +8,7 @@ namespace RedisLocking.Cli.Processes;
 [UnsupportedOSPlatform("windows")]
 internal sealed class Signals : IDisposable
 {
-    // Ctrl+Z would suspend redislock and its renewals, while the command continues to run in its separate session.
+    // Ctrl+Z is ignored, because it would suspend redislock and its renewals, while the command continues to run in its separate session.
     private static readonly PosixSignal[] Suppressed = [PosixSignal.SIGTSTP];
 
     private readonly List<PosixSignalRegistration> _registrations = [];

@@ -2,7 +2,9 @@ using System.Text.Json.Serialization;
 
 namespace RedisLocking.Cli.Running;
 
-/// <summary>Represents an event that <c>run --json</c> writes to standard error, because the command uses standard output.</summary>
+/// <summary>
+/// Represents an event that <c>run --json</c> or <c>elect --json</c> writes to standard error, because the command uses standard output.
+/// </summary>
 /// <param name="Event"><c>acquired</c>, <c>lost</c>, <c>ended</c>, <c>skipped</c> or <c>clash</c>.</param>
 /// <param name="Name">The lock.</param>
 /// <param name="Token">The fencing token, which the command receives in REDISLOCK_TOKEN.</param>

@@ -40,7 +40,7 @@ internal static class RetryPolicy
                 var delay = Durations.Clamp(retryAfter ?? backoff, backoff, MaxRetryAfter);
                 outage += delay;
 
-                // Only a timeout counts toward the outage. A request that failed in another way might have spent its time waiting for the lock.
+                // The duration of a request counts toward the outage only if it timed out. Otherwise, it might have spent that time waiting for the lock.
                 if (IsTimeout(failure))
                     outage += clock.GetElapsedTime(sentAt);
 

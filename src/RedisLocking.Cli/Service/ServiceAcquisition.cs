@@ -25,7 +25,10 @@ internal sealed class ServiceAcquisition(
     /// <summary>The time within which a running service instance detects that its client has disconnected.</summary>
     private static readonly TimeSpan DisconnectDetectionTime = TimeSpan.FromSeconds(2);
 
-    /// <summary>An outage that is longer than a deployment. It fails a wait for an address that might be wrong.</summary>
+    /// <summary>
+    /// An outage that is longer than a deployment. It fails the wait if no server has responded yet, because the address might be wrong, or if
+    /// <see cref="LockRequest.FailsOnLongOutage"/> is set.
+    /// </summary>
     private static readonly TimeSpan LongOutage = TimeSpan.FromMinutes(1);
 
     private readonly long _startedAt = clock.GetTimestamp();

@@ -31,8 +31,11 @@ internal sealed class ServiceClient : IDisposable
 
     public Uri Address => _http.BaseAddress!;
 
-    /// <summary>Sends a request and reads its response, both within the timeout.</summary>
-    /// <param name="name">The lock, for the message of an exception.</param>
+    /// <summary>
+    /// Sends a request and reads its response, both within the timeout. If the path contains the lock name, the request goes through
+    /// <see cref="NameGuard"/>, which can send additional requests first, each with the same timeout.
+    /// </summary>
+    /// <param name="name">The lock that the request is for, or <see cref="AnyLock"/>. It appears in the message of an exception.</param>
     /// <param name="request">The request.</param>
     /// <param name="timeout">The timeout.</param>
     /// <param name="read">

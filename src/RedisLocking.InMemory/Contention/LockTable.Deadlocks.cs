@@ -25,7 +25,10 @@ internal sealed partial class LockTable
         }
     }
 
-    /// <summary>Starts the deadlock search timer. Returns null if the wait can't be part of a deadlock, or times out before the search.</summary>
+    /// <summary>
+    /// Starts the deadlock search timer. Returns null if the search is disabled, the wait times out before the search, the wait is for an election,
+    /// or the caller holds no lock.
+    /// </summary>
     private Alarm? StartDeadlockSearchTimer(LockWaiter waiter, TimeSpan wait, OnConflict onConflict)
     {
         if (!Rules.MaySearchForDeadlock(wait) || waiter.Request.Kind == LockKind.Election)

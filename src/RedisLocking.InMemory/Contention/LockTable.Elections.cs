@@ -46,7 +46,7 @@ internal sealed partial class LockTable
         }
     }
 
-    /// <summary>Proclaims the value of a detached leadership.</summary>
+    /// <summary>Proclaims the value of a detached leadership. Returns false if it no longer exists.</summary>
     public bool Proclaim(string leaseId, string value)
     {
         var now = _leases.ReadClock();

@@ -5,7 +5,10 @@ namespace RedisLocking.Contention;
 
 internal sealed partial class LockTable
 {
-    /// <summary>Upgrades a read lease as soon as it's the only holder. Returns null if other readers remain after the wait.</summary>
+    /// <summary>
+    /// Upgrades a read lease as soon as it's the only holder. Returns null if other readers remain after the wait, if another reader is already
+    /// waiting to upgrade, or if the wait is the victim of a deadlock.
+    /// </summary>
     /// <exception cref="LockLostException">The read lease is no longer valid.</exception>
     public ValueTask<ILockLease?> UpgradeAsync(InMemoryReadWriteLease reader, TimeSpan wait, CancellationToken cancellationToken)
     {

@@ -64,7 +64,7 @@ internal sealed class DetachedHolder : IHolder, ILifetimeOwner
 
     public void Renew_NeedsGate(GrantMoment now) => Volatile.Write(ref _renewedAt, Math.Max(_renewedAt, now.Timestamp));
 
-    /// <summary>Determines whether the TTL has expired.</summary>
+    /// <summary>Determines whether the TTL has expired. Always returns false while a lease is attached.</summary>
     public bool IsExpired_NeedsGate(GrantMoment now) => Attached.Count == 0 && _time.GetElapsedTime(_renewedAt, now.Timestamp) >= Grant.Ttl;
 
     /// <summary>Invokes the callback when the current TTL expires. Later renewals don't reschedule the alarm.</summary>

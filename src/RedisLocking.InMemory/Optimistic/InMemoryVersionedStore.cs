@@ -17,7 +17,7 @@ public sealed class InMemoryVersionedStore : IVersionedStore
 
     /// <summary>Initializes a new instance of the <see cref="InMemoryVersionedStore"/> class.</summary>
     /// <param name="options">The options. They are read only once, in this call. If null, the defaults are used.</param>
-    /// <param name="timeProvider">The clock for revisions and for the pauses between attempts. If null, the system clock is used.</param>
+    /// <param name="timeProvider">The clock for revisions, TTLs and the pauses between attempts. If null, the system clock is used.</param>
     public InMemoryVersionedStore(InMemoryStoreOptions? options = null, TimeProvider? timeProvider = null)
     {
         SerializerOptions = JsonSettings.CreateReadOnlyCopy((options ?? new InMemoryStoreOptions()).SerializerOptions);
@@ -84,7 +84,8 @@ public sealed class InMemoryVersionedStore : IVersionedStore
     private TransactionReply Execute(
         TransactionRequest request, IReadOnlySet<InMemoryLease> heldLeases, IReadOnlyDictionary<Lifetime, ILifetimeOwner> owners)
     {
-        // The clock may be the application's code, so it is read outside the gate.
+        // The clock may be the application's code, so it is read outside the store's gate. If the request has leases, the gate of their
+        // lock table is already held.
         var now = GetUnixMicroseconds();
         lock (_gate)
         {

@@ -160,7 +160,7 @@ internal sealed class MemoryHistory(
         _changed = NewSignal();
     }
 
-    // Returns the retained states. Like every call to the store, it first removes the entries that have expired.
+    // Returns the retained states. Like every read of entries, it first removes the entries that have expired. Throws if the history is disabled.
     private RetainedStates RemoveExpiredAndGetStates_NeedsGate(long time)
     {
         var states = _states ?? throw HistoryRules.CreateNotEnabledException();

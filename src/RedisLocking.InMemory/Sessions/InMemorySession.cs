@@ -48,6 +48,8 @@ internal sealed class InMemorySession : ILockSession, ILifetimeOwner
     {
         _isClosed = true;
         var leases = _table.CloseSession(_id);
+
+        // Invalidate all leases before any of their locks passes to a waiter.
         foreach (var lease in leases)
             lease.Close();
         foreach (var lease in leases)

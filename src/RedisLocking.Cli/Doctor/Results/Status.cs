@@ -13,7 +13,7 @@ internal enum Status
     [JsonStringEnumMemberName("ok")]
     Ok,
 
-    /// <summary>The server doesn't report the information that the check needs.</summary>
+    /// <summary>The check is inconclusive, for example because the server doesn't report the required information, or a scan took too long.</summary>
     [JsonStringEnumMemberName("unknown")]
     Unknown,
 
