@@ -18,6 +18,9 @@ internal sealed class SessionMutexKind(string name, string idSuffix, LockEntry s
 {
     public override LockEntry? Session => session;
 
+    /// <summary>Gets false, because a handle would outlive the session.</summary>
+    public override bool CanAcquireDetached => false;
+
     public override RedisLease CreateLease(LockEntry entry, FencingToken token, int pass) => new SessionMutexLease(entry, token, pass, onLost);
 
     public override Task<Detachment> DetachAsync(LockEntry entry, TimeSpan ttl) =>

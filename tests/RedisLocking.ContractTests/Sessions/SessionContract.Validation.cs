@@ -38,6 +38,18 @@ public abstract partial class SessionContract<TFixture>
     }
 
     [Fact]
+    public async Task Session_lock_cannot_be_acquired_as_a_detached_lease()
+    {
+        await using var session = await OpenAsync();
+        var mutex = session.Mutex("order:42");
+
+        var exception = await Should.ThrowAsync<NotSupportedException>(async () => await mutex.TryAcquireDetachedAsync(TimeSpan.Zero));
+
+        exception.Message.ShouldContain("session");
+        await using var lease = await mutex.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
+    }
+
+    [Fact]
     public async Task AllOf_of_a_provider_rejects_session_locks()
     {
         await using var session = await OpenAsync();
