@@ -86,7 +86,7 @@ public interface ILockLease : IAsyncDisposable
     /// its ID, token and TTL, and the same handle is returned again.
     /// </returns>
     /// <exception cref="ArgumentOutOfRangeException">
-    /// <paramref name="ttl"/> is out of range, or was specified for a lease that was obtained from a handle.
+    /// <paramref name="ttl"/> is out of range, or differs from the TTL of the handle that the lease was obtained from.
     /// </exception>
     /// <exception cref="LockLostException">The lease is lost, or was already released or detached.</exception>
     /// <exception cref="LockUnavailableException">

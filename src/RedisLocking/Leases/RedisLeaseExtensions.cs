@@ -70,8 +70,9 @@ public static class RedisLeaseExtensions
     {
         RedisLease { PinCondition: not null } redisLease => [redisLease],
         RedisLease redisLease => throw new ArgumentException(
-            $"No transaction can depend on the lease of lock '{redisLease.Name}', because it is a {redisLease.Kind}, "
-            + "which multiple callers can hold concurrently. A transaction of this client can depend on a mutex, a leader or a writer.",
+            $"No transaction can depend on the lease of lock '{redisLease.Name}', because it is a {redisLease.Kind} "
+            + "that multiple callers can hold concurrently or that is stored on a quorum. "
+            + "A transaction of this client can depend on a mutex, a leader or a writer, and only without a quorum.",
             nameof(lease)),
         { Parts.Count: > 0 } => lease.Parts.SelectMany(GetGuardableLeasesOrThrow),
         _ => throw new ArgumentException(
