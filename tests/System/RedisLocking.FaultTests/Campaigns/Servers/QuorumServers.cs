@@ -39,7 +39,10 @@ internal sealed class QuorumServers : CampaignServers
     {
         TcpProxy[] networks = [.. _servers.Select(server => TcpProxy.Start(server.Port))];
         return new WorkerAccess(
-            string.Join(';', networks.Select(network => network.Endpoint)), TrustedCertificateHash: null, networks) { SetsRestartHoldOff = true };
+            string.Join(';', networks.Select(network => network.Endpoint)), TrustedCertificateHash: null, networks)
+        {
+            SetsRestartHoldOff = true,
+        };
     }
 
     public override Task<IReadOnlyList<RedisServer>> GetPrimariesAsync() => Task.FromResult(All);
