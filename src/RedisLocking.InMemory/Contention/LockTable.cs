@@ -13,7 +13,7 @@ namespace RedisLocking.Contention;
 /// </summary>
 /// <remarks>
 /// One gate guards all state. No application code runs and nothing is awaited while it's held. Clocks are read before the gate is entered.
-/// Timers are started and waiters are notified after it's exited. The exception is a transaction of an <see cref="InMemoryVersionedStore"/>
+/// Timers are started and waiters are notified after it's exited. The exception is a transaction of an <c>InMemoryVersionedStore</c>
 /// that depends on leases: it runs inside <see cref="RunWithLeases"/>, and reads the store's clock there.
 /// </remarks>
 internal sealed partial class LockTable : ILeaseTable
