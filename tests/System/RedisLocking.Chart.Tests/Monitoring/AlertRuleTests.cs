@@ -66,7 +66,7 @@ public sealed partial class AlertRuleTests(ChartTools tools)
     }
 
     [Theory]
-    [InlineData("metrics: { enabled: false, alerts: { enabled: true } }", "needs metrics.enabled=true")]
+    [InlineData("metrics: { enabled: false, alerts: { enabled: true } }", "requires metrics.enabled=true")]
     [InlineData("metrics: { alerts: { enabled: true, selector: job=locks } }", "must consist of Prometheus label matchers, such as job=\"locks\"")]
     [InlineData(
         "metrics: { alerts: { enabled: true, disabled: [LongQueues] } }",
