@@ -61,7 +61,7 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
         var startRevision = (await _store.PutAsync("last", 0)).ModifyRevision;
         string[] keys = [.. Enumerable.Range(0, 350).Select(number => $"{{g}}:{number.ToString(CultureInfo.InvariantCulture)}")];
         await _store.Txn().Then([.. keys.Select(key => Op.Put(key, 1, ShortLifetime))]).CommitAsync();
-        await WaitPastShortLifetimeAsync();
+        await Task.Delay(60); // Three times the lifetime. Polling the store would remove the expired entries.
 
         // Each call removes some of the expired entries, always including the entries that it accesses.
         (await _store.GetAsync<int>(keys[^1])).ShouldBeNull();
@@ -149,7 +149,7 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
         // Another client overwrites the key of "a" and deletes the key of "b".
         await _redis.SendAsync("SET", "store:{a}", "text");
         await _redis.SendAsync("DEL", "store:{b}");
-        await WaitPastShortLifetimeAsync();
+        await Task.Delay(60); // Three times the lifetime. Polling the store would remove the expired entries.
 
         // A call for another key processes both expired entries.
         (await _store.PutAsync("c", 1)).Value.ShouldBe(1);
@@ -157,7 +157,4 @@ public sealed class LifetimesInRedisTests(RedisServerFixture fixture) : IClassFi
         (await _redis.SendAsync("GET", "store:{a}")).Text.ShouldBe("text");
         (await _redis.SendAsync("EXISTS", "store:revision:ends")).Number.ShouldBe(0);
     }
-
-    // Waits for three times the short lifetime without calling the store, because a call would remove the expired entries.
-    private static Task WaitPastShortLifetimeAsync() => Task.Delay(60);
 }
