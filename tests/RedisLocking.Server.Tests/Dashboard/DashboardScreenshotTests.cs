@@ -5,10 +5,11 @@ using static Microsoft.Playwright.Assertions;
 namespace RedisLocking.Server.Tests.Dashboard;
 
 /// <summary>
-/// Checks the screenshots in docs/images. To regenerate them, run <c>UPDATE_SCREENSHOTS=1 dotnet test tests/RedisLocking.Server.Tests</c>, and
-/// review them before you commit.
+/// Checks the screenshots in docs/images. To regenerate them, run
+/// <c>UPDATE_SCREENSHOTS=1 dotnet test tests/RedisLocking.Server.Tests --filter DashboardScreenshotTests</c>,
+/// and review them before you commit.
 /// </summary>
-[Tier.Unit]
+[Tier.System]
 public sealed class DashboardScreenshotTests(DashboardBrowser browser, RedisServerFixture redis)
 {
     private const string UpdateVariable = "UPDATE_SCREENSHOTS";
@@ -26,7 +27,7 @@ public sealed class DashboardScreenshotTests(DashboardBrowser browser, RedisServ
         if (Environment.GetEnvironmentVariable(UpdateVariable) == "1")
             await CaptureAsync(path, address);
 
-        File.Exists(path).ShouldBeTrue($"{path} is missing. To create it, run: {UpdateVariable}=1 dotnet test tests/RedisLocking.Server.Tests");
+        File.Exists(path).ShouldBeTrue($"{path} is missing. To create it, run this test with {UpdateVariable}=1.");
         new FileInfo(path).Length.ShouldBeLessThan(MaxBytes);
         RepositoryRoot.Read("docs/service/lock-service.md").ShouldContain($"(../images/{file})");
     }
