@@ -46,7 +46,7 @@ public sealed class InMemoryLockProvider : ILockProvider, IServiceProvider, IDis
 
         var logger = new IsolatedLogger(loggerFactory?.CreateLogger(LockLog.Category));
         _defaults = LeaseTerms.Create(options.Ttl, options.MaxHold);
-        var orderMonitor = options.DevelopmentHelp == true ? new LockOrderMonitor(logger.OppositeOrders) : null;
+        var orderMonitor = options.DevelopmentHelp == true ? new LockOrderMonitor(logger.LockOrderInversionDetected) : null;
         _table = new LockTable(new LeaseSource(timeProvider ?? TimeProvider.System))
         {
             Rules = new FlowRules(options.Deadlocks, logger, orderMonitor),

@@ -267,7 +267,7 @@ internal static class LockService
     {
         var similarSettings = string.Join(", ", SimilarSettings.FindConnectionStrings(app.Configuration));
         if (similarSettings.Length == 0)
-            app.Logger.InMemory();
+            app.Logger.UsingInMemoryStore();
         else
             app.Logger.InMemoryDespiteSimilarSettings(similarSettings);
     }

@@ -68,6 +68,6 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
         if (options.DevelopmentHelp != true)
             return null;
 
-        return new LockOrderMonitor((held, requested, site, otherSite) => Logger.OppositeOrders(held, requested, site, otherSite));
+        return new LockOrderMonitor((held, requested, site, otherSite) => Logger.LockOrderInversionDetected(held, requested, site, otherSite));
     }
 }

@@ -45,8 +45,9 @@ internal static partial class RequestLog
     public static partial void ResponseOutdated(this ILogger logger, string route);
 
     [LoggerMessage(11, LogLevel.Warning,
-        "The idempotency store is unavailable. Processing the request to {Route} without checking for duplicates, as allowed by policy '{Policy}'")]
-    public static partial void ProceedsWithoutRecord(this ILogger logger, string route, string policy, Exception failure);
+        "The idempotency store is unavailable. Processing the request to {Route} without checking for duplicates, as allowed by policy '{Policy}'",
+        EventName = "ProceedsWithoutRecord")]
+    public static partial void ProceedingWithoutIdempotencyCheck(this ILogger logger, string route, string policy, Exception failure);
 
     [LoggerMessage(12, LogLevel.Warning,
         "The stored response for a request to {Route} cannot be read. A process with a different version might have written it",
@@ -91,8 +92,9 @@ internal static partial class RequestLog
     [LoggerMessage(20, LogLevel.Warning,
         "Some placeholders match no handler input of a known type. Check their spelling, because a misspelled placeholder acquires no lock. "
         + "If the spelling is correct, equal values such as 7 and 07 might acquire different locks: {Placeholders}. {Advice}. "
-        + "Alternatively, add a route constraint, or add the trim modifier if the value is a string")]
-    public static partial void UnknownTypes(this ILogger logger, string placeholders, string advice);
+        + "Alternatively, add a route constraint, or add the trim modifier if the value is a string",
+        EventName = "UnknownTypes")]
+    public static partial void PlaceholderTypesUnknown(this ILogger logger, string placeholders, string advice);
 
     [LoggerMessage(21, LogLevel.Warning, $"The page {{Page}} is interactive, so its lock attributes do not apply to its event handlers. {LockInHandler}")]
     public static partial void PageIsInteractive(this ILogger logger, string page);
@@ -107,8 +109,10 @@ internal static partial class RequestLog
         + "the handler uses. If valid requests can omit the value, add it to OptionalValues in [Locked]")]
     public static partial void SucceededWithoutValue(this ILogger logger, string route, string placeholder);
 
-    [LoggerMessage(24, LogLevel.Warning, "The request models of these handlers have no such property: {Placeholders}. Use the JSON name of the property")]
-    public static partial void NotInModel(this ILogger logger, string placeholders);
+    [LoggerMessage(24, LogLevel.Warning,
+        "The request models of these handlers have no such property: {Placeholders}. Use the JSON name of the property",
+        EventName = "NotInModel")]
+    public static partial void PlaceholdersNotInRequestModel(this ILogger logger, string placeholders);
 
     [LoggerMessage(25, LogLevel.Warning,
         "A form that was sent to {Route} was rejected with 413. Increase IdempotencyPolicy.MaxRequestBytes, which is {MaxBytes}")]
@@ -118,13 +122,14 @@ internal static partial class RequestLog
         "{Route} acquires its lock before it checks for a stored response, so a retry can receive 409. Call app.UseIdempotency() before app.UseLocking()")]
     public static partial void LockedBeforeReplay(this ILogger logger, string route);
 
-    [LoggerMessage(27, LogLevel.Error, "{Mistake}")]
-    public static partial void Unprotected(this ILogger logger, string mistake);
+    [LoggerMessage(27, LogLevel.Error, "{Mistake}", EventName = "Unprotected")]
+    public static partial void LockingMisconfigured(this ILogger logger, string mistake);
 
     [LoggerMessage(28, LogLevel.Information,
         "These placeholders use the raw request value, because the value that the handler receives is not accessible: {Placeholders}. "
-        + "If a model or a binder changes such a value, the changed value is not locked. {Advice}")]
-    public static partial void Unchecked(this ILogger logger, string placeholders, string advice);
+        + "If a model or a binder changes such a value, the changed value is not locked. {Advice}",
+        EventName = "Unchecked")]
+    public static partial void PlaceholdersUseRawValues(this ILogger logger, string placeholders, string advice);
 
     [LoggerMessage(29, LogLevel.Warning,
         "No request to {Route} has had a value for {Placeholder} yet, and a request succeeded without an idempotency key. "
@@ -133,8 +138,9 @@ internal static partial class RequestLog
 
     [LoggerMessage(30, LogLevel.Error,
         "ForRoute(\"{Route}\") seems only to show a form, but its lock name or idempotency key requires the submitted values. "
-        + "Specify the route that the form is posted to")]
-    public static partial void OnlyShowsForm(this ILogger logger, string route);
+        + "Specify the route that the form is posted to",
+        EventName = "OnlyShowsForm")]
+    public static partial void SelectedRouteAcceptsNoBody(this ILogger logger, string route);
 
     [LoggerMessage(31, LogLevel.Warning,
         "This application previously stored its idempotent responses outside of Redis, with AddFence, AddFencing or a custom IAnswerStore. These responses "

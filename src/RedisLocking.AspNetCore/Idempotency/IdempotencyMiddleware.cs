@@ -127,7 +127,7 @@ internal sealed class IdempotencyMiddleware(
         catch (LockUnavailableException failure) when (policy.WhenUnavailable == WhenUnavailable.Proceed)
         {
             metrics.CountIdempotent(tags, IdempotencyResults.Proceeded);
-            logger.ProceedsWithoutRecord(tags.Route, tags.Policy, failure);
+            logger.ProceedingWithoutIdempotencyCheck(tags.Route, tags.Policy, failure);
             await RunWithoutIdempotencyAsync(context).ConfigureAwait(false);
             return;
         }

@@ -105,7 +105,7 @@ internal sealed class SetUpCheck(
         var serviceMethods = services.GetService<LockedServiceMethods>()?.FindErrors(mapped) ?? [];
         var sharedMethods = RouteSelectionRegistry.FindSharedMethods(withAttributes);
         foreach (var error in sharedMethods.Concat(overriddenLocks).Concat(serviceMethods))
-            logger.Unprotected(error);
+            logger.LockingMisconfigured(error);
     }
 
     private static void ThrowIfAny(IEnumerable<string> errors)
@@ -124,7 +124,7 @@ internal sealed class SetUpCheck(
         }
         catch (InvalidOperationException error) when (!RecommendedSetUp.IsRegistered(services))
         {
-            logger.Unprotected(error.Message);
+            logger.LockingMisconfigured(error.Message);
             return false;
         }
     }

@@ -40,7 +40,7 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
     {
         var notInModel = usages.FindAll(static usage => usage.Value.IsNotInModel);
         if (notInModel.Count > 0)
-            logger.NotInModel(Describe(notInModel));
+            logger.PlaceholdersNotInRequestModel(Describe(notInModel));
     }
 
     private void LogUncheckedValues(List<ValueUsage> usages)
@@ -52,13 +52,13 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
         {
             if (similar.Key.HasUnknownType)
             {
-                logger.UnknownTypes(Describe(similar), similar.Key.Advice);
+                logger.PlaceholderTypesUnknown(Describe(similar), similar.Key.Advice);
                 continue;
             }
 
             var changeableByBinding = similar.Where(static usage => !usage.Value.IsUnboundHeader).ToList();
             if (changeableByBinding.Count > 0)
-                logger.Unchecked(Describe(changeableByBinding), similar.Key.Advice);
+                logger.PlaceholdersUseRawValues(Describe(changeableByBinding), similar.Key.Advice);
         }
     }
 
@@ -72,7 +72,7 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
         foreach (var route in selectedRoutes)
         {
             if (!route.Any(AcceptsBody))
-                logger.OnlyShowsForm(route.Key);
+                logger.SelectedRouteAcceptsNoBody(route.Key);
         }
     }
 

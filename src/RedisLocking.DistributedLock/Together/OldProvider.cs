@@ -39,7 +39,7 @@ internal sealed class OldProvider(IDistributedLockProvider provider, ILoggerFact
     {
         var hasAlreadyWarned = Interlocked.Exchange(ref _hasWarned, true);
         if (!hasAlreadyWarned)
-            _ = Task.Run(() => loggerFactory?.CreateLogger(TogetherLog.Category).CannotWatch(handle.GetType().Assembly.FullName));
+            _ = Task.Run(() => loggerFactory?.CreateLogger(TogetherLog.Category).LockExpiryUnreadable(handle.GetType().Assembly.FullName));
     }
 
     private T GetProvider<T>(string kind)

@@ -15,8 +15,9 @@ internal static partial class FencingLog
 
     [LoggerMessage(101, LogLevel.Warning,
         "{Request} commits a transaction of {Context} inside its fenced transaction. That commit only releases a savepoint, so an event or an email "
-        + "that follows it might announce data that is never committed. To commit immediately, " + OwnTransactionsAdvice)]
-    public static partial void InnerCommit(ILogger logger, string request, string context);
+        + "that follows it might announce data that is never committed. To commit immediately, " + OwnTransactionsAdvice,
+        EventName = "InnerCommit")]
+    public static partial void CommitInsideFencedTransaction(ILogger logger, string request, string context);
 
     [LoggerMessage(102, LogLevel.Warning,
         "{Request} returned an error response, so its fenced transaction discards what it has written with {Context}, such as a count of failed "
@@ -31,8 +32,9 @@ internal static partial class FencingLog
 
     [LoggerMessage(104, LogLevel.Warning,
         "{Request} saves a {Entity} that was loaded before its lock, so it might overwrite a change made by a previous lock holder. Load it under "
-        + "the lock, after ChangeTracker.Clear(), or load it with AsNoTracking() before the lock")]
-    public static partial void LoadedBeforeLock(ILogger logger, string request, string entity);
+        + "the lock, after ChangeTracker.Clear(), or load it with AsNoTracking() before the lock",
+        EventName = "LoadedBeforeLock")]
+    public static partial void SavingEntityLoadedBeforeLock(ILogger logger, string request, string entity);
 
     [LoggerMessage(105, LogLevel.Warning,
         "{Request} sends SQL through {Context} that controls a transaction, changes the schema, calls a procedure, or cannot get a transaction. "
@@ -48,14 +50,16 @@ internal static partial class FencingLog
 
     [LoggerMessage(107, LogLevel.Warning,
         "Fencing has replaced the transaction manager {Manager} of {Context}, because a context can have only one. Remove that library's "
-        + "manager, or guard the transactions with SqlFence instead of AddFence")]
-    public static partial void ManagerReplaced(ILogger logger, string manager, string context);
+        + "manager, or guard the transactions with SqlFence instead of AddFence",
+        EventName = "ManagerReplaced")]
+    public static partial void TransactionManagerReplaced(ILogger logger, string manager, string context);
 
     [LoggerMessage(109, LogLevel.Warning,
         "{Request} commits with {Context} for the second time under one lease. If a newer holder acquires the lock between the commits, the first "
         + "remains and the second is rejected. Put the writes into one transaction, or add [Fenced] if the context is scoped. A second context "
-        + "must join that transaction with SetDbConnection and UseTransaction")]
-    public static partial void SecondCommit(ILogger logger, string request, string context);
+        + "must join that transaction with SetDbConnection and UseTransaction",
+        EventName = "SecondCommit")]
+    public static partial void SecondCommitUnderLease(ILogger logger, string request, string context);
 
     [LoggerMessage(110, LogLevel.Warning,
         "{Request} writes with {Context} after a read for which no fencing token was recorded, so a previous holder might have written in between. "
@@ -67,8 +71,9 @@ internal static partial class FencingLog
     [LoggerMessage(111, LogLevel.Warning,
         "{Request} has opened the connection of {Context} itself, as Dapper does. A write that bypasses EF Core is not fenced, nor is a read in "
         + "a TransactionScope, after SQL that changes the schema, or on a connection that was open before the lock. Only if it sends one of these, "
-        + "call Database.BeginTransaction() first, and pass GetDbTransaction() to the command")]
-    public static partial void ConnectionOpened(ILogger logger, string request, string context);
+        + "call Database.BeginTransaction() first, and pass GetDbTransaction() to the command",
+        EventName = "ConnectionOpened")]
+    public static partial void ConnectionOpenedByApplication(ILogger logger, string request, string context);
 
     [LoggerMessage(112, LogLevel.Warning,
         "{Request} sends SQL through {Context} to a database without the fence table, so that SQL is not fenced. Add a migration, and apply it",
@@ -83,20 +88,22 @@ internal static partial class FencingLog
     [LoggerMessage(114, LogLevel.Information, "{Context} runs without its fence, because the test has given it a provider or options that cannot be fenced")]
     public static partial void NotFencedInTest(ILogger logger, string context);
 
-    [LoggerMessage(115, LogLevel.Warning, "A statement on the fence table has failed in {Request}. {Remedy}")]
-    public static partial void StatementFailed(ILogger logger, string request, string remedy);
+    [LoggerMessage(115, LogLevel.Warning, "A statement on the fence table has failed in {Request}. {Remedy}", EventName = "StatementFailed")]
+    public static partial void FenceTableStatementFailed(ILogger logger, string request, string remedy);
 
     [LoggerMessage(116, LogLevel.Warning,
         "{Request} reads with {Context} for the second time under a read lock. That lock is not fenced, so a paused writer can commit between the "
-        + "two reads. If they must agree, pass RepeatableRead or Snapshot to BeginTransaction, and read in that one transaction")]
-    public static partial void SecondRead(ILogger logger, string request, string context);
+        + "two reads. If they must agree, pass RepeatableRead or Snapshot to BeginTransaction, and read in that one transaction",
+        EventName = "SecondRead")]
+    public static partial void SecondReadUnderReadLock(ILogger logger, string request, string context);
 
     // The IDs 117 to 119 are reserved.
     [LoggerMessage(121, LogLevel.Warning,
         "{Assembly} uses {Opener}, so it might open connections other than that of {Context}. Their SQL isn't fenced. If it reads under a lock, set "
         + "RecordTokenOnAcquire. If it writes under a lock, use the context's connection and GetDbTransaction(), or guard its transaction with "
-        + "SqlFence. After this review, set the log level of this category to None")]
-    public static partial void OtherConnections(ILogger logger, string assembly, string opener, string context);
+        + "SqlFence. After this review, set the log level of this category to None",
+        EventName = "OtherConnections")]
+    public static partial void AssemblyMayOpenUnfencedConnections(ILogger logger, string assembly, string opener, string context);
 
     [LoggerMessage(122, LogLevel.Warning,
         "{Request} uses a transaction of {Context} whose snapshot is created before the fencing token is recorded, so its reads can miss the "
@@ -135,6 +142,7 @@ internal static partial class FencingLog
 
     [LoggerMessage(128, LogLevel.Information,
         "Old fence rows of {Context} aren't removed, because the context has no database outside of a request. If each tenant has a database, "
-        + "set RemoveOldRows to false and call AddFencingCleanup with a step that cleans each of them")]
-    public static partial void CleanupNeedsRequest(ILogger logger, string context, Exception failure);
+        + "set RemoveOldRows to false and call AddFencingCleanup with a step that cleans each of them",
+        EventName = "CleanupNeedsRequest")]
+    public static partial void CleanupSkippedWithoutDatabase(ILogger logger, string context, Exception failure);
 }

@@ -86,7 +86,7 @@ internal sealed class SavepointTransaction(IDbContextTransaction inner, Transact
     {
         ThrowIfEnded();
         watch.ThrowIfFailed();
-        RunningRequest.Innermost?.WarnOnce(FencingLog.InnerCommit, watch.Context.GetType().Name);
+        RunningRequest.Innermost?.WarnOnce(FencingLog.CommitInsideFencedTransaction, watch.Context.GetType().Name);
     }
 
     /// <summary>Marks the savepoint as ended, so that the caller can roll back to it. Returns false if it has already ended.</summary>

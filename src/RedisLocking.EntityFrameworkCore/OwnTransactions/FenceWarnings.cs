@@ -32,10 +32,10 @@ internal sealed class FenceWarnings(DbContext context)
     public static void OnStatementFailed(HeldLock? held, DbException failure)
     {
         if (FindRemedy(failure) is { } remedy)
-            held?.Request.WarnOnce(FencingLog.StatementFailed, remedy);
+            held?.Request.WarnOnce(FencingLog.FenceTableStatementFailed, remedy);
     }
 
-    public static void OnSaveOfOldEntity(string entityTypeName) => RunningRequest.Innermost?.WarnOnce(FencingLog.LoadedBeforeLock, entityTypeName);
+    public static void OnSaveOfOldEntity(string entityTypeName) => RunningRequest.Innermost?.WarnOnce(FencingLog.SavingEntityLoadedBeforeLock, entityTypeName);
 
     public void BeforeCommand(List<HeldLock> locks, GuardedTransaction? transaction, FenceSteps steps)
     {
@@ -48,7 +48,7 @@ internal sealed class FenceWarnings(DbContext context)
 
         // Warn of a second commit under one lease. If the lease is lost between the two, only the first one is stored.
         var committed = locks.Find(held => HasCommittedInOtherTransaction(held, transaction));
-        committed?.Request.WarnOnce(FencingLog.SecondCommit, ContextName);
+        committed?.Request.WarnOnce(FencingLog.SecondCommitUnderLease, ContextName);
     }
 
     /// <summary>Reports a second read under a read lock, unless both reads use one snapshot. A paused writer could commit between them.</summary>
@@ -62,7 +62,7 @@ internal sealed class FenceWarnings(DbContext context)
         var snapshot = transaction is { IsOpen: true, HasRepeatableReads: true } ? transaction.Identity : new object();
         var firstSnapshot = FirstSnapshots.GetOrAdd(lease, snapshot);
         if (!firstSnapshot.Equals(snapshot))
-            reader.WarnOnce(FencingLog.SecondRead, ContextName);
+            reader.WarnOnce(FencingLog.SecondReadUnderReadLock, ContextName);
     }
 
     /// <summary>Reports a write that has passed its check, but might depend on a read from before the token was recorded.</summary>
@@ -87,7 +87,7 @@ internal sealed class FenceWarnings(DbContext context)
     public void OnConnectionOpenedByApplication(RunningRequest request)
     {
         if (!request.IsFenced && HeldLock.From(request).Any())
-            request.WarnOnce(FencingLog.ConnectionOpened, ContextName);
+            request.WarnOnce(FencingLog.ConnectionOpenedByApplication, ContextName);
     }
 
     public void OnMissingTable(HeldLock held, SqlEffect effect)

@@ -58,7 +58,7 @@ internal sealed class OldRowCleanup(FencingRegistration registration)
         {
             var logger = scope.GetRequiredService<ILoggerFactory>().CreateLogger(FencingLog.Category);
             if (_hasLoggedSkip.TrySet())
-                FencingLog.CleanupNeedsRequest(logger, registration.ContextType.Name, failure);
+                FencingLog.CleanupSkippedWithoutDatabase(logger, registration.ContextType.Name, failure);
             return null;
         }
     }

@@ -33,7 +33,7 @@ internal static class OtherConnections
         {
             var connectionApi = AssemblyUses.Get(assembly)?.ConnectionApis.FirstOrDefault(CanReachAnyContext);
             if (connectionApi is not null)
-                FencingLog.OtherConnections(loggers.CreateLogger(Category), assembly.GetName().Name!, connectionApi, contextNames);
+                FencingLog.AssemblyMayOpenUnfencedConnections(loggers.CreateLogger(Category), assembly.GetName().Name!, connectionApi, contextNames);
         }
 
         bool CanReachAnyContext(string api) => contexts.Any(context => CanReach(api, context.Dialect));

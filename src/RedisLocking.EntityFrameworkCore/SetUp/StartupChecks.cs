@@ -119,7 +119,7 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
         _ = ContextSetUp.Require(context, needsAutomaticFence: registration.Options.GuardOwnTransactions); // Throws if the options weren't applied.
         var tables = LockingTables.Get(context);
         if (context.GetInfrastructure().GetService<FencingOptionsExtension.ReplacedManager>() is { } replaced)
-            FencingLog.ManagerReplaced(_logger, replaced.Name, context.GetType().Name);
+            FencingLog.TransactionManagerReplaced(_logger, replaced.Name, context.GetType().Name);
 
         return new FencedContextInfo(registration, context.GetType())
         {

@@ -28,11 +28,11 @@ internal sealed partial class CleanupService(
         while (await timer.WaitForNextTickAsync(CancellationToken.None).ConfigureAwait(false));
     }
 
-    [LoggerMessage(1, LogLevel.Debug, "Removed {Count} old fence rows or stored responses")]
-    private static partial void Removed(ILogger log, long count);
+    [LoggerMessage(1, LogLevel.Debug, "Removed {Count} old fence rows or stored responses", EventName = "Removed")]
+    private static partial void OldRowsRemoved(ILogger log, long count);
 
-    [LoggerMessage(2, LogLevel.Warning, "Old fence rows or stored responses could not be removed. The next attempt is in {Interval}")]
-    private static partial void Failed(ILogger log, TimeSpan interval, Exception failure);
+    [LoggerMessage(2, LogLevel.Warning, "Old fence rows or stored responses could not be removed. The next attempt is in {Interval}", EventName = "Failed")]
+    private static partial void CleanupFailed(ILogger log, TimeSpan interval, Exception failure);
 
     private async Task RunAsync(CleanupStep step, CancellationToken stoppingToken)
     {
@@ -44,14 +44,14 @@ internal sealed partial class CleanupService(
             await using (scope.ConfigureAwait(false))
             {
                 var count = await step.RemoveAsync(scope.ServiceProvider, _options, stoppingToken).ConfigureAwait(false);
-                Removed(_log, count);
+                OldRowsRemoved(_log, count);
             }
         }
         catch (Exception failure)
         {
             // Some drivers report a cancellation as a database error. No exception may stop the host.
             if (!stoppingToken.IsCancellationRequested)
-                Failed(_log, _options.Interval, failure);
+                CleanupFailed(_log, _options.Interval, failure);
         }
     }
 }

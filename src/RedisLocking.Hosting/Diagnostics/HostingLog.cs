@@ -31,8 +31,8 @@ internal static partial class HostingLog
         EventName = "Ended")]
     public static partial void ServiceCompleted(this ILogger logger, LockName election, string service, TimeSpan pause);
 
-    [LoggerMessage(5, LogLevel.Warning, "This instance cannot campaign for '{Election}' now ({Why}). Retrying in {Pause}")]
-    public static partial void CannotCampaign(this ILogger logger, LockName election, string why, TimeSpan pause);
+    [LoggerMessage(5, LogLevel.Warning, "This instance cannot campaign for '{Election}' now ({Why}). Retrying in {Pause}", EventName = "CannotCampaign")]
+    public static partial void CampaignFailed(this ILogger logger, LockName election, string why, TimeSpan pause);
 
     [LoggerMessage(6, LogLevel.Information, "This instance resigns from '{Election}' because the application is stopping", EventName = "Resigns")]
     public static partial void Resigning(this ILogger logger, LockName election);
@@ -41,21 +41,27 @@ internal static partial class HostingLog
         7,
         LogLevel.Warning,
         "{Service}, which runs on the leader of '{Election}', is still running {Patience} after its cancellation. "
-        + "Another instance might be the leader. Make the service observe its cancellation token")]
-    public static partial void IgnoresCancellation(this ILogger logger, LockName election, string service, TimeSpan patience);
+        + "Another instance might be the leader. Make the service observe its cancellation token",
+        EventName = "IgnoresCancellation")]
+    public static partial void ServiceStillRunningAfterCancellation(this ILogger logger, LockName election, string service, TimeSpan patience);
 
     [LoggerMessage(
         8,
         LogLevel.Warning,
         "{Waiter} has waited {Waited} for the application to start, and does nothing until then. "
-        + "If startup waits for it or never completes, set WaitsForApplicationStart to false in its options")]
-    public static partial void WaitsForStart(this ILogger logger, string waiter, TimeSpan waited);
+        + "If startup waits for it or never completes, set WaitsForApplicationStart to false in its options",
+        EventName = "WaitsForStart")]
+    public static partial void StillWaitingForApplicationStart(this ILogger logger, string waiter, TimeSpan waited);
 
-    [LoggerMessage(10, LogLevel.Information, "Job '{Job}' is next due at {Occurrence:u}")]
-    public static partial void JobIsDue(this ILogger logger, LockName job, DateTimeOffset occurrence);
+    [LoggerMessage(10, LogLevel.Information, "Job '{Job}' is next due at {Occurrence:u}", EventName = "JobIsDue")]
+    public static partial void NextJobOccurrenceScheduled(this ILogger logger, LockName job, DateTimeOffset occurrence);
 
-    [LoggerMessage(11, LogLevel.Information, "This instance runs job '{Job}' for {Occurrence:u}, attempt {Attempt}, with fencing token {FencingToken}")]
-    public static partial void JobStarts(this ILogger logger, LockName job, DateTimeOffset occurrence, int attempt, FencingToken fencingToken);
+    [LoggerMessage(
+        11,
+        LogLevel.Information,
+        "This instance runs job '{Job}' for {Occurrence:u}, attempt {Attempt}, with fencing token {FencingToken}",
+        EventName = "JobStarts")]
+    public static partial void JobStarting(this ILogger logger, LockName job, DateTimeOffset occurrence, int attempt, FencingToken fencingToken);
 
     [LoggerMessage(12, LogLevel.Information, "This instance has completed job '{Job}' for {Occurrence:u}")]
     public static partial void JobCompleted(this ILogger logger, LockName job, DateTimeOffset occurrence);
@@ -63,64 +69,80 @@ internal static partial class HostingLog
     [LoggerMessage(13, LogLevel.Error, "Job '{Job}' failed for {Occurrence:u}, in attempt {Attempt} of {MaxAttempts}")]
     public static partial void JobFailed(this ILogger logger, Exception failure, LockName job, DateTimeOffset occurrence, int attempt, int maxAttempts);
 
-    [LoggerMessage(14, LogLevel.Error, "Job '{Job}' is abandoned for {Occurrence:u}, because {MaxAttempts} attempts failed or were interrupted")]
-    public static partial void JobGivenUp(this ILogger logger, LockName job, DateTimeOffset occurrence, int maxAttempts);
+    [LoggerMessage(
+        14,
+        LogLevel.Error,
+        "Job '{Job}' is abandoned for {Occurrence:u}, because {MaxAttempts} attempts failed or were interrupted",
+        EventName = "JobGivenUp")]
+    public static partial void JobOccurrenceAbandoned(this ILogger logger, LockName job, DateTimeOffset occurrence, int maxAttempts);
 
-    [LoggerMessage(15, LogLevel.Warning, "The run of job '{Job}' was interrupted: {Why}")]
-    public static partial void JobLost(this ILogger logger, LockName job, string why);
+    [LoggerMessage(15, LogLevel.Warning, "The run of job '{Job}' was interrupted: {Why}", EventName = "JobLost")]
+    public static partial void JobLockLost(this ILogger logger, LockName job, string why);
 
-    [LoggerMessage(16, LogLevel.Warning, "This instance cannot run job '{Job}' now ({Why}). Retrying in {Pause}")]
-    public static partial void JobCannotRun(this ILogger logger, LockName job, string why, TimeSpan pause);
+    [LoggerMessage(16, LogLevel.Warning, "This instance cannot run job '{Job}' now ({Why}). Retrying in {Pause}", EventName = "JobCannotRun")]
+    public static partial void UnableToRunJob(this ILogger logger, LockName job, string why, TimeSpan pause);
 
     [LoggerMessage(
-        17, LogLevel.Warning, "Job '{Job}' skips its missed occurrences from {First:u}, and continues with {Occurrence:u}, because MissedRuns is {Rule}")]
-    public static partial void JobSkips(this ILogger logger, LockName job, DateTimeOffset first, DateTimeOffset occurrence, string rule);
+        17,
+        LogLevel.Warning,
+        "Job '{Job}' skips its missed occurrences from {First:u}, and continues with {Occurrence:u}, because MissedRuns is {Rule}",
+        EventName = "JobSkips")]
+    public static partial void MissedJobOccurrencesSkipped(this ILogger logger, LockName job, DateTimeOffset first, DateTimeOffset occurrence, string rule);
 
     [LoggerMessage(
         18,
         LogLevel.Error,
         "Job '{Job}' has started {Occurrence:u}, but the store's time is {Now:u}, so the store's clock is or was wrong. "
-        + "The job does not run until that occurrence, or until its record (the key with the suffix ':job') is deleted")]
-    public static partial void JobIsAhead(this ILogger logger, LockName job, DateTimeOffset occurrence, DateTimeOffset now);
+        + "The job does not run until that occurrence, or until its record (the key with the suffix ':job') is deleted",
+        EventName = "JobIsAhead")]
+    public static partial void LastJobOccurrenceInFuture(this ILogger logger, LockName job, DateTimeOffset occurrence, DateTimeOffset now);
 
     [LoggerMessage(
-        19, LogLevel.Information, "The schedule of job '{Job}' was {Former}, and is {Schedule} on this instance. It applies from its next occurrence")]
-    public static partial void JobIsRescheduled(this ILogger logger, LockName job, string former, string? schedule);
+        19,
+        LogLevel.Information,
+        "The schedule of job '{Job}' was {Former}, and is {Schedule} on this instance. It applies from its next occurrence",
+        EventName = "JobIsRescheduled")]
+    public static partial void JobScheduleChanged(this ILogger logger, LockName job, string former, string? schedule);
 
     [LoggerMessage(
         20,
         LogLevel.Warning,
         "Job '{Job}' is not complete for {Occurrence:u}, and this instance drops that occurrence, because the schedule has changed. "
-        + "It might still run later missed occurrences that both schedules have")]
-    public static partial void JobDrops(this ILogger logger, LockName job, DateTimeOffset occurrence);
+        + "It might still run later missed occurrences that both schedules have",
+        EventName = "JobDrops")]
+    public static partial void JobOccurrenceDropped(this ILogger logger, LockName job, DateTimeOffset occurrence);
 
     [LoggerMessage(
         21,
         LogLevel.Warning,
         "Job '{Job}' of {Application} is also scheduled by {OtherApplication}, so they compete for the same runs. If they are different jobs, set "
-        + "JobSchedulerOptions.NamePrefix. If they are one job, give both the same JobSchedulerOptions.Application. After a rename, this is expected once")]
-    public static partial void JobHasTwoApplications(this ILogger logger, LockName job, string application, string otherApplication);
+        + "JobSchedulerOptions.NamePrefix. If they are one job, give both the same JobSchedulerOptions.Application. After a rename, this is expected once",
+        EventName = "JobHasTwoApplications")]
+    public static partial void JobApplicationConflict(this ILogger logger, LockName job, string application, string otherApplication);
 
     [LoggerMessage(
         22,
         LogLevel.Warning,
         "The schedule of job '{Job}' is {Schedule} on this instance, and {OtherSchedule} on another. While both are up, each runs its own occurrences, "
         + "and a run skips the other schedule's preceding occurrences that have not started. If the other schedule is unknown, its interrupted runs "
-        + "are skipped too. This is expected while a changed schedule is deployed. Otherwise, give all instances one schedule, or each job its own name")]
-    public static partial void JobHasTwoSchedules(this ILogger logger, LockName job, string? schedule, string otherSchedule);
+        + "are skipped too. This is expected while a changed schedule is deployed. Otherwise, give all instances one schedule, or each job its own name",
+        EventName = "JobHasTwoSchedules")]
+    public static partial void JobScheduleConflict(this ILogger logger, LockName job, string? schedule, string otherSchedule);
 
     [LoggerMessage(
         23,
         LogLevel.Warning,
         "The run of job '{Job}' for {Occurrence:u} has lasted {Lasted}, and delays the occurrences from {Next:u}. "
-        + "To cancel a run that hangs, set Lease.MaxHold")]
-    public static partial void JobHoldsUpSchedule(this ILogger logger, LockName job, DateTimeOffset occurrence, TimeSpan lasted, DateTimeOffset next);
+        + "To cancel a run that hangs, set Lease.MaxHold",
+        EventName = "JobHoldsUpSchedule")]
+    public static partial void JobRunDelayingNextOccurrence(this ILogger logger, LockName job, DateTimeOffset occurrence, TimeSpan lasted, DateTimeOffset next);
 
     [LoggerMessage(
         24,
         LogLevel.Warning,
-        "The run of job '{Job}' for {Occurrence:u} is still running {Patience} after its cancellation. Make the job observe its cancellation token")]
-    public static partial void JobIgnoresCancellation(this ILogger logger, LockName job, DateTimeOffset occurrence, TimeSpan patience);
+        "The run of job '{Job}' for {Occurrence:u} is still running {Patience} after its cancellation. Make the job observe its cancellation token",
+        EventName = "JobIgnoresCancellation")]
+    public static partial void JobStillRunningAfterCancellation(this ILogger logger, LockName job, DateTimeOffset occurrence, TimeSpan patience);
 
     [LoggerMessage(
         25,
@@ -132,8 +154,9 @@ internal static partial class HostingLog
     [LoggerMessage(
         26,
         LogLevel.Warning,
-        "Job '{Job}' starts for {Occurrence:u} with a delay of {Delay}, although MissedRuns is Skip, because it was interrupted or has waited for its lock")]
-    public static partial void JobStartsLate(this ILogger logger, LockName job, DateTimeOffset occurrence, TimeSpan delay);
+        "Job '{Job}' starts for {Occurrence:u} with a delay of {Delay}, although MissedRuns is Skip, because it was interrupted or has waited for its lock",
+        EventName = "JobStartsLate")]
+    public static partial void JobStartingLate(this ILogger logger, LockName job, DateTimeOffset occurrence, TimeSpan delay);
 
     [LoggerMessage(
         27,
@@ -146,11 +169,16 @@ internal static partial class HostingLog
         28,
         LogLevel.Warning,
         "Job '{Job}' treats {Occurrence:u} as missed, which is the first occurrence of its changed schedule. "
-        + "If the change was rolled back at that time, the job might run once more than intended")]
-    public static partial void JobMayRunExtra(this ILogger logger, LockName job, DateTimeOffset occurrence);
+        + "If the change was rolled back at that time, the job might run once more than intended",
+        EventName = "JobMayRunExtra")]
+    public static partial void UncertainJobOccurrenceTreatedAsMissed(this ILogger logger, LockName job, DateTimeOffset occurrence);
 
-    [LoggerMessage(29, LogLevel.Warning, "Job '{Job}' could not be created at startup. Its runs fail until the cause is resolved")]
-    public static partial void JobCannotBeCreatedYet(this ILogger logger, LockName job, Exception failure);
+    [LoggerMessage(
+        29,
+        LogLevel.Warning,
+        "Job '{Job}' could not be created at startup. Its runs fail until the cause is resolved",
+        EventName = "JobCannotBeCreatedYet")]
+    public static partial void JobCreationFailedAtStartup(this ILogger logger, LockName job, Exception failure);
 
     [LoggerMessage(
         30,

@@ -42,7 +42,7 @@ internal sealed class LeaderElectedHost(
         return Task.CompletedTask;
     }
 
-    protected override void LogSlowStartup(TimeSpan waited) => logger.WaitsForStart($"The candidate for '{election.Name}'", waited);
+    protected override void LogSlowStartup(TimeSpan waited) => logger.StillWaitingForApplicationStart($"The candidate for '{election.Name}'", waited);
 
     protected override async Task RunAsync(CancellationToken stoppingToken)
     {
@@ -76,7 +76,7 @@ internal sealed class LeaderElectedHost(
         {
             status.RecordFailure(failure);
             var delay = _backoff.GetNextDelay();
-            logger.CannotCampaign(election.Name, failure.Message, delay);
+            logger.CampaignFailed(election.Name, failure.Message, delay);
             await Task.Delay(delay, Time, stoppingToken).ConfigureAwait(false);
             return null;
         }
@@ -132,7 +132,7 @@ internal sealed class LeaderElectedHost(
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(leadership.Lost, stoppingToken);
         using var slowStopWarning = new SlowStopWarning(
-            () => logger.IgnoresCancellation(election.Name, _serviceName, SlowStopWarning.GracePeriod), Time, stop.Token);
+            () => logger.ServiceStillRunningAfterCancellation(election.Name, _serviceName, SlowStopWarning.GracePeriod), Time, stop.Token);
         try
         {
             await service.ExecuteAsync(leadership, stop.Token).ConfigureAwait(false);

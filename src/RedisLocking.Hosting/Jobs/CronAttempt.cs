@@ -26,9 +26,9 @@ internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, TimeProv
 
     public async Task RunAsync(JobRun run, CancellationToken cancellationToken)
     {
-        logger.JobStarts(job.Name, run.Occurrence, run.Attempt, run.FencingToken);
+        logger.JobStarting(job.Name, run.Occurrence, run.Attempt, run.FencingToken);
         if (job.Options.MissedRuns == MissedRuns.Skip && Now - run.Occurrence > CronPlanner.MaxLateness)
-            logger.JobStartsLate(job.Name, run.Occurrence, TruncateToSeconds(Now - run.Occurrence));
+            logger.JobStartingLate(job.Name, run.Occurrence, TruncateToSeconds(Now - run.Occurrence));
         try
         {
             await RunWorkAsync(run, cancellationToken).ConfigureAwait(false);
@@ -55,7 +55,7 @@ internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, TimeProv
     {
         using var hangTimer = WatchForHang(run.Occurrence);
         using var slowStopWarning = new SlowStopWarning(
-            () => logger.JobIgnoresCancellation(job.Name, run.Occurrence, SlowStopWarning.GracePeriod), time, cancellationToken);
+            () => logger.JobStillRunningAfterCancellation(job.Name, run.Occurrence, SlowStopWarning.GracePeriod), time, cancellationToken);
         var work = Task.Run(() => job.Work.RunAsync(run, cancellationToken), CancellationToken.None);
 
         // Wait until the work completes or the lease is lost. After a loss, give the work a limited time to stop.
@@ -82,7 +82,7 @@ internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, TimeProv
             if (duration < warningThreshold)
                 return;
             warningThreshold = duration * 2;
-            logger.JobHoldsUpSchedule(job.Name, occurrence, TruncateToSeconds(duration), nextOccurrence);
+            logger.JobRunDelayingNextOccurrence(job.Name, occurrence, TruncateToSeconds(duration), nextOccurrence);
         }
     }
 }

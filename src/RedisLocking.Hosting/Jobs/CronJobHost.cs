@@ -44,13 +44,13 @@ internal sealed class CronJobHost(
             logger.JobMayHaveAwsExpression(job.Name, equivalent);
         var failure = await job.Work.CheckAsync().ConfigureAwait(false);
         if (failure is not null)
-            logger.JobCannotBeCreatedYet(job.Name, failure);
+            logger.JobCreationFailedAtStartup(job.Name, failure);
     }
 
     protected override void LogSlowStartup(TimeSpan waited)
     {
         metrics.RecordLastSuccess(job.Name, lastSuccess: null);
-        logger.WaitsForStart($"Job '{job.Name}'", waited);
+        logger.StillWaitingForApplicationStart($"Job '{job.Name}'", waited);
     }
 
     protected override async Task RunAsync(CancellationToken stoppingToken)
@@ -98,7 +98,7 @@ internal sealed class CronJobHost(
         }
         catch (LockLostException lost)
         {
-            logger.JobLost(job.Name, lost.Message);
+            logger.JobLockLost(job.Name, lost.Message);
             return _backoff.GetNextDelay();
         }
         catch (Exception failure)
@@ -106,7 +106,7 @@ internal sealed class CronJobHost(
             // Create the metric series, so that an alert can detect a job that never reaches its store.
             metrics.RecordLastSuccess(job.Name, lastSuccess: null);
             var delay = _backoff.GetNextDelay();
-            logger.JobCannotRun(job.Name, failure.Message, delay);
+            logger.UnableToRunJob(job.Name, failure.Message, delay);
             return delay;
         }
     }
@@ -120,7 +120,7 @@ internal sealed class CronJobHost(
         {
             // The store's clock is or was wrong, so the recorded success time might be too. Report the job as never having succeeded.
             metrics.RecordLastSuccess(job.Name, DateTimeOffset.UnixEpoch);
-            logger.JobIsAhead(job.Name, status.LastStarted.GetValueOrDefault(), status.Now);
+            logger.LastJobOccurrenceInFuture(job.Name, status.LastStarted.GetValueOrDefault(), status.Now);
             return MaxSleep;
         }
 
@@ -132,7 +132,7 @@ internal sealed class CronJobHost(
 
         var (occurrence, skippedFrom) = _planner.SelectNext(status, reconciliation.Since);
         if (skippedFrom is { } firstSkipped)
-            logger.JobSkips(job.Name, firstSkipped, occurrence, job.Options.MissedRuns.ToString());
+            logger.MissedJobOccurrencesSkipped(job.Name, firstSkipped, occurrence, job.Options.MissedRuns.ToString());
         if (occurrence > status.Now)
         {
             LogNextOccurrenceOnce(occurrence);
@@ -153,7 +153,7 @@ internal sealed class CronJobHost(
         if (outcome == JobOutcome.Completed)
             logger.JobCompleted(job.Name, occurrence);
         else if (outcome == JobOutcome.GivenUp)
-            logger.JobGivenUp(job.Name, occurrence, job.Options.MaxAttempts);
+            logger.JobOccurrenceAbandoned(job.Name, occurrence, job.Options.MaxAttempts);
     }
 
     private void LogNextOccurrenceOnce(DateTimeOffset occurrence)
@@ -162,7 +162,7 @@ internal sealed class CronJobHost(
             return;
 
         _lastLoggedOccurrence = occurrence;
-        logger.JobIsDue(job.Name, occurrence);
+        logger.NextJobOccurrenceScheduled(job.Name, occurrence);
     }
 
     // Rounds up, because a timer doesn't wait for a fraction of a millisecond.

@@ -16,21 +16,21 @@ internal sealed class ScheduleConflictLogger(LockName job, JobScheduler schedule
     public void Report(Reconciliation reconciliation)
     {
         if (reconciliation.PreviousSchedule is { } previous)
-            logger.JobIsRescheduled(job, previous, scheduler.Schedule);
+            logger.JobScheduleChanged(job, previous, scheduler.Schedule);
         if (reconciliation.DroppedOccurrence is { } dropped)
-            logger.JobDrops(job, dropped);
+            logger.JobOccurrenceDropped(job, dropped);
         if (reconciliation.UncertainOccurrence is { } uncertain)
-            logger.JobMayRunExtra(job, uncertain);
+            logger.UncertainJobOccurrenceTreatedAsMissed(job, uncertain);
         if (reconciliation.OtherApplication is { } application && IsWarningDue(_applicationWarnedAt))
         {
             _applicationWarnedAt = time.GetTimestamp();
-            logger.JobHasTwoApplications(job, JobSchedulers.GetDisplayName(scheduler), JobSchedulers.GetDisplayName(application));
+            logger.JobApplicationConflict(job, JobSchedulers.GetDisplayName(scheduler), JobSchedulers.GetDisplayName(application));
         }
 
         if (reconciliation.OtherSchedule is { } schedule && IsWarningDue(_scheduleWarnedAt))
         {
             _scheduleWarnedAt = time.GetTimestamp();
-            logger.JobHasTwoSchedules(job, scheduler.Schedule, schedule);
+            logger.JobScheduleConflict(job, scheduler.Schedule, schedule);
         }
     }
 

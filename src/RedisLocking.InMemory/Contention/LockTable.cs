@@ -61,7 +61,7 @@ internal sealed partial class LockTable : ILeaseTable
         catch (LockDeadlockException deadlock) when (deadlock.IsVictim)
         {
             // Log here, because the timer thread that found the deadlock must not run application code.
-            Rules.Logger.Deadlocked(deadlock.Name, deadlock.Message);
+            Rules.Logger.WaitAbortedByDeadlock(deadlock.Name, deadlock.Message);
             if (onConflict == OnConflict.ReturnNull)
                 return null;
             throw;

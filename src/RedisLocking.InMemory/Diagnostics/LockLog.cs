@@ -12,6 +12,7 @@ internal static partial class LockLog
         LogLevel.Warning,
         "Deadlock hint: locks '{Held}' and '{Asked}' are acquired in opposite orders. "
         + "'{Asked}' is requested while '{Held}' is held at {Site}, and the reverse occurs at {OtherSite}. "
-        + "Acquire them together with AllOf, or always in the same order")]
-    public static partial void OppositeOrders(this ILogger logger, LockName held, LockName asked, string site, string otherSite);
+        + "Acquire them together with AllOf, or always in the same order",
+        EventName = "OppositeOrders")]
+    public static partial void LockOrderInversionDetected(this ILogger logger, LockName held, LockName asked, string site, string otherSite);
 }

@@ -38,7 +38,7 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
             return Task.FromException(Combine(errors));
 
         foreach (var wrapper in types.Where(type => RegisteredRequest.HasInvalidInner(type, IsRegistered)))
-            Logger?.WrapsNoMessage(wrapper.Name);
+            Logger?.InvalidInnerRequest(wrapper.Name);
         return Task.CompletedTask;
 
         // If the container can't be queried, assume that every handler is registered.

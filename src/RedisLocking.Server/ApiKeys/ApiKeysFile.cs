@@ -28,7 +28,7 @@ internal sealed class ApiKeysFile(ApiKeyRing ring, IOptions<AccessOptions> optio
             logger.ApiKeysInvalid(error);
         if (!isChanged)
             return;
-        logger.ApiKeysRead(ring.Count);
+        logger.ApiKeysReloaded(ring.Count);
         foreach (var warning in ring.Warnings)
             logger.ApiKeyWarning(warning);
     }

@@ -5,16 +5,17 @@ internal static partial class ServiceLog
 {
     [LoggerMessage(1, LogLevel.Warning,
         "No Redis is configured (Redis:ConnectionString or ConnectionStrings:Redis). "
-        + "Locks are stored in the memory of this process, so they're lost when it exits and other service instances can't see them.")]
-    public static partial void InMemory(this ILogger logger);
+        + "Locks are stored in the memory of this process, so they're lost when it exits and other service instances can't see them.",
+        EventName = "InMemory")]
+    public static partial void UsingInMemoryStore(this ILogger logger);
 
     [LoggerMessage(2, LogLevel.Warning,
         "The service allows anonymous access. Any client that can reach it can acquire and force-release locks.",
         EventName = "IsOpen")]
     public static partial void AnonymousAccessAllowed(this ILogger logger);
 
-    [LoggerMessage(3, LogLevel.Information, "The API keys were reloaded. {Count} are accepted.")]
-    public static partial void ApiKeysRead(this ILogger logger, int count);
+    [LoggerMessage(3, LogLevel.Information, "The API keys were reloaded. {Count} are accepted.", EventName = "ApiKeysRead")]
+    public static partial void ApiKeysReloaded(this ILogger logger, int count);
 
     [LoggerMessage(4, LogLevel.Error, "The new API keys are invalid, so the previous keys remain in use. {Mistake}", EventName = "ApiKeysWrong")]
     public static partial void ApiKeysInvalid(this ILogger logger, string mistake);
@@ -25,8 +26,8 @@ internal static partial class ServiceLog
     [LoggerMessage(6, LogLevel.Information, "The service is shutting down. It reports that it isn't ready, and continues to serve requests for {Delay}.")]
     public static partial void Draining(this ILogger logger, TimeSpan delay);
 
-    [LoggerMessage(7, LogLevel.Warning, "{Client} force-released lock '{Name}'. Holders: {Holders}.")]
-    public static partial void Forced(this ILogger logger, string client, LockName name, int holders);
+    [LoggerMessage(7, LogLevel.Warning, "{Client} force-released lock '{Name}'. Holders: {Holders}.", EventName = "Forced")]
+    public static partial void LockForceReleased(this ILogger logger, string client, LockName name, int holders);
 
     [LoggerMessage(8, LogLevel.Warning, "Failed to exchange events with other service instances: {Reason}", EventName = "NoticesFailed")]
     public static partial void EventExchangeFailed(this ILogger logger, string reason);
@@ -67,8 +68,8 @@ internal static partial class ServiceLog
     [LoggerMessage(18, LogLevel.Warning, "{Warning}", EventName = "NoReserve")]
     public static partial void MemoryLimitIneffective(this ILogger logger, string warning);
 
-    [LoggerMessage(19, LogLevel.Warning, "A request was rejected because Redis is out of memory. {Reason}")]
-    public static partial void StoreFull(this ILogger logger, string reason);
+    [LoggerMessage(19, LogLevel.Warning, "A request was rejected because Redis is out of memory. {Reason}", EventName = "StoreFull")]
+    public static partial void StoreOutOfMemory(this ILogger logger, string reason);
 
     [LoggerMessage(20, LogLevel.Warning, "{What} failed and is retried until Redis responds.", EventName = "CleanupRepeated")]
     public static partial void CleanupRetrying(this ILogger logger, string what);
@@ -86,8 +87,9 @@ internal static partial class ServiceLog
 
     [LoggerMessage(24, LogLevel.Warning,
         "{Client} sent a {Method} request with a body to a route that ignores it. The response includes a notice. "
-        + "This message is logged at most once a minute.")]
-    public static partial void UnreadBody(this ILogger logger, string client, string method);
+        + "This message is logged at most once a minute.",
+        EventName = "UnreadBody")]
+    public static partial void RequestBodyIgnored(this ILogger logger, string client, string method);
 
     [LoggerMessage(25, LogLevel.Warning,
         "The metrics are served without authentication on port {Port} of all addresses, although the service listens only on specific addresses. "

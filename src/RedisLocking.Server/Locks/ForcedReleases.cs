@@ -67,7 +67,7 @@ internal sealed class ForcedReleases(
     {
         var callerName = context.User.Identity?.Name ?? "";
         var ownerLabels = FormatOwners(forced.Holders);
-        logger.Forced(callerName, name, forced.Holders.Count);
+        logger.LockForceReleased(callerName, name, forced.Holders.Count);
         events.Report(
             new LockEvent(LockEventType.Forced, name.Value, time.GetUtcNow(), Owner: ownerLabels, Token: forced.FencingToken) { By = callerName });
     }

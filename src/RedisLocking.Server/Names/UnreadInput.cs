@@ -58,7 +58,7 @@ internal sealed class UnreadInput(TimeProvider time, ILogger<UnreadInput> logger
     {
         Notices.Add(context, "This route reads no body, so the body has no effect. The TTL of a lease is set when its lock is acquired.");
         if (TryStartLogInterval(ref _bodyLoggedAt))
-            logger.UnreadBody(context.User.Identity?.Name ?? "", context.Request.Method);
+            logger.RequestBodyIgnored(context.User.Identity?.Name ?? "", context.Request.Method);
     }
 
     private void ReportUnknownQueryParameter(HttpContext context, QueryNames knownNames)

@@ -44,11 +44,11 @@ internal sealed class ServiceExceptionHandler(TimeProvider time, ILogger<Service
                 return ServiceProblems.CommandRejected(context);
 
             case StoreUnavailableException { MayHaveHappened: false } when IsOutOfMemory(exception):
-                _logger.StoreFull(exception.Message);
+                _logger.StoreOutOfMemory(exception.Message);
                 return CreateResponse(context, ProblemException.StoreFull("Redis has reached its maxmemory."));
 
             case LockUnavailableException when IsOutOfMemory(exception):
-                _logger.StoreFull(exception.Message);
+                _logger.StoreOutOfMemory(exception.Message);
                 return ServiceProblems.OutOfMemory(context);
 
             case LockUnavailableException unavailable:

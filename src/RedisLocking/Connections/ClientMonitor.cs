@@ -197,7 +197,7 @@ internal sealed class ClientMonitor : IAsyncDisposable
             return;
 
         _loggedFailure = failure;
-        _logger.NewClientFailed(failure);
+        _logger.NewClientConnectionFailed(failure);
     }
 
     private async Task ClosePreviousAsync(IConnectionMultiplexer previous, CancellationToken closing)

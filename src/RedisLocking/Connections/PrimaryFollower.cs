@@ -159,7 +159,7 @@ internal sealed class PrimaryFollower : IAsyncDisposable
         if (next.EndPoint.Equals(previous.EndPoint))
             _logger.UnresponsiveClientReplaced(EndPointFormatter.Format(next.EndPoint));
         else if (_logger.IsEnabled(LogLevel.Information))
-            _logger.PrimaryMoved(_sentinels.Service, EndPointFormatter.Format(previous.EndPoint), EndPointFormatter.Format(next.EndPoint));
+            _logger.PrimaryChanged(_sentinels.Service, EndPointFormatter.Format(previous.EndPoint), EndPointFormatter.Format(next.EndPoint));
         _closingPrevious = Task.WhenAll(_closingPrevious, ClosePreviousAsync(previous));
     }
 

@@ -114,7 +114,7 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     public void FailVictim(Waiter waiter, LockDeadlockException deadlock)
     {
         Host.Metrics.RecordVictim(name);
-        Host.Logger.Deadlocked(waiter.Queue.Name, deadlock.Message);
+        Host.Logger.WaitAbortedByDeadlock(waiter.Queue.Name, deadlock.Message);
         waiter.CompleteAsVictim(deadlock);
     }
 

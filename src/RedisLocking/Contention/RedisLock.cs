@@ -145,7 +145,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
             var detachment = await scripted.AcquireDetachedAsync(keys, terms).ConfigureAwait(false);
             if (detachment is { Lease: var lease })
             {
-                Host.Logger.Granted(Name, lease.LeaseId, lease.FencingToken);
+                Host.Logger.LockAcquired(Name, lease.LeaseId, lease.FencingToken);
                 RecordGranted(lease.LeaseId, lease.FencingToken, startedAt, activity);
             }
             else if (wait.Total == TimeSpan.Zero)
@@ -162,7 +162,7 @@ internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTab
         }
         catch (StoreFailure failure)
         {
-            Host.Logger.AcquireUnavailable(Name, failure.Message);
+            Host.Logger.AcquireFailed(Name, failure.Message);
             var unavailable = LockCoordinator.CreateUnavailableException(Name, failure);
             RecordUnavailable(unavailable, startedAt, activity);
             throw unavailable;

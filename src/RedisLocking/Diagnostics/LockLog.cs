@@ -7,29 +7,34 @@ internal static partial class LockLog
 {
     public const string Category = "RedisLocking";
 
-    [LoggerMessage(1, LogLevel.Debug, "Lock '{Name}' was acquired as lease {LeaseId} with fencing token {FencingToken}")]
-    public static partial void Granted(this ILogger logger, LockName name, string leaseId, FencingToken fencingToken);
+    [LoggerMessage(1, LogLevel.Debug, "Lock '{Name}' was acquired as lease {LeaseId} with fencing token {FencingToken}", EventName = "Granted")]
+    public static partial void LockAcquired(this ILogger logger, LockName name, string leaseId, FencingToken fencingToken);
 
-    [LoggerMessage(3, LogLevel.Warning, "Lock '{Name}' could not be acquired, and it is unknown whether it is free: {Why}")]
-    public static partial void AcquireUnavailable(this ILogger logger, LockName name, string why);
+    [LoggerMessage(3, LogLevel.Warning, "Lock '{Name}' could not be acquired, and it is unknown whether it is free: {Why}", EventName = "AcquireUnavailable")]
+    public static partial void AcquireFailed(this ILogger logger, LockName name, string why);
 
-    [LoggerMessage(4, LogLevel.Debug, "Lease {LeaseId} of lock '{Name}' was released. It still held the lock: {StillOurs}")]
-    public static partial void Released(this ILogger logger, LockName name, string leaseId, bool stillOurs);
+    [LoggerMessage(4, LogLevel.Debug, "Lease {LeaseId} of lock '{Name}' was released. It still held the lock: {StillOurs}", EventName = "Released")]
+    public static partial void LeaseReleased(this ILogger logger, LockName name, string leaseId, bool stillOurs);
 
     [LoggerMessage(
         5,
         LogLevel.Warning,
-        "Lease {LeaseId} of lock '{Name}' could not be released ({Why}). The release will be retried, and the lease expires after its TTL at the latest")]
-    public static partial void ReleaseUnavailable(this ILogger logger, LockName name, string leaseId, string why);
+        "Lease {LeaseId} of lock '{Name}' could not be released ({Why}). The release will be retried, and the lease expires after its TTL at the latest",
+        EventName = "ReleaseUnavailable")]
+    public static partial void ReleaseFailed(this ILogger logger, LockName name, string leaseId, string why);
 
-    [LoggerMessage(6, LogLevel.Warning, "Lease {LeaseId} of lock '{Name}' is lost: {Why}")]
-    public static partial void Lost(this ILogger logger, LockName name, string leaseId, string why);
+    [LoggerMessage(6, LogLevel.Warning, "Lease {LeaseId} of lock '{Name}' is lost: {Why}", EventName = "Lost")]
+    public static partial void LeaseLost(this ILogger logger, LockName name, string leaseId, string why);
 
     [LoggerMessage(7, LogLevel.Warning, "Lease {LeaseId} of lock '{Name}' could not be renewed yet, {Remaining} before it is lost: {Why}")]
     public static partial void RenewalFailed(this ILogger logger, LockName name, string leaseId, TimeSpan remaining, string why);
 
-    [LoggerMessage(8, LogLevel.Information, "Lease {LeaseId} of lock '{Name}' has been held for longer than its TTL of {Ttl} and is still renewed")]
-    public static partial void HeldOverTtl(this ILogger logger, LockName name, string leaseId, TimeSpan ttl);
+    [LoggerMessage(
+        8,
+        LogLevel.Information,
+        "Lease {LeaseId} of lock '{Name}' has been held for longer than its TTL of {Ttl} and is still renewed",
+        EventName = "HeldOverTtl")]
+    public static partial void LeaseHeldLongerThanTtl(this ILogger logger, LockName name, string leaseId, TimeSpan ttl);
 
     [LoggerMessage(9, LogLevel.Information, "Lease {LeaseId} was found in Redis without a holder in this process and was deleted", EventName = "Swept")]
     public static partial void OrphanedLeaseDeleted(this ILogger logger, string leaseId);
@@ -40,8 +45,12 @@ internal static partial class LockLog
     [LoggerMessage(11, LogLevel.Information, "The connection to Redis at {EndPoint} is restored")]
     public static partial void ConnectionRestored(this ILogger logger, string endPoint);
 
-    [LoggerMessage(12, LogLevel.Warning, "{Count} leases were not released when the provider was closed. They expire after their TTL")]
-    public static partial void LeftUnreleased(this ILogger logger, int count);
+    [LoggerMessage(
+        12,
+        LogLevel.Warning,
+        "{Count} leases were not released when the provider was closed. They expire after their TTL",
+        EventName = "LeftUnreleased")]
+    public static partial void LeasesNotReleasedOnClose(this ILogger logger, int count);
 
     [LoggerMessage(
         13,
@@ -55,11 +64,16 @@ internal static partial class LockLog
         14,
         LogLevel.Warning,
         "Deadlock hint: locks '{Held}' and '{Asked}' are acquired in opposite orders: '{Asked}' under '{Held}' at {Site}, and the reverse at "
-        + "{OtherSite}. Acquire them together with AllOf, or always in the same order")]
-    public static partial void OppositeOrders(this ILogger logger, LockName held, LockName asked, string site, string otherSite);
+        + "{OtherSite}. Acquire them together with AllOf, or always in the same order",
+        EventName = "OppositeOrders")]
+    public static partial void LockOrderInversionDetected(this ILogger logger, LockName held, LockName asked, string site, string otherSite);
 
-    [LoggerMessage(15, LogLevel.Information, "The primary of '{Service}' changed from {Former} to {Primary}, according to the Sentinels")]
-    public static partial void PrimaryMoved(this ILogger logger, string service, string former, string primary);
+    [LoggerMessage(
+        15,
+        LogLevel.Information,
+        "The primary of '{Service}' changed from {Former} to {Primary}, according to the Sentinels",
+        EventName = "PrimaryMoved")]
+    public static partial void PrimaryChanged(this ILogger logger, string service, string former, string primary);
 
     [LoggerMessage(16, LogLevel.Warning, "The Redis client did not respond although Redis at {EndPoints} can be reached; it was replaced",
         EventName = "ClientReplaced")]
@@ -83,8 +97,8 @@ internal static partial class LockLog
     [LoggerMessage(22, LogLevel.Information, "The Redis client for {EndPoints} was replaced, because {Why}", EventName = "ClientRenewed")]
     public static partial void ClientRecreated(this ILogger logger, string endPoints, string why);
 
-    [LoggerMessage(23, LogLevel.Warning, "A new Redis client could not connect, and the attempt will be retried: {Why}")]
-    public static partial void NewClientFailed(this ILogger logger, string why);
+    [LoggerMessage(23, LogLevel.Warning, "A new Redis client could not connect, and the attempt will be retried: {Why}", EventName = "NewClientFailed")]
+    public static partial void NewClientConnectionFailed(this ILogger logger, string why);
 
     [LoggerMessage(24, LogLevel.Warning, "{Warning}", EventName = "MayEvict")]
     public static partial void KeysMayBeEvicted(this ILogger logger, string warning);

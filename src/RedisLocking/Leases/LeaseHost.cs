@@ -73,7 +73,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     {
         metrics.ChangeHeldCount(lease.Kind);
         if (logger.IsEnabled(LogLevel.Debug)) // After a local pass, reading LeaseId allocates a string.
-            logger.Granted(lease.Name, lease.LeaseId, lease.FencingToken);
+            logger.LockAcquired(lease.Name, lease.LeaseId, lease.FencingToken);
     }
 
     public void OnEnded(RedisLease lease)
@@ -91,18 +91,18 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
 
         // A session can have 100,000 leases, so only the loss of the session itself is logged.
         if (cause != LossCause.Session)
-            logger.Lost(lease.Name, lease.LeaseId, cause.Description);
+            logger.LeaseLost(lease.Name, lease.LeaseId, cause.Description);
     }
 
     public void OnRenewalFailed(RedisLease lease, TimeSpan remaining, StoreFailure failure) =>
         logger.RenewalFailed(lease.Name, lease.LeaseId, remaining, failure.Message);
 
-    public void OnHeldOverTtl(RedisLease lease, TimeSpan ttl) => logger.HeldOverTtl(lease.Name, lease.LeaseId, ttl);
+    public void OnHeldOverTtl(RedisLease lease, TimeSpan ttl) => logger.LeaseHeldLongerThanTtl(lease.Name, lease.LeaseId, ttl);
 
     public void OnReleased(LockEntry entry, bool wasHeld)
     {
         metrics.RecordRelease(entry.Kind, wasHeld ? LockResults.Released : LockResults.NotOurs);
-        logger.Released(entry.Keys.Name, entry.Id, wasHeld);
+        logger.LeaseReleased(entry.Keys.Name, entry.Id, wasHeld);
         DecrementUnreleased();
     }
 
@@ -116,7 +116,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     public void OnReleaseFailed(LockEntry entry, StoreFailure failure)
     {
         metrics.RecordRelease(entry.Kind, LockResults.Unavailable);
-        logger.ReleaseUnavailable(entry.Keys.Name, entry.Id, failure.Message);
+        logger.ReleaseFailed(entry.Keys.Name, entry.Id, failure.Message);
         DecrementUnreleased();
     }
 
@@ -183,7 +183,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     {
         var count = UnreleasedCount;
         if (count > 0)
-            logger.LeftUnreleased(count);
+            logger.LeasesNotReleasedOnClose(count);
     }
 
     public void Dispose() => Wheel.Dispose();

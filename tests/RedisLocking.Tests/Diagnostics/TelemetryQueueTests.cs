@@ -16,7 +16,7 @@ public sealed class TelemetryQueueTests : IDisposable
     {
         var logger = new IsolatedLogger(_application);
 
-        await OverfillAsync(logger.LeftUnreleased, excess: 7);
+        await OverfillAsync(logger.LeasesNotReleasedOnClose, excess: 7);
         await logger.FlushAsync().WithTestTimeout();
 
         var lines = _application.Logged.Lines;

@@ -49,7 +49,7 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
         }
         catch (LockUnavailableException unavailable) when (Policy.WhenUnavailable == WhenUnavailable.Proceed && !unavailable.IsOtherKind)
         {
-            logger?.ProceedsWithoutLock(unavailable, settings.Type.Name);
+            logger?.ProceedingWithoutLock(unavailable, settings.Type.Name);
             return default; // Neither a lease nor a conflict, so the handler runs without the lock.
         }
 

@@ -8,13 +8,16 @@ namespace RedisLocking.Core.Attributes.Messages;
 /// </summary>
 internal static partial class MessageLog
 {
-    [LoggerMessage(1, LogLevel.Warning, "The lock store is unavailable. Running request {Request} without its lock, as allowed by its policy")]
-    public static partial void ProceedsWithoutLock(this ILogger logger, Exception unavailable, string request);
+    [LoggerMessage(1, LogLevel.Warning,
+        "The lock store is unavailable. Running request {Request} without its lock, as allowed by its policy",
+        EventName = "ProceedsWithoutLock")]
+    public static partial void ProceedingWithoutLock(this ILogger logger, Exception unavailable, string request);
 
     [LoggerMessage(3, LogLevel.Error,
         "Request {Request} runs without a lock, because Inner of its [Locked] refers to a collection or a single value. "
-        + "Set Inner to a property that contains one locked request, or replace it with a template")]
-    public static partial void WrapsNoMessage(this ILogger logger, string request);
+        + "Set Inner to a property that contains one locked request, or replace it with a template",
+        EventName = "WrapsNoMessage")]
+    public static partial void InvalidInnerRequest(this ILogger logger, string request);
 
     [LoggerMessage(4, LogLevel.Warning,
         "Request {Request} had no value for {Placeholder}, and succeeded without that lock. Check that the placeholder refers to an existing "

@@ -151,7 +151,7 @@ internal sealed class RunningMessage : RunningRequest
 
         var deferredLeases = Transactions?.Lenders.FirstOrDefault(static lender => lender.HasFreeLease);
         if (deferredLeases is not null)
-            WarnOnce(TransactionLog.WaitedWithKeptLock, deferredLeases.IsForSave ? "its unsaved changes" : "its transaction");
+            WarnOnce(TransactionLog.AcquireFailedWhileHoldingPreviousLock, deferredLeases.IsForSave ? "its unsaved changes" : "its transaction");
     }
 
     // If a fenced message proceeds despite a missing placeholder value, it might have no lease, but its changes are still committed atomically.

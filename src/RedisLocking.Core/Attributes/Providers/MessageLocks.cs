@@ -79,7 +79,7 @@ internal sealed class MessageLocks(IServiceProvider root, ILockProvider locks, L
         var created = MessageTypeLocks.Find(type, locks, policies, _logger, root);
         typeLocks = _byType.GetOrAdd(type, created);
         if (LockedMessage.HasInvalidInner(type))
-            _logger?.WrapsNoMessage(type.Name);
+            _logger?.InvalidInnerRequest(type.Name);
         return typeLocks;
     }
 }

@@ -59,7 +59,7 @@ internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name
         if (readerAssembly is null)
             return error;
 
-        services.GetService<ILoggerFactory>()?.CreateLogger(SetUpLog.Category).LeftToApplication(readerAssembly, error);
+        services.GetService<ILoggerFactory>()?.CreateLogger(SetUpLog.Category).AttributeMayHaveNoEffect(readerAssembly, error);
         return null;
     }
 }

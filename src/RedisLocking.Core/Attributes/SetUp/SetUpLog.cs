@@ -8,6 +8,7 @@ internal static partial class SetUpLog
     public const string Category = "RedisLocking.SetUp";
 
     [LoggerMessage(1, LogLevel.Warning,
-        "An attribute might have no effect. This is not treated as an error, because the assembly {Assembly} seems to read it. {Problem}")]
-    public static partial void LeftToApplication(this ILogger logger, string assembly, string problem);
+        "An attribute might have no effect. This is not treated as an error, because the assembly {Assembly} seems to read it. {Problem}",
+        EventName = "LeftToApplication")]
+    public static partial void AttributeMayHaveNoEffect(this ILogger logger, string assembly, string problem);
 }

@@ -157,7 +157,7 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     public void WarnOfOpenTransaction(string transaction)
     {
         if (!IsFenced && Lease is not null && !Lease.IsShared())
-            WarnOnce(TransactionLog.LockEndsBeforeCommit, transaction);
+            WarnOnce(TransactionLog.LockReleasedBeforeCommit, transaction);
     }
 
     /// <summary>Logs a warning about the request's code, unless it was already logged for the same endpoint or message type.</summary>

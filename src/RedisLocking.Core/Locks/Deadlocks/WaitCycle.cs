@@ -49,7 +49,7 @@ internal sealed class WaitCycle(WaitRecord[] waits)
         // Each caller holds the lock that the previous caller waits for.
         var previousWaits = waits.Prepend(waits[^1]);
         var steps = previousWaits.Zip(waits, (previous, wait) => DescribeWait(wait, heldLock: previous.Name));
-        logger.CycleFound(string.Join("; ", steps), Victim.Name, Math.Max(0, (Due - now).TotalSeconds));
+        logger.PossibleDeadlockDetected(string.Join("; ", steps), Victim.Name, Math.Max(0, (Due - now).TotalSeconds));
     }
 
     private static string DescribeWait(WaitRecord wait, LockName heldLock) => string.Create(

@@ -76,7 +76,7 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, LockOrd
         if (_recursion == LockRuleAction.Refuse)
             throw CreateHeldByFlowException(held);
         if (requested.SharesHeld)
-            logger.CannotShare(held.Name);
+            logger.HeldLeaseNotShareable(held.Name);
         else if (wait != TimeSpan.Zero)
             LogRepeatedRequest(held);
     }
@@ -94,7 +94,7 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, LockOrd
 
         if (_outOfOrder == LockRuleAction.Refuse)
             throw new LockOrderException(violation.Requested, violation.Held);
-        logger.OutOfOrder(violation.Requested, violation.Held, CallSite.Capture());
+        logger.LockOrderViolated(violation.Requested, violation.Held, CallSite.Capture());
     }
 
     private static LockRuleAction GetDefaultRecursionAction(LockOrderMonitor? orderMonitor) => orderMonitor is null ? LockRuleAction.Allow : LockRuleAction.Log;
@@ -106,7 +106,7 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, LockOrd
     {
         var site = CallSite.Capture();
         var firstSite = orderMonitor?.GetCallSite(held) ?? "an unknown location (enable DevelopmentHelp to record it)";
-        logger.RequestedAgain(held.Name, site, firstSite);
+        logger.HeldLockRequestedAgain(held.Name, site, firstSite);
     }
 
     private LockHeldByFlowException CreateHeldByFlowException(LockLease held)

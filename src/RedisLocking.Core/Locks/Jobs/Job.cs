@@ -103,7 +103,7 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
 
         var hasStarted = status.LastStarted >= occurrence;
         if (hasStarted && status.StartedBy is { } other && !other.IsSameApplication(Scheduler))
-            logger?.JobIsTaken(Name, JobSchedulers.GetDisplayName(Scheduler), occurrence, JobSchedulers.GetDisplayName(other));
+            logger?.JobStartedByOtherApplication(Name, JobSchedulers.GetDisplayName(Scheduler), occurrence, JobSchedulers.GetDisplayName(other));
     }
 
     private async Task<JobStatus?> TryReadStatusAsync(CancellationToken cancellationToken)

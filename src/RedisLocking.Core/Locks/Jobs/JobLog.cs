@@ -9,6 +9,8 @@ internal static partial class JobLog
         41,
         LogLevel.Warning,
         "Job '{Job}' of {Application} does not run for {Occurrence:u}, because {OtherApplication} has started a job of that name. "
-        + "If they are different jobs, give them different names. If they are one job, give both the same JobOptions.Scheduler")]
-    public static partial void JobIsTaken(this ILogger logger, LockName job, string application, DateTimeOffset occurrence, string otherApplication);
+        + "If they are different jobs, give them different names. If they are one job, give both the same JobOptions.Scheduler",
+        EventName = "JobIsTaken")]
+    public static partial void JobStartedByOtherApplication(
+        this ILogger logger, LockName job, string application, DateTimeOffset occurrence, string otherApplication);
 }

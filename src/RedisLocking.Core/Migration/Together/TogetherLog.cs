@@ -14,6 +14,7 @@ internal static partial class TogetherLog
         2,
         LogLevel.Warning,
         "Cannot read the expiry of a lock from {Library}. If the thread pool is blocked, its locks can expire before their holders are notified. "
-        + "Use version 1.1.1 of DistributedLock.Redis to avoid this")]
-    public static partial void CannotWatch(this ILogger logger, string? library);
+        + "Use version 1.1.1 of DistributedLock.Redis to avoid this",
+        EventName = "CannotWatch")]
+    public static partial void LockExpiryUnreadable(this ILogger logger, string? library);
 }
