@@ -92,8 +92,8 @@ internal static partial class HostingLog
     [LoggerMessage(
         18,
         LogLevel.Error,
-        "Job '{Job}' has started {Occurrence:u}, but the store's time is {Now:u}, so the store's clock is or was wrong. "
-        + "The job does not run until that occurrence, or until its record (the key with the suffix ':job') is deleted",
+        "The record of job '{Job}' shows a run for {Occurrence:u}, but the store's time is {Now:u}, so the store's clock is or was wrong. "
+        + "The job will not run until that time, or until its record (the key with the suffix ':job') is deleted",
         EventName = "JobIsAhead")]
     public static partial void LastJobOccurrenceInFuture(this ILogger logger, LockName job, DateTimeOffset occurrence, DateTimeOffset now);
 
@@ -107,8 +107,8 @@ internal static partial class HostingLog
     [LoggerMessage(
         20,
         LogLevel.Warning,
-        "Job '{Job}' is not complete for {Occurrence:u}, and this instance drops that occurrence, because the schedule has changed. "
-        + "It might still run later missed occurrences that both schedules have",
+        "The schedule of job '{Job}' has changed, so this instance will not run the unfinished occurrence at {Occurrence:u}. "
+        + "Later missed occurrences might still run if they are in both the previous and the new schedule",
         EventName = "JobDrops")]
     public static partial void JobOccurrenceDropped(this ILogger logger, LockName job, DateTimeOffset occurrence);
 
@@ -132,7 +132,7 @@ internal static partial class HostingLog
     [LoggerMessage(
         23,
         LogLevel.Warning,
-        "The run of job '{Job}' for {Occurrence:u} has lasted {Lasted}, and delays the occurrences from {Next:u}. "
+        "The run of job '{Job}' for {Occurrence:u} is still in progress after {Lasted} and is delaying the occurrences at {Next:u} and later. "
         + "To cancel a run that hangs, set Lease.MaxHold",
         EventName = "JobHoldsUpSchedule")]
     public static partial void JobRunDelayingNextOccurrence(this ILogger logger, LockName job, DateTimeOffset occurrence, TimeSpan lasted, DateTimeOffset next);
@@ -154,7 +154,8 @@ internal static partial class HostingLog
     [LoggerMessage(
         26,
         LogLevel.Warning,
-        "Job '{Job}' starts for {Occurrence:u} with a delay of {Delay}, although MissedRuns is Skip, because it was interrupted or has waited for its lock",
+        "The run of job '{Job}' for {Occurrence:u} is starting {Delay} late, because a previous attempt did not complete or the job waited for its lock. "
+        + "Setting MissedRuns to Skip does not skip such a run",
         EventName = "JobStartsLate")]
     public static partial void JobStartingLate(this ILogger logger, LockName job, DateTimeOffset occurrence, TimeSpan delay);
 
@@ -168,8 +169,8 @@ internal static partial class HostingLog
     [LoggerMessage(
         28,
         LogLevel.Warning,
-        "Job '{Job}' treats {Occurrence:u} as missed, which is the first occurrence of its changed schedule. "
-        + "If the change was rolled back at that time, the job might run once more than intended",
+        "Job '{Job}' last ran on a different schedule, and treats {Occurrence:u} as missed because it is the first occurrence of the current schedule. "
+        + "If a rollback had restored the previous schedule at that time, the occurrence was not due, and the job might run one extra time",
         EventName = "JobMayRunExtra")]
     public static partial void UncertainJobOccurrenceTreatedAsMissed(this ILogger logger, LockName job, DateTimeOffset occurrence);
 

@@ -26,7 +26,10 @@ internal static partial class LockLog
     [LoggerMessage(6, LogLevel.Warning, "Lease {LeaseId} of lock '{Name}' is lost: {Why}", EventName = "Lost")]
     public static partial void LeaseLost(this ILogger logger, LockName name, string leaseId, string why);
 
-    [LoggerMessage(7, LogLevel.Warning, "Lease {LeaseId} of lock '{Name}' could not be renewed yet, {Remaining} before it is lost: {Why}")]
+    [LoggerMessage(
+        7,
+        LogLevel.Warning,
+        "Lease {LeaseId} of lock '{Name}' could not be renewed, and will be lost in {Remaining} unless a retry succeeds: {Why}")]
     public static partial void RenewalFailed(this ILogger logger, LockName name, string leaseId, TimeSpan remaining, string why);
 
     [LoggerMessage(

@@ -115,7 +115,7 @@ public sealed partial class CronJobTests
         await using var server = await StartAsync();
 
         await Eventually.BecomesTrueAsync(
-            () => server.Log.Count("has started 2030-01-31 00:00:00Z, but the store's time is 2030-01-01") == 1, "the error is logged");
+            () => server.Log.Count("shows a run for 2030-01-31 00:00:00Z, but the store's time is 2030-01-01") == 1, "the error is logged");
         ShouldReportNoSuccess(server);
     }
 

@@ -37,7 +37,7 @@ public sealed partial class CronJobTests
 
         await WaitUntilNextDueAsync(61, deployed);
         _runs.Skip(1).SingleOrDefault().ShouldBe(expectedRun);
-        deployed.Log.Count("is not complete for 2030-01-01 00:20:00Z").ShouldBe(expectedRun is null ? 1 : 0);
+        deployed.Log.Count("will not run the unfinished occurrence at 2030-01-01 00:20:00Z").ShouldBe(expectedRun is null ? 1 : 0);
     }
 
     [Theory]
@@ -115,7 +115,7 @@ public sealed partial class CronJobTests
         await using var restarted = await CronServer.StartAsync(_locks, _time, "1,20 * * * *", Succeed);
 
         await WaitUntilNextDueAsync(61, restarted);
-        restarted.Log.Count("is not complete for 2030-01-01 00:20:00Z").ShouldBe(1);
+        restarted.Log.Count("will not run the unfinished occurrence at 2030-01-01 00:20:00Z").ShouldBe(1);
     }
 
     [Fact]

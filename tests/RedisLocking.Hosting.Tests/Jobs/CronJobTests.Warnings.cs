@@ -12,11 +12,11 @@ public sealed partial class CronJobTests
 
         // The run starts at 00:01. The warnings are due after 3 minutes, when it delays 00:04, and after 6 minutes.
         _time.Advance(2 * Minute);
-        server.Log.Count("and delays").ShouldBe(0);
+        server.Log.Count("is delaying").ShouldBe(0);
         _time.Advance(9 * Minute);
 
-        server.Log.Count("for 2030-01-01 00:01:00Z has lasted 00:03:00, and delays the occurrences from 2030-01-01 00:04:00Z").ShouldBe(1);
-        server.Log.Count("and delays").ShouldBe(2);
+        server.Log.Count("for 2030-01-01 00:01:00Z is still in progress after 00:03:00 and is delaying the occurrences at 2030-01-01 00:04:00Z").ShouldBe(1);
+        server.Log.Count("is delaying").ShouldBe(2);
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed partial class CronJobTests
         await using var server = await CronServer.StartAsync(_locks, _time, "@hourly", Succeed, options => options.MissedRuns = MissedRuns.Skip);
 
         await WaitUntilNextDueAsync(60, server);
-        server.Log.Count("with a delay of 00:10:00, although MissedRuns is Skip").ShouldBe(1);
+        server.Log.Count("is starting 00:10:00 late").ShouldBe(1);
     }
 
     /// <summary>Returns an instance whose run for 00:01 has started.</summary>
