@@ -19,6 +19,7 @@ internal static class CombinationRules
             && CanCarry(endpoint, carrier)
             && CanCarry(endpoint, secondCarrier)
             && CanSpell(request)
+            && HasDeterministicResponse(request)
             && matchesRoute
             && (secondCarrier is Carrier.None || allowsSecondValue);
     }
@@ -118,6 +119,14 @@ internal static class CombinationRules
         Spelling.Rare or Spelling.Padded => !request.Carrier.IsHeader(),
         _ => true,
     };
+
+    // A lazy sequence returns AsyncLocal values, which MVC passes from the action to its result only if model binding completes synchronously. The
+    // Newtonsoft formatter can buffer a large or compressed body in a file, so the response then depends on timing, even without RedisLocking.
+    private static bool HasDeterministicResponse(RequestCell request)
+    {
+        var mayBufferInFile = request.Application.Binding is Binding.Newtonsoft && (request.Carrier.IsLarge() || request.Carrier.IsCompressed());
+        return !mayBufferInFile || request.Endpoint.Returns is not ReturnValue.LazySequence;
+    }
 
     /// <summary>Determines whether one request can contain a different value in each of the two carriers.</summary>
     private static bool AreCompatible(Carrier carrier, Carrier secondCarrier)
