@@ -4,7 +4,10 @@ using System.Runtime.CompilerServices;
 
 namespace RedisLocking.Core.Attributes.Policies;
 
-/// <summary>Formats a value for a lock name. Equal values produce the same text, for endpoints and messages and in every culture.</summary>
+/// <summary>
+/// Formats a value for a lock name. Equal values of a built-in type produce the same text, for endpoints and messages and in every culture. A type that
+/// isn't <see cref="IFormattable"/> is formatted by its own <c>ToString</c>, which might depend on the current culture.
+/// </summary>
 /// <remarks>Processes exclude each other only if they produce the same text, so the format must never change.</remarks>
 internal static class ValueText
 {

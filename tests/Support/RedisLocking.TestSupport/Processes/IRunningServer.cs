@@ -1,6 +1,6 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>Represents a running server. Disposing it terminates the server abruptly, like a crash.</summary>
+/// <summary>Represents a running server. Disposing it terminates the server abruptly, like a crash, except that a Garnet server shuts down normally.</summary>
 internal interface IRunningServer : IAsyncDisposable
 {
     /// <summary>Gets the process ID that the server reports.</summary>

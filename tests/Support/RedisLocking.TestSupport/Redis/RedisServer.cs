@@ -67,7 +67,7 @@ public sealed class RedisServer : IAsyncDisposable
             throw new InvalidOperationException($"Port {Port} is in use by another program, so redis-server cannot restart.");
     }
 
-    /// <summary>Simulates a crash by sending SIGKILL.</summary>
+    /// <summary>Simulates a crash by killing the server's process or container. A Garnet server is shut down normally instead.</summary>
     public Task KillAsync()
     {
         RunningTest.RequireTier(TestTier.System, "kills a server");
