@@ -4,7 +4,10 @@ namespace RedisLocking;
 /// Provides methods that administration pages and tools use to inspect and force-release locks. This service is registered separately from
 /// <see cref="ILockProvider"/>, so code that only acquires locks doesn't get these capabilities.
 /// </summary>
-/// <remarks>A quorum doesn't support administration, so resolving this service throws <see cref="InvalidOperationException"/>.</remarks>
+/// <remarks>
+/// Administration isn't supported if the locks are stored on a quorum of independent Redis servers. In that case, resolving this service throws
+/// <see cref="InvalidOperationException"/>.
+/// </remarks>
 public interface ILockAdministration
 {
     /// <summary>The maximum number of locks on a page: 1,000.</summary>
@@ -53,11 +56,18 @@ public interface ILockAdministration
     /// A lock can appear twice, because a Redis server is scanned again after a restart, failover, or hash slot migration. If a slot is unavailable for
     /// longer than <c>OperationDeadline</c>, the call throws <see cref="LockUnavailableException"/> and the cursor remains valid.
     /// </para>
-    /// <para>
-    /// A listing can miss locks in three cases. If <c>INFO</c> doesn't report a run ID, a restart or failover is detected only if the connection breaks
-    /// and the same provider reads all pages. On a single server, a restart or failover between two pages isn't detected if the cursor was sent out of
-    /// the process, as the lock service does. Behind a sharded endpoint, the listing is complete only if <c>SCAN</c> covers all shards.
-    /// </para>
+    /// <para>A listing can miss locks in the following cases:</para>
+    /// <list type="bullet">
+    /// <item>
+    /// The Redis <c>INFO</c> command doesn't report a run ID. A restart or failover is then detected only if the connection breaks and the same
+    /// provider reads all pages.
+    /// </item>
+    /// <item>
+    /// A single Redis server restarts or fails over between two pages, and the cursor was sent out of the process, as the lock service does when it
+    /// returns the cursor to a client.
+    /// </item>
+    /// <item>Redis is behind a sharded endpoint whose <c>SCAN</c> command doesn't cover all shards.</item>
+    /// </list>
     /// </remarks>
     ValueTask<LockPage> ListAsync(string prefix = "", string? cursor = null, int size = 100, CancellationToken cancellationToken = default);
 

@@ -3,24 +3,30 @@ namespace RedisLocking;
 /// <summary>Provides options for how a lock provider detects and prevents deadlocks.</summary>
 /// <remarks>
 /// <para>
-/// An async flow is considered to hold the leases that it acquired, the leases that its callers held when it started, and the leases in
-/// <see cref="ILockLeaseAccessor"/>. It isn't considered to hold a lease that another <c>async</c> method acquired and returned.
+/// A deadlock is a cycle of callers that wait for each other's locks. The provider breaks the cycle by aborting the wait of one caller, which is
+/// called the victim.
 /// </para>
 /// <para>
-/// If an async flow waits again for a lock that it has acquired, detection assumes that the first lease was passed to another task, and ignores
-/// that lease and all later ones. A loop can therefore acquire a permit for each task that it starts. This doesn't apply to leases from
-/// <c>RunAsync</c> and <c>[Locked]</c>, or if <c>Recursion</c> is <c>Refuse</c>.
+/// The provider tracks held locks for each async flow (a chain of asynchronous calls). An async flow is considered to hold the leases that it
+/// acquired, the leases that its callers held when it started, and the leases in <see cref="ILockLeaseAccessor"/>. It isn't considered to hold a
+/// lease that another <c>async</c> method acquired and returned.
 /// </para>
 /// <para>
-/// While processes disagree about a semaphore's number of permits, a waiter with the smaller number can become a victim unnecessarily.
+/// If an async flow waits for a lock that it has already acquired, the provider assumes that the first lease was passed to another task. It then
+/// ignores that lease and all leases that the flow acquired after it, so a loop can acquire a permit for each task that it starts. The provider
+/// doesn't make this assumption for leases from <c>RunAsync</c> and <c>[Locked]</c>, or if <c>Recursion</c> is <c>Refuse</c>.
 /// </para>
 /// <para>
-/// A process reports its oldest waits, up to about 10,000 held locks. With thousands of long waits, detection slows down to limit its traffic to
-/// about 8 MB per second. A wait shorter than <c>SearchAfter</c> causes no traffic, unless its caller holds a lock that a victim has just released.
+/// If processes specify different numbers of permits for a semaphore, a waiter that specifies the smaller number can be aborted unnecessarily.
 /// </para>
 /// <para>
-/// Tracking allocates about 100 bytes per request, unless <c>Detect</c>, <c>Recursion</c>, <c>OutOfOrder</c>, and <c>DevelopmentHelp</c> are all
-/// disabled.
+/// To detect cycles, each process reports its waits and the locks that the waiting callers hold. The report starts with the oldest waits and is
+/// limited to about 10,000 held locks. If there are thousands of long waits, detection slows down to limit its traffic to about 8 MB per second.
+/// A wait shorter than <c>SearchAfter</c> causes no traffic, unless its caller holds a lock that a victim has just released.
+/// </para>
+/// <para>
+/// Tracking allocates about 100 bytes per lock request, unless <c>Detect</c>, <c>Recursion</c>, <c>OutOfOrder</c>, and the provider's
+/// <c>DevelopmentHelp</c> option are all disabled.
 /// </para>
 /// </remarks>
 public sealed class DeadlockOptions

@@ -4,13 +4,13 @@ using System.Text;
 namespace RedisLocking;
 
 /// <summary>
-/// The exception that is thrown when callers wait for each other's locks, and this caller was chosen as the victim or timed out while the
-/// cycle blocked it. The caller still holds its other locks. Release them so that the other callers can continue, and then retry the
-/// operation.
+/// The exception that is thrown when a lock can't be acquired because callers wait for each other's locks in a cycle. Either this caller's wait
+/// was aborted to break the cycle, which makes this caller the victim, or the wait timed out while the cycle blocked it. The caller still holds
+/// its other locks. Release them so that the other callers can continue, and then retry the operation.
 /// </summary>
 /// <remarks>
-/// A wait of a second or less that times out behind a cycle might get a plain <c>LockConflictException</c> instead. In the DistributedLock
-/// adapter, a caller that isn't the victim gets <c>TimeoutException</c>.
+/// If a wait of one second or less times out because of a cycle, it might throw the base class <c>LockConflictException</c> instead. In the
+/// adapter for the DistributedLock library, a caller that isn't the victim gets <c>TimeoutException</c>.
 /// </remarks>
 public sealed class LockDeadlockException : LockConflictException
 {

@@ -1,13 +1,13 @@
 namespace RedisLocking;
 
 /// <summary>
-/// Represents a leadership that belongs to a handle instead of a process. <see cref="ILockProvider.Attach"/> returns it for the handle of
-/// an <see cref="ILeadership"/>. The proclaimed value remains visible while the lease is valid. To resign, call
-/// <see cref="IDetachedLease.ReleaseAsync"/>.
+/// Represents the lease of an election's leader after it was detached, so that it belongs to a handle instead of a process.
+/// <see cref="ILockProvider.Attach"/> returns this type for the handle of an <see cref="ILeadership"/>. The value that the leader has proclaimed
+/// (published to other processes) remains visible while the lease is valid. To resign, call <see cref="IDetachedLease.ReleaseAsync"/>.
 /// </summary>
 /// <remarks>
-/// Detaching creates a new fencing token, so observers might see the same leader with both tokens. <c>HoldAsync</c> returns an ordinary lease,
-/// which can't proclaim a value.
+/// Detaching creates a new fencing token, so observers might see the same leader first with the previous token and then with the new one.
+/// <c>HoldAsync</c> returns an ordinary lease, which can't proclaim a value.
 /// </remarks>
 public interface IDetachedLeadership : IDetachedLease
 {

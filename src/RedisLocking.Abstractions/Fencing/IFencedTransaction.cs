@@ -2,11 +2,16 @@ using System.ComponentModel;
 
 namespace RedisLocking;
 
-/// <summary>Represents the open transaction of an <see cref="IFencedWork"/>. If one of its methods throws, it commits nothing.</summary>
+/// <summary>
+/// Represents the open database transaction of an <see cref="IFencedWork"/>. The transaction is fenced: it uses fencing tokens to reject the
+/// writes of an outdated lock holder. If one of its methods throws, the transaction isn't committed.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IFencedTransaction
 {
-    /// <summary>Verifies that no newer holder of the lock has written. Subsequent reads see the data that previous holders committed.</summary>
+    /// <summary>
+    /// Verifies that no newer holder of the lock has written to the database. Subsequent reads see the data that previous holders committed.
+    /// </summary>
     /// <param name="lease">The lease to verify. A nested request calls this method again with its own lease.</param>
     /// <param name="cancellationToken">A cancellation token that cancels the wait for a previous transaction that uses the same lock.</param>
     /// <exception cref="LockLostException">The lease is lost, or a newer holder has written.</exception>

@@ -3,13 +3,19 @@ using System.ComponentModel;
 namespace RedisLocking;
 
 /// <summary>
-/// Represents an attribute, such as <c>[Fenced&lt;ShopDb&gt;]</c>, that runs the handler of an endpoint or message in a fenced transaction.
-/// Database packages implement this interface, and the adapters call it.
+/// Represents an attribute, such as <c>[Fenced&lt;ShopDb&gt;]</c>, that runs the handler of an endpoint or message in a fenced transaction: a
+/// database transaction that uses fencing tokens to reject the writes of an outdated lock holder. Database packages implement this interface, and
+/// the framework integrations, such as those for ASP.NET Core and MediatR, call it.
 /// </summary>
 /// <remarks>
-/// A nested request in the same scope joins the open transaction if its <see cref="IFencedWork"/> is equal, so <see cref="RunAsync"/> isn't
-/// called for it. If the database doesn't respond, the members of this interface and of <see cref="IFencedTransaction"/> throw an unwrapped
+/// <para>
+/// If a handler sends a nested request in the same service scope, and both requests have equal <see cref="IFencedWork"/> attributes, the nested
+/// request joins the open transaction. <see cref="RunAsync"/> isn't called for it.
+/// </para>
+/// <para>
+/// If the database doesn't respond, the members of this interface and of <see cref="IFencedTransaction"/> throw an unwrapped
 /// <see cref="System.Data.Common.DbException"/>, <see cref="TimeoutException"/> or <see cref="System.Net.Sockets.SocketException"/>.
+/// </para>
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IFencedWork
@@ -33,7 +39,7 @@ public interface IFencedWork
     /// <summary>Begins a transaction and runs the work once. The transaction is rolled back unless the work commits it.</summary>
     /// <typeparam name="TResult">The result of the work.</typeparam>
     /// <param name="services">The services of the request.</param>
-    /// <param name="work">A delegate that guards the transaction, calls the handler, and commits.</param>
+    /// <param name="work">A delegate that calls <see cref="IFencedTransaction.GuardAsync"/>, runs the handler, and commits the transaction.</param>
     /// <param name="cancellationToken">A cancellation token that cancels the start of the transaction.</param>
     Task<TResult> RunAsync<TResult>(IServiceProvider services, Func<IFencedTransaction, Task<TResult>> work, CancellationToken cancellationToken = default);
 }

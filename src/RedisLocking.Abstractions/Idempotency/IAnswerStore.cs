@@ -1,10 +1,13 @@
 namespace RedisLocking;
 
 /// <summary>
-/// Stores the responses of requests that have an idempotency key. Each request first acquires a mutex and then accesses two records
-/// concurrently. The fencing token of its lease determines whether the request is allowed to store a response.
+/// Stores the responses of requests that have an idempotency key, so that they can be replayed for duplicate requests. A request first acquires
+/// a mutex for its key. The fencing token of that lease determines whether the request is allowed to store a response.
 /// </summary>
-/// <remarks>Every method is atomic, so the store remains consistent even if a request hasn't detected the loss of its lease.</remarks>
+/// <remarks>
+/// Each idempotency key has two records with different names, which a request accesses concurrently. Every method is atomic, so the store remains
+/// consistent even if a request hasn't detected the loss of its lease.
+/// </remarks>
 public interface IAnswerStore
 {
     /// <summary>

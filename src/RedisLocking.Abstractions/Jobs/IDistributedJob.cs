@@ -1,9 +1,9 @@
 namespace RedisLocking.Jobs;
 
 /// <summary>
-/// Represents recurring work that is scheduled on multiple application instances, but that only one of them runs for each occurrence, such
-/// as each night. A job consists of a mutex and a progress record with the same name. This object is inexpensive to create and safe to
-/// share.
+/// Represents recurring work that is scheduled on multiple application instances. Each occurrence (a time when the work is due, such as tonight
+/// at 2:00) is run by only one of the instances. A job consists of a mutex and a progress record with the same name. This object is inexpensive
+/// to create and safe to share.
 /// </summary>
 public interface IDistributedJob
 {
@@ -29,8 +29,8 @@ public interface IDistributedJob
     /// A cancellation token that cancels the wait or the work. A run that is canceled this way doesn't count as an attempt.
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException">
-    /// <paramref name="occurrence"/> has a fraction of a second, is before 1970, or is more than 10 minutes ahead of the store's clock; or
-    /// it's the Unix epoch and the job has already had occurrences with real dates.
+    /// <paramref name="occurrence"/> has a fraction of a second, is before 1970, or is more than 10 minutes ahead of the store's clock. The exception
+    /// is also thrown if the value is the Unix epoch although the job's previous occurrences were real dates.
     /// </exception>
     /// <exception cref="LockLostException">The lease was lost before the completion was recorded.</exception>
     /// <exception cref="LockUnavailableException">

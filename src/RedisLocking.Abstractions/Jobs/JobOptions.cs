@@ -47,7 +47,7 @@ public sealed record JobOptions
         get;
         init => field = value is { ShareHeld: true }
             ? throw new ArgumentException(
-                $"A job cannot have {nameof(LeaseOptions.ShareHeld)}, because two runs under one lease would not exclude each other.", nameof(Lease))
+                $"{nameof(LeaseOptions.ShareHeld)} cannot be enabled for a job, because two runs under one lease would not exclude each other.", nameof(Lease))
             : value;
     }
 }

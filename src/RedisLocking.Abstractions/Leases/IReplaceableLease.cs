@@ -15,9 +15,9 @@ public interface IReplaceableLease
     ILockLease Latest { get; }
 
     /// <summary>
-    /// Gets a cancellation token that behaves like <see cref="ILockLease.Lost"/>, but is also canceled if the lease from an upgrade or
-    /// downgrade is lost. If the loss is detected only when that lease is released, read this property again to observe it. Detached leases
-    /// aren't tracked.
+    /// Gets a cancellation token that behaves like <see cref="ILockLease.Lost"/>, but is also canceled if the lease that an upgrade or downgrade
+    /// returned is lost. If that loss is detected only during the release, a token that you obtained earlier might not be canceled, so read this
+    /// property again afterward. The token doesn't report the loss of a detached lease.
     /// </summary>
     CancellationToken LostWithReplacements { get; }
 }

@@ -5,8 +5,9 @@ using RedisLocking.Leases;
 namespace RedisLocking;
 
 /// <summary>
-/// Provides the implementation of <see cref="ILockLeaseAccessor"/> that adapters populate. Leases are associated with the async flow
-/// instead of an instance, so every instance sees the same leases and adapters don't need a shared registration.
+/// Provides the default implementation of <see cref="ILockLeaseAccessor"/>, and methods that framework integrations call to make a lease available
+/// to a handler. Leases are stored in an async-local variable instead of in this object, so all instances return the same leases for an async
+/// flow, and the integrations don't need to share a registered instance.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LockLeaseAccessor : ILockLeaseAccessor
@@ -46,7 +47,7 @@ public sealed class LockLeaseAccessor : ILockLeaseAccessor
         }
     }
 
-    /// <summary>Runs the current flow under a lease until the result is disposed. Disposing the result does not release the lease.</summary>
+    /// <summary>Makes a lease available to the current async flow until the result is disposed. Disposing the result doesn't release the lease.</summary>
     /// <param name="lease">The lease that <see cref="Lease"/> returns until the result is disposed.</param>
     /// <param name="parts">The individual leases if the lease represents multiple locks; otherwise, an empty list.</param>
     /// <remarks>
@@ -71,7 +72,8 @@ public sealed class LockLeaseAccessor : ILockLeaseAccessor
         return scope;
     }
 
-    // An async flow can outlive its scope, so skip the scopes that have no lease and use the enclosing one.
+    // A scope has no lease if its flow hasn't acquired one yet, or if the scope was disposed while a child task is still running. In both
+    // cases, the enclosing scope applies.
     private static LeaseScope? FindInnermost()
     {
         var scope = CurrentScope.Value;

@@ -16,8 +16,8 @@ public interface IDistributedLock
     /// </summary>
     /// <param name="wait">
     /// The maximum time to wait. Specify zero to try once, or <see cref="Timeout.InfiniteTimeSpan"/> to wait indefinitely. Waiters are
-    /// served in order, but by default, waiters in the holder's process can briefly take precedence. With a quorum, there is no order
-    /// between processes.
+    /// served in order, but by default, waiters in the holder's process can briefly take precedence. If the locks are stored on a quorum of
+    /// independent Redis servers, waiters in different processes are served in no particular order.
     /// </param>
     /// <param name="cancellationToken">
     /// A cancellation token that cancels the wait. If the lock is acquired at the same moment, it's released again.
@@ -28,8 +28,8 @@ public interface IDistributedLock
     /// </exception>
     /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was canceled.</exception>
     /// <exception cref="LockHeldByFlowException">
-    /// The caller already runs under this lock, in <c>RunAsync</c> or <c>[Locked]</c>. After <c>AcquireAsync</c>, a second call waits for
-    /// the first lease to be released instead, unless <see cref="DeadlockOptions.Recursion"/> rejects the call.
+    /// The caller already runs under this lock, in <c>RunAsync</c> or <c>[Locked]</c>. If the caller acquired the lock with <c>AcquireAsync</c>,
+    /// this call waits for that lease to be released instead, unless <see cref="DeadlockOptions.Recursion"/> rejects the call.
     /// </exception>
     /// <exception cref="ObjectDisposedException">The provider has been disposed.</exception>
     ValueTask<ILockLease?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default);
@@ -52,8 +52,8 @@ public interface IDistributedLock
     /// </exception>
     /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was canceled.</exception>
     /// <exception cref="LockHeldByFlowException">
-    /// The caller already runs under this lock, in <c>RunAsync</c> or <c>[Locked]</c>. After <c>AcquireAsync</c>, a second call waits for
-    /// the first lease to be released instead, unless <see cref="DeadlockOptions.Recursion"/> rejects the call.
+    /// The caller already runs under this lock, in <c>RunAsync</c> or <c>[Locked]</c>. If the caller acquired the lock with <c>AcquireAsync</c>,
+    /// this call waits for that lease to be released instead, unless <see cref="DeadlockOptions.Recursion"/> rejects the call.
     /// </exception>
     /// <exception cref="ObjectDisposedException">The provider has been disposed.</exception>
     ValueTask<ILockLease> AcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default);
@@ -74,8 +74,8 @@ public interface IDistributedLock
     /// <exception cref="LockLostException">The lease was lost before it could be detached.</exception>
     /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was canceled.</exception>
     /// <exception cref="LockHeldByFlowException">
-    /// The caller already runs under this lock, in <c>RunAsync</c> or <c>[Locked]</c>. After <c>AcquireAsync</c>, a second call waits for
-    /// the first lease to be released instead, unless <see cref="DeadlockOptions.Recursion"/> rejects the call.
+    /// The caller already runs under this lock, in <c>RunAsync</c> or <c>[Locked]</c>. If the caller acquired the lock with <c>AcquireAsync</c>,
+    /// this call waits for that lease to be released instead, unless <see cref="DeadlockOptions.Recursion"/> rejects the call.
     /// </exception>
     /// <exception cref="NotSupportedException">Leases of this lock cannot be detached, because it belongs to a session or a quorum.</exception>
     /// <exception cref="ObjectDisposedException">The provider has been disposed.</exception>

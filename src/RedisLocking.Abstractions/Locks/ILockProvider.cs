@@ -8,14 +8,15 @@ namespace RedisLocking;
 /// </summary>
 /// <remarks>
 /// <para>
-/// A provider that wraps another provider must return its locks and leases unwrapped, and forward every method. The default implementations for
-/// elections, jobs, handles and sessions throw <c>NotSupportedException</c>. Forward both overloads of <c>OpenSessionAsync</c>, or a session
-/// without a TTL argument uses 30 seconds instead of the provider's TTL.
+/// If you write a provider that wraps another provider, return the inner provider's locks and leases without wrapping them, and forward every
+/// method. The default implementations of <c>Election</c>, <c>Job</c>, <c>Attach</c> and <c>OpenSessionAsync</c> throw
+/// <c>NotSupportedException</c>. Forward both overloads of <c>OpenSessionAsync</c>. Otherwise, a session that is opened without a TTL uses
+/// 30 seconds instead of the provider's TTL.
 /// </para>
 /// <para>
-/// A wrapper must also implement <c>IServiceProvider</c> and forward <c>GetService</c>, from which the library gets <c>ILockAdministration</c>,
-/// <c>IAnswerStore</c>, health check warnings and the TTL limit. If the wrapper changes names, those two services use the inner provider's names
-/// unless you wrap them too.
+/// A wrapper must also implement <c>IServiceProvider</c> and forward <c>GetService</c>. The library calls that method to get
+/// <c>ILockAdministration</c>, <c>IAnswerStore</c>, health check warnings and the TTL limit. If the wrapper changes lock names, also wrap
+/// <c>ILockAdministration</c> and <c>IAnswerStore</c>, because they otherwise use the inner provider's names.
 /// </para>
 /// </remarks>
 public interface ILockProvider
@@ -45,8 +46,8 @@ public interface ILockProvider
     /// <param name="options">The lease options, such as the TTL. If null, the provider options are used.</param>
     /// <inheritdoc cref="Mutex"/>
     /// <remarks>
-    /// If more than 64 readers of one process are waiting, the rest can overtake a writer of another process. To prevent that, set
-    /// <c>LocalPassBudget</c> to 0.
+    /// If more than 64 readers in one process are waiting, the additional readers can overtake a writer in another process. To prevent that, set
+    /// the provider's <c>LocalPassBudget</c> option to 0.
     /// </remarks>
     IDistributedLock ReadLock(LockName name, LeaseOptions? options = null);
 
@@ -64,18 +65,18 @@ public interface ILockProvider
     /// </summary>
     /// <param name="name">The name. Semaphores with the same name are the same lock, in every process.</param>
     /// <param name="permits">
-    /// The number of permits, from 1 to <see cref="MaxPermits"/>. If callers specify different numbers while the semaphore is held, the
-    /// number of the newest provider applies to later acquisitions. Existing holders keep their permits.
+    /// The number of permits, from 1 to <see cref="MaxPermits"/>. If providers specify different numbers while the semaphore is held, later
+    /// acquisitions use the number from the provider that was started most recently. Existing holders keep their permits.
     /// </param>
     /// <param name="options">The lease options, such as the TTL. If null, the provider options are used.</param>
     /// <remarks>
     /// <para>
-    /// If the calls of one provider specify different numbers of permits, its latest call applies.
+    /// If calls to the same provider specify different numbers of permits, the number from the latest call is used.
     /// </para>
     /// <para>
-    /// For semaphores and read locks, a fencing token is greater than the tokens of all leases acquired before it was requested, and a reader's token is
-    /// greater than every previous writer's token. A caller that acquires a permit or read lock while you wait can have a greater token than
-    /// yours, unless <c>LocalPassBudget</c> is 0.
+    /// For semaphores and read locks, a lease's fencing token is greater than the tokens of all leases that were acquired before the lease was
+    /// requested. A reader's token is also greater than every previous writer's token. A caller that acquires a permit or read lock while you wait
+    /// can have a greater token than yours, unless the provider's <c>LocalPassBudget</c> option is 0.
     /// </para>
     /// </remarks>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="permits"/> is below 1 or above 1,000,000.</exception>

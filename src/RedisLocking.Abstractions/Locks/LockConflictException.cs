@@ -15,7 +15,10 @@ public class LockConflictException : LockException
         : base(name, message, innerException: null)
         => RetryAfter = retryAfter;
 
-    /// <summary>Gets the suggested delay before a retry, or null if there is none. It's 1 second, or less if the holder's lease must expire sooner.</summary>
+    /// <summary>
+    /// Gets the suggested delay before a retry, or null if there is none. The delay is 1 second, or the time until the holder's lease expires if
+    /// that is known to be shorter.
+    /// </summary>
     public TimeSpan? RetryAfter { get; }
 
     private static string CreateMessage(LockName name, TimeSpan waited) => waited > TimeSpan.Zero

@@ -5,9 +5,9 @@ using System.Text;
 namespace RedisLocking.Names;
 
 /// <summary>
-/// Escapes a value for use in a name. Separators in values are always escaped, and two values always have a separator
-/// between them. The first separator after the start of a value therefore always ends it, so a name can be split in only
-/// one way.
+/// Percent-encodes the values that are inserted into a lock name, so that different values never produce the same name. Separators inside a
+/// value are always escaped, and adjacent values must have a separator between them. The first separator after the start of a value therefore
+/// marks the end of that value.
 /// </summary>
 internal static class NameValue
 {

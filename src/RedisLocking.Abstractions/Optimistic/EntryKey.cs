@@ -3,10 +3,10 @@ using RedisLocking.Names;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>Validates keys and names.</summary>
+/// <summary>Validates the keys of entries and the names of groups and sequences in a versioned store.</summary>
 internal static class EntryKey
 {
-    /// <summary>The length to which a message truncates a key, name or operand, if it truncates it.</summary>
+    /// <summary>The number of characters after which an error message truncates a quoted key, name or operand.</summary>
     public const int MaxQuotedLength = 64;
 
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);

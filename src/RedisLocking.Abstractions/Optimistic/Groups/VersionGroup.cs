@@ -133,7 +133,7 @@ public sealed class VersionGroup
         }
     }
 
-    // A group has only a version, so the entry has no value.
+    // VersionConflict describes the current state as an entry. A group has a version but no value, so create a placeholder entry for it.
     private StoredEntry? CreateGroupEntry(long version) =>
         version == 0 ? null : new StoredEntry(Name, Value: default, version, CreateRevision: 0, ModifyRevision: version);
 }

@@ -6,8 +6,9 @@ namespace RedisLocking.Optimistic;
 public sealed record ChangePage(IReadOnlyList<StoredChange> Changes, bool HasMore)
 {
     /// <summary>
-    /// Gets the position at which the page ends, which can be after changes to other entries. To continue after the page, pass it as
-    /// <c>after</c>. An <see cref="IRangeHistory"/> sets this property on every page.
+    /// Gets the position up to which the store has examined the history for this page. It can be later than the last item in <c>Changes</c>,
+    /// because changes outside the requested range are skipped. To read the next page, pass this position as the <c>after</c> argument. An
+    /// <see cref="IRangeHistory"/> sets this property on every page.
     /// </summary>
     public ChangePosition? Position { get; init; }
 }

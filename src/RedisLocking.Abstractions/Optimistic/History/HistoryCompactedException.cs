@@ -7,8 +7,8 @@ namespace RedisLocking.Optimistic;
 /// reader has already seen.
 /// </summary>
 /// <remarks>
-/// If <c>MaxVersions</c> or <c>MaxAgeOfDeleted</c> has removed states of an entry, only ranges that contain that entry are affected. However, if
-/// more than 1,000 entries were trimmed after the revision that you read, all ranges are affected.
+/// If the <c>MaxVersions</c> or <c>MaxAgeOfDeleted</c> limit has removed previous states of an entry, this exception is thrown only for key ranges
+/// that contain that entry. However, if states of more than 1,000 entries were removed after the requested revision, it's thrown for all ranges.
 /// </remarks>
 public sealed class HistoryCompactedException : Exception
 {

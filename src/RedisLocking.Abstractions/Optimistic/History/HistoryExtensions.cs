@@ -12,8 +12,8 @@ namespace RedisLocking.Optimistic;
 /// the future refers to the current state.
 /// </para>
 /// <para>
-/// If you read by time, an entry that expired after a duration is absent from its expiration time onward. If you read by revision, or the entry
-/// expired with a lease, the history shows it until the moment when a call to the store detected the expiration.
+/// The store deletes an expired entry only when a later call detects the expiration. If you read by time, an entry that had a TTL is absent from
+/// its expiration time onward. If you read by revision, or if the entry was bound to a lease, the history contains the entry until it was deleted.
 /// </para>
 /// </remarks>
 public static class HistoryExtensions
@@ -98,7 +98,7 @@ public static class HistoryExtensions
                 ? rangeHistory.ReadRangeChangesAsync(range, position, lastRevision, PageSize, cancellationToken)
                 : store.History.ReadChangesAsync(position, lastRevision, PageSize, cancellationToken);
             page = await readTask.ConfigureAwait(false);
-            // Only a range history is required to report where a page ends. Without that position, continue after the last change.
+            // Only an IRangeHistory is required to report where a page ends. Without that position, continue after the last change.
             if (page.Position is { } pageEnd)
                 position = pageEnd;
             else if (page.Changes is [.., var lastChange])
@@ -133,7 +133,7 @@ public static class HistoryExtensions
     /// </exception>
     /// <exception cref="UnreadableChangeException">A value is not a <typeparamref name="T"/>.</exception>
     /// <exception cref="StoreUnavailableException">
-    /// The store did not respond when the watch started, or it rejects the watch. After the watch has started, it waits out outages.
+    /// The store did not respond when the watch started, or it rejected the watch. During a later outage, the watch waits until the store is available.
     /// </exception>
     /// <exception cref="InvalidOperationException">History is not enabled for the store.</exception>
     public static IAsyncEnumerable<Change<T>> WatchAsync<T>(

@@ -1,9 +1,9 @@
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// Represents a history that filters changes by key range in the store. Changes to other entries aren't transferred, and their removal
-/// doesn't cause a read to fail. The built-in stores implement this interface. For other stores, <see cref="HistoryExtensions"/> reads all
-/// changes and filters them.
+/// Represents a history whose store can filter changes by key range. Changes to entries outside the range aren't transferred, and a read doesn't
+/// fail if such changes are no longer retained. The built-in stores implement this interface. For other stores, <see cref="HistoryExtensions"/>
+/// reads all changes and filters them in this process.
 /// </summary>
 public interface IRangeHistory : IStoreHistory
 {
@@ -26,8 +26,8 @@ public interface IRangeHistory : IStoreHistory
     ValueTask<ChangePage> ReadRangeChangesAsync(KeyRange range, ChangePosition after, long last, int limit, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Returns pages of the changes to a range, and waits for more. Each change is returned once and in order. While only other entries
-    /// change, an empty page reports a later <see cref="ChangePage.Position"/> at most once per second.
+    /// Returns pages of the changes to a range, and waits for more. Each change is returned once and in order. If only entries outside the range
+    /// change, the watch returns at most one empty page per second to report that <see cref="ChangePage.Position"/> has advanced.
     /// </summary>
     /// <param name="range">The entries.</param>
     /// <param name="after">

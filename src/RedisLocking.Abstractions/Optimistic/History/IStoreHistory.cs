@@ -13,7 +13,9 @@ public interface IStoreHistory
     /// <param name="limits">The retention limits.</param>
     /// <param name="cancellationToken">A cancellation token that is checked before the request is sent.</param>
     /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
-    /// <exception cref="ArgumentException">The entries are in multiple hash slots of a Redis Cluster. The store needs a partition.</exception>
+    /// <exception cref="ArgumentException">
+    /// The entries are in multiple hash slots of a Redis Cluster. Configure a partition for the store, so that all entries are in one slot.
+    /// </exception>
     ValueTask EnableAsync(HistoryLimits limits, CancellationToken cancellationToken = default);
 
     /// <summary>Disables and deletes the history. The entries aren't changed.</summary>
@@ -25,7 +27,7 @@ public interface IStoreHistory
     /// <param name="revision">
     /// The oldest revision that remains readable. A value greater than the latest revision is treated as the latest revision.
     /// </param>
-    /// <param name="cancellationToken">A cancellation token that is checked between the steps.</param>
+    /// <param name="cancellationToken">A cancellation token that is checked between the steps of the compaction.</param>
     /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     /// <exception cref="InvalidOperationException">History is not enabled for the store.</exception>
     ValueTask CompactAsync(long revision, CancellationToken cancellationToken = default);
@@ -71,7 +73,7 @@ public interface IStoreHistory
     /// Some of the unread changes are no longer retained, or the store has lost a change that the watch has returned.
     /// </exception>
     /// <exception cref="StoreUnavailableException">
-    /// The store did not respond when the watch started, or it rejects the watch. After the watch has started, it waits out outages.
+    /// The store did not respond when the watch started, or it rejected the watch. During a later outage, the watch waits until the store is available.
     /// </exception>
     /// <exception cref="InvalidOperationException">History is not enabled for the store.</exception>
     IAsyncEnumerable<ChangePage> WatchAsync(ChangePosition? after, CancellationToken cancellationToken = default);

@@ -19,7 +19,7 @@ public sealed class RangeRequest
         {
             throw new ArgumentException(
                 $"'{Printable.Escape(after, EntryKey.MaxQuotedLength)}' does not belong to {range}. "
-                + $"Pass the {nameof(EntryPage<int>.Next)} of a page of the same range.",
+                + $"Pass the {nameof(EntryPage<int>.Next)} value from a previous page of the same range.",
                 nameof(after));
         }
 

@@ -3,17 +3,20 @@ using RedisLocking.Core.Optimistic;
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// Allocates blocks of numbers from the underlying sequence and issues them locally. The first caller that finds the block empty fetches
-/// the next block while the others wait. A request for a whole block or more, or for more numbers than remain in a partly used block, goes
-/// directly to the underlying sequence, and the rest of the block remains available for smaller requests.
+/// Allocates blocks of numbers from the underlying sequence and issues them in this process, so that most calls need no round trip. The first
+/// caller that finds the block empty fetches the next block while the other callers wait.
 /// </summary>
+/// <remarks>
+/// A request bypasses the block and goes directly to the underlying sequence if it's at least as large as a whole block, or if a partly used block
+/// has too few numbers left. The rest of the block remains available for smaller requests.
+/// </remarks>
 internal sealed class BlockSequence(ISequence sequence, int blockSize) : ISequence
 {
     private readonly Lock _gate = new();
     private SequenceRange _block;
     private int _takenCount;
 
-    // Incremented whenever the sequence is changed, so that a fetch that started before the change doesn't store its outdated block.
+    // Incremented whenever the block is discarded because the sequence was modified. A fetch that started before then must not store its block.
     private int _discardCount;
 
     // The fetch in progress, whose result is true if it got a block. All waiting callers are resumed together. If they were resumed one at
@@ -67,6 +70,8 @@ internal sealed class BlockSequence(ISequence sequence, int blockSize) : ISequen
     {
         lock (_gate)
         {
+            // Only the most recently issued numbers can be put back into the block. A cycling sequence is excluded, because equal numbers might
+            // belong to different cycles.
             var wereIssuedLast = numbers.Count > 0
                 && !_block.Cycles
                 && _takenCount >= numbers.Count
@@ -144,7 +149,7 @@ internal sealed class BlockSequence(ISequence sequence, int blockSize) : ISequen
             var block = await sequence.NextAsync(blockSize).ConfigureAwait(false);
             lock (_gate)
             {
-                // If the sequence was set after this block was requested, the rest of the block becomes a gap.
+                // If the sequence was modified while this block was being fetched, don't store the block. Its remaining numbers are skipped.
                 if (discardCount == _discardCount)
                 {
                     _block = block;

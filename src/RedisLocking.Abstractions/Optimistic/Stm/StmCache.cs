@@ -6,17 +6,17 @@ using RedisLocking.Core.Optimistic;
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// Caches the entries that transactions in this process recently read or wrote. A transaction starts with the cached entries and validates
-/// them when it commits, which saves the first read. If a cached entry is outdated, the store rejects the commit and returns the current
-/// entries, so this requires no more requests than reading first.
+/// Caches the entries that software transactional memory (STM) transactions in this process recently read or wrote. A transaction starts with the
+/// cached entries and validates them when it commits, which saves the first read. If a cached entry is outdated, the store rejects the commit and
+/// returns the current entries, so the transaction needs no more requests than it would without the cache.
 /// </summary>
 /// <remarks>
-/// An entry that was read at some revision had the same value at every revision since its last change. Cached entries therefore form a
-/// consistent snapshot if these revision intervals overlap. See <see cref="StmReads"/>.
+/// A cached entry is known to have been current from the revision of its last change to the revision at which it was read. Multiple cached entries
+/// form a consistent snapshot if these intervals have a revision in common. See <see cref="StmReads"/>.
 /// </remarks>
 internal sealed class StmCache(TimeProvider time)
 {
-    // An older entry has probably changed, and a body shouldn't see a value that has been outdated for a long time.
+    // An older entry has probably changed, and application code shouldn't see a value that has been outdated for a long time.
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
 
     // To bound its size, the cache has a current and a previous generation. After this many writes, the current generation replaces the

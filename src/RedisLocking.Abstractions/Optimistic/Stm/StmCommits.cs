@@ -1,10 +1,13 @@
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// Tracks the commits that are in progress in this process. The store would reject a transaction that has read an entry that another commit
-/// is writing, so the transaction waits for that commit and restarts with its result, which saves a request. This can't deadlock, because a
-/// waiting transaction holds nothing and a commit never waits for another transaction.
+/// Tracks the commits of software transactional memory (STM) transactions that are in progress in this process.
 /// </summary>
+/// <remarks>
+/// If a transaction has read an entry that another transaction is currently committing, the store would reject its commit. To save that request,
+/// the transaction waits for the other commit and then restarts with the new value. This can't deadlock, because a waiting transaction holds no
+/// locks, and a commit in progress never waits for another transaction.
+/// </remarks>
 internal sealed class StmCommits
 {
     private readonly Lock _gate = new();

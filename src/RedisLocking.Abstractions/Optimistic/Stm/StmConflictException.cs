@@ -25,7 +25,9 @@ public sealed class StmConflictException : Exception
         HottestKey = hottestKey;
     }
 
-    /// <summary>Gets the number of attempts. A run that started with cached entries and that the store rejected isn't counted.</summary>
+    /// <summary>
+    /// Gets the number of attempts. A run isn't counted if it started with entries from the in-process cache and the store rejected it.
+    /// </summary>
     public int Attempts { get; }
 
     /// <summary>Gets the entry that caused the most conflicts.</summary>

@@ -8,11 +8,16 @@ public static class StmExtensions
     /// have side effects. If the body throws, nothing is written.
     /// </summary>
     /// <remarks>
-    /// At the two snapshot isolation levels, the first run can use a consistent set of entries that this process cached up to a second ago.
-    /// The writes, result or exception of the body take effect only if the commit confirms that these entries are still current. Otherwise,
-    /// the body runs again, and the first run doesn't count as an attempt. Repeated access to an entry therefore requires one request
-    /// instead of two. Bodies in the same process can run concurrently, but their commits of the same entry are sent one at a time. A conflict
-    /// between them is usually detected without a request, and counts as an attempt.
+    /// <para>
+    /// At the <c>SerializableSnapshot</c> and <c>Serializable</c> isolation levels, the first run can use a consistent set of entries that this
+    /// process cached up to a second ago, so a transaction on recently used entries requires one request instead of two. The writes, result or
+    /// exception of the body take effect only if the commit confirms that these entries are still current. Otherwise, the body runs again, and the
+    /// first run doesn't count as an attempt.
+    /// </para>
+    /// <para>
+    /// At these levels, transactions in the same process run concurrently, but commits that write the same entry are sent one at a time. A conflict
+    /// between such transactions is usually detected without a request, and counts as an attempt.
+    /// </para>
     /// </remarks>
     /// <param name="store">The store.</param>
     /// <param name="body">The code to run. It must read and write only through its argument.</param>
@@ -24,7 +29,7 @@ public static class StmExtensions
     /// All attempts failed because of conflicts. The limit is <see cref="StmOptions.MaxAttempts"/>, which is 100 by default.
     /// </exception>
     /// <exception cref="VersionConflictException">
-    /// The body put a value that contains a version, and the entry has a different version that this attempt hasn't read.
+    /// The body wrote a value that contains an outdated version, and that version didn't come from a read in this attempt.
     /// </exception>
     /// <exception cref="StoreUnavailableException">The store did not respond.</exception>
     /// <exception cref="ArgumentException">

@@ -1,9 +1,12 @@
 namespace RedisLocking.Optimistic;
 
-/// <summary>Identifies an item that a body reads or writes: an entry, the version of a group, or the next number of a sequence.</summary>
+/// <summary>
+/// Identifies an item that a software transactional memory (STM) transaction reads or writes: an entry, the version of a group, or the next number
+/// of a sequence.
+/// </summary>
 /// <param name="Kind">The type of the item, expressed as the kind of operation that reads it.</param>
-/// <param name="Name">The key or the name.</param>
-/// <param name="Range">The range of a sequence, if the body specified one.</param>
+/// <param name="Name">The key of the entry, or the name of the group or sequence.</param>
+/// <param name="Range">The range of a sequence, if the transaction specified one.</param>
 internal readonly record struct StmKey(OperationKind Kind, string Name, SequenceOptions? Range = null)
 {
     public static StmKey Entry(string key) => new(OperationKind.Get, EntryKey.Validate(key));
@@ -73,8 +76,8 @@ internal sealed record StmState(long Version, long ModifyRevision)
     public SequenceOptions? Range { get; init; }
 
     /// <summary>
-    /// Gets the range that the body specified when it read the sequence. If the store has no range for it, another body can specify a
-    /// different range.
+    /// Gets the range that the transaction specified when it read the sequence. If the store has no range for the sequence, another transaction
+    /// can specify a different range, and must then not use this state.
     /// </summary>
     public SequenceOptions? RequestedRange { get; init; }
 

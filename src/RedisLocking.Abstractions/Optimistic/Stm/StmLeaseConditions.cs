@@ -1,8 +1,8 @@
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// Makes a commit conditional on leases. The leases are compared in an outer transaction, so that the reply distinguishes a lost lease from
-/// a changed entry.
+/// Makes the commit of a transaction conditional on leases that must still hold their locks. The leases are checked by an outer transaction that
+/// wraps the commit, so that the reply distinguishes a lost lease from a changed entry.
 /// </summary>
 internal static class StmLeaseConditions
 {
@@ -12,7 +12,7 @@ internal static class StmLeaseConditions
     {
         if (leases.Count == 0)
             return new TransactionRequest(comparisons, then, otherwise);
-        // A transaction can't be empty, so a body that only requires leases has no inner transaction.
+        // A transaction can't be empty, so omit the inner transaction if there is nothing to do except check the leases.
         var isEmpty = comparisons.Count == 0 && then.Count == 0;
         var leaseComparisons = leases.Select(LeaseComparison.IsHeld).ToList();
         Operation[] inner = isEmpty ? [] : [Operation.Nested(new TransactionRequest(comparisons, then, otherwise))];

@@ -2,7 +2,10 @@ using System.Globalization;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>Enforces <see cref="StoreLimits.MaxOperations"/> for a transaction body, with messages that refer to the body's own calls.</summary>
+/// <summary>
+/// Enforces <see cref="StoreLimits.MaxOperations"/> for the delegate (the body) that is passed to <c>RunAsync</c>. The error messages describe the
+/// calls that the application made, instead of the underlying store request.
+/// </summary>
 internal static class StmLimits
 {
     /// <param name="count">The number of distinct keys that the attempt would have read.</param>

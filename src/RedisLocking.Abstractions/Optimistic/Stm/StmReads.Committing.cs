@@ -1,6 +1,6 @@
 namespace RedisLocking.Optimistic;
 
-/// <content>Contains the commit logic.</content>
+/// <content>Commits the writes of one attempt to run a transaction's body (the application's delegate), and validates the attempt's reads.</content>
 internal sealed partial class StmReads
 {
     /// <summary>Commits the writes if the entries that were read haven't changed. Otherwise, returns false, and the attempt has failed.</summary>
@@ -11,8 +11,8 @@ internal sealed partial class StmReads
     public async ValueTask<bool> CommitAsync(
         IReadOnlyDictionary<StmKey, StmWrite> writes, IReadOnlyList<ILockLease> leases, CancellationToken cancellationToken)
     {
-        // A read-only transaction needs no request if its reads are confirmed and belong to one revision, because it can be regarded as
-        // having run at that revision.
+        // A read-only transaction needs no commit request if all of its reads came from the store at one revision, because it can be regarded as
+        // having run at that revision. Its reads must be validated if they came from the cache or might belong to different revisions.
         var isReadOnly = writes.Count == 0 && leases.Count == 0;
         var mightBeInconsistent = _isolation == StmIsolation.RepeatableReads && _spansRevisions && _readByBody.Count > 1;
         var mustValidateReads = IsUnconfirmed || mightBeInconsistent;
@@ -23,7 +23,8 @@ internal sealed partial class StmReads
         if (!UsesSnapshot)
             return await TryWriteWithoutSnapshotAsync(readKeys, writes, leases, cancellationToken).ConfigureAwait(false);
 
-        // A read-only body bypasses the local conflict check, because the store's reply gives its next attempt a complete snapshot.
+        // A read-only body skips the check for conflicts within this process. If the store rejects the commit, its reply contains the current
+        // state of everything that the body read, which gives the next attempt a complete snapshot.
         if (isReadOnly)
             return await TryWriteAsync(readKeys, writes, leases, cancellationToken).ConfigureAwait(false);
 
@@ -37,8 +38,8 @@ internal sealed partial class StmReads
                 continue;
             }
 
-            // A commit that ran before this one has cached its entries. Checking the cache here avoids a conflict between
-            // two transactions of this process.
+            // Each commit in this process caches the entries that it wrote. If the cache has a newer version of an entry that the body read,
+            // the store would reject this commit, so fail without sending a request.
             _changed.UnionWith(readKeys.Where(HasNewerVersionInCache));
             HasLocalConflict = _changed.Count > 0;
             if (HasLocalConflict)
@@ -48,8 +49,8 @@ internal sealed partial class StmReads
     }
 
     /// <summary>
-    /// Commits at a level that doesn't maintain a snapshot. A value can still contain the version that was read, and if that version is
-    /// outdated, this method returns false so that the body runs again.
+    /// Commits at an isolation level that doesn't maintain a snapshot. A written value can contain the version that this attempt read, in its
+    /// <c>[Version]</c> property. If the store rejects that version as outdated, this method returns false so that the body runs again.
     /// </summary>
     private async ValueTask<bool> TryWriteWithoutSnapshotAsync(
         StmKey[] readKeys, IReadOnlyDictionary<StmKey, StmWrite> writes, IReadOnlyList<ILockLease> leases, CancellationToken cancellationToken)

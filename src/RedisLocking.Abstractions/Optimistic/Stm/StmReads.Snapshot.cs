@@ -1,9 +1,12 @@
 namespace RedisLocking.Optimistic;
 
-/// <content>Contains the read logic for the snapshot isolation levels.</content>
+/// <content>
+/// Reads entries at the snapshot isolation levels, where all states that an attempt has loaded (its known entries) must belong to one revision of
+/// the store. A new key is taken from the cache, added to the existing snapshot, or read by a request that advances the snapshot.
+/// </content>
 internal sealed partial class StmReads
 {
-    // Up to this number, checking all known entries with each read is cheaper than risking a second round trip.
+    // If at most this many keys are known, each read also validates all of them, because that is cheaper than risking a second round trip.
     private const int MaxEagerlyValidatedKeys = 8;
 
     // The known key with the highest modify revision, or null if it hasn't been determined since the last validation.
@@ -25,7 +28,8 @@ internal sealed partial class StmReads
             return;
         }
 
-        // A sequence has no revision, so there is no way to determine whether it has changed since the snapshot.
+        // A large snapshot is expensive to validate, so first try to add the keys without validation. That isn't possible if cached entries still
+        // need to be confirmed, or for a sequence, which has no revision that would show whether it has changed since the snapshot.
         var isSequence = unknown[0].Kind == OperationKind.Next;
         var canSkipValidation = _known.Count > MaxEagerlyValidatedKeys && !IsUnconfirmed && !isSequence;
         if (canSkipValidation)
@@ -52,7 +56,7 @@ internal sealed partial class StmReads
         var uncached = new List<StmKey>();
         foreach (var key in keys)
         {
-            // An entry that is being written will probably have changed, so wait for the result.
+            // If another transaction in this process is committing this entry, the cached state is about to become outdated, so wait for the commit.
             await _cache.Commits.WaitForWriterAsync(key).WaitAsync(cancellationToken).ConfigureAwait(false);
             if (!TryAddFromCache(key))
                 uncached.Add(key);
@@ -79,13 +83,14 @@ internal sealed partial class StmReads
         return true;
     }
 
-    /// <summary>Reads keys with a request whose size doesn't depend on the known entries.</summary>
+    /// <summary>Reads keys and adds them to the snapshot without validating all known entries, which keeps the request small.</summary>
     /// <returns>False if a key might have had a different state at the snapshot's revision. No key is added in that case.</returns>
     private async ValueTask<bool> TryAddToSnapshotAsync(List<StmKey> keys, CancellationToken cancellationToken)
     {
-        // Revisions are comparable only within one hash slot, and only if the store hasn't lost writes in a failover or a flush.
-        // Including the newest known key makes the store reject a different slot, and detects the loss of that key's write
-        // unless the key was written again. An exact comparison would restart the body whenever that key changes.
+        // Revisions are comparable only within one hash slot, and only if the store hasn't lost writes in a failover or a flush. The request
+        // checks both conditions by comparing the most recently modified known key. The store rejects the request if that key is in a different
+        // slot, and the comparison fails if that key's write was lost, unless the key was written again. The comparison accepts newer states,
+        // because an exact comparison would restart the transaction whenever that key changes.
         var newest = _newestKey ?? FindNewestKey();
         if (newest.Kind == OperationKind.Next)
             return false;
@@ -110,7 +115,7 @@ internal sealed partial class StmReads
         return true;
     }
 
-    // A sequence is returned only if no entry or group is known.
+    // Sequences have no modify revision, so a sequence is returned only if no entry or group is known.
     private StmKey FindNewestKey() => _known.MaxBy(pair => pair.Key.Kind == OperationKind.Next ? -1 : pair.Value.ModifyRevision).Key;
 
     // A missing entry has no modify revision, and any later transaction might have deleted it. It's therefore known to be unchanged only

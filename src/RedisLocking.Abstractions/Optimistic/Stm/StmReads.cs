@@ -1,19 +1,21 @@
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// <para>Tracks the entries that one attempt has read, and sends the requests that check whether they are still current.</para>
-/// <para>
-/// At the snapshot levels, all known entries belong to one revision. An entry that was last modified at or before that revision
-/// is added without checking the others. Otherwise the attempt must advance to the current revision, so a request checks whether
-/// the known entries have changed. If so, all of them are read again. This stops the body only if it has already used an entry
-/// that changed.
-/// </para>
-/// <para>
-/// The first attempt starts with the entries in <see cref="StmCache"/> and uses them until it sends its first request.
-/// These entries also belong to one revision, but they might be outdated. The results of the body therefore take effect only after the
-/// store has confirmed the entries.
-/// </para>
+/// Tracks the entries that a transaction's body (the application's delegate) reads during one attempt, and sends the requests that check whether
+/// these entries are still current.
 /// </summary>
+/// <remarks>
+/// <para>
+/// The entries that the attempt has loaded are called known entries. At the snapshot isolation levels (<c>SerializableSnapshot</c> and
+/// <c>Serializable</c>), they all belong to one revision of the store. A new entry that was last modified at or before that revision can be added
+/// without checking the others. Otherwise, the attempt must advance to the current revision, so it sends a request that checks whether the known
+/// entries have changed, and reads all of them again if so. The body is aborted only if it has already used an entry that changed.
+/// </para>
+/// <para>
+/// The first attempt takes entries from <see cref="StmCache"/> until it sends its first request. These entries also belong to one revision, but
+/// they might be outdated. The results of the body therefore take effect only after the store has confirmed the entries.
+/// </para>
+/// </remarks>
 internal sealed partial class StmReads
 {
     private readonly IVersionedStore _store;
@@ -38,7 +40,8 @@ internal sealed partial class StmReads
     // Whether the known entries might belong to different revisions, which happens only below the snapshot levels.
     private bool _spansRevisions;
 
-    // Whether the commit of a read-only body failed. Its reply contains all entries that the body read, at one revision.
+    // Whether the store rejected the commit of a read-only body. The reply then contains all entries that the body read, at one revision, so the
+    // next attempt can start with them at any isolation level.
     private bool _isReadOnlyConflict;
 
     /// <param name="store">The store.</param>
@@ -88,10 +91,11 @@ internal sealed partial class StmReads
     /// <exception cref="ArgumentException">The attempt would exceed the read limit.</exception>
     public async ValueTask ReadAsync(IReadOnlyList<StmKey> keys, CancellationToken cancellationToken)
     {
-        // The known entries of a stale attempt belong to a later revision than the entries that the body has already used.
+        // If the body caught the restart exception and reads again, throw again. The known entries now belong to a later revision than the
+        // entries that the body has already used.
         ThrowIfStale();
 
-        // The commit compares the next number of a sequence at every level. Otherwise a number could be issued twice.
+        // ReadCommitted doesn't track reads, except for sequences. The commit must always check a sequence, or a number could be issued twice.
         if (_isolation == StmIsolation.ReadCommitted && keys[0].Kind != OperationKind.Next)
         {
             StmLimits.ThrowIfTooManyKeysInCall(keys.Count);
@@ -135,6 +139,8 @@ internal sealed partial class StmReads
         foreach (var (key, result) in keys.Zip(reply.Replies))
         {
             var state = key.GetState(result);
+
+            // A change matters only if the body has already used the previous state.
             var hasChanged = _readByBody.Contains(key)
                 && _known.TryGetValue(key, out var previous)
                 && (previous.Version != state.Version || previous.Range != state.Range);

@@ -1,6 +1,8 @@
 namespace RedisLocking.Optimistic;
 
-/// <summary>Runs a body until one attempt commits.</summary>
+/// <summary>
+/// Runs the body of a software transactional memory (STM) transaction, and retries it after each conflict until it commits or reaches the attempt limit.
+/// </summary>
 internal sealed class StmRunner(IVersionedStore store, StmOptions options)
 {
     // Limits the exponent of the backoff. At this value, the delay already exceeds every allowed MaxPause.
@@ -26,11 +28,11 @@ internal sealed class StmRunner(IVersionedStore store, StmOptions options)
             if (outcome.IsCommitted)
                 return outcome.Result!;
 
-            // After a local conflict, the cache has newer entries than this attempt, so the next attempt starts with the cache.
+            // After a conflict with another transaction in this process, the cache has newer entries than this attempt, so start with the cache.
             snapshot = reads.HasLocalConflict ? null : reads.Snapshot;
 
-            // A run with cached entries only replaced a read, so it doesn't count as an attempt. The next run starts with the entries that
-            // the store returned when it rejected the commit.
+            // A run that started with cached entries and that the store rejected doesn't count as an attempt, because it only took the place of
+            // the initial read. The next run starts with the current entries that the store returned.
             if (reads.HasUsedCache && !reads.HasLocalConflict)
                 continue;
 

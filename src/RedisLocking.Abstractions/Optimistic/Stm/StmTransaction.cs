@@ -5,13 +5,19 @@ using RedisLocking.Core.Optimistic;
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// Represents one attempt of a transaction. The body reads and writes through this object, which can't be used after the body returns.
+/// Represents one attempt of a software transactional memory (STM) transaction. The delegate that is passed to <c>RunAsync</c> (the body) reads
+/// and writes through this object, which can't be used after the body returns.
 /// </summary>
 /// <remarks>
-/// A body can read 1,000 distinct keys and write 1,000, including groups and sequences. The call that exceeds a limit throws
-/// <c>ArgumentException</c>, but if <c>NextAsync</c> exceeds the write limit, the commit throws instead. The commit can also check at most 1,000
-/// items: the keys that were read, the leases passed to <c>RequireHeld</c>, and, with <c>SerializableSnapshot</c>, keys that were only written.
-/// With <c>ReadCommitted</c>, the read limit applies to each call.
+/// <para>
+/// A body can read up to 1,000 distinct keys and write up to 1,000 distinct keys, including groups and sequences. With <c>ReadCommitted</c>, the
+/// read limit applies to each call instead. The call that exceeds a limit throws <c>ArgumentException</c>. However, if <c>NextAsync</c> exceeds the
+/// write limit, the exception is thrown by the commit.
+/// </para>
+/// <para>
+/// The commit can check at most 1,000 items in total. These are the keys that were read, the leases that were passed to <c>RequireHeld</c>, and,
+/// with <c>SerializableSnapshot</c>, the keys that were written without being read.
+/// </para>
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "A SemaphoreSlim without a wait handle holds no resources.")]
 public sealed class StmTransaction
@@ -66,7 +72,7 @@ public sealed class StmTransaction
     /// To get the version of one of these entries, call <see cref="GetEntryAsync{T}"/> afterward. That call doesn't send a request,
     /// except at <see cref="StmIsolation.ReadCommitted"/>.
     /// </para>
-    /// <para>In a busy store, this method is much less expensive than individual reads for looking up many keys that don't exist.</para>
+    /// <para>If the store is written frequently and many of the keys don't exist, this method is much less expensive than individual reads.</para>
     /// </remarks>
     /// <param name="keys">The keys of the entries. A key can occur more than once.</param>
     /// <returns>The values in the order of the keys, with the type's default for each entry that doesn't exist.</returns>
@@ -162,8 +168,8 @@ public sealed class StmTransaction
     {
         var expected = JsonValues.GetExpected(value, _options)?.ExactVersion;
 
-        // A value that this attempt has put and read again carries version 0, because it is not written yet. The version
-        // that the first put expected still applies.
+        // If the body wrote a value and then read it back, the value has version 0, because it isn't committed yet. Continue to expect the
+        // version that the previous write expected.
         if (expected == 0 && _writes.TryGetValue(StmKey.Entry(key), out var previousWrite))
             expected = previousWrite.Operation.ExpectedVersion;
         var json = JsonValues.Write(EntryKey.Validate(key), value, _options);
