@@ -33,7 +33,7 @@ internal sealed class RewritePlaceholderFix : CodeFixProvider
                 continue;
 
             var codeAction = CodeAction.Create(
-                $"Write {replacement}",
+                $"Replace with {replacement}",
                 _ => Task.FromResult(Rewrite(context.Document, root, literal, placeholder!, replacement!)),
                 equivalenceKey: replacement);
             context.RegisterCodeFix(codeAction, diagnostic);

@@ -28,7 +28,7 @@ internal static class Rules
     public static readonly DiagnosticDescriptor UnreleasedLease = Create(
         "RL0003",
         "A lease is never released",
-        "The lease of this {0} is {1}, so the lock stays held until the process exits; "
+        "The lease that {0} returns is {1}, so the lock stays held until the process exits; "
         + "write 'await using var lease = await …', or run the work with RunAsync",
         DiagnosticSeverity.Warning,
         "A lease is renewed until it is disposed or released.");
@@ -43,7 +43,7 @@ internal static class Rules
     public static readonly DiagnosticDescriptor UnfencedWrite = Create(
         "RL0005",
         "A database write under a lock isn't fenced",
-        "{0} writes under a lease that is not checked, so a holder that was paused for longer than the TTL also writes; "
+        "{0} writes without checking the lease, so a lock holder that was paused for longer than the TTL can still write; "
         + "guard the transaction (SqlFence.GuardAsync), send lease.FencingToken with the write, or call lease.ThrowIfLost() right before it",
         DiagnosticSeverity.Info,
         "A lock can't stop a paused holder that continues after its lease has expired. The resource can, if it checks the fencing token.",
@@ -52,7 +52,7 @@ internal static class Rules
     public static readonly DiagnosticDescriptor LockedGet = Create(
         "RL0006",
         "A GET request acquires a lock",
-        "{0} is a GET and acquires a lock, so concurrent readers get 409; lock only requests that change something, and {1}",
+        "{0} acquires a lock for GET requests, so concurrent readers receive a 409 response; lock only requests that change data, and {1}",
         DiagnosticSeverity.Info,
         "Browsers, proxies and crawlers can retry or prefetch a GET request.");
 
@@ -67,35 +67,35 @@ internal static class Rules
     public static readonly DiagnosticDescriptor OldCall = Create(
         "RL0008",
         "A call to another lock library can use RedisLocking directly",
-        "This call of {0} acquires a RedisLocking lock, and can be replaced with {1}",
+        "This {0} call acquires a RedisLocking lock and can be replaced with {1}",
         DiagnosticSeverity.Info,
         "The adapters keep existing calls working, but direct calls also provide fencing tokens.");
 
     public static readonly DiagnosticDescriptor UnreadAttribute = Create(
         "RL0009",
         "An attribute has no effect",
-        "Nothing reads [{0}] on {1}; {2}",
+        "[{0}] has no effect on {1}; {2}",
         DiagnosticSeverity.Warning,
-        "RedisLocking reads [Locked] and [Fenced] on endpoints and MediatR requests, and [Idempotent] on endpoints. Elsewhere, they have no effect.");
+        "RedisLocking enforces [Locked] and [Fenced] on endpoints and MediatR requests, and [Idempotent] on endpoints. Elsewhere, they have no effect.");
 
     public static readonly DiagnosticDescriptor MissingRegistration = Create(
         "RL0010",
         "An attribute requires a registration that is missing",
-        "Nothing is registered that gives {0} its effect on {1}; {2}",
+        "The services that enforce {0} on {1} are not registered; {2}",
         DiagnosticSeverity.Warning,
         "Without the registration, the application fails to start, rejects the request, or runs it unprotected.");
 
     public static readonly DiagnosticDescriptor MismatchedFormat = Create(
         "RL0011",
         "A lock template formats a value differently",
-        "{0} formats this {1} differently, so it does not acquire the same lock; write {2} in the string of LockName.Format",
+        "{0} formats this {1} differently, so it does not acquire the same lock; use {2} in the string that is passed to LockName.Format",
         DiagnosticSeverity.Warning,
         "A lock that is acquired in code and an attribute's lock exclude each other only if their names are equal.");
 
     public static readonly DiagnosticDescriptor MissingInterpolation = Create(
         "RL0012",
         "A lock name has a placeholder but isn't an interpolated string",
-        "The placeholder '{0}' isn't replaced with a value, so all callers acquire the same lock; write $ before the string",
+        "The placeholder '{0}' isn't replaced with a value, so all callers acquire the same lock; add the $ prefix to the string",
         DiagnosticSeverity.Warning,
         "Only templates, such as the argument of [Locked], have placeholders. A string that is converted to LockName is used as is.");
 

@@ -143,7 +143,7 @@ public sealed record LockPolicy
         if (Mode != LockMode.Exclusive && Permits > 0)
         {
             throw new ArgumentException(
-                $"{nameof(Mode)} ({Mode}) and {nameof(Permits)} ({Permits}) exclude each other: a semaphore has neither readers nor writers.");
+                $"{nameof(Mode)} ({Mode}) and {nameof(Permits)} ({Permits}) cannot be combined, because a semaphore has no read or write mode.");
         }
     }
 

@@ -1,7 +1,7 @@
 namespace RedisLocking;
 
 /// <summary>
-/// Represents any number of mutexes and leaderships that share one TTL and are lost together. If the process crashes, all of them are
+/// Represents a group of mutex leases and election leaderships that share one TTL and are lost together. If the process crashes, all of them are
 /// released when the session expires. A running process renews the session instead of each lock, except on a Redis deployment with hash
 /// slots, such as a Cluster. Disposing the session closes it and never throws.
 /// </summary>
@@ -20,8 +20,8 @@ namespace RedisLocking;
 /// opening the session and to each lease.
 /// </para>
 /// <para>
-/// To detect a promoted replica that lacks a lock, the library checks each new lease four times. If Redis doesn't reply to these checks for one
-/// TTL, the whole session is lost.
+/// After a failover, the promoted replica might be missing a recently acquired lock. To detect this, the library checks each new lease four
+/// times. If Redis doesn't reply to these checks for one TTL, the whole session is lost.
 /// </para>
 /// <para>In a Cluster or on a sharded endpoint, the following rules apply:</para>
 /// <list type="bullet">

@@ -13,7 +13,7 @@ public sealed partial class LockTemplate
     // A byte-swapped byte order mark, for which string.Normalize throws.
     private const char ReversedByteOrderMark = '\uFFFE';
 
-    // The length of the prefix that precedes the hash of a long name. It occupies at most 600 bytes, which leaves room for the hash.
+    // The number of characters that precede the hash of a long name. They occupy at most 600 bytes in UTF-8, which leaves room for the hash.
     private const int HashPrefixLength = 200;
 
     private const int StackBufferLength = 256;
@@ -83,11 +83,11 @@ public sealed partial class LockTemplate
         foreach (var character in modified)
         {
             if (char.IsControl(character))
-                throw new LockTemplateValueException(placeholder, "holds a control character");
+                throw new LockTemplateValueException(placeholder, "contains a control character");
         }
 
         if (modified.AsSpan().ContainsAny(Braces))
-            throw new LockTemplateValueException(placeholder, "holds a brace");
+            throw new LockTemplateValueException(placeholder, "contains a brace");
         return modified;
     }
 
@@ -96,7 +96,7 @@ public sealed partial class LockTemplate
         if (values.Length != _placeholders.Length)
         {
             throw new ArgumentException(
-                $"The lock template '{Text}' has {_placeholders.Length} placeholders; {values.Length} values were given.", nameof(values));
+                $"The lock template '{Text}' has {_placeholders.Length} placeholders, but {values.Length} values were provided.", nameof(values));
         }
 
         string[] modified = values.IsEmpty ? [] : new string[values.Length];
@@ -110,7 +110,10 @@ public sealed partial class LockTemplate
         return modified;
     }
 
-    /// <summary>Builds the name. A value that exceeds the size limit is truncated, but remains long enough that the name doesn't fit.</summary>
+    /// <summary>
+    /// Builds the name from the literal text and the escaped values. To limit the allocation, each value is truncated to one character more than
+    /// the size limit of a lock name, so the caller can still detect that the name is too long.
+    /// </summary>
     private string JoinTruncated(string[] values)
     {
         if (values.Length == 0)

@@ -6,14 +6,15 @@ namespace RedisLocking.Templates;
 /// <summary>Applies Unicode normalization form C in time that is linear in the length of the value.</summary>
 /// <remarks>
 /// <see cref="string.Normalize(NormalizationForm)"/> sorts each run of combining marks in quadratic time, and can't be canceled. The values
-/// come from clients, so a value with too many marks in long runs is left unchanged. Both limits affect lock names and must not change.
+/// come from clients, so a value with too many marks in long runs is left unchanged. Don't change the two limits below, because that would
+/// change the lock names of such values.
 /// </remarks>
 internal static class Normalization
 {
     // The limit of the Stream-Safe Text Format (Unicode Standard Annex #15), which is far above the needs of any language.
     private const int MaxShortRunLength = 30;
 
-    // More marks than the 1,024 bytes of a lock name can contain, so a value that fits in a name is always normalized.
+    // The 1,024 bytes of a lock name can't contain this many marks, so a value that fits in a name is always normalized.
     private const int MaxMarksInLongRuns = 2048;
 
     public static string Compose(string value)

@@ -69,7 +69,7 @@ internal sealed class TemplateParser
         }
 
         if (character == '}')
-            return $"has a '}}' at index {_position} that closes nothing; write '}}}}' for a literal brace.";
+            return $"has a '}}' at index {_position} without a matching '{{'; write '}}}}' for a literal brace.";
         return ReadPlaceholder();
     }
 
@@ -102,11 +102,11 @@ internal sealed class TemplateParser
         var path = colonIndex < 0 ? sourceAndPath : sourceAndPath[(colonIndex + 1)..];
         var hasSurroundingWhiteSpace = path.AsSpan().Trim().Length < path.Length;
         if (path.Length == 0 || hasSurroundingWhiteSpace)
-            return $"has the placeholder {text} at index {openIndex}, which names no value; use {{path}} or {{source:path|modifier}}, without spaces.";
+            return $"has the placeholder {text} at index {openIndex}, whose path is invalid; use {{path}} or {{source:path|modifier}}, without spaces.";
 
         var isValidSource = source is null || (source.Length > 0 && source.All(char.IsAsciiLetterOrDigit));
         if (!isValidSource)
-            return $"has the placeholder {text} at index {openIndex}, whose source is not made of letters and digits; use {{source:path|modifier}}.";
+            return $"has the placeholder {text} at index {openIndex}, whose source must consist of letters and digits; use {{source:path|modifier}}.";
 
         string[] modifiers = [.. parts.Skip(1)];
         var functions = new Func<string, string>[modifiers.Length];

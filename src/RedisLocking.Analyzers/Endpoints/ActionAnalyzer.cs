@@ -6,7 +6,7 @@ using RedisLocking.Analyzers.Templates;
 
 namespace RedisLocking.Analyzers.Endpoints;
 
-/// <summary>Reports RL0002 and RL0006 for controller actions.</summary>
+/// <summary>Reports placeholders that never have a value (RL0002) and locked GET requests (RL0006) for controller actions.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class ActionAnalyzer : DiagnosticAnalyzer
 {
@@ -34,7 +34,7 @@ internal sealed class ActionAnalyzer : DiagnosticAnalyzer
 
         var controller = action.ContainingType;
 
-        // A Key on the controller isn't checked, because it might be optional or intended for only some actions.
+        // Only the action's own [Idempotent(Key = …)] is checked. A key on the controller might be optional or intended for only some actions.
         var location = action.Locations[0];
         ReportInvalidPlaceholders(TemplateLiteral.FindInNamedArgument(types.FindIdempotentAttribute(action), "Key", location, context.CancellationToken));
         if (FindLock(action, controller, types) is not { } locked)
@@ -74,7 +74,8 @@ internal sealed class ActionAnalyzer : DiagnosticAnalyzer
 
     private static bool HasMvcAttribute(ISymbol symbol, string name) => symbol.GetAttributes().Any(attribute => EndpointTypes.IsMvcAttribute(attribute, name));
 
-    // The declaration closest to the action that has [Locked] or [DisableLocking] takes precedence. Returns null if it has no [Locked].
+    // Searches the action, its controller and the controller's base types, in that order. The first one that has [Locked] or [DisableLocking]
+    // determines the result, which is null if it has only [DisableLocking].
     private static AttributeData? FindLock(IMethodSymbol action, INamedTypeSymbol controller, LockingTypes types)
     {
         if (HasLockAttribute(action))

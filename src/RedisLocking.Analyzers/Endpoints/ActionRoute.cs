@@ -28,7 +28,7 @@ internal static class ActionRoute
         if (templates.Count == 0)
             return null;
 
-        // A message encloses the text in quotes and lists the controller's templates first, as in 'orders', '{id}'.
+        // The diagnostic message adds the outer quotes. The list is reversed so that the controller's templates come first, as in 'orders', '{id}'.
         var text = string.Join("', '", Enumerable.Reverse(templates));
         var parameters = templates.SelectMany(RouteParameters.Parse).ToList();
         return new EndpointRoute(text, parameters);

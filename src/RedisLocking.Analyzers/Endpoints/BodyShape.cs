@@ -61,6 +61,8 @@ internal static class BodyShape
 
         var isCollection = type.AllInterfaces.Any(implemented => implemented.SpecialType == SpecialType.System_Collections_IEnumerable);
         var isFrameworkType = type.ContainingNamespace?.ToDisplayString().StartsWith("System", StringComparison.Ordinal) is true;
+
+        // The JSON of a collection, a framework type or a type with a serializer attribute might not correspond to its members.
         if (isCollection || isFrameworkType || type.GetAttributes().Any(IsJsonAttribute))
             return false;
 

@@ -65,10 +65,10 @@ internal sealed class EndpointPlaceholders(EndpointRoute? route, HandlerInputs? 
         var availableNames = route.Parameters.Union(inputs.Names, StringComparer.OrdinalIgnoreCase);
         var closest = Spelling.FindClosest(placeholder.Path, [.. availableNames]);
         var replacement = closest is null ? withSource : PlaceholderError.Rewrite(placeholder, source: null, closest);
-        var advice = isInBody ? $"a value of the body is written {withSource}" : $"a value of the query that only the lock needs is written {withSource}";
+        var advice = isInBody ? $"to read it from the body, use {withSource}" : $"to read it from the query string for the lock only, use {withSource}";
         return new PlaceholderError(
             $"has no value: the route '{route.Text}' {NameList.Format("parameter", route.Parameters)}, "
-            + $"and the handler takes no '{placeholder.Path}' from the query; {advice}",
+            + $"and the handler has no query parameter '{placeholder.Path}'; {advice}",
             replacement);
     }
 
@@ -76,7 +76,9 @@ internal sealed class EndpointPlaceholders(EndpointRoute? route, HandlerInputs? 
     {
         var path = placeholder.Path.Split('.');
         if (path.Contains("", StringComparer.Ordinal))
-            return new PlaceholderError("has a path with an empty step; it is written {body:user.email}");
+            return new PlaceholderError("has an empty path segment; use a path such as {body:user.email}");
+
+        // The path can be checked only if all inputs of the handler are known and include a body.
         if (inputs is null || inputs.HasUnknownInputs || inputs.BodyTypes.Count == 0)
             return null;
         if (inputs.BodyTypes.Any(body => BodyShape.MightHave(body, path)))

@@ -6,7 +6,7 @@ using RedisLocking.Analyzers.Templates;
 
 namespace RedisLocking.Analyzers.Endpoints;
 
-/// <summary>Reports RL0002 and RL0006 for minimal API endpoints.</summary>
+/// <summary>Reports placeholders that never have a value (RL0002) and locked GET requests (RL0006) for minimal API endpoints.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class MappedEndpointAnalyzer : DiagnosticAnalyzer
 {

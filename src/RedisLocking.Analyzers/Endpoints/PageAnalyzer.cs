@@ -5,7 +5,7 @@ using RedisLocking.Analyzers.Templates;
 
 namespace RedisLocking.Analyzers.Endpoints;
 
-/// <summary>Reports RL0006 and RL0007 for Razor Page models.</summary>
+/// <summary>Reports locked GET requests (RL0006) and lock attributes on page handlers (RL0007) for Razor Page models.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class PageAnalyzer : DiagnosticAnalyzer
 {

@@ -35,7 +35,7 @@ internal readonly struct AcquiredLease
         _ => null,
     };
 
-    /// <summary>Gets a value indicating whether the lease is used in <c>await using (await …)</c> without a local variable.</summary>
+    /// <summary>Gets a value indicating whether the lease is the resource of <c>await using (await …)</c>, without a local variable.</summary>
     public bool IsUsedWithoutLocal => Parent is IUsingOperation;
 
     public static AcquiredLease From(IInvocationOperation acquire)

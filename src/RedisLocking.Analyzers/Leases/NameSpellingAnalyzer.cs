@@ -7,7 +7,10 @@ using RedisLocking.Analyzers.Projects;
 
 namespace RedisLocking.Analyzers.Leases;
 
-/// <summary>Reports RL0011 if an interpolated lock name formats a value differently than <c>ValueText</c> in RedisLocking.Core does.</summary>
+/// <summary>
+/// Reports RL0011 if an interpolated lock name formats a date, time, decimal or Boolean differently than a lock template does. The code and a
+/// <c>[Locked]</c> attribute would then acquire different locks. Templates format values with <c>ValueText</c> in RedisLocking.Core.
+/// </summary>
 /// <remarks>
 /// The diagnostic is a warning if the project has a template with the same shape as the name, and otherwise a suggestion. The shape is the text
 /// without the content of its placeholders. For example, the shape of <c>report:{day}</c> is <c>report:{}</c>. <c>FindConflictingTemplate</c>
@@ -61,13 +64,14 @@ internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
     private static DeclaredTemplate? FindConflictingTemplate(
         Lazy<ILookup<string, DeclaredTemplate>> templatesByShape, string shape, string type, string? format)
     {
-        // A custom format might be intended to match a string placeholder, and a shape without words could match unrelated templates.
+        // A custom format might be intended to match a placeholder whose value is a string. A shape without letters or digits, such as "{}:{}",
+        // could match unrelated templates.
         var canMatchTemplate = (format is null or "O" or "o") && shape.Any(char.IsLetterOrDigit);
         if (!canMatchTemplate)
             return null;
 
-        // A message also acquires the legacy lock name, which spells a Boolean as "True" and keeps the offset of a time. In these cases,
-        // a template on a message type isn't a conflict.
+        // For compatibility, a locked message also acquires a second, legacy lock name, which formats a Boolean as "True" and preserves the UTC
+        // offset of a time. The interpolated name can match that one, so a template on a message type isn't a conflict in these cases.
         var isAlsoLockedByMessage = type is "bool" or "bool?" || format is not null;
         return templatesByShape.Value[shape].FirstOrDefault(template => !(template.IsOnType && isAlsoLockedByMessage));
     }
@@ -114,7 +118,7 @@ internal sealed class NameSpellingAnalyzer : DiagnosticAnalyzer
             .OfType<InvocationExpressionSyntax>()
             .Any(call => SourceNames.GetUnqualified(call.Expression)?.Identifier.ValueText is "Job" or "Election");
 
-    // Returns the expression to write instead, or null if the format might be correct.
+    // Returns the interpolation that formats the value as a template does, or null if the current format might already match.
     private static string? FindReplacement(ExpressionSyntax expression, string type, string? format, bool isEscaped)
     {
         var needsParentheses =

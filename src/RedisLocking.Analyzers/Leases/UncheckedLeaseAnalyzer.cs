@@ -13,8 +13,8 @@ namespace RedisLocking.Analyzers.Leases;
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class UncheckedLeaseAnalyzer : DiagnosticAnalyzer
 {
-    private const string RunsWithoutLock = "the work under this lease then runs without the lock";
-    private const string ThrowsOnNull = "this then throws a NullReferenceException";
+    private const string RunsWithoutLock = "the protected code then runs without the lock";
+    private const string ThrowsOnNull = "using the result then throws a NullReferenceException";
 
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = [Rules.UncheckedLease];
 

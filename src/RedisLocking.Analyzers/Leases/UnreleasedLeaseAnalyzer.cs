@@ -47,6 +47,6 @@ internal sealed class UnreleasedLeaseAnalyzer : DiagnosticAnalyzer
     {
         if (uses.Any(use => use.Kind is LeaseUse.Release or LeaseUse.PassOn))
             return null;
-        return uses.Any(use => use.Kind is not LeaseUse.Write) ? "neither released nor passed on" : "never used";
+        return uses.Any(use => use.Kind is not LeaseUse.Write) ? "neither released nor passed to other code" : "never used";
     }
 }

@@ -45,7 +45,7 @@ internal sealed class OldCall
     /// </summary>
     public bool HasNullableArgument => _acquire.Arguments.Any(argument => argument.ArgumentKind == ArgumentKind.Explicit && IsNullable(argument.Value));
 
-    /// <summary>Analyzes a call. Returns null if it doesn't belong to an old library, or has no single-expression equivalent.</summary>
+    /// <summary>Analyzes a call. Returns null if it doesn't belong to one of the two libraries, or has no single-expression equivalent.</summary>
     public static OldCall? From(IInvocationOperation acquire) => acquire.TargetMethod.ContainingNamespace.ToDisplayString() switch
     {
         "Medallion.Threading" => FromDistributedLock(acquire),

@@ -6,8 +6,8 @@ using Microsoft.CodeAnalysis.Operations;
 namespace RedisLocking.Analyzers.Migrations;
 
 /// <summary>
-/// Reports RL0008 for a call to an old lock library that has a RedisLocking equivalent. Only projects that reference one of the adapters
-/// are analyzed, because only then do both calls acquire the same lock.
+/// Reports RL0008 for a DistributedLock or RedLock.net call that has a RedisLocking equivalent. Only projects that reference RedisLocking's adapter
+/// for that library are analyzed, because only then do the call and its replacement acquire the same lock.
 /// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class OldCallAnalyzer : DiagnosticAnalyzer

@@ -4,12 +4,14 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace RedisLocking.Analyzers.Migrations;
 
-/// <summary>Analyzes how code uses the handle that an old library returns.</summary>
+/// <summary>
+/// Analyzes how code uses the lock handle that DistributedLock or RedLock.net returns, to determine whether a RedisLocking lease can replace it.
+/// </summary>
 internal static class OldHandle
 {
     /// <summary>
-    /// Returns the uses that change with the type of the handle: <c>HandleLostToken</c> and <c>IsAcquired</c>. Returns null if the
-    /// code depends on the old type in another way.
+    /// Returns the uses of <c>HandleLostToken</c> and <c>IsAcquired</c>, which must be rewritten when the handle becomes a lease. Returns null if
+    /// the code depends on the type of the handle in another way.
     /// </summary>
     public static IReadOnlyList<MemberAccessExpressionSyntax>? FindUsesToRewrite(IInvocationOperation acquire)
     {

@@ -1,6 +1,6 @@
 namespace RedisLocking.Analyzers.Places;
 
-/// <summary>Identifies the attributes that take effect only if some code reads them. The member names appear in messages.</summary>
+/// <summary>Identifies the attributes whose placement and registration the analyzers check. The member names appear in diagnostic messages.</summary>
 internal enum AttributeKind
 {
     Locked,

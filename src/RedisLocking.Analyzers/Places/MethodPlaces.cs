@@ -4,12 +4,17 @@ using RedisLocking.Analyzers.Projects;
 
 namespace RedisLocking.Analyzers.Places;
 
-/// <summary>Classifies a method, a local function or a lambda as a <see cref="Place"/>.</summary>
+/// <summary>
+/// Classifies a method, a local function or a lambda by its role, such as an endpoint or a hub method. The role, represented by a
+/// <see cref="Place"/>, determines whether an attribute such as <c>[Locked]</c> has an effect there.
+/// </summary>
 internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpoints)
 {
     private readonly DelegateUses _delegates = new(project);
 
-    /// <summary>Classifies the method. Returns null if the project's code doesn't determine its role, or if RL0007 reports the attribute.</summary>
+    /// <summary>
+    /// Classifies the method. Returns null if the project's code doesn't determine its role, or for <c>[Locked]</c> on a Razor Page handler.
+    /// </summary>
     public Place? Find(IMethodSymbol method, AttributeKind attribute)
     {
         if (method.MethodKind is MethodKind.AnonymousFunction or MethodKind.LocalFunction)
@@ -69,7 +74,8 @@ internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpo
     // The display string includes type arguments, so Task<IResult> also matches.
     private static bool IsAspNetCoreType(ITypeSymbol? type) => type?.ToDisplayString().Contains("Microsoft.AspNetCore.") is true;
 
-    // A function that is mapped is an endpoint, and the role of one that is passed to other code is unknown. Any other function keeps its place.
+    // A function that is passed to MapPost or a similar method is an endpoint. If it's passed to other code, its role is unknown. Otherwise,
+    // the specified place is returned unchanged.
     private Place? ApplyDelegateUse(IMethodSymbol method, Place? place) => _delegates.Find(method) switch
     {
         DelegateUse.Mapped => Place.Endpoint,
@@ -77,7 +83,9 @@ internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpo
         _ => place,
     };
 
-    // Another project could map any public method of a library. Ordinary service methods are still reported, because most misplaced attributes are there.
+    // Determines whether reflection, another framework or another project might map the method to an endpoint. Another project could map any
+    // public method of a library, but most misplaced attributes are on ordinary service methods. Therefore, an exported method qualifies only
+    // if it or its class resembles an endpoint.
     private bool MightBeMappedElsewhere(IMethodSymbol method)
     {
         var type = method.ContainingType;

@@ -4,7 +4,10 @@ using RedisLocking.Analyzers.Projects;
 
 namespace RedisLocking.Analyzers.Places;
 
-/// <summary>Classifies a class or struct as a <see cref="Place"/>.</summary>
+/// <summary>
+/// Classifies a class or struct by its role, such as an endpoint, a request or a service. The role, represented by a <see cref="Place"/>,
+/// determines whether an attribute such as <c>[Locked]</c> has an effect there.
+/// </summary>
 internal sealed class TypePlaces(AnalyzedProject project)
 {
     /// <summary>Classifies the type. Returns null if the project's code doesn't determine its role.</summary>
@@ -29,7 +32,8 @@ internal sealed class TypePlaces(AnalyzedProject project)
         if (typeAndDerivedTypes.Exists(IsEndpoint))
             return Place.Endpoint;
 
-        // A request that also runs through IMessageLocks might not need the registration for endpoints.
+        // [Locked] on a FastEndpoints request normally applies to its endpoint. If the project uses IMessageLocks or [ReadsLockAttributes], the
+        // request might be locked as a message instead, so its role is unknown.
         var isFastEndpointRequest = typeAndDerivedTypes.Exists(project.IsRequestOfFastEndpoint);
         if (isFastEndpointRequest && attribute is AttributeKind.Locked)
             return project.Names.ContainsAny("IMessageLocks", "ReadsLockAttributes") ? null : Place.Endpoint;

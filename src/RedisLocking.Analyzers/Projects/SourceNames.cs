@@ -7,8 +7,8 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace RedisLocking.Analyzers.Projects;
 
 /// <summary>
-/// Finds the uses of an identifier in all files of a project, including generated ones. A rule that uses this class doesn't need a compilation
-/// end action, so an IDE can show its diagnostics while the user types.
+/// Finds the uses of an identifier in all files of a project, including generated ones. This lets a rule search the whole project on demand
+/// instead of in a compilation end action, so an IDE can show the rule's diagnostics while the user types.
 /// </summary>
 internal sealed class SourceNames(Compilation compilation)
 {

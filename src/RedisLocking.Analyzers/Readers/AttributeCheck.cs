@@ -7,7 +7,10 @@ using RedisLocking.Analyzers.Projects;
 
 namespace RedisLocking.Analyzers.Readers;
 
-/// <summary>Determines whether any code reads an attribute, and creates the diagnostic if none does.</summary>
+/// <summary>
+/// Determines whether RedisLocking or application code enforces a <c>[Locked]</c>, <c>[Idempotent]</c> or <c>[Fenced]</c> attribute, and creates
+/// a diagnostic if neither does.
+/// </summary>
 internal sealed class AttributeCheck
 {
     private readonly TypePlaces _types;
@@ -26,7 +29,10 @@ internal sealed class AttributeCheck
         _calls = new EndpointCalls(project, _methods);
     }
 
-    /// <summary>Returns RL0009 or RL0010 for an attribute on a type or a function, or null if some code might read it.</summary>
+    /// <summary>
+    /// Returns RL0009 (no effect) or RL0010 (missing registration) for an attribute on a type or a function, or null if the attribute might be
+    /// enforced.
+    /// </summary>
     public Diagnostic? FindDiagnostic(AttributeKind attribute, ISymbol? owner, Location location)
     {
         var place = owner switch
@@ -38,7 +44,7 @@ internal sealed class AttributeCheck
         if (place is null)
             return null;
 
-        // Without advice, RedisLocking reads the attribute here, provided that the application has registered the feature.
+        // If there's no advice, RedisLocking supports the attribute here, so only the registration needs to be checked.
         if (place.GetAdvice(attribute) is not { } advice)
             return FindMissingRegistration(attribute, place, $"[{attribute}]", location);
         if (_customReaders.MightRead(attribute, place))
@@ -70,14 +76,20 @@ internal sealed class AttributeCheck
             if (AttributeKinds.Find(attribute.AttributeClass) is not { } kind)
                 continue;
             if (_calls.IsUnprotected(call, callee, caller, kind) && !_customReaders.MightRead(kind, Place.Method))
-                return Diagnostic.Create(Rules.UnreadAttribute, name.GetLocation(), kind, $"{callee.Name} in this call", "put it on the calling endpoint too");
+            {
+                return Diagnostic.Create(
+                    Rules.UnreadAttribute, name.GetLocation(), kind, $"{callee.Name} in this call", "apply it to the calling endpoint too");
+            }
         }
 
         return null;
     }
 
-    /// <summary>Returns RL0010, or null if some code might read the attribute.</summary>
-    /// <param name="attribute">The attribute, or the attribute to which the code is equivalent.</param>
+    /// <summary>
+    /// Returns RL0010 if the application lacks the registration that the attribute requires. Returns null if the registration might exist, or if
+    /// application code might enforce the attribute.
+    /// </summary>
+    /// <param name="attribute">The attribute. For a convention such as <c>RequireLock</c> or an interface, the equivalent attribute.</param>
     /// <param name="place">An endpoint or a request.</param>
     /// <param name="displayName">The code as it appears in the message, such as <c>RequireLock</c>.</param>
     /// <param name="location">The location of that code.</param>

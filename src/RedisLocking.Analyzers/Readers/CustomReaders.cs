@@ -5,8 +5,8 @@ using RedisLocking.Analyzers.Projects;
 namespace RedisLocking.Analyzers.Readers;
 
 /// <summary>
-/// Finds application code that reads <c>[Locked]</c>, <c>[Idempotent]</c> or <c>[Fenced]</c>, with or without <c>[ReadsLockAttributes]</c>.
-/// The run-time checks follow the same rules.
+/// Detects custom readers: application code that reads <c>[Locked]</c>, <c>[Idempotent]</c> or <c>[Fenced]</c> and enforces the attribute itself,
+/// whether or not the application declares this with <c>[ReadsLockAttributes]</c>. The run-time checks follow the same rules.
 /// </summary>
 internal sealed class CustomReaders(AnalyzedProject project, LockingTypes types)
 {
@@ -19,7 +19,7 @@ internal sealed class CustomReaders(AnalyzedProject project, LockingTypes types)
 
     public bool MightRead(AttributeKind attribute, Place place)
     {
-        // Application code that acquires the locks itself doesn't start fenced transactions. Only IMessageLocks does that.
+        // Application code can enforce [Fenced] only through IMessageLocks, because acquiring the locks directly doesn't start a fenced transaction.
         if (attribute is AttributeKind.Fenced)
             return place.Kinds.HasFlag(AttributePlaces.Messages) && (_declaredPlaces.Value.HasFlag(AttributePlaces.Messages) || UsesMessageLocks());
 
@@ -29,7 +29,8 @@ internal sealed class CustomReaders(AnalyzedProject project, LockingTypes types)
         if (attribute is AttributeKind.Locked && MightHaveLockingPipeline(place))
             return true;
 
-        // A library's code can't be analyzed, but code that implements the attributes needs one of these types.
+        // The method bodies of a referenced library aren't analyzed. Enforcing the attributes requires one of these types, so assume that a library
+        // that uses one of them might do so.
         return project.Libraries.Any(library => library.UsesAny("ILockProvider", "IDistributedLock"));
     }
 

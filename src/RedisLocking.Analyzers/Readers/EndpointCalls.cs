@@ -5,7 +5,10 @@ using RedisLocking.Analyzers.Projects;
 
 namespace RedisLocking.Analyzers.Readers;
 
-/// <summary>Finds endpoints that call another endpoint's handler. Only the attributes of the endpoint that a request is routed to take effect.</summary>
+/// <summary>
+/// Finds endpoints that call another endpoint's handler directly. Such a call bypasses the attributes of that handler, because only the attributes
+/// of the endpoint to which the request is routed take effect.
+/// </summary>
 internal sealed class EndpointCalls(AnalyzedProject project, MethodPlaces methods)
 {
     private readonly Lazy<HashSet<string?>> _attributedFunctionNames = new(() =>
@@ -14,7 +17,10 @@ internal sealed class EndpointCalls(AnalyzedProject project, MethodPlaces method
     /// <summary>Determines whether any function with this name has <c>[Locked]</c>, <c>[Idempotent]</c> or <c>[Fenced]</c>.</summary>
     public bool MightBeAttributed(string name) => _attributedFunctionNames.Value.Contains(name);
 
-    /// <summary>Determines whether the call is in an endpoint that shows no sign of having equivalent protection or of opting out.</summary>
+    /// <summary>
+    /// Determines whether an endpoint calls another endpoint's handler without equivalent protection. Returns false if the calling endpoint has the
+    /// same attribute, opts out of it, or might acquire a lock itself or through an endpoint convention.
+    /// </summary>
     public bool IsUnprotected(SyntaxNode call, IMethodSymbol callee, IMethodSymbol? caller, AttributeKind attribute)
     {
         // If the call is in a lambda or a local function, the endpoint can be an enclosing function.

@@ -9,8 +9,8 @@ using RedisLocking.Analyzers.Projects;
 namespace RedisLocking.Analyzers.Readers;
 
 /// <summary>
-/// Reports RL0009 and RL0010 if <c>[Locked]</c>, <c>[Idempotent]</c>, <c>[Fenced]</c> or an equivalent in code has no effect. For speed, it
-/// compares names before it binds symbols.
+/// Reports attributes that have no effect where they're applied (RL0009) or that lack a required registration (RL0010). It checks <c>[Locked]</c>,
+/// <c>[Idempotent]</c>, <c>[Fenced]</c>, and equivalents such as <c>RequireLock</c>. For speed, it compares names before it binds symbols.
 /// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class ReaderAnalyzer : DiagnosticAnalyzer

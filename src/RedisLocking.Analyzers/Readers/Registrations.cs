@@ -32,8 +32,9 @@ internal sealed class Registrations(AnalyzedProject project)
         return mightBeRegisteredElsewhere ? null : advice;
     }
 
-    // AddRedisLocks registers the features of all referenced packages. Returns null if it already covers this package, and the original advice
-    // if the application registers its lock provider in another way or can't call the method.
+    // Adjusts the advice for AddRedisLocks, which registers the features of all referenced packages. Returns null if the application already calls
+    // it and references the package. Returns the original advice if the application registers its lock provider in another way, or doesn't
+    // reference the package that defines AddRedisLocks.
     private string? PreferAddRedisLocks(string originalAdvice, string package)
     {
         var hasPackage = project.References(package);
@@ -69,7 +70,7 @@ internal sealed class Registrations(AnalyzedProject project)
     }
 
     private string FormatAdvice(string method, string package) =>
-        project.References(package) ? $"call builder.Services.{method}()" : $"call builder.Services.{method}() of the package {package}";
+        project.References(package) ? $"call builder.Services.{method}()" : $"call builder.Services.{method}() from the package {package}";
 
     // The containing type is checked because other types have methods with these names. A call that doesn't compile yet is treated as a match.
     private bool HasCallTo(string type, params string[] methods) =>

@@ -6,7 +6,10 @@ using RedisLocking.Analyzers.Templates;
 
 namespace RedisLocking.Analyzers.Requests;
 
-/// <summary>Reports RL0002 for MediatR requests, FastEndpoints requests and request wrappers. Their placeholders are property paths.</summary>
+/// <summary>
+/// Reports RL0002 if a placeholder on a MediatR or FastEndpoints request isn't a valid property path, or if <c>[Locked(Inner = …)]</c> doesn't refer
+/// to a property that can contain a request.
+/// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class RequestAnalyzer : DiagnosticAnalyzer
 {
@@ -33,7 +36,7 @@ internal sealed class RequestAnalyzer : DiagnosticAnalyzer
         if (FindLock(type, types) is not { } locked)
             return;
 
-        // If the type inherits the attribute, it might be valid for other derived types, so diagnostics are reported on the type.
+        // An inherited attribute might be valid for other derived types, so its diagnostics are reported on this type instead of on the attribute.
         var isInherited = types.FindLockedAttribute(type) is null;
         var typeLocation = type.Locations[0];
         foreach (var inner in TemplateLiteral.FindInNamedArgument(locked, "Inner", typeLocation, context.CancellationToken))

@@ -44,7 +44,7 @@ internal static class RequestPath
         if (GetReadableProperties(wrapper).FirstOrDefault(property => property.Name == inner) is not { } found)
             return $"refers to '{inner}'; {wrapper.Name} {ListProperties(wrapper)}";
 
-        // A request can derive from any of the application's unsealed types, so those types are never reported.
+        // A property whose type is unsealed and isn't a System type is never reported, because a request might derive from that type.
         var type = UnwrapNullable(found.Type);
         var isFrameworkType = type.ContainingNamespace?.ToDisplayString().Split('.')[0] == nameof(System);
         var mightBeBaseOfRequest = !type.IsSealed && type is not IArrayTypeSymbol && !isFrameworkType;
@@ -119,6 +119,8 @@ internal static class RequestPath
             .SelectMany(owner => owner.GetMembers(nameof(ToString)))
             .OfType<IMethodSymbol>()
             .FirstOrDefault(method => method is { Parameters.IsEmpty: true, IsStatic: false, DeclaredAccessibility: Accessibility.Public });
+
+        // The ToString of object and ValueType returns only the type name, so it doesn't identify a value.
         return method is { IsImplicitlyDeclared: false }
             && method.ContainingType.SpecialType is not (SpecialType.System_Object or SpecialType.System_ValueType)
             && !method.GetAttributes().Any(attribute => attribute.AttributeClass?.Name == "CompilerGeneratedAttribute");

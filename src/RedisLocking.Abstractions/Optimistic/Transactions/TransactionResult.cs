@@ -18,7 +18,10 @@ public sealed class TransactionResult
     /// </summary>
     public bool Succeeded { get; }
 
-    /// <summary>Gets the revision of the store after the transaction. If the transaction changed an entry, this is its own revision.</summary>
+    /// <summary>
+    /// Gets the revision of the store after the transaction. If the transaction changed an entry, this is the revision that was assigned to the
+    /// transaction.
+    /// </summary>
     public long Revision { get; }
 
     /// <summary>

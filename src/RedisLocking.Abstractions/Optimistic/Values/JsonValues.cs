@@ -6,7 +6,10 @@ using RedisLocking.Names;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>Converts values to JSON and back, and copies the version to and from the property that carries it.</summary>
+/// <summary>
+/// Serializes and deserializes the values of entries. The version of an entry is stored separately from its JSON, so this class also copies the
+/// version to and from the value's <see cref="VersionAttribute"/> property.
+/// </summary>
 internal static class JsonValues
 {
     /// <exception cref="ArgumentException">The value is larger than 1 MB as JSON.</exception>
@@ -44,7 +47,10 @@ internal static class JsonValues
     /// <summary>Deserializes an entry, or returns null if it doesn't exist.</summary>
     public static Entry<T>? ReadOrNull<T>(StoredEntry? entry, JsonSerializerOptions options) => entry is null ? null : Read<T>(entry, options);
 
-    /// <summary>Returns the entry after a write. It contains the same object, or a copy if the object's version can't be set.</summary>
+    /// <summary>
+    /// Creates the entry to return after a write. If the value has an immutable version property, the entry contains a copy with the new version.
+    /// Otherwise, it contains the value that was written.
+    /// </summary>
     public static Entry<T> ToEntry<T>(StoredEntry entry, T value, JsonSerializerOptions options)
     {
         if (FindVersionProperty(value, options) is not { } property)
@@ -128,8 +134,8 @@ internal static class JsonValues
         if (JsonSerializer.SerializeToNode(value, type) is not JsonObject json)
             return JsonSerializer.SerializeToUtf8Bytes(value, type);
 
-        // A read can add only the declared type's property back to the JSON. A derived type might require its property, so
-        // that one is stored as a constant, which keeps the content independent of the version.
+        // On a read, the version can be added back to the JSON only if the declared type T has the property, so only then is it removed. A derived
+        // type might require its property to be present, so that property is stored as 0. Either way, the JSON doesn't depend on the version.
         if (isOnDeclaredType)
             json.Remove(versionName);
         else if (json.ContainsKey(versionName))

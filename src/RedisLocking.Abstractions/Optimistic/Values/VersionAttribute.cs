@@ -1,9 +1,9 @@
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// Marks a <see langword="long"/> property that carries the version of an entry in your own type. Reading an entry sets
-/// the property. <c>PutAsync(key, value)</c> and puts in a transaction write only if the entry still has this version (0:
-/// only if it does not exist), and then update the property. The stored JSON omits the property, or contains 0 for it.
+/// Marks a <see langword="long"/> property of your type that contains the version of an entry. Reading an entry sets the property.
+/// <c>PutAsync(key, value)</c> and puts in a transaction write only if the entry still has this version, and then update the property. A version
+/// of 0 means that the entry must not exist. The stored JSON omits the property, or contains 0 for it.
 /// </summary>
 /// <remarks>
 /// <para>

@@ -28,17 +28,17 @@ public sealed class VersionConflictException : Exception
         if (conflicts.Count == 0)
             throw new ArgumentException("At least one conflict is required.", nameof(conflicts));
         var omittedCount = conflicts.Count - MaxDescribedConflicts;
-        var omitted = omittedCount > 0 ? string.Create(CultureInfo.InvariantCulture, $" And {omittedCount} more.") : "";
+        var omitted = omittedCount > 0 ? string.Create(CultureInfo.InvariantCulture, $" Additional conflicts: {omittedCount}.") : "";
         return string.Join(' ', conflicts.Take(MaxDescribedConflicts).Select(Describe)) + omitted + " Nothing was written.";
     }
 
     private static string Describe(VersionConflict conflict)
     {
-        var prefix = conflict.IsGroup ? "The group " : "";
-        var actual = conflict.Current is { } current ? $"version {current.Version}" : "absent";
-        var changedMember = conflict.ChangedMember is { } member ? $": '{Printable.Escape(member)}' was changed last" : "";
+        var prefix = conflict.IsGroup ? "the group " : "";
+        var actual = conflict.Current is { } current ? $"version {current.Version}" : "no entry";
+        var changedMember = conflict.ChangedMember is { } member ? $" The member '{Printable.Escape(member)}' was changed last." : "";
         return string.Create(
-            CultureInfo.InvariantCulture, $"{prefix}'{Printable.Escape(conflict.Key)}' was expected to be {conflict.Expected} and is {actual}{changedMember}.");
+            CultureInfo.InvariantCulture, $"Expected {conflict.Expected} for {prefix}'{Printable.Escape(conflict.Key)}', but found {actual}.{changedMember}");
     }
 }
 

@@ -4,7 +4,10 @@ using RedisLocking.Names;
 
 namespace RedisLocking.Templates.Formatting;
 
-/// <summary>Computes the SHA-256 hash of a long name without building the name, which can be three times as long as its values.</summary>
+/// <summary>
+/// Computes the SHA-256 hash of a long lock name incrementally. This avoids allocating the full name, which escaping can make three times as long
+/// as the placeholder values that it contains.
+/// </summary>
 internal sealed class NameHasher : IDisposable
 {
     private const int BufferSize = 4096;
