@@ -29,13 +29,13 @@ internal sealed class ReplaceOldCallFix : CodeFixProvider
             return;
         if (model?.GetOperation(call, context.CancellationToken) is not IInvocationOperation acquire)
             return;
-        if (OldCall.From(acquire) is not { } old || OldHandle.FindUsesToRewrite(acquire) is not { } uses)
+        if (OldCall.From(acquire) is not { } oldCall || OldHandle.FindUsesToRewrite(acquire) is not { } uses)
             return;
         if (context.Diagnostics[0].Properties[OldCallAnalyzer.ProviderNameKey] is not { } providerName)
             return;
 
         var changes = uses.Select(RewriteUse).ToDictionary(change => change.Old, change => change.New);
-        changes.Add(call, CreateAcquireCall(old, providerName).WithTriviaFrom(call));
+        changes.Add(call, CreateAcquireCall(oldCall, providerName).WithTriviaFrom(call));
         var codeAction = CodeAction.Create(Title, _ => Task.FromResult(ApplyChanges(context.Document, root, changes)), equivalenceKey: Title);
         context.RegisterCodeFix(codeAction, context.Diagnostics);
     }
@@ -44,28 +44,28 @@ internal sealed class ReplaceOldCallFix : CodeFixProvider
         document.WithSyntaxRoot(root.ReplaceNodes(changes.Keys, (node, _) => changes[node]));
 
     // Creates an expression such as locks.Mutex(name, new LeaseOptions { Ttl = expiry }).
-    private static ExpressionSyntax CreateLockExpression(OldCall old, string providerName)
+    private static ExpressionSyntax CreateLockExpression(OldCall oldCall, string providerName)
     {
-        var arguments = new[] { old.Name, old.Permits }
+        var arguments = new[] { oldCall.Name, oldCall.Permits }
             .OfType<ExpressionSyntax>()
             .Select(argument => argument.WithoutTrivia().ToString())
             .ToList();
-        if (old.Expiry is { } expiry)
+        if (oldCall.Expiry is { } expiry)
             arguments.Add($"new LeaseOptions {{ Ttl = {expiry.WithoutTrivia()} }}");
-        return SyntaxFactory.ParseExpression($"{providerName}.{old.ProviderMethodName}({string.Join(", ", arguments)})");
+        return SyntaxFactory.ParseExpression($"{providerName}.{oldCall.ProviderMethodName}({string.Join(", ", arguments)})");
     }
 
-    private static InvocationExpressionSyntax CreateAcquireCall(OldCall old, string providerName)
+    private static InvocationExpressionSyntax CreateAcquireCall(OldCall oldCall, string providerName)
     {
-        var lockExpression = CreateLockExpression(old, providerName);
+        var lockExpression = CreateLockExpression(oldCall, providerName);
 
         // Without a timeout, DistributedLock's AcquireAsync waits indefinitely.
-        var wait = old.Wait?.WithoutTrivia();
-        if (wait is null && old.ThrowsOnConflict)
+        var wait = oldCall.Wait?.WithoutTrivia();
+        if (wait is null && oldCall.ThrowsOnConflict)
             wait = SyntaxFactory.ParseExpression("System.Threading.Timeout.InfiniteTimeSpan").WithAdditionalAnnotations(Simplifier.Annotation);
 
-        var method = SyntaxFactory.IdentifierName(old.ThrowsOnConflict ? "AcquireAsync" : "TryAcquireAsync");
-        var waitArguments = new[] { wait, old.CancellationToken?.WithoutTrivia() }
+        var method = SyntaxFactory.IdentifierName(oldCall.ThrowsOnConflict ? "AcquireAsync" : "TryAcquireAsync");
+        var waitArguments = new[] { wait, oldCall.CancellationToken?.WithoutTrivia() }
             .OfType<ExpressionSyntax>()
             .Select(SyntaxFactory.Argument)
             .ToList();

@@ -68,7 +68,7 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
     // The last convention in a chain takes precedence, as in MapPost(…).RequireLock(…).DisableLocking().
     private IInvocationOperation? FindLastConvention(Func<IMethodSymbol, bool> predicate)
     {
-        IInvocationOperation? last = null;
+        IInvocationOperation? lastConvention = null;
         IOperation value = map;
         while (true)
         {
@@ -79,11 +79,11 @@ internal sealed class MappedEndpoint(IInvocationOperation map, LockingTypes type
                     break;
                 case IArgumentOperation { Parameter.Ordinal: 0, Parent: IInvocationOperation { TargetMethod.IsExtensionMethod: true } call }:
                     if (predicate(call.TargetMethod))
-                        last = call;
+                        lastConvention = call;
                     value = call;
                     break;
                 default:
-                    return last;
+                    return lastConvention;
             }
         }
     }

@@ -34,10 +34,10 @@ internal sealed class OldCallAnalyzer : DiagnosticAnalyzer
     private static void Analyze(OperationAnalysisContext context, INamedTypeSymbol provider, bool hasDistributedLockAdapter, bool hasRedLockAdapter)
     {
         var acquire = (IInvocationOperation)context.Operation;
-        if (OldCall.From(acquire) is not { HasNullableArgument: false } old)
+        if (OldCall.From(acquire) is not { HasNullableArgument: false } oldCall)
             return;
 
-        var hasAdapter = old.IsRedLock ? hasRedLockAdapter : hasDistributedLockAdapter;
+        var hasAdapter = oldCall.IsRedLock ? hasRedLockAdapter : hasDistributedLockAdapter;
         if (!hasAdapter)
             return;
 
@@ -48,9 +48,9 @@ internal sealed class OldCallAnalyzer : DiagnosticAnalyzer
             return;
 
         var properties = ImmutableDictionary<string, string?>.Empty.Add(ProviderNameKey, providerName);
-        var library = old.IsRedLock ? "RedLock.net" : "DistributedLock";
-        var acquireMethod = old.ThrowsOnConflict ? "AcquireAsync" : "TryAcquireAsync";
-        var replacement = $"{providerName}.{old.ProviderMethodName}(…).{acquireMethod}(…)";
+        var library = oldCall.IsRedLock ? "RedLock.net" : "DistributedLock";
+        var acquireMethod = oldCall.ThrowsOnConflict ? "AcquireAsync" : "TryAcquireAsync";
+        var replacement = $"{providerName}.{oldCall.ProviderMethodName}(…).{acquireMethod}(…)";
         context.ReportDiagnostic(Diagnostic.Create(Rules.OldCall, acquire.Syntax.GetLocation(), properties, library, replacement));
     }
 

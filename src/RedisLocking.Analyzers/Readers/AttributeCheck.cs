@@ -13,20 +13,20 @@ namespace RedisLocking.Analyzers.Readers;
 /// </summary>
 internal sealed class AttributeCheck
 {
-    private readonly TypePlaces _types;
-    private readonly MethodPlaces _methods;
+    private readonly TypePlaces _typePlaces;
+    private readonly MethodPlaces _methodPlaces;
     private readonly CustomReaders _customReaders;
     private readonly Registrations _registrations;
-    private readonly EndpointCalls _calls;
+    private readonly EndpointCalls _endpointCalls;
 
     public AttributeCheck(Compilation compilation, LockingTypes types)
     {
         var project = new AnalyzedProject(compilation);
-        _types = new TypePlaces(project);
-        _methods = new MethodPlaces(project, EndpointTypes.Find(compilation));
+        _typePlaces = new TypePlaces(project);
+        _methodPlaces = new MethodPlaces(project, EndpointTypes.Find(compilation));
         _customReaders = new CustomReaders(project, types);
         _registrations = new Registrations(project);
-        _calls = new EndpointCalls(project, _methods);
+        _endpointCalls = new EndpointCalls(project, _methodPlaces);
     }
 
     /// <summary>
@@ -37,8 +37,8 @@ internal sealed class AttributeCheck
     {
         var place = owner switch
         {
-            INamedTypeSymbol type => _types.Find(type, attribute),
-            IMethodSymbol method => _methods.Find(method, attribute),
+            INamedTypeSymbol type => _typePlaces.Find(type, attribute),
+            IMethodSymbol method => _methodPlaces.Find(method, attribute),
             _ => null,
         };
         if (place is null)
@@ -65,7 +65,7 @@ internal sealed class AttributeCheck
     {
         var call = (InvocationExpressionSyntax)context.Node;
         var model = context.SemanticModel;
-        if (SourceNames.GetUnqualified(call.Expression) is not { } name || !_calls.MightBeAttributed(name.Identifier.ValueText))
+        if (SourceNames.GetUnqualified(call.Expression) is not { } name || !_endpointCalls.MightBeAttributed(name.Identifier.ValueText))
             return null;
         if (model.GetSymbolInfo(call, context.CancellationToken).Symbol is not IMethodSymbol callee)
             return null;
@@ -75,7 +75,7 @@ internal sealed class AttributeCheck
         {
             if (AttributeKinds.Find(attribute.AttributeClass) is not { } kind)
                 continue;
-            if (_calls.IsUnprotected(call, callee, caller, kind) && !_customReaders.MightRead(kind, Place.Method))
+            if (_endpointCalls.IsUnprotected(call, callee, caller, kind) && !_customReaders.MightRead(kind, Place.Method))
             {
                 return Diagnostic.Create(
                     Rules.UnreadAttribute, name.GetLocation(), kind, $"{callee.Name} in this call", "apply it to the calling endpoint too");

@@ -95,12 +95,13 @@ internal static class JsonValues
         }
     }
 
-    public static void ThrowIfTooLarge(string key, int bytes)
+    public static void ThrowIfTooLarge(string key, int byteCount)
     {
-        if (bytes > StoreLimits.MaxValueBytes)
+        if (byteCount > StoreLimits.MaxValueBytes)
         {
             throw new ArgumentException(
-                $"The value of '{Printable.Escape(key)}' has {bytes:N0} bytes as JSON; at most {StoreLimits.MaxValueBytes:N0} (1 MB) are allowed.", "value");
+                $"The value of '{Printable.Escape(key)}' has {byteCount:N0} bytes as JSON; at most {StoreLimits.MaxValueBytes:N0} (1 MB) are allowed.",
+                "value");
         }
     }
 
