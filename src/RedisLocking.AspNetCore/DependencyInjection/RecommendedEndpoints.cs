@@ -11,7 +11,8 @@ namespace RedisLocking.AspNetCore.DependencyInjection;
 /// <summary>Registers the endpoint services for <c>AddRedisLocks</c>. <c>AttributeGuards</c> loads this type and its method by name.</summary>
 internal static class RecommendedEndpoints
 {
-    // Clients that send no key are unaffected, and a duplicate of a running request waits for its response. The size is Kestrel's default limit.
+    // By default, a request doesn't need an idempotency key, and a duplicate of a running request waits for that request's response.
+    // MaxRequestBytes matches Kestrel's default limit for a request body.
     private static readonly IdempotencyPolicy DefaultIdempotencyPolicy = new()
     {
         RequireKey = false,
@@ -31,7 +32,7 @@ internal static class RecommendedEndpoints
         AddExceptionHandlerFirst(services);
     }
 
-    // The handler comes first, so that the application's handler of all exceptions doesn't turn a conflict into a 500.
+    // LockExceptionHandler must run first. Otherwise, a catch-all exception handler of the application would return 500 for a lock conflict.
     private static void AddExceptionHandlerFirst(IServiceCollection services)
     {
         var registeredHandler = services.FirstOrDefault(static service =>

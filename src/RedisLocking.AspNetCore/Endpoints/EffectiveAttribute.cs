@@ -10,6 +10,8 @@ namespace RedisLocking.AspNetCore.Endpoints;
 /// Determines whether an attribute or its disabling counterpart applies to an endpoint. The last one in the metadata takes precedence, unless it's
 /// inherited and the derived member overrides it.
 /// </summary>
+/// <typeparam name="TOn">The attribute that enables a feature, such as <c>[Locked]</c>.</typeparam>
+/// <typeparam name="TOff">The attribute that disables the feature, such as <c>[DisableLocking]</c>.</typeparam>
 internal static class EffectiveAttribute<TOn, TOff>
     where TOn : Attribute
     where TOff : Attribute, new()
@@ -32,7 +34,7 @@ internal static class EffectiveAttribute<TOn, TOff>
         var settings = GetSettings(metadata);
         foreach (var member in metadata.SelectMany(GetMembers).Distinct())
         {
-            // A member that doesn't declare both settings itself has inherited the second one.
+            // Look for a member that has two settings. Unless the member declares both, the second one is inherited and must be removed.
             if (GetSettings(member.GetCustomAttributes(inherit: true)) is not [var derived, var inherited])
                 continue;
 

@@ -25,10 +25,10 @@ internal sealed class EndpointLock(
 
     public bool IsFenced { get; init; }
 
-    /// <summary>Gets the name that identifies the endpoint in the warnings that are logged once per endpoint.</summary>
+    /// <summary>Gets the HTTP methods and the route, which identify the endpoint in warnings.</summary>
     public required string DisplayName { get; init; }
 
-    /// <summary>Gets a value indicating whether the endpoint is a Blazor page, whose validation result isn't available.</summary>
+    /// <summary>Gets a value indicating whether the endpoint is a Blazor page. The library can't read whether such a page's form passed validation.</summary>
     public bool IsBlazorPage { get; init; }
 
     /// <summary>Returns true the first time that it's called for a placeholder, so that a missing value is logged only once.</summary>

@@ -35,7 +35,7 @@ internal sealed class EndpointLocks
             if (locked.Inner is not null)
                 throw new FormatException($"{nameof(LockedAttribute.Inner)} of [Locked] applies only to a message that wraps another message. Remove it.");
             if (locked.Templates.Count == 0)
-                throw new FormatException("[Locked] has no name: write [Locked(\"order:{id}\")].");
+                throw new FormatException("[Locked] has no name. Specify a lock name, for example [Locked(\"order:{id}\")].");
 
             var (policies, policyName) = GetPolicies(endpoint, locked);
             var policy = policies.For(locked);
@@ -72,7 +72,7 @@ internal sealed class EndpointLocks
 
         var bodyFormat = unknown.Source is "form" ? "form" : "JSON";
         var hint = unknown.Source is null
-            ? $"A value in the JSON body is written {{body:{unknown.Path}}}. For a query parameter that only the lock reads, write {{query:{unknown.Path}}}."
+            ? $"For a value in the JSON body, use {{body:{unknown.Path}}}. For a query parameter that only the lock reads, use {{query:{unknown.Path}}}."
             : $"Use the name that the value has in the {bodyFormat}.";
         throw new FormatException(
             $"The placeholder {unknown} does not match any input of the handler, so requests might run without the lock. {hint} "
@@ -80,7 +80,7 @@ internal sealed class EndpointLocks
             + "set WhenValueIsMissing in [Locked]: Reject returns 400 for a request without it, and Proceed runs such a request without the lock.");
     }
 
-    // The name is the value of the policy tag in metrics and logs.
+    // Returns the policies that apply to the endpoint, and the policy name for metrics and logs. A policy passed to RequireLock is reported as "own".
     private (LockPolicies Policies, string Name) GetPolicies(Endpoint endpoint, LockedAttribute locked)
     {
         var inlinePolicy = endpoint.Metadata.GetOrderedMetadata<InlinePolicy>().LastOrDefault(inline => inline.Locked == locked);

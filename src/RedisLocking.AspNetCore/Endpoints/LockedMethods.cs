@@ -55,17 +55,21 @@ internal sealed class LockedMethods
     private static string[] ValidateAndNormalize(Endpoint endpoint, string[] methods, bool readsForm)
     {
         if (methods.Length == 0)
-            throw new FormatException("Methods of [Locked] is empty, so no request would acquire the lock. Remove it, or write Methods = [\"POST\"].");
+        {
+            throw new FormatException(
+                "The Methods property of [Locked] is empty, so no request would acquire the lock. Remove it, or write Methods = [\"POST\"].");
+        }
 
         var known = StandardMethods.Concat(endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? []);
         if (methods.Except(known, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } unknown)
-            throw new FormatException($"Methods of [Locked] has '{unknown}', which is not an HTTP method that the endpoint serves.");
+            throw new FormatException($"The Methods property of [Locked] contains '{unknown}', which is not an HTTP method that the endpoint serves.");
 
         string[] normalized = [.. methods.Select(Normalize)];
         if (readsForm && normalized.Contains(Get, StringComparer.OrdinalIgnoreCase))
         {
             throw new FormatException(
-                "Methods of [Locked] includes GET, but a GET request has no form to read the lock name from. Remove GET, or use another placeholder.");
+                "The Methods property of [Locked] includes GET, but a GET request has no form to read the lock name from. "
+                + "Remove GET, or use another placeholder.");
         }
 
         return normalized;

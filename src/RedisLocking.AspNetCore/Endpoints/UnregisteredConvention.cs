@@ -5,8 +5,8 @@ using RedisLocking.Core.Attributes.SetUp;
 namespace RedisLocking.AspNetCore.Endpoints;
 
 /// <summary>
-/// Prevents an endpoint with a <c>Require…</c> convention from running unprotected if the application has registered no RedisLocking services. No
-/// other check exists in that case.
+/// Fails the requests to an endpoint that uses a convention such as <c>RequireLock</c> if the application has registered no RedisLocking services.
+/// The startup checks aren't registered in that case either, so the endpoint would otherwise run unprotected.
 /// </summary>
 internal static class UnregisteredConvention
 {
@@ -32,6 +32,6 @@ internal static class UnregisteredConvention
             };
         });
 
-    // Only EndpointGuards registers RazorPages, so that service indicates that all guards are registered.
+    // EndpointGuards registers the services that detect unenforced attributes. Nothing else registers RazorPages, so it serves as their marker.
     private static bool AreGuardsRegistered(IServiceProvider services) => services.GetService<RazorPages>() is not null;
 }

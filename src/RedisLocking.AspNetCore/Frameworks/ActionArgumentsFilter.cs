@@ -9,10 +9,13 @@ using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Frameworks;
 
-/// <summary>The MVC filter that checks the bound arguments of a locked action or Razor Page, and acquires any lock that's still missing.</summary>
+/// <summary>
+/// The MVC filter that compares the lock names of an action or Razor Page with its arguments after model binding. If the arguments require a lock
+/// that the request doesn't hold yet, the filter acquires it.
+/// </summary>
 internal sealed class ActionArgumentsFilter(int order) : IAsyncActionFilter, IAsyncPageFilter, IOrderedFilter
 {
-    // The filters that run last have the same order, so their scopes sort them: this filter, the conflict form, and then the start of the handler.
+    // Three filters have the order int.MaxValue, so MVC sorts them by scope: the Last instance of this filter, ConflictFormFilter, HandlerStartFilter.
     private static readonly int LastCheckScope = FilterScope.Last - 2;
     private static readonly int ConflictFormScope = FilterScope.Last - 1;
 

@@ -11,8 +11,9 @@ namespace RedisLocking.AspNetCore.Frameworks;
 
 /// <summary>Prevents MVC's warning that <c>[RequestSizeLimit]</c> or <c>[RequestFormLimits]</c> can't be applied after the body was read.</summary>
 /// <remarks>
-/// Routing has already applied the limit from the endpoint's metadata. MVC's filter is skipped if a later filter implements the same
-/// policy interface, so this factory creates such a filter for the requests whose body was read.
+/// Routing has already applied the limit from the endpoint's metadata. MVC's filter does nothing if a later filter implements the same policy
+/// interface. If the body was already read, this factory therefore returns an empty filter with that interface. Otherwise, it returns itself, which
+/// has no effect.
 /// </remarks>
 internal sealed class AppliedRequestLimitFilter(IFilterMetadata policy, Func<HttpContext, bool> wasBodyRead) : IFilterFactory, IOrderedFilter
 {

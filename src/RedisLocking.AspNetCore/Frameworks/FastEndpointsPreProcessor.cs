@@ -11,8 +11,9 @@ using RedisLocking.AspNetCore.Values;
 namespace RedisLocking.AspNetCore.Frameworks;
 
 /// <summary>
-/// Acts as the first and the last FastEndpoints pre-processor. Both check the bound request, because the application's pre-processors can change it.
-/// The last one also records that the handler of an idempotent request starts.
+/// Acquires the locks that the bound request of a FastEndpoints endpoint requires. One instance runs before the application's pre-processors, and
+/// another runs after them, because they can change the request. The last instance also records that the handler of an idempotent request starts.
+/// This package doesn't reference FastEndpoints, so the pre-processor interface is implemented through <see cref="DispatchProxy"/>.
 /// </summary>
 [SuppressMessage("Performance", "CA1852", Justification = "The proxy derives from it.")]
 internal class FastEndpointsPreProcessor : DispatchProxy
@@ -58,13 +59,15 @@ internal class FastEndpointsPreProcessor : DispatchProxy
             return isHandlerSkipped ? Task.CompletedTask : CheckAsync(context, state, request);
         }
 
-        // FastEndpoints also calls the pre-processors for a request that it's about to reject. The lock of a request class isn't acquired then.
+        // FastEndpoints also calls the pre-processors for a request that it's about to reject, because the request couldn't be bound or failed
+        // validation. If the lock is declared on the request class, it isn't acquired for such a request.
         var hasFailures = FastEndpoint.GetPropertyValue(processorContext, "ValidationFailures") is ICollection { Count: > 0 };
         state.IsInvalid = hasFailures && (request is null || state.StopsAtFailures);
         return state.IsInvalid && state.HasRequestClassLock ? Task.CompletedTask : CheckAsync(context, state, request);
     }
 
-    // Only an exception prevents later pre-processors from running. A post-processor can swallow it, so the response is stored separately.
+    // To reject a request, a pre-processor must throw, because only an exception prevents later pre-processors from running. A post-processor can
+    // swallow that exception, so the rejection response is saved in the request state and written here.
     private static async Task RunAsync(HttpContext context, RequestDelegate run, RequestState state)
     {
         context.Features.Set(state);

@@ -27,7 +27,7 @@ internal sealed class HandlerResultWriter(Type returnType, IServiceProvider serv
                 await context.Response.WriteAsync(text: null!).ConfigureAwait(false); // Throws, as it does without a filter.
                 return true;
 
-            // If a handler returns a Task or ValueTask of object, string, or IResult as object, ASP.NET Core awaits it and writes its result.
+            // Leave these values to ASP.NET Core. If the value is a task of object, string, or IResult, ASP.NET Core awaits it and writes its result.
             case null or string or Task or ValueTask<object> or ValueTask<string> or ValueTask<IResult>:
                 return false;
             case IResult result:

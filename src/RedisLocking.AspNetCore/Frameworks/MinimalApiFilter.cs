@@ -11,15 +11,18 @@ using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Frameworks;
 
-/// <summary>The endpoint filter that checks the arguments of a locked minimal API. An endpoint that needs it also has it as metadata.</summary>
+/// <summary>
+/// The endpoint filter that compares the lock names of a minimal API with its bound arguments, and acquires any lock that's still missing. If an
+/// endpoint needs this check, the filter also adds itself to the endpoint's metadata.
+/// </summary>
 /// <remarks>
 /// ASP.NET Core treats an endpoint differently as soon as it has any filter: it skips the handler if the status code is already an error, and
 /// it writes the return value as <see cref="object"/>. If the application has no filter on the endpoint, this class undoes both changes.
 /// </remarks>
 internal sealed class MinimalApiFilter
 {
-    // ASP.NET Core creates the delegate that calls the handler from an expression tree, or with its source generator.
-    // The target of any other delegate belongs to a filter.
+    // ASP.NET Core creates the delegate that calls the handler either from an expression tree or with its source generator. These are the namespaces
+    // of the delegate's target in the two cases. A delegate whose target is in any other namespace belongs to a filter.
     private const string ExpressionTargetNamespace = "System.Runtime.CompilerServices";
     private const string GeneratedTargetNamespace = "Microsoft.AspNetCore.Http.Generated";
 
@@ -49,7 +52,7 @@ internal sealed class MinimalApiFilter
 
         try
         {
-            // Values count as checked only on an endpoint with this marker, so create the lock of a marked copy.
+            // HasCheckedValues can be true only if the endpoint has ArgumentCheckMetadata, so evaluate a copy that has this metadata.
             var withCheck = endpoint.With(run: null, new ArgumentCheckMetadata());
             return services.GetService<EndpointLocks>()?.Find(withCheck) is { NameReader.HasCheckedValues: true };
         }
@@ -59,8 +62,11 @@ internal sealed class MinimalApiFilter
         }
     }
 
-    /// <summary>Wraps the delegate of an endpoint that has the filter.</summary>
-    /// <remarks>The filter detects a binding failure by the status code, so the status code of an error page is hidden until the filter runs.</remarks>
+    /// <summary>Wraps the delegate of an endpoint that has the filter, so that an existing error status code is reset until the filter runs.</summary>
+    /// <remarks>
+    /// The filter treats an error status code as a binding failure. An endpoint that runs as an error page already has such a status code, so it's
+    /// replaced with 200 here, and the filter restores it.
+    /// </remarks>
     public static RequestDelegate HideErrorStatus(RequestDelegate endpoint) => context =>
     {
         if (context.Response.StatusCode >= StatusCodes.Status400BadRequest)
@@ -102,7 +108,8 @@ internal sealed class MinimalApiFilter
         if (isNeeded)
             _builder.Metadata.Add(this);
 
-        // Generated code treats every factory as a filter. If this is the only factory, its effects must be undone even if nothing is checked.
+        // Source-generated code treats the endpoint as filtered if it has any filter factory. If this is the only factory, the filter must undo the
+        // resulting changes (see the class remarks), even if it has no arguments to check.
         var targetNamespace = next.Target?.GetType().Namespace;
         var isOnlyFactoryOfGeneratedCode = targetNamespace is GeneratedTargetNamespace && _builder.FilterFactories.Count == 1;
         if (!isNeeded && !isOnlyFactoryOfGeneratedCode)
@@ -157,7 +164,8 @@ internal sealed class MinimalApiFilter
 
     private sealed record HiddenStatus(int StatusCode);
 
-    // ASP.NET Core reads only the status code from this HttpContext. The handler receives the real one as an argument.
+    // Makes ASP.NET Core call the handler despite an error status code, by giving it an empty HttpContext. ASP.NET Core reads only the status code
+    // from that context. The handler receives the real one as an argument.
     private sealed class InvocationWithoutErrorStatus(EndpointFilterInvocationContext invocation) : EndpointFilterInvocationContext
     {
         public override HttpContext HttpContext { get; } = new DefaultHttpContext();

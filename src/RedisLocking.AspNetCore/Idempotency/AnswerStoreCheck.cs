@@ -43,8 +43,8 @@ internal sealed class AnswerStoreCheck(
         return new LockName($"idempotency:{key.RecordName}");
     }
 
-    // An application that stores its responses outside Redis leaves a marker in Redis. The marker reveals that the store was later removed, when the
-    // store itself can no longer be queried.
+    // An application that stores its responses outside Redis writes a marker record to Redis at startup. If a later startup uses a built-in store and
+    // finds the marker, the external store was removed, and its responses can no longer be replayed.
     private async Task CompareWithPreviousStartupAsync(LockName marker)
     {
         try

@@ -8,8 +8,9 @@ using RedisLocking.AspNetCore.Values;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>
-/// Notifies a running request when its handler starts, so that a rejection before that point isn't stored. For controllers and pages, this is the
-/// last filter. Frameworks that expose their handler arguments also call it. For other endpoints, it runs immediately before the endpoint.
+/// Records that the handler of an idempotent request is about to run, so that a response that rejects the request earlier isn't stored. For controllers
+/// and Razor Pages, this class runs as the last filter. The library's minimal API filter and FastEndpoints pre-processor call it directly. Any other
+/// endpoint is wrapped, so that the start is recorded immediately before the endpoint runs.
 /// </summary>
 internal sealed class HandlerStartFilter : IAsyncActionFilter, IAsyncPageFilter, IOrderedFilter
 {
@@ -31,9 +32,9 @@ internal sealed class HandlerStartFilter : IAsyncActionFilter, IAsyncPageFilter,
     }
 
     /// <summary>
-    /// Returns whether the endpoint rejected the request because of its headers, before it called the handler. If that's uncertain, the result is
-    /// false, because the handler must not run twice. A rejection because of the path or the body can be stored, because a duplicate request would be
-    /// rejected too.
+    /// Returns whether ASP.NET Core rejected the request because of its headers, before it called the handler. Such a response isn't stored, so that
+    /// the client can retry with corrected headers. If the cause is uncertain, the result is false, because the handler must not run twice. A rejection
+    /// because of the path or the body can be stored, because a duplicate request would be rejected too.
     /// </summary>
     public static bool WasRejectedBeforeHandler(HttpContext context, Endpoint endpoint, StoredResponse response)
     {

@@ -94,7 +94,8 @@ internal sealed class IdempotencyMiddleware(
         }
     }
 
-    // Runs a request that lacks its optional key. Its success is logged, because with an incorrect placeholder, no request would ever have a key.
+    // Runs a request that lacks its optional key. If it succeeds and no request has had a key yet, a warning is logged once, because the endpoint might
+    // be reading the key from the wrong location.
     private async Task RunAndWarnOfMissingKeyAsync(HttpContext context, IdempotentEndpoint endpoint)
     {
         await RunWithoutIdempotencyAsync(context).ConfigureAwait(false);
@@ -168,7 +169,7 @@ internal sealed class IdempotencyMiddleware(
         await RespondAsync(context, endpoint, verdict).ConfigureAwait(false);
     }
 
-    // The start of the handler is normally reported by the endpoint's guard. An endpoint that wasn't selected by routing has none, so it's wrapped here.
+    // Routing normally selects a guarded copy of the endpoint, which reports the start of the handler. Any other endpoint is wrapped here to report it.
     private RequestDelegate GetPipelineWithHandlerStart(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<GuardedEndpoint>() is null ? HandlerStartFilter.Wrap(endpoint, next) : next;
 

@@ -82,7 +82,10 @@ public sealed class IdempotencyOptions
         if (_policies.TryGetValue(name, out var policy))
             return policy;
 
-        var available = _policies.Count == 0 ? "none is named" : $"named are '{string.Join("', '", _policies.Keys.Order(StringComparer.Ordinal))}'";
-        throw new ArgumentException($"There is no idempotency policy '{name}'; {available}.");
+        var registeredNames = string.Join("', '", _policies.Keys.Order(StringComparer.Ordinal));
+        var remedy = _policies.Count == 0
+            ? $"Register it with {nameof(IdempotencyOptions)}.{nameof(AddPolicy)}"
+            : $"Use one of the registered policies ('{registeredNames}')";
+        throw new ArgumentException($"There is no idempotency policy '{name}'. {remedy}.");
     }
 }

@@ -63,7 +63,7 @@ public sealed record IdempotencyPolicy
         get;
         init => field = value >= TimeSpan.FromSeconds(1) && value <= MaxKeepFor
             ? value
-            : throw new ArgumentOutOfRangeException(nameof(KeepFor), value, $"{nameof(KeepFor)} must be 1 second to 365 days.");
+            : throw new ArgumentOutOfRangeException(nameof(KeepFor), value, $"{nameof(KeepFor)} must be between 1 second and 365 days.");
     } = TimeSpan.FromHours(24);
 
     /// <summary>Gets the maximum size of a request body, in bytes. A larger request is rejected with status code 413.</summary>
@@ -75,7 +75,7 @@ public sealed record IdempotencyPolicy
         get;
         init => field = value is >= 1 and <= MaxRequestBytesLimit
             ? value
-            : throw new ArgumentOutOfRangeException(nameof(MaxRequestBytes), value, $"{nameof(MaxRequestBytes)} must be 1 byte to 1 GB.");
+            : throw new ArgumentOutOfRangeException(nameof(MaxRequestBytes), value, $"{nameof(MaxRequestBytes)} must be between 1 byte and 1 GB.");
     } = 1024 * 1024;
 
     /// <summary>
@@ -89,7 +89,7 @@ public sealed record IdempotencyPolicy
         get;
         init => field = value is >= 1 and <= LargestAnswer
             ? value
-            : throw new ArgumentOutOfRangeException(nameof(MaxAnswerBytes), value, $"{nameof(MaxAnswerBytes)} must be 1 byte to 16 MB.");
+            : throw new ArgumentOutOfRangeException(nameof(MaxAnswerBytes), value, $"{nameof(MaxAnswerBytes)} must be between 1 byte and 16 MB.");
     } = 256 * 1024;
 
     /// <summary>
@@ -158,8 +158,8 @@ public sealed record IdempotencyPolicy
 
     internal LockPolicy Lock { get; private init; } = new();
 
-    // A key in a form is scoped to the browser. After a double-click, the browser never receives the first response, so the replay must include the
-    // sign-in cookie, which is excluded by default.
+    // If the key is in a form and the request has an antiforgery cookie, the response is replayed only to that browser, so its cookies are stored.
+    // After a double-click, the browser never receives the first response, so the replay must include the sign-in cookie, which is excluded by default.
     internal IReadOnlyCollection<string> GetExcludedHeaders(bool isScopedToBrowser) =>
         isScopedToBrowser && ExcludedHeaders == DefaultExcludedHeaders ? [] : ExcludedHeaders;
 

@@ -112,7 +112,7 @@ internal sealed class IdempotentEndpoints
             var policy = GetPolicy(endpoint.Metadata, idempotent, _options.Value);
             if (policy is { AtMostOnce: true, WhenUnavailable: WhenUnavailable.Proceed })
             {
-                const string contradiction = "Its policy has AtMostOnce, but WhenUnavailable.Proceed would run a request again. Remove one of them.";
+                const string contradiction = "Its policy sets both AtMostOnce and WhenUnavailable.Proceed, which can run a request again. Remove one of them.";
                 throw CreateError(contradiction, innerException: null);
             }
 
@@ -154,5 +154,5 @@ internal sealed class IdempotentEndpoints
     private static IEnumerable<string> FindPageHandlerErrors(Endpoint endpoint) =>
         RazorPages.DescribeHandlersWith(endpoint, typeof(IdempotentAttribute), typeof(DisableIdempotencyAttribute)).Select(handler =>
             $"{handler} cannot be [Idempotent] individually, and cannot disable the idempotency of the page. "
-            + "Put [Idempotent] on the page model. A GET needs no key.");
+            + "Put [Idempotent] on the page model. GET requests do not require a key.");
 }

@@ -83,10 +83,13 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
     }
 
     /// <summary>
-    /// Runs the endpoint and returns its response, without the body if the body was forwarded or is truncated. Returns null if the response is suppressed.
-    /// It also returns null if the lock was lost before a commit or the request was aborted, because many results then return normally although their
-    /// output is incomplete. If a timeout caused the abort, the status is still returned.
+    /// Runs the endpoint and returns its response. The response has no body if the body was forwarded to the client or is truncated.
     /// </summary>
+    /// <remarks>
+    /// The result is null if the response must not be sent or stored: it's suppressed, the lock was lost before a commit, or the request was aborted.
+    /// In the last two cases, many result types complete without an exception although their output is incomplete. If a timeout caused the abort, the
+    /// status is returned without a body.
+    /// </remarks>
     private static async Task<StoredResponse?> RunEndpointAsync(
         HttpContext context, RunningRequest request, RequestDelegate next, PendingResponse pending, CapturedResponse captured, RunLifetime lifetime)
     {
@@ -159,7 +162,10 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
         }
     }
 
-    /// <summary>Withdraws the stored success response if outer middleware, which might commit after the endpoint, turns it into a server error.</summary>
+    /// <summary>
+    /// Replaces the stored success response with an unknown outcome if outer middleware changes the status to a server error. That can happen if the
+    /// middleware commits a transaction after the endpoint has run, and the commit fails.
+    /// </summary>
     private void WithdrawOnLaterFailure(HttpResponse response, PendingResponse pending, RequestTags tags)
     {
         var isWithdrawn = false;

@@ -59,8 +59,8 @@ internal sealed class KeyTemplate
         return key.Value;
     }
 
-    // A lock name can't contain braces, but a key can, as in the header. Braces are escaped only if the key is otherwise rejected, because the names
-    // of existing records must not change.
+    // The key is formatted as a lock name, which can't contain braces. An idempotency key can contain them, so they're escaped if formatting fails.
+    // They aren't escaped on the first attempt, because that could change the names of existing records.
     private RequestNames CreateNames(RequestValues values)
     {
         try

@@ -3,8 +3,9 @@ using Microsoft.AspNetCore.Http;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>
-/// Allows the release of a <c>[Locked]</c> lock and the storing of the response to share a round trip. The client still receives the response only
-/// after both have completed. It's used only if no middleware runs between the two, because such middleware might rely on the lock being released.
+/// Lets the locking middleware start to release a <c>[Locked]</c> lock without awaiting the release, so that the idempotency middleware can store the
+/// response in the same round trip. The client still receives the response only after both operations have completed. This type is used only if no
+/// other middleware runs between the two, because such middleware might rely on the lock being released.
 /// </summary>
 internal sealed class PendingRelease(CapturedResponse response)
 {

@@ -2,7 +2,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>Represents the response of a running request. The middleware stores it, and the endpoint can store it earlier together with its data.</summary>
+/// <summary>
+/// Tracks the response of a running idempotent request until it's stored. The middleware normally stores it after the endpoint has run. The endpoint
+/// can also store it earlier, in the transaction that writes its data.
+/// </summary>
 internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPolicy policy, IdempotentRequest request, RecordAddress record, ILockLease lease)
 {
     // The response that was written in the fenced transaction, if any.
@@ -27,8 +30,8 @@ internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPol
     public LockUnavailableException? Outage { get; private set; }
 
     /// <summary>
-    /// Gets the placeholder that a fenced transaction contains until the response is available. If the transaction is committed too early, the
-    /// placeholder prevents a duplicate request from running.
+    /// Gets a placeholder record with an unknown outcome, which a fenced transaction contains until the response is available. If the transaction is
+    /// committed before the response is written, the placeholder prevents a duplicate request from running.
     /// </summary>
     public AnswerToKeep OutcomeUnknownRecord => CreateRecord(StoredResponse.OutcomeUnknown);
 

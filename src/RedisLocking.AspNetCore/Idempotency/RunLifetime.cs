@@ -6,9 +6,10 @@ using RedisLocking.AspNetCore.Rejections;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>
-/// Determines what cancels an idempotent endpoint. A client that disconnects is expected to retry, so the endpoint continues and its response is
-/// stored. The endpoint is canceled when its lock is lost, because another request can then run, or when the request is aborted. It's also canceled by a
-/// request timeout, and by a disconnect if the response is streamed and therefore can't be replayed.
+/// Replaces <c>HttpContext.RequestAborted</c> while an idempotent endpoint runs, so that a client disconnect doesn't cancel the endpoint. The client is
+/// expected to retry, so the endpoint continues and its response is stored. The endpoint is still canceled if its lock is lost (another request can
+/// then run), if the application aborts the request, or if the request times out. A disconnect cancels it only if the response is streamed, because
+/// such a response can't be replayed.
 /// </summary>
 internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposable
 {
@@ -85,8 +86,8 @@ internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposabl
         if (_context.Features.Get<IHttpRequestTimeoutFeature>()?.RequestTimeoutToken is not { } timeout)
             return;
 
-        // The timeouts middleware returns 504 only if its cancellation token is canceled before the endpoint stops. A client disconnect also cancels
-        // that token, so it's observed only after the timeout.
+        // The request timeouts middleware returns 504 only if its cancellation token is canceled before the endpoint stops, so that token must be the
+        // one that stops the endpoint. A client disconnect also cancels that token, so the callback is registered only after the timeout has elapsed.
         var middlewareToken = _original.RequestAborted;
         _onTimeout = timeout.UnsafeRegister(_ => middlewareToken.UnsafeRegister(Stop, _stopSource), state: null);
     }

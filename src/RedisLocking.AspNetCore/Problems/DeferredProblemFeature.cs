@@ -5,11 +5,14 @@ using Microsoft.AspNetCore.Mvc;
 
 namespace RedisLocking.AspNetCore.Problems;
 
-/// <summary>Tracks a problem whose page is left to the application's status code pages. <see cref="ProblemPageFallback"/> adds it to a request.</summary>
+/// <summary>
+/// Stores the problem details of a rejected request whose error page is rendered by the application's status code pages, and preserves the status code.
+/// <see cref="ProblemPageFallback"/> adds this feature to a request.
+/// </summary>
 internal sealed class DeferredProblemFeature(HttpContext context)
 {
-    // [Idempotent] and [Fenced] replace the response feature while they buffer the response, and run its callbacks before the error page is executed.
-    // The callback must run after the error page, so it's registered with the original feature.
+    // [Idempotent] and [Fenced] replace the response feature while they buffer the response, and run its OnStarting callbacks before the error page is
+    // executed. RestoreStatusCode must run after the error page, so it's registered with the original feature.
     private readonly IHttpResponseFeature _serverResponse = context.Features.GetRequiredFeature<IHttpResponseFeature>();
 
     /// <summary>Gets the problem, or null if the request has none.</summary>

@@ -6,8 +6,8 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <summary>Buffers a response body in memory. A body that is too large, or an event stream, is forwarded to the client as it's written.</summary>
 /// <param name="response">The response whose body is written.</param>
 /// <param name="inner">The original body, to which data is forwarded.</param>
-/// <param name="head">The status and headers of the captured response, which are started by the first write.</param>
-/// <param name="maxBytes">The maximum size of a buffered body.</param>
+/// <param name="head">The status and headers of the captured response. The first write runs their <c>OnStarting</c> callbacks.</param>
+/// <param name="maxBytes">The maximum size of a buffered body, in bytes.</param>
 /// <param name="onStream">A callback that is invoked when the response switches to streaming. It can throw to prevent the forwarding.</param>
 internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeature inner, CapturedResponseFeature head, int maxBytes, Action? onStream)
     : Stream
@@ -23,8 +23,8 @@ internal sealed class CaptureStream(HttpResponse response, IHttpResponseBodyFeat
     public bool IsStream { get; private set; }
 
     /// <summary>
-    /// Gets a value indicating whether the response is buffered and expected to remain so. The client then can't see the end of the response before the
-    /// middleware that captures it sends it.
+    /// Gets a value indicating whether the response is buffered and expected to remain so. If true, the client can't receive the complete response
+    /// until the capturing middleware sends the buffer.
     /// </summary>
     public bool DefersEnd => !MustForward && !IsDeclaredLengthTooLarge;
 

@@ -4,8 +4,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>
-/// Freezes the status if an endpoint throws after its first write, so that an error handler fails as it would without the capture. Otherwise, the
-/// error handler would append to the partial response, and the result would be stored.
+/// Makes the status code of a buffered response read-only if the endpoint throws after its first write. An error handler that sets the status code
+/// then fails, as it would for an unbuffered response. Otherwise, it would append its output to the partial response, and the result would be stored.
 /// </summary>
 internal static class PartialResponseGuard
 {

@@ -52,7 +52,7 @@ internal enum ResponseProblem : byte
 /// duplicate request can read a stored response while the lock is held.
 /// </param>
 /// <param name="IsStoredAfterCommit">
-/// Whether the response is stored after a message's commit, so that a crash between the two would let the work run again.
+/// Whether a fenced message committed its transaction before the response was stored. A crash between the two would let a retry run the message again.
 /// </param>
 internal readonly record struct Delivery(
     ClientResponse ClientResponse, string MetricResult, ResponseProblem Problem, bool AwaitsRelease, bool IsStoredAfterCommit);

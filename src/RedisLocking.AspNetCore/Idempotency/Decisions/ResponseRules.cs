@@ -2,13 +2,16 @@ using RedisLocking.AspNetCore.Diagnostics;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>Decides whether a response is stored, and what is then sent and reported. The methods have no side effects.</summary>
+/// <summary>
+/// Decides whether the response to the first request with an idempotency key is stored, what the client receives, and what is logged. The methods have
+/// no side effects.
+/// </summary>
 internal static class ResponseRules
 {
     /// <summary>Returns whether the response is final. A final response is stored, and prevents a duplicate request from running.</summary>
     public static bool ShouldStore(ResponseState state, IdempotencyPolicy policy, StoredResponse response) => state switch
     {
-        // Only the outcome of the transaction determines whether the work is done.
+        // A suppressed response is never stored. If a commit wasn't confirmed, only the transaction's outcome determines whether the response is stored.
         { Stage: ResponseStage.Suppressed or ResponseStage.Committing } => false,
 
         // The response was committed with the data. Middleware can still change its representation, so a successful response is stored again, unless
@@ -50,12 +53,15 @@ internal static class ResponseRules
 
     private static ClientResponse ChooseClientResponse(RunOutcome outcome, bool isFinal, bool isStoredSeparately) => outcome switch
     {
+        // If the library canceled the endpoint after part of the response was forwarded, abort so that the client doesn't treat that part as complete.
         { IsAborted: true } or { IsForwarded: true, IsStopped: true } => ClientResponse.Abort,
         { IsForwarded: true } => ClientResponse.Nothing,
         { Response: null } or { StoreReply: StoreReply.Rejected } => ClientResponse.Unavailable,
 
         // The response wasn't forwarded, so a missing body means that it was truncated. A retry helps only if nothing final was stored.
         { Response.Body: null } => isFinal ? ClientResponse.Gone : ClientResponse.Unavailable,
+
+        // If this middleware directly wraps the endpoint, outer middleware might still fail to commit the data after the response was stored.
         { Response.IsSuccess: true, IsInnermost: true } when isStoredSeparately => ClientResponse.WithdrawableResponse,
         _ => ClientResponse.EndpointResponse,
     };

@@ -17,7 +17,7 @@ internal enum ResponseStage : byte
     /// <summary>A filter responded instead of the handler, and the transaction was committed without that response.</summary>
     CommittedBeforeHandler,
 
-    /// <summary>The response is suppressed, because <c>AtMostOnce</c> couldn't record the start or the fenced transaction failed.</summary>
+    /// <summary>The response is neither sent nor stored, because <c>AtMostOnce</c> couldn't record the start or the fenced transaction failed.</summary>
     Suppressed,
 }
 
@@ -36,7 +36,7 @@ internal enum DiscardReason : byte
     Outage,
 }
 
-/// <summary>Specifies what was written together with the endpoint's data.</summary>
+/// <summary>Specifies whether and how the response was stored together with the data that the endpoint wrote, such as in the same transaction.</summary>
 internal enum StoredWithData : byte
 {
     None,

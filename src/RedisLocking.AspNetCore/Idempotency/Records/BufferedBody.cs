@@ -3,10 +3,14 @@ using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>A request body with a size limit that the digests and the handler can each read. ASP.NET Core buffers a large body in a temporary file.</summary>
+/// <summary>
+/// Buffers a request body up to a size limit, so that it can be hashed and then read again by the handler. ASP.NET Core buffers a large body in a
+/// temporary file.
+/// </summary>
 internal sealed class BufferedBody
 {
-    // Above 1 MB, FileBufferingReadStream grows its buffer as needed instead of renting the whole threshold for each request.
+    // The number of bytes that are buffered in memory. With a threshold of 1 MB or less, FileBufferingReadStream would rent a buffer of that size for
+    // each request. With a larger threshold, it grows its buffer as needed.
     private const int MemoryThreshold = (1024 * 1024) + 1;
 
     // A body that is known to be large goes to the file almost immediately.

@@ -21,7 +21,7 @@ internal sealed class EndpointIdentity
     /// </param>
     public EndpointIdentity(string application, Endpoint endpoint, IEnumerable<Endpoint> allEndpoints)
     {
-        // These endpoints include the other instance of the endpoint itself.
+        // The result also contains the instance in allEndpoints that represents this endpoint.
         var route = EndpointLocks.GetRawRoute(endpoint);
         var twinsByDescription = allEndpoints
             .Where(other => EndpointLocks.GetRawRoute(other) == route && HaveCommonHttpMethod(endpoint, other))
@@ -47,8 +47,8 @@ internal sealed class EndpointIdentity
     public ResponseOrigin CreateOrigin(string contentDigest) => new(_application, _name, contentDigest);
 
     /// <summary>
-    /// Returns whether a twin produced the stored response. An unknown name is assumed to be this endpoint's name before a deployment, so that a
-    /// duplicate request doesn't run again.
+    /// Returns whether a twin produced the stored response. If the origin's endpoint name matches no twin in this application, this endpoint is assumed
+    /// to have produced the response, possibly before it was renamed. A duplicate request therefore doesn't run again after a deployment.
     /// </summary>
     public bool IsTwin(ResponseOrigin origin) => origin.Application != _application || _twinNames.Contains(origin.Endpoint);
 

@@ -48,7 +48,8 @@ internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identit
         var sharedKey = new RecordKey($"endpoint {keyMaterial}");
         var scopedKey = new RecordKey($"own {identity.RecordScope.Length}:{identity.RecordScope}{keyMaterial}");
 
-        // Both digests use the shared key, so that the digest in an origin remains valid if the endpoint is renamed.
+        // Both digests are keyed with sharedKey, which doesn't depend on the endpoint's name. The content digest that's stored with a response
+        // therefore still matches after the endpoint is renamed.
         var byteDigest = await ByteDigest.ComputeAsync(request, sharedKey, body).ConfigureAwait(false);
         var contentDigest = await ContentDigest.ComputeAsync(request, sharedKey, body, antiforgery.FormFieldName).ConfigureAwait(false);
         body.Rewind();

@@ -2,12 +2,17 @@ using RedisLocking.Core.Locks.Idempotency;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>Uses the two records of a request to decide whether the request runs.</summary>
+/// <summary>Reads and writes the two records that the idempotency store has for a request, and decides from them whether the request runs.</summary>
 /// <remarks>
-/// Older versions use only the shared record, and compare requests byte for byte. The response is stored there so that old and new processes can
-/// replay each other's responses. The endpoint-scoped record is used to compare the logical content while there's no response yet. It contains the
-/// response only if another endpoint with the same HTTP method and route responded to the same key first. Both records are read concurrently, so the
-/// second one adds no round trip.
+/// <para>
+/// The shared record belongs to all endpoints with the same HTTP method and route, and has a digest of the request's bytes. Older versions of the
+/// library use only this record, so the response is normally stored there. Old and new processes can then replay each other's responses.
+/// </para>
+/// <para>
+/// The endpoint-scoped record belongs to one endpoint, and has a digest of the request's logical content, which is compared while there's no response
+/// yet. It contains the response only if another endpoint has already stored its response in the shared record.
+/// </para>
+/// <para>Both records are read concurrently, so the second one adds no round trip.</para>
 /// </remarks>
 internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentRequest request, TimeSpan keepFor)
 {
@@ -82,6 +87,8 @@ internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentReque
         var usesSharedRecord = sharedRecord.Answer is null;
         var record = usesSharedRecord ? sharedRecord : scopedRecord;
         var address = usesSharedRecord ? request.Shared : request.Scoped;
+
+        // A higher fencing token in either record means that a newer request has acquired the key's lock in the meantime.
         var isNewestRequest = record.Token == token && scopedRecord.Token <= token;
         return isNewestRequest ? new Verdict.Run(address) : new Verdict.Busy();
 
@@ -103,7 +110,8 @@ internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentReque
             return isSameRequest ? new Verdict.Replay(response) : new Verdict.Reused();
         }
 
-        // Each replay renews the endpoint-scoped record, so it can outlive the response. It must not then reject the next use of the key.
+        // Each replay renews the endpoint-scoped record, so that record can remain after the stored response has expired. Its outdated digest must not
+        // cause a rejection, so the key is also available if the shared record has this request's bytes and no response.
         var isKeyAvailable = isSameContent || (isSameBytes && sharedRecord!.Answer is null);
         return isKeyAvailable ? null : new Verdict.Reused();
     }
