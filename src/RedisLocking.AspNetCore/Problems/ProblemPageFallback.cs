@@ -7,10 +7,12 @@ using Microsoft.Net.Http.Headers;
 
 namespace RedisLocking.AspNetCore.Problems;
 
-/// <summary>Writes the built-in error page if the application's status code pages have left the response to a problem empty.</summary>
+/// <summary>
+/// Writes the built-in error page if a rejected request was left to the application's status code pages, and they didn't write a response body.
+/// </summary>
 /// <remarks>
-/// That happens if the error page doesn't accept the method of the request, or if an exception has already passed the status code pages
-/// middleware. Neither can be predicted, so this middleware runs before the application's middleware and checks the final response.
+/// That happens if the application's error page doesn't accept the HTTP method of the request, or if an exception has already propagated past the
+/// status code pages middleware. Neither can be predicted, so this middleware runs before the application's middleware and checks the final response.
 /// </remarks>
 internal sealed class ProblemPageFallback : IStartupFilter
 {

@@ -5,7 +5,10 @@ using RedisLocking.Core.Attributes.Messages;
 
 namespace RedisLocking.AspNetCore.Rejections;
 
-/// <summary>Gives messages access to the HTTP request that sends them.</summary>
+/// <summary>
+/// Exposes the current HTTP request to the messages that it sends, such as MediatR requests, so that their lock names can use a claim, a cookie, or a
+/// computed value.
+/// </summary>
 internal sealed class CurrentHttpCaller(IHttpContextAccessor accessor, IOptions<LockingOptions> options) : HttpCaller
 {
     protected override bool HasDisconnected => accessor.HttpContext?.HasClientDisconnected() is true;

@@ -11,10 +11,12 @@ using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.AspNetCore.Requests;
 
-/// <summary>
-/// Tracks the locks of one request. The request first acquires the locks for its raw values, so that middleware and model binding run under them. If
-/// the handler receives different values, the request also acquires their locks before the handler runs.
-/// </summary>
+/// <summary>Tracks the locks of one HTTP request.</summary>
+/// <remarks>
+/// The request first acquires the locks whose names are formatted from its raw values, so that middleware and model binding run while they're held.
+/// After model binding, the handler's arguments are checked. If they produce different lock names, the request also acquires those locks before the
+/// handler runs.
+/// </remarks>
 internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
 {
     private readonly HttpContext _context;
@@ -45,7 +47,7 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
 
     public EndpointLock EndpointLock { get; }
 
-    /// <summary>Gets a value indicating whether the request is rejected unless model binding provides a value.</summary>
+    /// <summary>Gets a value indicating whether the lock names are still unknown, so that the request is rejected unless model binding provides them.</summary>
     public bool NeedsBindingForNames => Names is null && MayGetLease;
 
     /// <summary>Gets a value indicating whether a value is unreadable, or required and missing, and model binding hasn't run yet.</summary>
@@ -81,7 +83,9 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
         return HandlerLease;
     }
 
-    /// <summary>Rejects a request that failed before its arguments were checked. Returns null if the values of its locks aren't the cause.</summary>
+    /// <summary>
+    /// Rejects a request that failed before its arguments were checked, if a value for a lock name is missing or invalid. Otherwise, returns null.
+    /// </summary>
     public RejectionResult? RejectIfValuesAreInvalid()
     {
         try
@@ -168,7 +172,8 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
             return null;
         }
 
-        // Requests wait for locks in name order. Waiting for a name that sorts before a held one could cause a deadlock, so such a request doesn't wait.
+        // To avoid deadlocks, requests wait for locks in name order. If a missing name sorts before a held one, the request tries to acquire the
+        // missing locks without waiting.
         var isInOrder = missing.All(name => previousNames.All.All(held => NameOrder.Compare(held.Value, name.Value) < 0));
         var wait = isInOrder ? _remainingWait : TimeSpan.Zero;
         var attempt = await _locker.AcquireAsync(_context, EndpointLock, missing, wait).ConfigureAwait(false);
@@ -200,7 +205,8 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
 
     private RejectionResult? Reject(RequestError error) => StopAcquiring(_locker.RejectInvalid(EndpointLock, error));
 
-    // Prevents further acquisitions. The rejection is null if the lock store is unavailable and the policy is to proceed.
+    // Prevents further acquisitions, and discards the pending idempotent response of a rejected request. The rejection is null if the lock store is
+    // unavailable and the policy is WhenUnavailable.Proceed.
     private RejectionResult? StopAcquiring(RejectionResult? rejection)
     {
         MayGetLease = false;

@@ -19,7 +19,7 @@ internal sealed class LockingMiddleware(
 {
     private readonly int _maxBodyBytes = options.Value.MaxBodyBytes;
 
-    // A request without a lock costs two lookups and no async state machine.
+    // This method isn't async, so a request to an endpoint without a lock doesn't pay for a state machine.
     public Task InvokeAsync(HttpContext context) => context.GetEndpoint() is { } endpoint ? RunAsync(context, endpoint) : next(context);
 
     public Task RunAsync(HttpContext context, Endpoint endpoint)
@@ -70,8 +70,8 @@ internal sealed class LockingMiddleware(
             rejection = request.ApplyAttempt(attempt);
         }
 
-        // A request that has no lock name and is left to the application's validation also runs as a LockedRequest, so that injecting ILockLease doesn't
-        // throw before that validation runs.
+        // If the request has no lock name and the application's validation is expected to reject it, the request still runs as a LockedRequest.
+        // Otherwise, injecting ILockLease would throw before that validation runs.
         var hasOrMayAcquireLease = request.Lease is not null || request.MayGetLease;
         var defersToApplicationValidation = endpointLock.NameReader.Rules.NeverRejects && request.Names is { All.Count: 0 };
         if (rejection is not null)
@@ -132,11 +132,12 @@ internal sealed class LockingMiddleware(
         var endpointLock = request.EndpointLock;
         metrics.CountLocked(endpointLock.Tags, RequestResults.NoValue);
 
-        // A filter can respond before the handler runs, for example by redirecting an anonymous user to the sign-in page.
+        // Warn only if the handler ran and succeeded. A filter can respond before the handler runs, for example by redirecting an anonymous user to
+        // the sign-in page.
         if (response.StatusCode >= StatusCodes.Status400BadRequest || request.HasUncheckedArguments)
             return;
 
-        // A form with an empty required field is displayed again with status 200.
+        // Status 200 doesn't prove success, because a form with an empty required field is displayed again with that status.
         var mayHaveFailedValidation = request.ModelState is { IsValid: false } || endpointLock.IsBlazorPage;
         foreach (var missing in names.MissingValues)
         {

@@ -8,9 +8,10 @@ namespace RedisLocking.AspNetCore.Responses;
 /// packet. If the endpoint writes more data or doesn't complete soon, the response is streamed as it's written.
 /// </summary>
 /// <remarks>
-/// The state changes from <c>Pending</c> to <c>Done</c> once, by compare-and-swap: when the endpoint writes more data, when the timer fires, or when
-/// the response completes. In the first two cases, the data is flushed in between (<c>Sending</c>). A pipe doesn't support concurrent use, so if the
-/// timer wins, the endpoint waits a few microseconds. In Kestrel, a flush can continue after the call has returned.
+/// The state starts as <c>Pending</c>, and one of three events changes it by compare-and-swap. If the endpoint writes more data or the timer fires, the
+/// state is <c>Sending</c> while the flush is started, and then <c>Done</c>. If the endpoint returns first, the state changes directly to <c>Done</c>.
+/// A pipe doesn't support concurrent use, so the endpoint spins for a few microseconds while the timer is sending. In Kestrel, the flush itself can
+/// continue after the call has returned.
 /// </remarks>
 internal sealed class DeferredFlush
 {

@@ -12,8 +12,8 @@ using RedisLocking.AspNetCore.Frameworks;
 namespace RedisLocking.AspNetCore.SetUp;
 
 /// <summary>
-/// Protects the actions and pages that are routed by <c>UseMvc</c>. They have no endpoints, so each gets a substitute endpoint, which its first
-/// resource filter runs.
+/// Enforces the lock, idempotency, and fencing attributes of actions and pages that are routed by <c>UseMvc</c>. The middleware requires an endpoint,
+/// which such an action doesn't have. This class therefore creates a substitute endpoint, and adds a resource filter that runs it around the action.
 /// </summary>
 /// <remarks>The substitute isn't set as the endpoint of the request, because MVC would then use endpoint routing to generate links.</remarks>
 internal sealed class ActionsWithoutEndpoints(IServiceProvider services) : IActionDescriptorProvider
@@ -63,7 +63,8 @@ internal sealed class ActionsWithoutEndpoints(IServiceProvider services) : IActi
         var next = context.Features.Get<ResourceExecutionDelegate>()!;
         var executed = await next().ConfigureAwait(false);
 
-        // MVC returns an exception instead of throwing it. The middleware must see the exception, and rethrows it unless it writes a response.
+        // MVC reports an exception in the context instead of throwing it. Throw it here so that the middleware observes the failure. The middleware
+        // lets it propagate unless it writes a response instead.
         if (executed is { ExceptionHandled: false, Exception: { } failure })
         {
             executed.ExceptionHandled = true;
@@ -90,14 +91,15 @@ internal sealed class ActionsWithoutEndpoints(IServiceProvider services) : IActi
             return _guarded(context.HttpContext);
         }
 
-        // MapControllers also works if endpoint routing is disabled. The mapped endpoint and its conventions then apply, unless UseMvc handles the
-        // request before that endpoint runs.
+        // Returns true if the action is already running as a mapped endpoint, because MapControllers works even if endpoint routing is disabled. That
+        // endpoint and its conventions then apply instead of the substitute, unless UseMvc handles the request before the endpoint runs.
         private static bool HasRunAsEndpoint(HttpContext context, ActionDescriptor action)
         {
             if (context.GetEndpoint()?.Metadata is not { } metadata || metadata.GetMetadata<ActionDescriptor>() != action)
                 return false;
 
-            // A guarded endpoint sets its marker as a feature when it runs. For an endpoint without a guard, both are null.
+            // When an endpoint that is wrapped in middleware runs, it copies its GuardedEndpoint metadata to the request features. For any other
+            // endpoint, both are null.
             return metadata.GetMetadata<GuardedEndpoint>() == context.Features.Get<GuardedEndpoint>();
         }
     }

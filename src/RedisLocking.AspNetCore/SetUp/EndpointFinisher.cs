@@ -8,7 +8,10 @@ using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.SetUp;
 
-/// <summary>Converts a mapped endpoint into the endpoint that serves its requests. Routing and the startup checks both use this class.</summary>
+/// <summary>
+/// Prepares a mapped endpoint to serve requests: adds the attributes that are missing from its metadata, and the check that compares the handler's
+/// arguments with the lock names. Routing and the startup checks both use this class, so that they see equivalent endpoints.
+/// </summary>
 internal sealed class EndpointFinisher(ApplicationEndpoints endpoints, RouteSelectionRegistry selections)
 {
     public static bool NeedsMiddleware(Endpoint endpoint) =>
@@ -21,7 +24,10 @@ internal sealed class EndpointFinisher(ApplicationEndpoints endpoints, RouteSele
 
     /// <summary>Adds the check that runs between model binding and the handler, if the endpoint's framework supports it.</summary>
     /// <param name="endpoint">An endpoint that requires middleware.</param>
-    /// <param name="isOriginal">False if other code has replaced the endpoint. Its delegate must then run instead of the delegate of a copy.</param>
+    /// <param name="isOriginal">
+    /// False if other code has replaced the mapped endpoint. The check is then omitted for a minimal API, because adding it could run the delegate that
+    /// was built at startup instead of the replacement.
+    /// </param>
     public Endpoint AddArgumentCheck(Endpoint endpoint, bool isOriginal = true)
     {
         if (endpoint.Metadata.GetMetadata<ActionDescriptor>() is not null)

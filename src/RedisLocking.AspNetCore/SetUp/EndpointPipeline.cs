@@ -106,6 +106,7 @@ internal sealed class EndpointPipeline(IServiceProvider services, bool addsMiddl
 
     private RequestDelegate WrapInIdempotency(Endpoint endpoint, CallerResolver callerResolver, RequestDelegate run)
     {
+        // If the caller differs from the one that the middleware resolved, the middleware probably ran before authentication.
         var failIfCallerChanged = CreateFailingDelegate(
             endpoint, $"[Idempotent], but the caller was not known yet when its middleware ran. {UseIdempotencyRemedy}");
         var runIfSkipped = CreateFailingDelegate(endpoint, $"[Idempotent], but its middleware did not run. {UseIdempotencyRemedy}");

@@ -37,8 +37,8 @@ internal static class FastEndpointClasses
         if (endpointLock.Templates.SequenceEqual(requestLock.Templates, StringComparer.Ordinal))
             return null;
 
-        return $"The endpoint {fastEndpoint.EndpointType?.FullName} has a lock of its own, "
-            + $"which overrides the lock of its request {fastEndpoint.RequestType!.Name}. "
+        return $"The lock on the endpoint {fastEndpoint.EndpointType?.FullName} "
+            + $"overrides the lock on its request class {fastEndpoint.RequestType!.Name}. "
             + "Specify all locks in one [Locked] attribute.";
     }
 

@@ -8,8 +8,11 @@ using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.AspNetCore.SetUp;
 
-/// <summary>Finds <c>[Locked]</c> on a service method that has the same templates as an endpoint, but isn't the handler of one.</summary>
-/// <remarks><see cref="LockedServices"/> reports all other service methods. It compares only the templates, because it can't inspect handlers.</remarks>
+/// <summary>Finds service methods on which <c>[Locked]</c> has no effect, although an endpoint has the same lock templates.</summary>
+/// <remarks>
+/// The attribute is enforced on a service method only if that method is an endpoint handler. <see cref="LockedServices"/> can't inspect handlers, so it
+/// skips every method whose templates match those of an endpoint. This class reports the skipped methods that aren't handlers.
+/// </remarks>
 internal sealed class LockedServiceMethods(IServiceCollection registrations)
 {
     public IEnumerable<string> FindErrors(IEnumerable<Endpoint> endpoints)
@@ -20,6 +23,8 @@ internal sealed class LockedServiceMethods(IServiceCollection registrations)
 
         var locks = lockedEndpoints.SelectMany(static endpoint => endpoint.Metadata.GetOrderedMetadata<LockedAttribute>());
         var handlers = lockedEndpoints.SelectMany(static endpoint => endpoint.Metadata).SelectMany(GetHandlers);
+
+        // Nothing is reported if the application declares that it enforces the attribute on services itself.
         return from method in LockedServices.FindMembers(registrations)
                where method.Member is MethodInfo && locks.Any(method.HasTemplatesOf)
                where !handlers.Any(handler => IsSameMethod(handler, method))

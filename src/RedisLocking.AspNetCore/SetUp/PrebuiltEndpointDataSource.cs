@@ -9,7 +9,10 @@ using RedisLocking.AspNetCore.Frameworks;
 
 namespace RedisLocking.AspNetCore.SetUp;
 
-/// <summary>Builds minimal APIs and route groups once for both the startup checks and routing, and adds <see cref="MinimalApiFilter"/>.</summary>
+/// <summary>
+/// Builds the endpoints of minimal APIs and route groups once, so that the startup checks and routing can share them. It also adds
+/// <see cref="MinimalApiFilter"/>, which checks the bound arguments, to the locked endpoints.
+/// </summary>
 /// <remarks>ASP.NET Core doesn't cache these endpoints. Each read of the original source runs the application's conventions and filter factories.</remarks>
 internal sealed class PrebuiltEndpointDataSource : EndpointDataSource
 {
@@ -61,8 +64,8 @@ internal sealed class PrebuiltEndpointDataSource : EndpointDataSource
     {
         var endpoints = Build(extraHandlers: []);
 
-        // RequireLock adds the filter, but a lock that is added with WithMetadata is visible only when it's too late for that. The endpoints are
-        // therefore built again, with the filter for those handlers.
+        // RequireLock adds the filter itself. A lock that is added with WithMetadata is visible only after the endpoint is built, when a filter can no
+        // longer be added. If there are such endpoints, build all endpoints again, and add the filter to those handlers too.
         var missedHandlers = endpoints
             .Where(endpoint => MinimalApiFilter.Find(endpoint) is null && MinimalApiFilter.IsNeededBy(endpoint, _services))
             .Select(static endpoint => endpoint.Metadata.GetRequiredMetadata<MethodInfo>())
@@ -70,7 +73,8 @@ internal sealed class PrebuiltEndpointDataSource : EndpointDataSource
         return missedHandlers.Count == 0 ? endpoints : Build(missedHandlers);
     }
 
-    // Only a convention can add a filter, and only a group can apply one from outside. A null prefix leaves the route patterns unchanged.
+    // Only a convention can add an endpoint filter, and a data source accepts additional conventions only as part of a route group. The endpoints are
+    // therefore built as a group, whose null prefix leaves the route patterns unchanged.
     private IReadOnlyList<Endpoint> Build(HashSet<MethodInfo> extraHandlers)
     {
         return _source.GetGroupedEndpoints(new RouteGroupContext { Prefix = null!, Conventions = [AddFilterIfLocked], ApplicationServices = _services });

@@ -9,7 +9,10 @@ using RedisLocking.AspNetCore.Values;
 
 namespace RedisLocking.AspNetCore.SetUp;
 
-/// <summary>Validates the <c>ForRoute</c> calls against the mapped endpoints, and applies their conventions to endpoints that they missed.</summary>
+/// <summary>
+/// Validates each <c>ForRoute</c> call (a <see cref="RouteSelection"/>) against the mapped endpoints. It also applies the conventions of the call to
+/// endpoints that couldn't be matched by route while they were built.
+/// </summary>
 internal sealed class RouteSelectionRegistry(IServiceProvider services)
 {
     private const int MaxListedRoutes = 50;
@@ -30,8 +33,8 @@ internal sealed class RouteSelectionRegistry(IServiceProvider services)
             .ToLookup(static pair => pair.Handler, static pair => pair.Selection);
 
     /// <summary>
-    /// Applies the conventions that missed the endpoint. Blazor runs conventions before it adds the group prefix, and the target of a fallback or
-    /// dynamic route has no route to compare.
+    /// Applies the <c>ForRoute</c> conventions that weren't applied when the endpoint was built. That happens in Blazor, which runs conventions before
+    /// it adds the group prefix, and for the target of a fallback or dynamic route, which has no route to compare.
     /// </summary>
     public Endpoint ApplyConventions(Endpoint endpoint)
     {
@@ -56,8 +59,8 @@ internal sealed class RouteSelectionRegistry(IServiceProvider services)
     }
 
     /// <summary>
-    /// Finds other selected handlers that are reachable through an unprotected route. These are only logged, because one method can serve unrelated
-    /// resources.
+    /// Finds selected minimal API handlers and FastEndpoints classes that are also reachable through an unprotected route. Unlike for pages and
+    /// actions, this is only logged, because one method can serve unrelated resources.
     /// </summary>
     public static IEnumerable<string> FindSharedMethods(List<Endpoint> endpoints) => FindUnprotectedRoutes(endpoints, FindHandlerMethod);
 
@@ -104,7 +107,7 @@ internal sealed class RouteSelectionRegistry(IServiceProvider services)
                 .OrderByDescending(mappedRoute => mappedRoute.EndsWith(lastSegment, StringComparison.OrdinalIgnoreCase))
                 .Take(MaxListedRoutes);
             yield return $"ForRoute(\"{route}\") matches no endpoint. Specify the full route, including the group prefix. "
-                + $"Its builder has: {string.Join(", ", suggestions.DefaultIfEmpty("no endpoint"))}.";
+                + $"Available routes: {string.Join(", ", suggestions.DefaultIfEmpty("none"))}.";
         }
     }
 
@@ -157,7 +160,7 @@ internal sealed class RouteSelectionRegistry(IServiceProvider services)
         }
     }
 
-    // Such a route of a page or action is already reported as an error of the selection.
+    // FindUnselectedRoutes already reports an unselected route of a page or action that the same builder maps, so it must not be reported twice.
     private static bool IsUnselectedRouteOfSameBuilder(Endpoint other, Endpoint selected) =>
         !GetSelections(other).Any() && FindPageOrAction(other) is not null && GetSelections(selected).Any(other.Metadata.Contains);
 

@@ -14,8 +14,8 @@ namespace RedisLocking.AspNetCore.SetUp;
 
 /// <summary>Runs the startup checks after all endpoints are mapped and before the server starts listening.</summary>
 /// <remarks>
-/// Updating the package must not prevent an existing application from starting. Without <c>AddRedisLocks</c>, the checks that released versions didn't
-/// have therefore log an error instead of throwing.
+/// Updating the package must not prevent an existing application from starting. If the application doesn't call <c>AddRedisLocks</c>, the checks that
+/// previous versions didn't have therefore log an error instead of throwing.
 /// </remarks>
 internal sealed class SetUpCheck(
     IServiceProvider services,
@@ -62,6 +62,7 @@ internal sealed class SetUpCheck(
         services.GetService<ValueCheck>()?.Run(guarded);
     }
 
+    // Validates the mapped endpoints. If locking middleware is in use, it also watches the data sources for endpoints that are added later.
     private void ValidateAndWatch(List<Endpoint> mapped)
     {
         var isAddedAutomatically = endpointPipeline.AddsMiddleware;
@@ -69,7 +70,7 @@ internal sealed class SetUpCheck(
         if (services.GetService<EndpointCheck>() is not { } lockCheck)
             return;
 
-        // With only UseLocking, the call above has skipped the lock settings.
+        // If the application calls UseLocking and the middleware isn't added automatically, the call above didn't validate the lock settings.
         if (lockCheck.IsMiddlewareAdded && !isAddedAutomatically)
             lockCheck.ThrowIfInvalid(mapped);
         if (lockCheck.IsMiddlewareAdded || isAddedAutomatically)
@@ -95,7 +96,8 @@ internal sealed class SetUpCheck(
         return validEndpoints;
     }
 
-    // Logs the handlers that can run without a declared lock. With AddRedisLocks, an overridden lock of a request class throws instead.
+    // Logs the handlers that can run without a lock that was declared for them. If the application calls AddRedisLocks, this method throws instead
+    // when the lock of an endpoint overrides the lock of its request class.
     private void ReportUnprotectedHandlers(List<Endpoint> mapped, List<Endpoint> withAttributes)
     {
         var overriddenLocks = mapped.Select(FastEndpointClasses.FindOverriddenLock).OfType<string>();
@@ -139,7 +141,7 @@ internal sealed class SetUpCheck(
         AttributeWithoutReader.ThrowIfUnhandled(services, unregistered.Concat(ignored));
         if (checksSettings && services.GetService<EndpointCheck>() is { } locks)
         {
-            // The provider checks are skipped for a provider that waits for an application-managed client, because it's known to pass them.
+            // RunIfReady skips the check if the provider is still waiting for an application-managed client. Such a provider is known to pass it.
             ProviderCreation.RunIfReady(services, () => MissingProvider.GetProviderOrThrow(services));
             locks.ThrowIfInvalid(endpoints);
             services.GetService<IdempotentEndpoints>()?.ValidateAtStartup(endpoints);

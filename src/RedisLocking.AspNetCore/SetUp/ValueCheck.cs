@@ -32,7 +32,9 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
     private static bool IsFallbackTarget(Endpoint endpoint) =>
         endpoint is not RouteEndpoint && endpoint.Metadata.GetMetadata<ActionsWithoutEndpoints>() is null;
 
-    // Model binding doesn't matter for a key, which a client resends unchanged, or for a claim, cookie, or computed value.
+    // Determines whether a lock placeholder isn't compared with the bound value, although model binding might change it. Model binding doesn't matter
+    // for an idempotency key, which a client resends unchanged, or for a claim, cookie, or computed value. LogValuesNotInModel reports the values that
+    // aren't in the model.
     private static bool IsUnchecked(ValueUsage usage) =>
         usage is { IsKey: false, Value: { IsChecked: false, IsNotInModel: false } } && !HttpCaller.ProvidesValue(usage.Value.Placeholder);
 
@@ -84,7 +86,8 @@ internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> log
         return string.Join(", ", descriptions.Distinct(StringComparer.Ordinal));
     }
 
-    // An action without an HTTP method attribute serves all methods. A key is often a hidden field that no model has, so any parameter suffices.
+    // Estimates whether the endpoint accepts a request body. An action without an HTTP method attribute serves all methods, so its parameters are
+    // examined instead. An idempotency key is often a hidden form field that isn't in any model, so for a key, any parameter is sufficient.
     private static bool AcceptsBody(Template template)
     {
         var metadata = template.Endpoint.Metadata;

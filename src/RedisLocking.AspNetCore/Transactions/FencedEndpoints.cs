@@ -6,14 +6,17 @@ using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.AspNetCore.Transactions;
 
-/// <summary>Validates the endpoints that have <see cref="IFencedWork"/> metadata, and wraps them in their transaction.</summary>
+/// <summary>
+/// Validates the endpoints that have <c>[Fenced]</c> (<see cref="IFencedWork"/> metadata), and wraps each of them in a database transaction. A lock or
+/// an idempotency key must guard that transaction, which means that the transaction is fenced by its lease.
+/// </summary>
 internal sealed class FencedEndpoints(IServiceProvider services, EndpointLocks locks, FencedRequests requests, IdempotentEndpoints? idempotency = null)
 {
     public static bool IsFenced(Endpoint endpoint) => endpoint.Metadata.GetMetadata<IFencedWork>() is not null;
 
     /// <summary>
-    /// Returns an error for each Razor Pages handler method that has the attribute. It has no effect there, because ASP.NET Core selects the handler method
-    /// after all middleware has run.
+    /// Returns an error for each Razor Pages handler method that has <c>[Fenced]</c>. The attribute has no effect there, because ASP.NET Core selects
+    /// the handler method after all middleware has run.
     /// </summary>
     public static IEnumerable<string> ValidatePageHandlers(Endpoint endpoint) =>
         RazorPages.DescribeHandlersWith(endpoint, typeof(IFencedWork))
@@ -37,7 +40,7 @@ internal sealed class FencedEndpoints(IServiceProvider services, EndpointLocks l
         {
             var idempotent = idempotency?.Find(endpoint);
             if (FindViolatedRule(endpoint, locks.Find(endpoint)?.Policy, idempotent?.Policy) is { } rule)
-                return $"The endpoint '{endpoint.DisplayName}' cannot have its transaction: {rule}.";
+                return $"The endpoint '{endpoint.DisplayName}' cannot run in a transaction: {rule}.";
 
             var work = endpoint.Metadata.GetRequiredMetadata<IFencedWork>();
             work.CheckSetUp(services);
@@ -47,7 +50,7 @@ internal sealed class FencedEndpoints(IServiceProvider services, EndpointLocks l
         }
         catch (InvalidOperationException setupError)
         {
-            return $"The endpoint '{endpoint.DisplayName}' cannot have its transaction. {setupError.Message}";
+            return $"The endpoint '{endpoint.DisplayName}' cannot run in a transaction. {setupError.Message}";
         }
     }
 
@@ -60,10 +63,10 @@ internal sealed class FencedEndpoints(IServiceProvider services, EndpointLocks l
         if (databaseCount > 1)
             return FencingRules.MultipleDatabasesError;
 
-        // An attribute is enough even if the endpoint disables it, because the requests that the endpoint sends can still guard its transaction.
+        // A disabled attribute is accepted too, because the locked messages that the endpoint sends can still guard its transaction.
         var hasGuardAttribute = endpoint.Metadata.Any(static item => item is LockedAttribute or IdempotentAttribute);
         if (!hasGuardAttribute)
-            return "it is [Fenced], but nothing could guard its transaction; add [Locked] or [Idempotent]";
+            return "it is [Fenced], but has no lock or idempotency key to guard the transaction; add [Locked] or [Idempotent]";
 
         var proceedsDuringOutage = lockPolicy?.WhenUnavailable == WhenUnavailable.Proceed || idempotencyPolicy?.WhenUnavailable == WhenUnavailable.Proceed;
         if (proceedsDuringOutage)

@@ -8,8 +8,8 @@ using RedisLocking.Core.Attributes.Transactions;
 namespace RedisLocking.AspNetCore.Transactions;
 
 /// <summary>
-/// Runs a request in its transaction. The transaction directly surrounds the endpoint, so it's inside the request's lock and idempotency key. The response is
-/// buffered until the transaction completes.
+/// Runs a request to a <c>[Fenced]</c> endpoint in a database transaction. The transaction begins after the request has acquired its lock and its
+/// idempotency key, and completes before they're released. The response is buffered until the transaction completes.
 /// </summary>
 internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRequests> logger)
 {
@@ -20,7 +20,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
     {
         var feature = endpoint.Lock is null ? null : context.Features.Get<ILockLeaseFeature>();
 
-        // The request's lease includes the legacy lock names, so it also guards against instances of previous versions.
+        // Prefer RunningRequest.Lease. Unlike the feature's lease, it includes the legacy lock names that previous versions of the library use.
         var lease = (feature as RunningRequest)?.Lease ?? feature?.Lease;
         var mayBeLocked = lease is not null || feature is RunningRequest { MayGetLease: true };
         var mayChangeState = IdempotentEndpoint.IsUnsafeMethod(context.Request.Method);
@@ -42,7 +42,7 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
                 return;
         }
 
-        // A RunningRequest makes the request visible to the code that it calls. For a request with a lease, the locking middleware has already created one.
+        // Code that the endpoint calls finds the current request through a RunningRequest. If there's a lease, the locking middleware has created one.
         var request = lease is null ? new RunningRequest(endpoint.Route, logger) { IsFenced = true } : null;
         using var abort = new AbortDetector(context);
         StoredResponse response;
@@ -81,7 +81,8 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
         if (context.WebSockets.IsWebSocketRequest)
             ThrowStreamingNotSupported();
 
-        // If a lock guards the transaction, the idempotency key's lease needs no fence row, because storing the response checks that lease's token.
+        // The fencing token of guardLease is recorded in the database. If that's the lock's lease, the token of the idempotency key's lease doesn't need
+        // to be recorded too, because it's checked when the response is stored.
         var isGuardedByLock = lease is not null && endpoint.Lock!.Policy.CanGuard();
         var guardLease = isGuardedByLock ? lease : pending?.Lease;
         var additionalLease = isGuardedByLock ? pending?.Lease : lease;
@@ -111,8 +112,8 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
             await endpoint.Run(context).ConfigureAwait(false);
             var response = await captured.EndAsync().ConfigureAwait(false);
 
-            // A client disconnect must not roll back a handler that has succeeded, so RequestAborted is observed only if it has another cause. That's
-            // the case after a timeout, and always for an idempotent request, for which RunLifetime hides a disconnect.
+            // A client disconnect must not roll back a handler that has succeeded, so RequestAborted cancels the commit only if a disconnect can't be
+            // its cause. That's the case after a request timeout, and for an idempotent request, because RunLifetime hides disconnects from it.
             var observesRequestAborted = pending is not null || context.HasTimedOut();
             var commitCancellation = observesRequestAborted ? context.RequestAborted : CancellationToken.None;
             if (abort.IsAborted || commitCancellation.IsCancellationRequested)
@@ -139,8 +140,8 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
             + $"The response cannot be a stream, or larger than {MaxResponseMiB} MiB. Send it from another endpoint.");
     }
 
-    // Many results return normally when they are canceled. A result that enumerates lazily might have done only part of the work by then, so a
-    // truncated response must prevent the commit.
+    // Many IResult and IActionResult implementations return without throwing when they're canceled. One that enumerates lazily might have done only
+    // part of the work by then, so a truncated response must prevent the commit.
     private static void ThrowIfTruncated(HttpContext context, StoredResponse response)
     {
         var isRequestAborted = context.RequestAborted.IsCancellationRequested;
@@ -153,6 +154,6 @@ internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRe
 
         context.RequestAborted.ThrowIfCancellationRequested();
         throw new InvalidOperationException(
-            "The response of a [Fenced] endpoint was cut off, possibly by an exception that a filter swallowed. Nothing is committed.");
+            "The response of a [Fenced] endpoint is incomplete, possibly because a filter swallowed an exception. The transaction was not committed.");
     }
 }

@@ -6,7 +6,8 @@ using RedisLocking.Core.Attributes.Policies;
 namespace RedisLocking.AspNetCore.Values;
 
 /// <summary>
-/// Reads a claim, a cookie, or the result of an <c>AddValue</c> function. Model binding doesn't affect these values, and messages can also use them.
+/// Reads a claim, a cookie, or the result of a function that's registered with <c>AddValue</c>. Model binding doesn't affect these values, so they're
+/// also available to the lock templates of messages that the request sends.
 /// </summary>
 internal static class CallerValue
 {
@@ -19,7 +20,7 @@ internal static class CallerValue
             PlaceholderSource.Claim => context => ReadClaim(context.User, placeholder),
             PlaceholderSource.Cookie => context => context.Request.Cookies[placeholder.Path],
             PlaceholderSource.Value => options.Values.GetValueOrDefault(placeholder.Path) ?? throw new FormatException(
-                $"The placeholder {placeholder} has no function. "
+                $"The placeholder {placeholder} has no function registered to compute its value. "
                 + $"Call builder.Services.Configure<LockingOptions>(options => options.AddValue(\"{placeholder.Path}\", context => …))."),
             PlaceholderSource.Route or PlaceholderSource.Query or PlaceholderSource.Header or PlaceholderSource.Form or PlaceholderSource.Body or null =>
                 throw new UnreachableException($"The placeholder {placeholder} does not refer to a value of the caller."),

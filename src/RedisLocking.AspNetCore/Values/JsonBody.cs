@@ -31,7 +31,8 @@ internal static class JsonBody
         }
     }
 
-    // A chunked or compressed body can exceed the limit while it's read. Nothing is consumed, so that model binding still receives all of it.
+    // Reads a non-seekable body. A chunked or compressed body can exceed the limit while it's read, so no data is consumed from the pipe. Model binding
+    // then still receives the whole body.
     private static async ValueTask<ReadOnlyMemory<byte>> PeekAsync(HttpRequest request, int maxBytes, CancellationToken cancellationToken)
     {
         var reader = PipeReader.Create(request.Body, new StreamPipeReaderOptions(leaveOpen: true));

@@ -7,6 +7,10 @@ using RedisLocking.Core.Attributes.Policies;
 namespace RedisLocking.AspNetCore.Values;
 
 /// <summary>Formats the lock names of an endpoint, first from the raw values of a request and then from its bound values.</summary>
+/// <remarks>
+/// A value is "checked" if it's read again after model binding and compared with the raw value. A failure to read such a value from the raw request
+/// can be deferred, because model binding might still provide it.
+/// </remarks>
 internal sealed class LockNameReader
 {
     private readonly (LockTemplate Template, RequestValue[] Values)[] _templates;
@@ -129,11 +133,14 @@ internal sealed class LockNameReader
 
         var allValues = values.ByTemplate.SelectMany(static templateValues => templateValues);
         var failure = allValues.FirstOrDefault(static value => value.ReadFailure is not null).ReadFailure;
+
+        // If the policy accepts any value, a body that's too large to inspect isn't an error. Its values are treated as missing.
         var isAcceptedLargeBody = Rules.AcceptsAnyValue && failure is InvalidRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge };
         return isAcceptedLargeBody ? null : failure;
     }
 
-    // Determines whether missing values would reject the request now, although model binding might still provide all of them.
+    // Determines whether formatting must be postponed until after model binding. That's the case if missing values would cause a rejection now, and
+    // model binding might still provide all of them.
     private bool MustAwaitBinding(RequestValues values)
     {
         var rejectsMissingValue = Rules.WhenMissing is WhenValueIsMissing.Reject || FindReportableFailure(values) is not null;

@@ -18,8 +18,8 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
     public virtual bool IsChecked => handlerValue.Bound.Length > 0;
 
     /// <summary>
-    /// Gets a value indicating whether equal values with different spellings might acquire different locks. A modifier that changes the text implies
-    /// that the value is a string.
+    /// Gets a value indicating whether the type of the value is unknown, so that equal values with different spellings, such as 7 and 07, might acquire
+    /// different locks. If the placeholder has a modifier other than <c>hash</c>, the value is assumed to be a string.
     /// </summary>
     public bool HasUnknownType => !IsChecked && handlerValue.Binding is null && placeholder.Modifiers.All(static modifier => modifier is "hash");
 
@@ -122,7 +122,7 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
         {
             var (sentLocation, sentValues) = FindFirst(placeholderLocations, context.Request, body.Form);
 
-            // A selected checkbox also sends the value of its hidden field.
+            // MVC renders a checkbox together with a hidden field of the same name, so a selected checkbox sends both "true" and "false".
             var isSelectedCheckbox = isMvc && sentValues is ["true", "false"];
             var sentText = isSelectedCheckbox ? "true" : GetSingle(sentValues);
             var (preferredLocation, preferredValues) = FindFirst(_binderLocations, context.Request, body.Form);
@@ -159,7 +159,8 @@ internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue h
 
         public override StringValues ReadBound(HttpContext context, BoundArguments arguments, bool mayBeSent)
         {
-            // The application's function might be expensive. After the action filters, call it only if it has returned no value so far.
+            // The application's function might be expensive, so after the action filters, call it only if there's still no value. For this kind of
+            // value, mayBeSent is true if a previous call returned one.
             var isAlreadyKnown = arguments.IsAfterFilters && mayBeSent;
             if (!IsChecked || isAlreadyKnown)
                 return StringValues.Empty;

@@ -4,6 +4,9 @@ namespace RedisLocking.Cli.Backends;
 /// <param name="Handle">The secret that gives access to the lease.</param>
 /// <param name="Name">The lock.</param>
 /// <param name="Token">The fencing token.</param>
-/// <param name="Ttl">The TTL after each renewal.</param>
-/// <param name="TtlStart">A timestamp from before the request that set the TTL was sent. The lease is valid for at least the TTL from then.</param>
+/// <param name="Ttl">How long the lease remains valid after it's acquired or renewed.</param>
+/// <param name="TtlStart">
+/// A <see cref="TimeProvider"/> timestamp that was taken before sending the request that set the TTL. The lease is valid for at least the TTL, measured
+/// from this timestamp.
+/// </param>
 internal sealed record AcquiredLease(string Handle, LockName Name, long Token, TimeSpan Ttl, long TtlStart);

@@ -14,7 +14,7 @@ internal sealed record LockRequest(
     /// <summary>Gets the time after acquisition for which the lock remains held, even if it's released.</summary>
     public TimeSpan MinHold { get; init; }
 
-    /// <summary>Gets a value indicating whether a long outage of the lock service fails the wait, even if time remains.</summary>
+    /// <summary>Gets a value indicating whether waiting for the lock fails after a long outage of the lock service, even if wait time remains.</summary>
     public bool FailsOnLongOutage { get; init; }
 
     /// <summary>Gets a description of the lease, for messages.</summary>

@@ -37,8 +37,8 @@ internal sealed class BreakCommand
                 return ExitCodes.Success;
         }
 
-        // The user confirmed the release only for the holders that were shown. If the first of them no longer holds the lock,
-        // the lock is released only with --yes.
+        // The user confirmed the release only for the holders that were shown, so release the lock only if the first of them still holds it. If it
+        // doesn't and --yes was specified, release the lock regardless of its current holder.
         var result = await backend.BreakAsync(name, firstHolder.LeaseId, CancellationToken.None).ConfigureAwait(false);
         if (result is null)
         {

@@ -30,7 +30,7 @@ internal sealed class CommonLeaseOptions
     {
         var ttl = GetDuration(parsed, _ttl, LeaseOptions.DefaultTtl);
         if (ttl < LeaseOptions.MinTtl || ttl > LeaseOptions.MaxTtl)
-            throw CommandException.Usage($"--ttl is 100ms to 24h; '{parsed.GetValue(_ttl)}' is not.");
+            throw CommandException.Usage($"--ttl must be from 100ms to 24h, but is '{parsed.GetValue(_ttl)}'.");
 
         return (ttl, parsed.GetValue(_owner) ?? GetDefaultOwner());
     }

@@ -87,7 +87,7 @@ internal sealed class ConnectionOptions
         if (server is not null)
         {
             throw CommandException.Usage(
-                $"{parsed.CommandResult.Command.Name} is for a Redis server, and not for a lock service. Specify the service's Redis server with --redis.");
+                $"{parsed.CommandResult.Command.Name} is for a Redis server, not a lock service. Specify the service's Redis server with --redis.");
         }
 
         var connectionString = redis ?? GetVariable("ConnectionStrings__Redis");
@@ -129,7 +129,7 @@ internal sealed class ConnectionOptions
         if (parsed.GetValue(_prefix) is not null)
             throw CommandException.Usage("--prefix is for a Redis server. A lock service has its own prefix.");
         if (parsed.GetValue(_passwordFile) is not null)
-            throw CommandException.Usage("--password-file is for a Redis server. A lock service takes --api-key.");
+            throw CommandException.Usage("--password-file is for a Redis server. For a lock service, use --api-key.");
     }
 
     private void ThrowIfServiceOptionIsSet(ParseResult parsed)
@@ -137,7 +137,7 @@ internal sealed class ConnectionOptions
         if (parsed.GetValue(_apiKey) is not null)
         {
             throw CommandException.Usage(
-                "--api-key is for a lock service (--server); the password of a Redis server is a part of its connection string, password=…");
+                "--api-key is for a lock service (--server). For a Redis server, add password=… to the connection string.");
         }
     }
 
@@ -174,7 +174,7 @@ internal sealed class ConnectionOptions
         if (path is null)
             return null;
         if (string.IsNullOrWhiteSpace(path))
-            throw CommandException.Usage("--password-file (or REDISLOCK_PASSWORD_FILE) is the path of a file; it is empty.");
+            throw CommandException.Usage("--password-file (or REDISLOCK_PASSWORD_FILE) must be the path of a file, but is empty.");
         if (PasswordFile.Validate(path) is { } reason)
             throw CommandException.Usage($"--password-file (or REDISLOCK_PASSWORD_FILE) cannot be used: {reason}");
         return path;
@@ -188,7 +188,7 @@ internal sealed class ConnectionOptions
         var timeout = DurationSetting.Parse(text);
         var isValid = timeout.IsExplicit && timeout.Value >= MinTimeout && timeout.Value <= MaxTimeout;
         if (!isValid)
-            throw CommandException.Usage($"--timeout (or REDISLOCK_TIMEOUT) is 10ms to 1m; {SettingValue.FormatForMessage(text)} is not.");
+            throw CommandException.Usage($"--timeout (or REDISLOCK_TIMEOUT) must be from 10ms to 1m, but is {SettingValue.FormatForMessage(text)}.");
 
         return timeout.Value;
     }
@@ -199,7 +199,7 @@ internal sealed class ConnectionOptions
             return address;
 
         throw CommandException.Usage(
-            $"--server (or REDISLOCK_SERVER) is an address such as https://locks.example.org; {SettingValue.FormatForMessage(server)} is not.");
+            $"--server (or REDISLOCK_SERVER) must be a URL such as https://locks.example.org, but is {SettingValue.FormatForMessage(server)}.");
     }
 
     private static string? GetValue(ParseResult parsed, Option<string> option, string variable) => parsed.GetValue(option) ?? GetVariable(variable);

@@ -41,6 +41,7 @@ internal sealed class DoctorCommand
             if (interruption.Token.IsCancellationRequested)
                 return interruption.ExitCode;
 
+            // Status values are ordered by severity: Unknown, Warning, and then Failed.
             var failureThreshold = parsed.GetValue(_strict) ? Status.Unknown : Status.Failed;
             return diagnosis.Status >= failureThreshold ? ExitCodes.CheckFailed : ExitCodes.Success;
         }

@@ -4,8 +4,8 @@ using System.CommandLine.Parsing;
 namespace RedisLocking.Cli.Commands;
 
 /// <summary>
-/// Validates the positional arguments. The parser treats an unknown option as one, so <c>list --jsno</c> would list the locks with that prefix, and
-/// <c>run --wiat 1m -- job</c> would run the wrong program.
+/// Validates the positional arguments. The parser treats an unknown option as a positional argument. Without this check, <c>list --jsno</c> would list
+/// the locks with the prefix <c>--jsno</c>, and <c>run --wiat 1m -- job</c> would run the wrong program.
 /// </summary>
 internal static class PositionalArguments
 {

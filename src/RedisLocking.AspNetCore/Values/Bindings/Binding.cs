@@ -20,7 +20,7 @@ internal sealed class Binding
     private readonly Func<RawValue, object?>? _parse;
     private readonly bool _isBuiltIn;
 
-    // True if the type defines both its own text and its own equality, so that a round trip through the text can be verified.
+    // True if the type has both custom formatting and an Equals override, so that a formatted value can be parsed and compared with the original.
     private readonly bool _hasCustomText;
 
     // The only field of a wrapper around a built-in type, such as record OrderId(int Value). Null for other types.
@@ -65,7 +65,7 @@ internal sealed class Binding
         return GetText(value, raw.IsJsonLiteral ? SentAs.JsonLiteral : SentAs.String) ?? raw.Text;
     }
 
-    /// <summary>Gets the canonical text of a bound value, or null if no text identifies it.</summary>
+    /// <summary>Gets the canonical text of a bound value, or null if the value has no text that identifies it uniquely.</summary>
     public string? GetBoundText(object value) => GetText(value, SentAs.Unknown);
 
     private static bool IsBuiltIn(Type type)

@@ -4,10 +4,10 @@ using Microsoft.Extensions.Primitives;
 
 namespace RedisLocking.AspNetCore.Values;
 
-/// <summary>Reads the value of a placeholder from the bound arguments.</summary>
+/// <summary>Reads the value of a lock template placeholder from the handler's arguments after model binding.</summary>
 /// <param name="input">The parameter or property that receives the value.</param>
-/// <param name="binding">Converts its values to text.</param>
-/// <param name="keys">Its keys in the form, the route, or the query string. Empty for a property of a JSON body.</param>
+/// <param name="binding">Converts the bound value to the text for the lock name.</param>
+/// <param name="keys">The keys of the input in the form, the route, or the query string. Empty for a property of a JSON body.</param>
 internal sealed class BoundInput(HandlerInput input, Binding binding, string[] keys)
 {
     private readonly object? _defaultValue = GetDefault(input.Type);

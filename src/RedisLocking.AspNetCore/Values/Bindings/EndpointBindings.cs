@@ -15,7 +15,11 @@ using MinimalJsonOptions = Microsoft.AspNetCore.Http.Json.JsonOptions;
 
 namespace RedisLocking.AspNetCore.Values;
 
-/// <summary>Determines where and how the handler of an endpoint receives the value of a placeholder.</summary>
+/// <summary>Determines where and how the handler of an endpoint receives the value of a lock template placeholder.</summary>
+/// <remarks>
+/// Locks are first acquired before model binding, so the value that the handler will receive is predicted from the raw request. Where possible, the
+/// prediction is checked against the bound value afterward. An input is a parameter or property that model binding populates.
+/// </remarks>
 internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider services)
 {
     private static readonly string[] MvcSources = ["form", "route", "query"];
@@ -63,11 +67,14 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
 
     private JsonSerializerOptions MinimalJson => GetOptions<MinimalJsonOptions>().SerializerOptions;
 
-    // A plain RequestDelegate, such as one that a framework maps in a locked group, doesn't declare its inputs. A handler without parameters does.
+    // The inputs of a plain RequestDelegate, such as one that a framework maps in a locked group, are unknown. In contrast, a handler method without
+    // parameters is known to have no inputs.
     private bool HasUnknownInputs => !IsMvc && _inputs.Length == 0 && endpoint.Metadata.GetMetadata<MethodInfo>()?.GetParameters() is not [];
 
     /// <summary>Determines whether the route or an input of the handler might contain the value of the placeholder.</summary>
-    /// <remarks>A placeholder with another explicit source, such as the query string, a header, or a claim, is valid even if only the lock reads it.</remarks>
+    /// <remarks>
+    /// A placeholder with an explicit source other than the form or the body, such as a header or a claim, is accepted even if the handler doesn't read it.
+    /// </remarks>
     public bool MayProvide(LockPlaceholder placeholder)
     {
         if (HasUnknownInputs)
@@ -97,8 +104,8 @@ internal sealed class EndpointBindings(Endpoint endpoint, IServiceProvider servi
         if (!IsFastEndpoint || found.Binding == Binding.NotInModel)
             return found;
 
-        // The predicted value is also part of stored idempotency keys, so it must not change. The FastEndpoints converters therefore apply only to
-        // the bound value.
+        // Predict the value with the minimal API options, and use the FastEndpoints converters only for the bound value. The predicted value is part of
+        // idempotency keys that are already stored, so its format must not change.
         var acceptedType = endpoint.Metadata.GetMetadata<IAcceptsMetadata>()?.RequestType ?? typeof(object);
         var acceptedBody = new HandlerInput(Name: "", acceptedType, Source: "body");
         var prediction = new JsonBindings(MinimalJson, isOtherSerializer: false).Find(acceptedBody, path).Binding;

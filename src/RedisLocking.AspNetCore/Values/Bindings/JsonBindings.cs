@@ -9,7 +9,7 @@ namespace RedisLocking.AspNetCore.Values;
 /// <param name="isOtherSerializer">Whether model binding uses another serializer, whose converters and property names aren't in these options.</param>
 internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSerializer)
 {
-    // Use a copy, because using the application's options would make them read-only.
+    // Copy the application's options, because a JsonSerializerOptions instance becomes read-only when it's first used.
     private readonly JsonSerializerOptions _json = new(options);
 
     /// <summary>Determines how the handler receives the value at a path such as <c>user.email</c>.</summary>
@@ -29,7 +29,8 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
     private static bool IsSerializerIndependent(Type type) =>
         type == typeof(Guid) || (!type.IsEnum && Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.Decimal);
 
-    // The lenient parser covers settings that aren't in the options, such as the number handling of a property.
+    // Parses a raw value with System.Text.Json, and falls back to the lenient text parser. The fallback covers settings that aren't in the options,
+    // such as the number handling of a property.
     private static object? Parse(RawValue sent, JsonTypeInfo contract, Func<RawValue, object?>? lenient)
     {
         try
@@ -113,6 +114,7 @@ internal sealed class JsonBindings(JsonSerializerOptions options, bool isOtherSe
         Func<RawValue, object?>? parse = isOtherSerializer ? lenient : sent => Parse(sent, contract, lenient);
         var binding = isPlainString ? Binding.Verbatim : Binding.Create(type, parse);
 
+        // If model binding uses another serializer, its result can be predicted only for plain strings, GUIDs, and numbers.
         var isPredictable = binding == Binding.Verbatim || !isOtherSerializer || IsSerializerIndependent(type);
         BoundInput[] bound = binding is null || input.Read is null ? [] : [new BoundInput(input, binding, keys: [])];
         return new HandlerValue(isPredictable ? binding : null, Locations: [], bound);
