@@ -74,10 +74,10 @@ internal sealed class Bench(ILockBackend firstBackend, ILockBackend secondBacken
     {
         var startedAt = clock.GetTimestamp();
         var times = new List<TimeSpan>();
-        for (var number = 0; number <= WarmUpCount || clock.GetElapsedTime(startedAt) < duration; number++)
+        for (var iteration = 0; iteration <= WarmUpCount || clock.GetElapsedTime(startedAt) < duration; iteration++)
         {
             var time = await measure().ConfigureAwait(false);
-            if (number >= WarmUpCount)
+            if (iteration >= WarmUpCount)
                 times.Add(time);
         }
         return times;

@@ -17,9 +17,9 @@ internal sealed class WaitingTrial(Sandbox sandbox, DoctorClient client)
         var name = sandbox.RegisterLock("waiting");
         var channel = await GetWaiterChannelAsync(name, cancellationToken);
         var rejection = await client.FindRejectionAsync(multiplexer => multiplexer.GetSubscriber().SubscribeAsync(channel, (_, _) => _notified.TrySetResult()));
-        var isListening = rejection is null;
+        var isSubscribed = rejection is null;
         await HandOffAsync(name, cancellationToken);
-        if (isListening)
+        if (isSubscribed)
             await _notified.Task.WaitAsync(sandbox.Timeout, sandbox.Clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         cancellationToken.ThrowIfCancellationRequested();
