@@ -13,7 +13,7 @@ internal sealed class ReleaseCommand
     {
         var command = new Command("release", "Releases a lease") { _handle };
         host.SetAction(command, (parsed, backend, report) => ReleaseAsync(HandleArgument.Read(parsed, _handle), backend, report));
-        return command.WithExamples("redislock release    # the lease of REDISLOCK_LEASE", "echo \"$handle\" | redislock release -");
+        return command.WithExamples("redislock release    # the handle in REDISLOCK_LEASE", "echo \"$handle\" | redislock release -");
     }
 
     private static async Task<int> ReleaseAsync(string handle, ILockBackend backend, Report report)

@@ -14,7 +14,7 @@ internal sealed class RenewCommand
     {
         var command = new Command("renew", "Renews a lease, which resets its TTL") { _handle };
         host.SetAction(command, (parsed, backend, report) => RenewAsync(HandleArgument.Read(parsed, _handle), backend, report));
-        return command.WithExamples("redislock renew    # the lease of REDISLOCK_LEASE");
+        return command.WithExamples("redislock renew    # the handle in REDISLOCK_LEASE");
     }
 
     private static async Task<int> RenewAsync(string handle, ILockBackend backend, Report report)

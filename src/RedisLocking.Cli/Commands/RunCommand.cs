@@ -32,7 +32,8 @@ internal sealed class RunCommand
         if (OperatingSystem.IsWindows())
             throw CommandOptions.CreateWindowsNotSupportedException(Name);
 
-        // By default, a job waits only until its next occurrence, when cron starts a new waiter. Waiters for a job that hangs would otherwise accumulate.
+        // By default, a cron job waits for the lock only until its next occurrence, when cron starts another redislock process. Otherwise, waiting
+        // processes would accumulate while the job hangs.
         var job = _cronOptions.Read(parsed, _commandOptions.GetCommandLine(parsed), clock.GetUtcNow());
         var request = _commandOptions.Read(parsed, _ => _lockOptions.Read(parsed, defaultWait: job?.Occurrence.UntilNext ?? TimeSpan.Zero));
         if (job is not null)

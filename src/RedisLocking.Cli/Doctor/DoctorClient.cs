@@ -7,7 +7,10 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>Sends raw Redis commands. It uses the library's connection, so it authenticates and finds the primary in the same way as the locks.</summary>
+/// <summary>
+/// Sends raw Redis commands for <c>redislock doctor</c>. It uses the library's connection code, so it authenticates and finds the primary in the same way
+/// as a lock provider.
+/// </summary>
 internal sealed class DoctorClient : IAsyncDisposable
 {
     // The time that Sentinel discovery and process startup can add to a connection attempt.
@@ -48,7 +51,8 @@ internal sealed class DoctorClient : IAsyncDisposable
     /// <exception cref="StoreFailure">No primary responds.</exception>
     public async Task<IConnectionMultiplexer> ConnectAsync()
     {
-        // The connection attempt can outlast the first ping. With Sentinel, it continues after opening has failed, so its end must be estimated.
+        // The first ping can time out while the client is still connecting, so retry until the connection attempt is over. With Sentinel, the attempt
+        // continues even after OpenAsync has failed, so the time at which it ends must be estimated.
         var endOfAttempt = _runner.Clock.Now + TimeSpan.FromMilliseconds(Options.ConnectTimeout) + AttemptMargin;
         var connection = _runner.Connection;
         while (true)

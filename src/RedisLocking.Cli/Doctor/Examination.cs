@@ -4,7 +4,10 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>Represents one run of <c>doctor</c>. It inspects the servers, tests the features in a sandbox, and always cleans up the sandbox.</summary>
+/// <summary>
+/// Represents one run of <c>redislock doctor</c>. It inspects the Redis servers, tests the library's features under temporary key prefixes (the sandbox),
+/// and always cleans up the sandbox afterward.
+/// </summary>
 internal sealed class Examination : IAsyncDisposable
 {
     private readonly Sandbox _sandbox;

@@ -4,9 +4,12 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Cli.Doctor;
 
 /// <summary>
-/// Represents the key prefix of one run, such as <c>locks:wake:doctor-1a2b3c4d</c>. It's nested under the channels of the user's prefix, so the documented
-/// ACL rules allow both its keys and its channels. The user's keys never start with it, and the user's listings don't match it.
+/// Represents the temporary prefix for the keys and pub/sub channels of one run of <c>redislock doctor</c>, such as <c>locks:wake:doctor-1a2b3c4d</c>.
 /// </summary>
+/// <remarks>
+/// The prefix starts like the names of the user's pub/sub channels (<c>locks:wake:</c> in the example), so the documented ACL rules allow both the keys
+/// and the channels of the run. None of the user's keys start with it, and its keys don't appear when the user lists locks or entries.
+/// </remarks>
 internal sealed class KeyArea
 {
     private const int MaxPrefixLength = 128;
@@ -36,7 +39,7 @@ internal sealed class KeyArea
     /// <summary>Gets the ACL rule that allows the channels of the user and of the run.</summary>
     public string ChannelRule { get; }
 
-    /// <summary>Creates the area under a prefix of the user.</summary>
+    /// <summary>Creates the temporary prefix of a run under the key prefix that the user has configured.</summary>
     /// <exception cref="CommandException">The prefix is invalid or too long.</exception>
     public static KeyArea ForLocks(string userPrefix, string runId) => new(userPrefix, "wake", runId, "--prefix");
 

@@ -6,12 +6,12 @@ using StackExchange.Redis;
 namespace RedisLocking.Cli.Doctor;
 
 /// <summary>
-/// Provides lock providers and a store under dedicated key prefixes. Checks get all names from the sandbox, so that their keys are known even if the server
-/// doesn't allow SCAN.
+/// Creates the lock providers and the versioned store that <c>redislock doctor</c> tests, under temporary key prefixes. Each check registers the names
+/// that it uses, so that the cleanup can find their keys even if the server doesn't allow SCAN.
 /// </summary>
 internal sealed class Sandbox : IAsyncDisposable
 {
-    /// <summary>The partition of the store. In Redis Cluster, the history requires one.</summary>
+    /// <summary>The partition of the versioned store. In Redis Cluster, the store's history feature requires a partition.</summary>
     public const string Partition = "doctor";
 
     // These must match the keys that the Lua scripts derive from the key of a fencing token counter and from the key of a revision counter.
@@ -69,7 +69,7 @@ internal sealed class Sandbox : IAsyncDisposable
         var options = _options.Clone();
         configure(options);
 
-        // Spreading a restart hold-off would write a key to every hash slot of the user's Redis Cluster.
+        // By default, a restart hold-off in one hash slot spreads to all others, which would write a key to every slot of the user's Redis Cluster.
         return Track(new RedisLockProvider(options, Clock) { SpreadsHoldOff = false });
     }
 
@@ -148,6 +148,6 @@ internal sealed class Sandbox : IAsyncDisposable
         return resource;
     }
 
-    // A primary has no slot outside Redis Cluster, where any tag will do.
+    // Returns a hash tag that places a key on the given primary. Outside Redis Cluster, a primary has no slot, so any tag works.
     private static string GetHashTag(Node primary) => primary.Slot is { } slot ? HashSlot.GetTag(slot) : "0";
 }

@@ -10,7 +10,7 @@ internal sealed class SandboxCleaner(DoctorClient client, Sandbox sandbox)
 
     private readonly SortedSet<string> _remaining = new(StringComparer.Ordinal);
 
-    /// <summary>Gets the remaining keys that the server didn't allow to be deleted.</summary>
+    /// <summary>Gets the keys that still exist because the server rejected their deletion.</summary>
     public IReadOnlyList<string> RemainingKeys => [.. _remaining];
 
     private string ManualCleanupAdvice =>

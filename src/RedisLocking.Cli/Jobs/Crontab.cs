@@ -13,13 +13,15 @@ internal sealed record Occurrence(DateTimeOffset Due, TimeSpan UntilNext)
     public override string ToString() => Due.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 }
 
-/// <summary>Finds the occurrence for which a scheduler has started redislock.</summary>
+/// <summary>Determines which occurrence of a cron schedule caused an external scheduler, such as cron or Kubernetes, to start redislock.</summary>
 internal sealed class Crontab
 {
-    /// <summary>How early a start can be. A scheduler on another machine, as in Kubernetes, has a different clock.</summary>
+    /// <summary>How long before an occurrence redislock can be started. A scheduler on another machine, as in Kubernetes, has a different clock.</summary>
     private static readonly TimeSpan MaxEarlyStart = TimeSpan.FromMinutes(5);
 
-    /// <summary>How late a start can be. It's enough to start a container, and less than the offset of a wrong time zone.</summary>
+    /// <summary>
+    /// How long after an occurrence redislock can be started. It's long enough for a container to start, but short enough to detect a wrong time zone.
+    /// </summary>
     private static readonly TimeSpan MaxLateStart = TimeSpan.FromMinutes(20);
 
     private readonly string _expression;
@@ -84,16 +86,18 @@ internal sealed class Crontab
         return [byDayOfMonth, byDayOfWeek];
     }
 
-    // Kubernetes treats */5 as restricted and cron doesn't. Follow Kubernetes, because its days then include the days of cron.
+    // Kubernetes treats a field such as */5 as restricted, but cron doesn't. Use the Kubernetes rule, because the resulting schedule also includes
+    // every day on which cron starts the job.
     private static bool IsRestricted(string field) => field is not ("*" or "?" or "*/1");
 
     /// <summary>
-    /// Finds the occurrence for a start in the hour that is repeated when daylight saving time ends. Kubernetes starts a job again in that hour,
-    /// which is a second start of the first occurrence.
+    /// Finds the occurrence if redislock was started in the hour that is repeated when daylight saving time ends. Kubernetes starts a job both times
+    /// that its local time occurs, so the second start is mapped to the same occurrence as the first.
     /// </summary>
     private DateTimeOffset? FindDueInRepeatedHour(DateTimeOffset now)
     {
-        // An early or late start can be just outside the repeated hour, so also try both ends of the time in which its occurrence can be due.
+        // If redislock was started early or late, the current time can be just outside the repeated hour. Therefore, also try the latest and the earliest
+        // time for which this start can have been scheduled.
         foreach (var offset in (ReadOnlySpan<TimeSpan>)[TimeSpan.Zero, MaxEarlyStart, -MaxLateStart])
         {
             if (_schedules[0].FindFirstInstance(now + offset) is not { } firstInstance)
@@ -111,7 +115,8 @@ internal sealed class Crontab
         DateTimeOffset? justPassed = now - latest < MaxLateStart ? latest : null;
         var next = GetNextAfter(now);
 
-        // A late start that is misread as an early one loses its occurrence, so only the last tenth of an interval counts as early.
+        // If a late start were treated as an early start of the next occurrence, the occurrence that just passed wouldn't run. A start is therefore
+        // considered early only in the last tenth of the interval between the two.
         var earlyWindow = justPassed is null ? MaxEarlyStart : Durations.Min(MaxEarlyStart, (next - justPassed.Value) / 10);
         var isEarly = next - now <= earlyWindow;
         return isEarly ? next : justPassed;

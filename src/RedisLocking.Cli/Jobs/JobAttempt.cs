@@ -5,7 +5,7 @@ using RedisLocking.Core.Locks.Jobs;
 
 namespace RedisLocking.Cli.Jobs;
 
-/// <summary>Represents an attempt that the store has recorded for an occurrence.</summary>
+/// <summary>Represents one attempt to run a scheduled occurrence of a job. The store has already recorded the start of the attempt.</summary>
 internal sealed class JobAttempt(IJobBackend jobs, AcquiredLease lease, Occurrence occurrence, int number, TimeProvider clock)
 {
     public void AddVariables(Dictionary<string, string> variables)

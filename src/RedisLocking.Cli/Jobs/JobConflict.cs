@@ -3,10 +3,11 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Cli.Jobs;
 
-/// <summary>Indicates that another command or schedule has used the key of a job, for this occurrence or a later one.</summary>
+/// <summary>Indicates that a different command or schedule has used the same <c>--key</c> as this job, for the current occurrence or a later one.</summary>
 /// <param name="Message">A description of the two jobs, and how to fix the conflict.</param>
 /// <param name="IsOtherJob">
-/// Whether both the command and the schedule differ. Only one of them differs while a changed crontab line is being rolled out.
+/// Whether both the command and the schedule differ, which indicates an unrelated job. If only one of them differs, a changed crontab line might not
+/// have reached all hosts yet.
 /// </param>
 internal sealed record JobConflict(string Message, bool IsOtherJob)
 {
@@ -16,6 +17,7 @@ internal sealed record JobConflict(string Message, bool IsOtherJob)
         if (status?.StartedBy is not { } other || status.LastStarted < job.Occurrence.Due)
             return null;
 
+        // The application name identifies the command, unless the user sets it with --application.
         var isOtherApplication = !other.IsSameApplication(job.Scheduler);
         var isOtherSchedule = HasDifferentSchedule(job.Scheduler, other);
         if (!isOtherApplication && !isOtherSchedule)

@@ -7,9 +7,9 @@ namespace RedisLocking.Cli.Leases;
 
 /// <summary>Renews a lease until the store reports that it's no longer valid, or has been unresponsive for so long that the command must stop.</summary>
 /// <remarks>
-/// All times are measured on this machine from before a request was sent, so the lease is valid at least as long in the store. A pending renewal is awaited
-/// until <see cref="LeaseTimes.TerminateAt"/>, and a failed one is retried. After the command has been signaled to stop, which can't be undone, the lease is no
-/// longer renewed.
+/// The TTL is measured on this machine, starting just before the request that set it was sent, so the lease doesn't expire earlier in the store than it
+/// does here. A pending renewal is awaited until <see cref="LeaseTimes.TerminateAt"/>, and a failed one is retried. After a loss is reported, the lease is
+/// no longer renewed, because the command is then signaled to stop, which can't be undone.
 /// </remarks>
 internal sealed class LeaseRenewal(ILockBackend backend, AcquiredLease lease, LeaseTimes times, TimeProvider clock)
 {

@@ -103,5 +103,5 @@ internal sealed class Bench(ILockBackend firstBackend, ILockBackend secondBacken
         return lease ?? throw CreateLostException();
     }
 
-    private static CommandException CreateLostException() => CommandException.Lost("the lock of the benchmark was lost.");
+    private static CommandException CreateLostException() => CommandException.Lost("the benchmark lost its lock.");
 }

@@ -59,7 +59,7 @@ internal sealed class ChildProcess
     /// <summary>Sends a signal to the process group. It has no effect if the group has exited, because its ID isn't reused that soon.</summary>
     public void Signal(int signal) => _ = Posix.SendSignal(-Id, signal);
 
-    // This uses a loop, because the first LINQ query over structs would be JIT-compiled while other processes wait for the lock.
+    // Avoid LINQ here. The first query over structs requires JIT compilation, which would run while the lock is held and delay the waiting processes.
     private static List<string> CreateEnvironment(IReadOnlyDictionary<string, string> variables)
     {
         var environment = new List<string>();

@@ -7,7 +7,7 @@ namespace RedisLocking.Cli.Processes;
 /// <summary>
 /// Reaps every child process, so that no zombies remain. If redislock is PID 1 in a container, it also inherits and reaps orphaned processes.
 /// </summary>
-/// <remarks>No other code in this process can wait for children. For example, .NET's <c>Process</c> would miss the exit of its child.</remarks>
+/// <remarks>Other code in this process must not wait for child processes. For example, .NET's <c>Process</c> would miss its child's exit.</remarks>
 [UnsupportedOSPlatform("windows")]
 internal static class ChildReaper
 {

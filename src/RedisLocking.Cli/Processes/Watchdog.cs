@@ -6,8 +6,9 @@ using System.Text;
 namespace RedisLocking.Cli.Processes;
 
 /// <summary>
-/// Kills the command if redislock is killed. A shell reads from a pipe that only redislock can write to. A final line on the pipe means that the command
-/// has exited. If the pipe closes without that line, redislock has died, and the shell kills the process group.
+/// Kills the user's command if redislock is killed. The watchdog is a separate shell process that reads from a pipe that only redislock can write to.
+/// When the command exits, redislock writes a final line to the pipe. If the pipe closes without that line, redislock has died, and the shell kills the
+/// command's process group.
 /// </summary>
 /// <remarks>
 /// A parent-death signal would reach only the command and not its children, exists only on Linux, and depends on the thread that started the command. One

@@ -33,7 +33,7 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock)
             }
             catch (LockLostException) when (lostCount + 1 < MaxLostLeases)
             {
-                // On an overloaded machine, a lease from a handoff can expire before it's used. Nothing has run under it, so it's safe to retry.
+                // On an overloaded machine, a lease that was acquired after a wait can expire before it's used. Nothing has run under it, so a retry is safe.
                 lostCount++;
             }
             catch (LockUnavailableException) when (!isFirst && HasTimeLeft())
@@ -95,7 +95,8 @@ internal sealed class RedisBackend(RedisLockOptions options, TimeProvider clock)
 
     private async Task<AcquiredLease?> AcquireOnceAsync(LockRequest request, TimeSpan wait, CancellationToken cancellationToken)
     {
-        // Without a wait, the TTL starts at about the time of the request. The attempt also loads the code that a later acquisition with a wait needs.
+        // Without a wait, the TTL starts at about the time that the request is sent, so the lease can be acquired as detached in a single step. This
+        // attempt also loads the code that a later attempt with a wait needs.
         var sentAt = clock.GetTimestamp();
         if (wait == TimeSpan.Zero && request.Kind != RequestKind.Leader)
         {

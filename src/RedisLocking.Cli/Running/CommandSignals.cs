@@ -4,8 +4,8 @@ using RedisLocking.Cli.Processes;
 namespace RedisLocking.Cli.Running;
 
 /// <summary>
-/// Handles the signals that redislock receives. If no command is running, a signal cancels the wait. Otherwise, it's forwarded to the command's process
-/// group. A second SIGINT kills the group, because the command has ignored the first one.
+/// Handles the signals that redislock receives. If no command is running, a terminating signal cancels the wait for the lock. While a command runs,
+/// signals are forwarded to its process group. A second SIGINT kills the group, because the command has ignored the first one.
 /// </summary>
 [UnsupportedOSPlatform("windows")]
 internal sealed class CommandSignals : IDisposable
@@ -16,8 +16,8 @@ internal sealed class CommandSignals : IDisposable
     private bool _wasInterrupted;
 
     /// <summary>
-    /// Gets a cancellation token for the first terminating signal. SIGHUP doesn't cancel it while a command runs, because many programs reload their
-    /// settings on it.
+    /// Gets a cancellation token that is canceled when the first terminating signal arrives. SIGHUP doesn't cancel it while a command runs, because many
+    /// programs treat SIGHUP as a request to reload their settings.
     /// </summary>
     public CancellationToken StopRequested => _stopRequested.Token;
 

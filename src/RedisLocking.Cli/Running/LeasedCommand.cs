@@ -9,13 +9,13 @@ using RedisLocking.Cli.Processes;
 namespace RedisLocking.Cli.Running;
 
 /// <summary>
-/// Runs a command and renews its lease. If the lease is lost, the command's process group receives TERM, and then KILL after a grace period that ends
-/// before the TTL.
+/// Runs the user's command as a child process while renewing its lease. If the lease is lost or about to expire, the command's process group receives
+/// SIGTERM, and then SIGKILL after a grace period. If renewals fail, the grace period is timed to end before the lease expires.
 /// </summary>
 [UnsupportedOSPlatform("windows")]
 internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, CommandSignals signals, Report report, TimeProvider clock) : IDisposable
 {
-    // The watchdog that was started in advance for the next command.
+    // The watchdog kills the command if redislock is killed. This one was started in advance for the next command.
     private Watchdog? _watchdog;
 
     /// <summary>Specifies the state of a lease at the time of its release.</summary>
@@ -41,7 +41,7 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
         {
             var acquiring = backend.AcquireAsync(request.Lock, signals.StopRequested);
 
-            // Start the watchdog while the request is in flight. After the acquisition, that time would delay the other waiters.
+            // Start the watchdog while the request is in flight. Starting it while the lock is held would delay the other waiters.
             _watchdog ??= Watchdog.Start();
             var lease = await acquiring.ConfigureAwait(false);
             if (lease is null)
@@ -91,6 +91,8 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
             exitCode = ExitCodes.FromSignal(signal);
 
         var state = await FinishAsync(lease, attempt, exitCode).ConfigureAwait(false);
+
+        // If the store didn't respond, the lease is known to have been valid only if the command exited within the TTL.
         var wasHeld = state == LeaseState.Valid || (state == LeaseState.Unknown && exitedWithinTtl);
         if (wasHeld)
             return new RunResult(exitCode);
@@ -110,7 +112,7 @@ internal sealed class LeasedCommand(ILockBackend backend, RunRequest request, Co
         }
         catch (LockUnavailableException unavailable)
         {
-            report.WriteNote($"{unavailable.Message} The lock is free after its TTL at the latest.");
+            report.WriteNote($"{unavailable.Message} If the release failed, the lease expires after its TTL.");
             return LeaseState.Unknown;
         }
     }

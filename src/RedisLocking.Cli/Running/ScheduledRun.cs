@@ -18,8 +18,8 @@ namespace RedisLocking.Cli.Running;
 internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, JobRequest job, Report report, TimeProvider clock) : IDisposable
 {
     /// <summary>
-    /// How long the first read is retried. All hosts start at the same time, so a short outage would otherwise lose the occurrence. A longer failure can
-    /// indicate a wrong address.
+    /// The maximum time for retrying the first read of the job record. All hosts start at the same time, so without retries, a short outage would make
+    /// all of them miss the occurrence. The time is limited because a longer failure can indicate a wrong address.
     /// </summary>
     private static readonly TimeSpan MaxInitialOutage = TimeSpan.FromMinutes(10);
 
@@ -41,7 +41,7 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
         var status = await TryReadInitialStatusAsync().ConfigureAwait(false);
         if (status is not null)
         {
-            // A late host must not wait for the run of a later occurrence.
+            // Check the record before waiting for the lock. Otherwise, a host that starts late could wait while a later occurrence holds the lock.
             if (status.GetFinalOutcome(Due) is { } finalOutcome)
                 return SkipOrThrow(finalOutcome, status);
             await WaitUntilDueAsync(status.Now).ConfigureAwait(false);
@@ -73,7 +73,7 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
         if (start.Rejection is { } rejection)
             return SkipOrThrow(rejection, previousStatus);
         if (JobConflict.Find(Name, job, previousStatus) is { } conflict)
-            Warn($"job '{Name}' takes over {job.Occurrence} from another job, which is then not tried again. {conflict.Message}");
+            Warn($"job '{Name}' takes over {job.Occurrence} from another job, which will not be retried. {conflict.Message}");
 
         var attempt = new JobAttempt(backend.Jobs, lease, job.Occurrence, start.Attempt, clock);
         var result = await leased.RunAsync(lease, attempt).ConfigureAwait(false);
@@ -95,7 +95,10 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
         }
     }
 
-    /// <summary>Reads the scheduler of the last attempt before a new attempt replaces it. It's needed only for a warning, so a failure returns null.</summary>
+    /// <summary>
+    /// Reads the job record before a new attempt updates it, to find out which command and schedule started the previous attempt. Returns null if the
+    /// read fails, because the result is used only to report another job that uses the same key.
+    /// </summary>
     private async Task<JobStatus?> TryReadLastAttemptAsync()
     {
         try
@@ -178,7 +181,7 @@ internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, Job
             JobOutcome.Superseded => ("superseded", "a later occurrence has started"),
             JobOutcome.Busy => ("busy", "another host is running it"),
 
-            // Report the failure here, because a host that crashed couldn't report it.
+            // No attempts are left. This host reports the failure, because the host that made the last attempt might have crashed without reporting it.
             _ => throw new CommandException(ExitCodes.AttemptsExhausted, "given-up", string.Create(
                 CultureInfo.InvariantCulture,
                 $"job '{Name}' has no attempts left for {job.Occurrence}: every attempt failed or was interrupted (--attempts {job.MaxAttempts}).")),

@@ -19,5 +19,6 @@ internal sealed record AcquireRequest(LockRequest Lock, TimeSpan Wait, long Firs
         Headers = { { ServicePaths.IdempotencyKey, _idempotencyKey } },
     };
 
+    /// <summary>Creates the message that withdraws this request, so that the service releases any lease that the request has acquired.</summary>
     public HttpRequestMessage ToWithdrawal() => new(HttpMethod.Delete, ServicePaths.Request) { Headers = { { ServicePaths.IdempotencyKey, _idempotencyKey } } };
 }

@@ -7,8 +7,9 @@ using RedisLocking.Cli.Output;
 namespace RedisLocking.Cli.Service;
 
 /// <summary>
-/// Verifies that the service receives the lock name in a path unchanged. A proxy that removes a path prefix can also merge slashes and resolve dot
-/// segments. The service restores the name from a header, but its released versions don't.
+/// Verifies that a lock name in a URL path reaches the lock service unchanged. A proxy that removes a path prefix can also merge slashes and resolve dot
+/// segments, which would make the request refer to a different lock. The name is therefore also sent in a header, but older versions of the service
+/// ignore that header.
 /// </summary>
 internal sealed partial class NameGuard(ServiceClient client)
 {
@@ -69,7 +70,8 @@ internal sealed partial class NameGuard(ServiceClient client)
         if (status != HttpStatusCode.NotFound || GetProbePath(name) is not { } probePath)
             return;
 
-        // The first two service versions have no jobs. The probe path reaches a route only through a proxy that would also change the name.
+        // Older versions of the service don't support jobs and return 404, so test the proxy with the probe path instead. That path matches a route only
+        // if a proxy normalizes it, in which case the proxy would also change the name.
         status = await client.SendAsync(name, new HttpRequestMessage(HttpMethod.Get, probePath), timeout, ReadStatusAsync, cancellationToken)
             .ConfigureAwait(false);
         if (status == HttpStatusCode.OK)

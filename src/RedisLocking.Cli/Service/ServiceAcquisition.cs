@@ -26,8 +26,8 @@ internal sealed class ServiceAcquisition(
     private static readonly TimeSpan DisconnectDetectionTime = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// An outage that is longer than a deployment. It fails the wait if no server has responded yet, because the address might be wrong, or if
-    /// <see cref="LockRequest.FailsOnLongOutage"/> is set.
+    /// The duration from which an outage is considered too long to be caused by a deployment. Such an outage fails the wait if
+    /// <see cref="LockRequest.FailsOnLongOutage"/> is set, or if no server has responded yet, because the address might then be wrong.
     /// </summary>
     private static readonly TimeSpan LongOutage = TimeSpan.FromMinutes(1);
 
@@ -115,22 +115,22 @@ internal sealed class ServiceAcquisition(
     }
 
     /// <summary>
-    /// Handles a request that the service still reports as in progress, although it has had time to detect the disconnect. Returns null if the request
-    /// should be sent again.
+    /// Handles a retry for which the service still reports the original request as in progress, although the service has had time to detect that the
+    /// original connection was closed. Returns null if the request should be sent again.
     /// </summary>
     private async Task<AcquireResult?> TryResolveStalledRequestAsync(AcquireRequest acquireRequest, TimeSpan inProgressFor, CancellationToken cancellationToken)
     {
         var hasWait = acquireRequest.Wait > TimeSpan.Zero;
         if (hasWait && RemainingWait > TimeSpan.Zero)
         {
-            // The idempotency record of a request outlives a killed service instance and a Redis restart. If the original request were still waiting, it
-            // would have acquired a free lock, so a new request can acquire one without causing a second lease.
+            // The original request might no longer be waiting, because its idempotency record outlives a killed service instance and a Redis restart.
+            // Try a new request without a wait. That can't cause a second lease: if the original were still waiting, it would have acquired a free lock.
             var immediateResult = await SendNewRequestAsync(wait: TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
             return immediateResult as AcquireResult.Acquired;
         }
 
         if (hasWait || inProgressFor >= timeout)
-            return new AcquireResult.Inconclusive(client.CreateUnavailableException(request.Name, "does not complete the request"));
+            return new AcquireResult.Inconclusive(client.CreateUnavailableException(request.Name, "did not complete the request"));
 
         return null;
     }
@@ -223,7 +223,9 @@ internal sealed class ServiceAcquisition(
         throw client.CreateResponseException(request.Name, response, problem);
     }
 
-    /// <summary>Records a failed request, and returns whether to retry it. The first retry after the outage has reached the timeout is reported.</summary>
+    /// <summary>
+    /// Records a failed request, and returns whether to retry it. If retries continue after the outage has reached the timeout, the user is notified once.
+    /// </summary>
     private bool OnRequestFailed(LockUnavailableException failure, TimeSpan outage)
     {
         _hasReachedServer |= !RetryPolicy.IsUnreachable(failure);

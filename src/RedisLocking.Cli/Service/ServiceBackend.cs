@@ -32,7 +32,7 @@ internal sealed class ServiceBackend(Uri address, string? apiKey, Action<string>
 
     public Task<bool> ReleaseAsync(string handle, CancellationToken cancellationToken)
     {
-        // With the idempotency key, a retry still reports that the lease was held.
+        // If the first request releases the lease but its response is lost, the idempotency key makes the retry report success instead of a lost lease.
         var key = Guid.NewGuid().ToString("N");
         return RetryPolicy.SendAsync(SendAsync, (_, outage) => outage < timeout, clock, cancellationToken);
 

@@ -6,14 +6,15 @@ using RedisLocking.Cli.Values;
 namespace RedisLocking.Cli.Service;
 
 /// <summary>
-/// Releases the lease that a canceled request might have acquired. The service keeps such a lease for a retry with the same key, so the lock would
-/// otherwise remain held for its entire TTL.
+/// Withdraws a canceled acquire request, which releases any lease that the request has acquired. The lock service retains such a lease in case the client
+/// retries with the same idempotency key, so the lock would otherwise remain held for its entire TTL.
 /// </summary>
 internal sealed class Withdrawal(ServiceClient client, TimeSpan timeout, TimeProvider clock)
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
-    // Limits a resend of the original request, which waits for the lock again if its record has just been removed.
+    // The timeout for resending the original request. If the service has just removed the request's idempotency record, the resent request waits for
+    // the lock again.
     private static readonly TimeSpan ResendTimeout = TimeSpan.FromSeconds(1);
 
     public async Task WithdrawAsync(AcquireRequest request)
@@ -44,10 +45,11 @@ internal sealed class Withdrawal(ServiceClient client, TimeSpan timeout, TimePro
         return await TryWithdrawByResendingAsync(request, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Finds and releases the lease by resending the request, because released versions of the service don't support withdrawals.</summary>
+    /// <summary>Finds and releases the lease by resending the request, because older versions of the service don't support withdrawals.</summary>
     private async Task<bool> TryWithdrawByResendingAsync(AcquireRequest request, CancellationToken cancellationToken)
     {
-        // Send the same key without a wait. The service rejects it if it has a record of the original request, and otherwise responds immediately.
+        // First, send the same idempotency key with a wait of zero, so that the service responds immediately. If the service has a record of the original
+        // request with a different body, it reports a mismatch, and the original request must be resent to get its lease.
         var probe = request with { Lock = request.Lock with { MinHold = TimeSpan.Zero }, Wait = TimeSpan.Zero };
         var outcome = await SendAsync(probe, timeout, cancellationToken).ConfigureAwait(false);
         if (outcome.ProblemCode == "idempotency-mismatch")

@@ -36,7 +36,8 @@ internal sealed record LockRow(string Lock, string Type, string Holder, string E
     public static string FormatHolder(HolderView holder) => FormatHolder(holder.Owner, holder.Machine, holder.ProcessId);
 
     /// <summary>
-    /// Formats a holder for a terminal, with a note if it has released the lock. Piped output omits the note, because programs compare that column.
+    /// Formats a holder for a terminal, with a note if the holder has released the lock but its minimum hold time hasn't elapsed. Piped output omits the
+    /// note, because programs compare that column.
     /// </summary>
     public static string FormatHolderForTerminal(HolderView holder) =>
         holder.Released ? $"{FormatHolder(holder)}: released, in its minimum hold" : FormatHolder(holder);

@@ -1,7 +1,7 @@
 namespace RedisLocking.Cli.Values;
 
 /// <summary>
-/// Represents the timeline of a lease that is held while a command runs. All times are measured from before the request that set the TTL was sent:
+/// Represents the timeline of a lease that is held while a command runs. The timeline starts just before the request that sets the TTL is sent:
 /// <code>
 /// 0 ──── renew at TTL/3 ──── send TERM ──── send KILL ── margin ── TTL: another caller can acquire the lock
 ///                                └──── grace ────┘

@@ -42,7 +42,8 @@ internal sealed class FailoverTrials(Sandbox sandbox)
             "Use ReplicaAcks only with a replica that is near its primary and keeps up with it.");
     }
 
-    // No provider with this option has used the prefix yet, so the server must behave as if it had lost the prefix's locks.
+    // With RestartHoldOff, a server that might have lost its locks rejects acquisitions for that duration. No provider with this option has used the
+    // sandbox's prefix yet, so the server must behave as if it had just lost its locks.
     public async Task RestartHoldOffAsync(CancellationToken cancellationToken)
     {
         var provider = sandbox.CreateProvider(options =>
@@ -58,7 +59,7 @@ internal sealed class FailoverTrials(Sandbox sandbox)
         }
         catch (LockUnavailableException rejection) when (rejection.Message.Contains(HoldOffPhrase, StringComparison.Ordinal))
         {
-            // Wait 10% longer, because the server measures the time with its clock.
+            // Wait 10% longer, because the server measures the hold-off with a different clock.
             await Task.Delay(HoldOff * 1.1, sandbox.Clock, cancellationToken);
         }
 

@@ -10,7 +10,7 @@ internal sealed class FeatureTester(Sandbox sandbox, DoctorClient client, IReadO
     private const string MutexId = "mutex";
     private const string ValuesId = "values";
 
-    private const string TimeoutAdvice = "Run this again with a longer --timeout.";
+    private const string TimeoutAdvice = "Run doctor again with a longer --timeout.";
 
     private readonly List<Check> _checks = [];
 
@@ -83,7 +83,7 @@ internal sealed class FeatureTester(Sandbox sandbox, DoctorClient client, IReadO
     {
         cancellationToken.ThrowIfCancellationRequested();
 
-        // Add a margin, because the hold-off test waits for a second regardless of the timeout.
+        // Add a margin, because the RestartHoldOff test waits for a second regardless of the timeout.
         var timeLimit = sandbox.CheckTimeout + TimeSpan.FromSeconds(2);
         using var timeout = new CancellationTokenSource(timeLimit, sandbox.Clock);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);

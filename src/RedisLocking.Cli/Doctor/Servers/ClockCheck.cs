@@ -5,9 +5,9 @@ namespace RedisLocking.Cli.Doctor;
 /// <summary>Compares the clocks of the servers with each other and with this machine's clock. Differences within the measurement error are ignored.</summary>
 internal static class ClockCheck
 {
-    private const string Advice = "Run NTP on all machines, set to slew and not to step.";
+    private const string Advice = "Run NTP on all machines, and configure it to slew the clock instead of stepping it.";
 
-    // NTP keeps clocks within tens of milliseconds. This value is the clock margin of a 10-second TTL.
+    // NTP keeps clocks within tens of milliseconds. This value equals the margin for clock drift (5%) of a lease with a 10-second TTL.
     private static readonly TimeSpan Tolerance = TimeSpan.FromMilliseconds(500);
 
     public static Verdict Check(IReadOnlyList<Node> nodes)

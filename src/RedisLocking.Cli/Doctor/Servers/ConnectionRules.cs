@@ -9,7 +9,9 @@ internal static class ConnectionRules
     public static bool AreMissing(string failureMessage) =>
         failureMessage.Contains(LoginFailure.HandshakeRejected, StringComparison.Ordinal) || failureMessage.Contains("NOPERM", StringComparison.Ordinal);
 
-    /// <summary>Returns the commands that add all of these rules, because the first error hides the other missing rules.</summary>
+    /// <summary>
+    /// Returns advice with the ACL commands that add all of these rules. An error reveals only the first missing rule, so others might be missing too.
+    /// </summary>
     public static string GetAdvice(DoctorClient client)
     {
         var onServers = $"On each server, run: ACL SETUSER {client.User} +@connection +info";

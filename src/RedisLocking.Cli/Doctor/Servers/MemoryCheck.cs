@@ -7,7 +7,8 @@ internal static class MemoryCheck
 {
     public const string Advice = "Raise maxmemory, or delete data that is no longer needed.";
 
-    // The Helm chart's alert becomes critical at this level. In the chart's embedded Redis, values can use up to 75%.
+    // The Helm chart's memory alert becomes critical at this percentage of maxmemory. Usage of up to 75% is normal, because the chart's embedded Redis
+    // allows stored values to use that much.
     private const int NearlyFullPercent = 90;
 
     public static Verdict Check(Node node)

@@ -14,7 +14,8 @@ internal sealed record TriedCommand(Permissions Feature, string Command, string?
 /// </summary>
 internal sealed class MissingRules(IReadOnlyList<TriedCommand> tried)
 {
-    // Only these commands prove that a pattern is fully allowed. The others succeed with only read or only write access to a key.
+    // Only the success of these commands proves that the user has full access to a key or channel pattern. The other commands also succeed with
+    // read-only or write-only access to a key.
     private static readonly string[] FullAccessCommands = ["eval", "evalsha", "zpopmin", "lpop", "subscribe", "publish"];
 
     private readonly List<TriedCommand> _rejected =
@@ -22,6 +23,7 @@ internal sealed class MissingRules(IReadOnlyList<TriedCommand> tried)
 
     public bool IsEmpty => _rejected.Count == 0;
 
+    /// <summary>Gets a value indicating whether any of the missing rules is required by every lock.</summary>
     public bool AreEssential => _rejected.Exists(result => result.Feature.IsEssential);
 
     /// <summary>Gets the rules that Redis reported as missing, grouped by purpose.</summary>
@@ -46,7 +48,8 @@ internal sealed class MissingRules(IReadOnlyList<TriedCommand> tried)
         if (isSubscribeRejected && !rules.Contains("+unsubscribe", StringComparer.Ordinal))
             rules.Add("+unsubscribe");
 
-        // Redis rejects an entire ACL SETUSER that adds a pattern to allkeys or allchannels, so patterns that it didn't report get separate commands.
+        // If the user already has allkeys or allchannels, Redis rejects an entire ACL SETUSER command that adds a key or channel pattern. Patterns that
+        // Redis didn't report as missing are therefore added by separate commands.
         var patternCommands = GetUnverifiedPatterns(rules)
             .GroupBy(pattern => pattern.StartsWith('~') ? "allkeys" : "allchannels", StringComparer.Ordinal)
             .Select(group => $"unless the user has {group.Key}, also: {FormatSetUser(group)}");

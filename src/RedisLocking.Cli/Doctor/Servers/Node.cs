@@ -5,7 +5,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>Represents the information that one server reports. Information that it doesn't provide is missing or null.</summary>
+/// <summary>Represents the information that one Redis server reports. A property is null or empty if the server doesn't provide its value.</summary>
 internal sealed record Node(EndPoint EndPoint, bool IsPrimary)
 {
     public string Address => EndPointFormatter.Format(EndPoint);
@@ -22,6 +22,7 @@ internal sealed record Node(EndPoint EndPoint, bool IsPrimary)
     /// <summary>Gets the measured round-trip times, shortest first. The list is empty if the server doesn't respond.</summary>
     public IReadOnlyList<TimeSpan> RoundTrips { get; init; } = [];
 
+    /// <summary>Gets the offset of the server's clock from this machine's clock, or null if it couldn't be measured.</summary>
     public ClockOffset? Clock { get; init; }
 
     public bool IsResponding => RoundTrips.Count > 0;

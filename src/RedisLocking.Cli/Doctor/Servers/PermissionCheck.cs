@@ -120,7 +120,7 @@ internal sealed class PermissionCheck(DoctorClient client, Sandbox sandbox, Topo
         if (error is null || !error.StartsWith("NOPERM", StringComparison.Ordinal))
             return null;
 
-        // Only the error for a denied command, as opposed to a key or a channel, reads "... has no permissions to run the 'get' command".
+        // The error for a denied command reads "... has no permissions to run the 'get' command". The errors for a denied key or channel lack "to run".
         return error.Contains(" to run ", StringComparison.Ordinal) ? $"+{command}" : patternRule;
     }
 }

@@ -1,6 +1,9 @@
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>Lists the commands that a feature needs, with arguments for testing them. A test compares them with docs/operations/redis.md.</summary>
+/// <summary>
+/// Lists the Redis commands that a feature needs, with sample arguments for checking whether the ACL allows them. A test verifies that the commands match
+/// docs/operations/redis.md.
+/// </summary>
 /// <param name="Purpose">The feature that doesn't work without the commands.</param>
 /// <param name="Commands">The comma-separated commands. KEY, CHANNEL and PATTERN are placeholders for names in the sandbox.</param>
 internal sealed record Permissions(string Purpose, string Commands)

@@ -25,14 +25,15 @@ internal static class ReplicationCheck
         if (primary.Replicas.Any(replica => replica.GetValueOrDefault("state", "online") != "online"))
         {
             return Verdict.Warning(
-                $"{replicas}, but not all of them are synchronized.", "Run this again later. If the warning persists, check the log of the replica.");
+                $"{replicas}, but not all of them are synchronized.", "Run doctor again later. If the warning persists, check the log of the replica.");
         }
 
         // A primary in Redis Cluster stops accepting writes automatically when it can't reach the other nodes.
         if (isCluster)
             return Verdict.Ok($"{replicas}. {AsyncReplicationNote}");
 
-        // INFO has this field only if min-replicas-to-write and min-replicas-max-lag are both in effect, so it's evidence even without CONFIG.
+        // INFO has this field only if min-replicas-to-write and min-replicas-max-lag are both in effect. It therefore shows that replicas are required
+        // even if CONFIG is unavailable.
         if (required > 0 || primary.Info.ContainsKey("min_slaves_good_slaves"))
             return Verdict.Ok($"{replicas}, and min-replicas-to-write is set. {AsyncReplicationNote}");
         return required is null

@@ -12,7 +12,8 @@ internal static class SentinelCheck
     /// <summary>The ACL rules that the user needs on a Sentinel. A test compares them with docs/operations/redis.md.</summary>
     public const string Rules = "allchannels +@connection +psubscribe +sentinel|master +sentinel|replicas";
 
-    // A 30-second lease survives an outage of 19 seconds, and the election and promotion also take a few seconds.
+    // The highest acceptable down-after-milliseconds. A lease with the default TTL of 30 seconds survives an outage of 19 seconds, and the Sentinels
+    // need a few of those seconds to elect a leader and promote a replica.
     private static readonly TimeSpan MaxDownAfter = TimeSpan.FromSeconds(15);
 
     public static async Task<Verdict> CheckAsync(DoctorClient client, Topology topology)
@@ -51,7 +52,7 @@ internal static class SentinelCheck
             return Verdict.Warning(
                 $"The Sentinel gets no response from {string.Join(", ", unreachable)}, but this machine does. "
                 + "A failover can fail, or promote a replica that lacks recent acquisitions.",
-                "Check the network and the login of the Sentinel. In Kubernetes, a pod reaches its own Service only if hairpin traffic is on.");
+                "Check the Sentinel's network access and credentials. In Kubernetes, a pod can reach its own Service only if hairpin traffic is enabled.");
         }
 
         if (downAfter > MaxDownAfter)

@@ -74,7 +74,8 @@ internal sealed record Topology(string Setup, IReadOnlyList<Node> Nodes)
         if (string.IsNullOrEmpty(client.Options.ServiceName))
             return new(client.HasSlots ? Sharded : Single, Sort(nodes));
 
-        // The replica addresses that a primary lists are examined only with Sentinel, where clients use them. In a managed service, they can be private.
+        // Connect to the replicas that the primary lists only if Sentinel is used, because clients then use those addresses too. In a managed service,
+        // the listed addresses can be private.
         var replicas = nodes
             .SelectMany(node => node.Replicas)
             .Select(Node.ParseEndPoint)

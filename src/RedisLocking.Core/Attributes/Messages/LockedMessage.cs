@@ -7,8 +7,13 @@ using RedisLocking.Core.Attributes.Transactions;
 
 namespace RedisLocking.Core.Attributes.Messages;
 
-/// <summary>Contains the lock settings of a message type. They're read once, and validated as far as possible without a message instance.</summary>
-/// <remarks>A wrapper is a message that sets <see cref="LockedAttribute.Inner"/>. It uses the locks of the inner message in that property.</remarks>
+/// <summary>
+/// Contains the lock settings of a message type, such as a MediatR request. They're read once, and validated as far as possible without a message instance.
+/// </summary>
+/// <remarks>
+/// A wrapper is a message that contains another message, in the property that <see cref="LockedAttribute.Inner"/> specifies. It uses the locks of that
+/// inner message.
+/// </remarks>
 [RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
 internal sealed record LockedMessage
 {
@@ -159,13 +164,13 @@ internal sealed record LockedMessage
         if (computesName && hasTemplates)
         {
             throw new LockedMessageException(
-                type, $"it has two names, in the templates of [Locked] and in its {nameof(ILockedMessage.LockName)}; remove one of them");
+                type, $"its lock name is specified both in [Locked] and by its {nameof(ILockedMessage.LockName)} property; remove one of them");
         }
 
         if (!computesName && !hasTemplates)
-            throw new LockedMessageException(type, "[Locked] has no template, as in [Locked(\"order:{Id}\")]");
+            throw new LockedMessageException(type, "[Locked] has no template; add one, as in [Locked(\"order:{Id}\")]");
         if (attribute.Methods is not null)
-            throw new LockedMessageException(type, $"{nameof(LockedAttribute.Methods)} of [Locked] are HTTP methods, which only an endpoint has; remove them");
+            throw new LockedMessageException(type, $"{nameof(LockedAttribute.Methods)} applies only to HTTP endpoints; remove it from [Locked]");
     }
 
     private static LockedMessage Create(Type type, LockedAttribute attribute, LockPolicies policies)

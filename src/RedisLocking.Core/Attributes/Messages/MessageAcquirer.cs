@@ -7,7 +7,10 @@ using RedisLocking.Core.Locks.MultiLocks;
 
 namespace RedisLocking.Core.Attributes.Messages;
 
-/// <summary>Obtains the leases of a message from its async flow, from the enclosing transaction, or from the provider.</summary>
+/// <summary>
+/// Obtains the leases that a message, such as a MediatR request, needs before its handler runs. Each lease is shared with an outer caller in the same async
+/// flow, borrowed from a transaction that has deferred its release, or newly acquired from the lock provider.
+/// </summary>
 [RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
 internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider provider, ILogger? logger)
 {
@@ -30,7 +33,7 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
         if (deferredLeases is null && Policy.CanGuard())
             deferredLeases = applicationTransactions?.DeferredLeases;
 
-        // A lender has the leases of previous requests in the same transaction, which this message can borrow.
+        // A lender is a set of leases that previous messages acquired and that remain held until their transaction ends. This message can borrow them.
         var scopeLenders = applicationTransactions?.Lenders ?? [];
         DeferredLeaseSet[] lenders = transaction is null ? scopeLenders : [transaction.DeferredLeases, .. scopeLenders];
         var sharedLeases = ShareHeldLeasesOrThrow(names);
@@ -58,7 +61,8 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
         return attempt;
     }
 
-    // Before version 0.4, two spellings of a value produced two different locks, so an application could nest them without ShareHeld.
+    // Versions before 0.4 mapped two spellings of the same value to different locks, so existing applications can nest such requests without ShareHeld.
+    // Both spellings now map to one lock, so the lease is shared to keep those applications working.
     private static bool WasDifferentLegacyLock(LockName name, RequestNames names) =>
         names.DiffersFromLegacyName(name) || RunningRequest.InCurrentFlow().Any(request => request.Names?.DiffersFromLegacyName(name) is true);
 
@@ -86,7 +90,7 @@ internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider prov
                 if (!WasDifferentLegacyLock(name, names))
                 {
                     throw new LockHeldByFlowException(
-                        name, $"With {nameof(LockedAttribute.ShareHeld)} = true in its [Locked], request {settings.Type.FullName} runs under that lease.");
+                        name, $"To run request {settings.Type.FullName} under that lease, set {nameof(LockedAttribute.ShareHeld)} = true in its [Locked].");
                 }
             }
 
