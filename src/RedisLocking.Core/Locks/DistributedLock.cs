@@ -20,7 +20,7 @@ internal abstract class DistributedLock : IDistributedLock
     /// <summary>Gets the names of the individual locks, in acquisition order.</summary>
     public virtual IEnumerable<LockName> Names => [Name];
 
-    /// <summary>Gets the rules of the lock's provider.</summary>
+    /// <summary>Gets the provider's rules for recursion, lock order and deadlock detection.</summary>
     public abstract FlowRules Rules { get; }
 
     /// <summary>
@@ -59,7 +59,7 @@ internal abstract class DistributedLock : IDistributedLock
     /// <summary>Determines whether the lease is for this lock, or for one of its parts.</summary>
     public virtual bool IsLockOf(LockLease lease) => lease.Name == Name && lease.Rules == Rules;
 
-    /// <summary>Determines whether a caller that has time left continues to wait after the specified failure of a single call.</summary>
+    /// <summary>Determines whether a caller whose wait hasn't timed out continues to wait after a call to the store fails with this exception.</summary>
     public virtual bool ContinuesWaitingAfter(LockUnavailableException failure) => false;
 
     /// <summary>Checks that the current async flow does not hold this lock already.</summary>
@@ -78,8 +78,8 @@ internal abstract class DistributedLock : IDistributedLock
     }
 
     /// <summary>
-    /// Returns a shared lease for this individual lock if sharing is enabled and the current async flow runs under the lock; otherwise,
-    /// null.
+    /// Returns a lease that shares an enclosing scope's lease on this lock, such as the lease of <c>RunAsync</c> or <c>[Locked]</c>. Returns null if sharing is
+    /// disabled or no enclosing scope holds the lock.
     /// </summary>
     /// <inheritdoc cref="SharedLease.Create" path="/exception"/>
     public ILockLease? FindShared()
@@ -91,7 +91,8 @@ internal abstract class DistributedLock : IDistributedLock
     }
 
     /// <summary>
-    /// Returns an array with the shared lease of each lock, or null for a lock that isn't shared. If no lock is shared, the result is null.
+    /// Returns an array with one element for each individual lock: its shared lease, or null if it has none. If no lock has a shared lease, the
+    /// method returns null instead of an array.
     /// </summary>
     protected virtual ILockLease?[]? FindSharedParts() => FindShared() is { } shared ? [shared] : null;
 

@@ -186,8 +186,8 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
     }
 
     /// <summary>
-    /// Releases the lock of a lost or closed lease on behalf of its session. The holder might still be working while another caller
-    /// acquires the lock, so its own <see cref="ReleaseAsync"/> then returns false. If the holder has already released, waits for that release.
+    /// Releases the lock of a lost or closed lease on behalf of its session. The holder might still be working when another caller acquires the
+    /// lock, so a later call to <see cref="ReleaseAsync"/> returns false. If the holder has already started a release, this method waits for it instead.
     /// </summary>
     /// <exception cref="LockUnavailableException">The store didn't confirm the release.</exception>
     public async Task RevokeAsync()
@@ -221,8 +221,8 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
         var wasHeld = IsHeld;
         var release = ReleaseAsync().AsTask();
 
-        // A blocked thread waits for its release. Otherwise, its next call would depend on the thread pool, which completes background
-        // releases.
+        // If a synchronous caller is blocked on this call, don't release in the background. Background releases complete on the thread pool, so the
+        // caller's next call would depend on a pool thread being available.
         var canContinueInBackground = wasHeld && BlockedThread.Current is null;
         if (canContinueInBackground)
         {
@@ -293,7 +293,7 @@ internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
 
     /// <summary>
     /// Marks the lease as replaced by a lease with the specified mode, or returns false if it's no longer held. This method calls no other
-    /// code, so it can run under a gate. Afterward, call <see cref="CompleteReplacement"/> outside the gate.
+    /// code, so it's safe to call inside a <c>lock</c> statement. Afterward, call <see cref="CompleteReplacement"/> outside that statement.
     /// </summary>
     public bool TryMarkReplaced(LockMode mode) => TryLeaveHeldState(mode == LockMode.Write ? StateUpgraded : StateDowngraded);
 

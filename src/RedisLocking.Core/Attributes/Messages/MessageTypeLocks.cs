@@ -34,7 +34,10 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
         return typeSettings is null ? null : new MessageTypeLocks(typeSettings, locks, policies, logger, root);
     }
 
-    /// <summary>Creates the object that runs one message. A wrapper uses the locks of its inner message.</summary>
+    /// <summary>
+    /// Creates the object that runs one message. A wrapper, which is a message whose <c>[Locked]</c> attribute sets <c>Inner</c>, uses the locks of the
+    /// message that it contains.
+    /// </summary>
     public RunningMessage CreateRunningMessage(object message, IServiceProvider? scope, CancellationToken cancellationToken)
     {
         if (settings.Inner is null)
@@ -71,7 +74,9 @@ internal sealed class MessageTypeLocks(LockedMessage settings, ILockProvider pro
         }
     }
 
-    /// <summary>Validates the fencing setup on first use. The startup check covers only MediatR requests, and runs only in a host.</summary>
+    /// <summary>
+    /// Validates the fencing setup on first use. This is necessary because the startup check covers only MediatR requests, and runs only in a host.
+    /// </summary>
     public void ValidateFencingSetupOnce(IServiceProvider scope)
     {
         if (!_isSetupValidated)

@@ -10,7 +10,8 @@ internal static class MessageTypes
         type.IsDefined(typeof(LockedAttribute), inherit: true) || type.IsAssignableTo(typeof(ILockedMessage)) || type.IsFenced();
 
     /// <summary>
-    /// Determines whether a lock name might need a value from the HTTP request. That's always true for a wrapper, whose inner message is unknown.
+    /// Determines whether a lock name might need a value from the HTTP request. The result is always true for a type that wraps another message
+    /// (<c>Inner</c> is set), because the templates of that message aren't known until it's sent.
     /// </summary>
     public static bool MayNeedHttpRequest(this Type type)
     {

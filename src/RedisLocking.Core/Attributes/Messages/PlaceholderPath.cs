@@ -46,11 +46,14 @@ internal sealed class PlaceholderPath
             throw new LockedMessageException(
                 message,
                 $"{placeholder} is a {type.Name}, which is not a single value; "
-                + $"name a part of it: {{{placeholder.Path}.…}}, where it has {DescribeProperties(type)}");
+                + $"specify one of its properties, as in {{{placeholder.Path}.…}}. {type.Name} has {DescribeProperties(type)}");
         }
     }
 
-    /// <summary>Gets a readable public property of <paramref name="type"/>. The message type and the referrer are used only in the error message.</summary>
+    /// <summary>
+    /// Gets a readable public property of <paramref name="type"/>. <paramref name="message"/> and <paramref name="referencedBy"/> are used only in the
+    /// error message.
+    /// </summary>
     /// <exception cref="LockedMessageException">The type has no such property.</exception>
     public static PropertyInfo GetProperty(Type message, Type type, string name, string referencedBy) =>
         GetReadableProperties(type).FirstOrDefault(property => property.Name == name)
@@ -67,7 +70,8 @@ internal sealed class PlaceholderPath
                 return default;
         }
 
-        // Versions before 0.4 use the plain text. For some types, such as decimal, equal values can differ in that text, so a canonical form is used.
+        // Versions before 0.4 put the result of ToString in the lock name. For some types, equal values can produce different results, such as the
+        // decimals 1.0 and 1.00, so the current lock name uses a canonical form.
         var legacyText = _isFormattable ? ((IFormattable)value).ToString(_format, CultureInfo.InvariantCulture) : value.ToString();
         var canonicalText = _hasCanonicalForm ? ValueText.Format(value) : legacyText;
         return new PlaceholderValue(canonicalText, legacyText);
@@ -81,7 +85,7 @@ internal sealed class PlaceholderPath
         if (property is not null && PlaceholderSources.Find(source) is null)
             return $"{placeholder} has a route constraint or a format, which placeholders don't support. Write {{{property.Name}}}";
 
-        return $"{placeholder} has the source '{source}'; the values of a request are its properties, which have no source. "
+        return $"{placeholder} has the source '{source}'; a placeholder that reads a property of the request must not have a source. "
             + $"Write {{{placeholder.Path}}}. Only {PlaceholderSources.FormatMessageSourceNames()} are read from the HTTP request";
     }
 

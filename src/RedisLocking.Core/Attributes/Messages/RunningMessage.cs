@@ -58,8 +58,8 @@ internal sealed class RunningMessage : RunningRequest
         RunAsync(() => AcquireAndRunAsync(work, onConflict));
 
     /// <summary>
-    /// Acquires the locks and enumerates the items of a stream handler. The stream holds its turn in the enclosing transaction only while it acquires
-    /// the locks, because its consumer might send other requests between two items.
+    /// Acquires the locks and enumerates the items of a stream handler. Requests in a fenced transaction take turns, which means that they run one at a
+    /// time. A stream ends its turn as soon as it has acquired its locks, because its consumer might send other requests between two items.
     /// </summary>
     public IAsyncEnumerable<TItem> HandleAsync<TItem>(Func<IAsyncEnumerable<TItem>> work) => StreamAsync(EnumerateItemsAsync(work), _callerToken);
 
@@ -172,7 +172,7 @@ internal sealed class RunningMessage : RunningRequest
             var isCanceled = HandlerCancellationToken.IsCancellationRequested && !HttpCaller.HasClientDisconnected(Scope!);
             await run.CommitAsync(response: null, isCanceled ? HandlerCancellationToken : CancellationToken.None).ConfigureAwait(false);
 
-            // Let the enclosing requests detect that this commit doesn't contain their stored response.
+            // This commit doesn't include the stored response of an enclosing idempotent request. Record it, so that such a request can detect that.
             foreach (var request in InCurrentFlow())
                 request.CommittedMessage ??= _message!.GetType();
             return result;
@@ -231,7 +231,7 @@ internal sealed class RunningMessage : RunningRequest
     private LockLostException CreateLostException(OperationCanceledException? cancellation)
     {
         var lockName = Lease!.Name;
-        var consequence = cancellation is null ? "" : ", and the handler stopped";
-        return new LockLostException(lockName, $"The lease of lock '{lockName}' was lost while its request was handled{consequence}.", cancellation);
+        var consequence = cancellation is null ? "" : ", so the handler was canceled";
+        return new LockLostException(lockName, $"The lease on lock '{lockName}' was lost while the request was being handled{consequence}.", cancellation);
     }
 }

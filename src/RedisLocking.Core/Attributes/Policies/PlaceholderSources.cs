@@ -27,7 +27,9 @@ internal static class PlaceholderSources
     /// <summary>Returns the source with the specified name, or null if the name is null or unknown.</summary>
     public static PlaceholderSource? Find(string? name) => FindDefinition(name)?.Source;
 
-    /// <summary>Determines whether a message can read the source from the HTTP request that sends it. Model binding doesn't affect such a source.</summary>
+    /// <summary>
+    /// Determines whether a message can read the source from the HTTP request during which it's sent. Model binding doesn't affect these sources.
+    /// </summary>
     public static bool IsAvailableToMessages(string? name) => FindDefinition(name) is { IsAvailableToMessages: true };
 
     private static Definition? FindDefinition(string? name) =>

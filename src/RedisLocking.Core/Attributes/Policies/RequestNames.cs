@@ -5,12 +5,12 @@ namespace RedisLocking.Core.Attributes.Policies;
 
 /// <summary>Contains the names of the locks that one request acquires.</summary>
 /// <remarks>
-/// Versions before 0.4 use the raw spelling of a value in the lock name. If that legacy name differs, the request acquires it too, so that old and
-/// new processes exclude each other.
+/// A current name contains the canonical text of each placeholder value. Versions before 0.4 use the value exactly as it was sent, which produces
+/// the legacy name. If the two names differ, the request acquires both, so that old and new processes exclude each other.
 /// </remarks>
 internal sealed class RequestNames(ValueRules rules)
 {
-    // Half of what AllOf accepts, which leaves room for the names of other templates.
+    // The maximum number of names after list values are expanded. It's half of what AllOf accepts, which leaves room for the names of other templates.
     private const int MaxNamesWithLists = ILockProvider.MaxLocks / 2;
 
     // The first _currentNameCount elements are the current names, and the rest are legacy names.
@@ -144,7 +144,8 @@ internal sealed class RequestNames(ValueRules rules)
         }
     }
 
-    // One valid spelling is sufficient. For example, a GUID can be sent in braces, and the text of a custom type can contain braces.
+    // Adds the current name and the legacy name. If the two strings represent the same value, only one of them has to be valid in a lock name. For
+    // example, braces are invalid, but a GUID can be sent in braces, and the canonical text of a custom type can contain them.
     private void AddCanonicalAndLegacy(LockTemplate template, PlaceholderValue[] values, string?[] texts)
     {
         var legacyTexts = Array.ConvertAll(values, static value => value.LegacyText);
@@ -169,7 +170,9 @@ internal sealed class RequestNames(ValueRules rules)
 /// <summary>Represents the value of a placeholder. Both strings are null if the request has no value.</summary>
 /// <param name="Text">The canonical text, as <see cref="ValueText"/> formats it.</param>
 /// <param name="LegacyText">The text that versions before 0.4 use.</param>
-/// <param name="MayBeDifferentValues">Whether the two strings might be different values. The legacy text then can't replace an invalid canonical text.</param>
+/// <param name="MayBeDifferentValues">
+/// Whether the two strings might represent different values. If so, the legacy text can't be used in place of an invalid canonical text.
+/// </param>
 internal readonly record struct PlaceholderValue(string? Text, string? LegacyText, bool MayBeDifferentValues = false)
 {
     /// <summary>Gets the canonical text of each element if the value is a list of two or more, or null. <see cref="Text"/> is the first element.</summary>

@@ -1,8 +1,10 @@
 namespace RedisLocking.Core.Attributes.Policies;
 
-/// <summary>Specifies how a request handles a missing or unusual placeholder value.</summary>
-/// <param name="WhenMissing">The setting of the policy.</param>
-/// <param name="AcceptsAnyValue">See <see cref="LockPolicies.AcceptAnyValue"/>.</param>
+/// <summary>Specifies how a request handles a placeholder value that is missing or isn't valid in a lock name.</summary>
+/// <param name="WhenMissing">Whether a request with a missing value is rejected or runs without that lock.</param>
+/// <param name="AcceptsAnyValue">
+/// Whether a value is accepted regardless of its characters and length. See <see cref="LockPolicies.AcceptAnyValue"/>.
+/// </param>
 internal readonly record struct ValueRules(WhenValueIsMissing WhenMissing, bool AcceptsAnyValue = false)
 {
     /// <summary>Gets a value indicating whether a request without a valid lock name is left to the application's model binding and validation.</summary>

@@ -4,10 +4,13 @@ using RedisLocking.Core.Attributes.SetUp;
 namespace RedisLocking.Core.Attributes.Providers;
 
 /// <summary>
-/// Registers the checks that report attributes that nothing enforces. The provider registration calls this class, because it's the one call that an
-/// application can't omit.
+/// Registers the startup checks that report lock attributes that aren't enforced. This class is called when a lock provider is registered, because
+/// every application must register one.
 /// </summary>
-/// <remarks>A provider doesn't reference any framework or adapter, so they're loaded by name. The trimmer recognizes these constant names.</remarks>
+/// <remarks>
+/// A provider package doesn't reference the frameworks or their adapters (<c>RedisLocking.AspNetCore</c> and <c>RedisLocking.MediatR</c>), so their
+/// types are loaded by name. The names are constants, so that the trimmer recognizes them.
+/// </remarks>
 internal static class AttributeGuards
 {
     /// <summary>Registers the check for each framework that the application uses: ASP.NET Core, MediatR, or both.</summary>
@@ -19,7 +22,10 @@ internal static class AttributeGuards
             GuardRequests(services);
     }
 
-    /// <summary>Prepares the adapters for an <c>IHostBuilder</c>, which calls <see cref="AddAdapters"/> only while it builds the host.</summary>
+    /// <summary>
+    /// Subscribes to the host's build event in advance. An <c>IHostBuilder</c> requires this, because it calls <see cref="AddAdapters"/> only after it has
+    /// raised that event.
+    /// </summary>
     public static void PrepareAdapters() => HostBuildHook.Subscribe();
 
     /// <summary>Enables the attributes in each installed adapter, with the defaults of <c>AddRedisLocks</c>.</summary>

@@ -8,7 +8,10 @@ namespace RedisLocking.Core.Attributes.Providers;
 /// <summary>Finds <c>[Locked]</c> on the classes and methods of registered services. It has no effect there, because their calls aren't intercepted.</summary>
 internal static class LockedServices
 {
-    /// <summary>Finds the service classes and methods that have the attribute, except those whose templates an endpoint also has.</summary>
+    /// <summary>
+    /// Finds the service classes and methods that have the attribute. A member is excluded if an endpoint has a <c>[Locked]</c> attribute with the same
+    /// templates, because the member is then assumed to be that endpoint's handler.
+    /// </summary>
     /// <param name="registrations">The services of the application.</param>
     /// <param name="endpointMetadata">The metadata of all endpoints, because a service method can be an endpoint handler.</param>
     public static IEnumerable<AttributeWithoutReader> Find(IServiceCollection registrations, IEnumerable<(object Endpoint, object Item)> endpointMetadata) =>

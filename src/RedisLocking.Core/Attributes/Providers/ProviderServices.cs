@@ -10,7 +10,7 @@ namespace RedisLocking.Core.Attributes.Providers;
 /// <summary>Registers the services that accompany every non-keyed <see cref="ILockProvider"/>.</summary>
 internal static class ProviderServices
 {
-    // Forwards to the store factory of the last provider that was added. The identity of this delegate marks the registration as a provider's.
+    // Forwards to the store factory of the last provider that was added. IsProviderStore recognizes a provider's registration by this delegate instance.
     private static readonly Func<IServiceProvider, IAnswerStore> ProviderStoreFactory = static services =>
     {
         var storeFactory = services.GetRequiredService<Func<IServiceProvider, IAnswerStore>>();

@@ -6,8 +6,8 @@ using RedisLocking.Core.Attributes.SetUp;
 namespace RedisLocking.Core.Attributes.Providers;
 
 /// <summary>
-/// Fails startup if <c>[Locked]</c> is used where no installed package enforces it. Such an application compiles, because the attribute is available
-/// through every package.
+/// Fails startup if <c>[Locked]</c> is used where no installed package enforces it. The compiler accepts such code, because the attribute is
+/// available even if the package that enforces it isn't installed.
 /// </summary>
 /// <param name="services">The application's services.</param>
 /// <param name="beforeStart">The attributes to report before any hosted service starts. The sequence is evaluated at that point.</param>

@@ -3,20 +3,23 @@ using System.Reflection;
 namespace RedisLocking.Core.Attributes.SetUp;
 
 /// <summary>
-/// Finds application code that reads the lock attributes. Such code can predate <see cref="ReadsLockAttributesAttribute"/>, so it's also detected
-/// without that declaration. This class is used only after an attribute without a built-in reader is found.
+/// Finds application code that reads the lock attributes in order to enforce them itself. Such code might not be declared with
+/// <see cref="ReadsLockAttributesAttribute"/>, so this class also inspects assembly metadata. It's used only after an attribute is found that
+/// RedisLocking doesn't enforce.
 /// </summary>
 internal static class ApplicationReaders
 {
     /// <summary>Determines whether an assembly declares with <see cref="ReadsLockAttributesAttribute"/> that it reads the attributes.</summary>
-    /// <remarks>Assemblies that don't reference the declaration are skipped, because loading their attributes might fail.</remarks>
+    /// <remarks>Assemblies that don't reference that attribute type are skipped, because loading their attributes might fail.</remarks>
     public static bool AreDeclared(AttributePlaces place) =>
         GetApplicationAssemblies()
             .Where(assembly => AssemblyUses.Get(assembly)?.References(nameof(ReadsLockAttributesAttribute)) ?? true)
             .SelectMany(assembly => assembly.GetCustomAttributes<ReadsLockAttributesAttribute>())
             .Any(declaration => declaration.Places.HasFlag(place));
 
-    /// <summary>Returns the name of an assembly that appears to read the attribute, or null if there's none.</summary>
+    /// <summary>
+    /// Returns the name of an assembly whose metadata suggests that it reads the attribute (see <see cref="AssemblyUses.Reads"/>), or null if there's none.
+    /// </summary>
     public static string? FindAssemblyName(AttributePlaces place, string attribute)
     {
         var reader = GetApplicationAssemblies().FirstOrDefault(assembly => AssemblyUses.Get(assembly) is { } uses && Reads(uses, place, attribute));

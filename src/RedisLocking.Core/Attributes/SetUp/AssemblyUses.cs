@@ -5,7 +5,10 @@ using System.Runtime.CompilerServices;
 
 namespace RedisLocking.Core.Attributes.SetUp;
 
-/// <summary>Inspects the metadata of an assembly to determine how it uses the types in the <c>RedisLocking</c> namespace and database drivers.</summary>
+/// <summary>
+/// Describes how an assembly uses the types in the <c>RedisLocking</c> namespace, and which database driver APIs it references. The information is
+/// read from the assembly's metadata.
+/// </summary>
 internal sealed class AssemblyUses
 {
     private static readonly ConditionalWeakTable<Assembly, AssemblyUses?> Cache = [];
@@ -49,7 +52,7 @@ internal sealed class AssemblyUses
         return [.. readTypes.Where(_referencedTypes.ContainsKey).Select(type => _referencedTypes[type])];
     }
 
-    // An application also references a data source type just to configure EF Core, so only calls to its methods are included.
+    // An application might reference a data source type only to configure EF Core. The type alone is therefore ignored, but calls to its methods aren't.
     private static string[] FindConnectionApis(MetadataReader metadata)
     {
         var methods =

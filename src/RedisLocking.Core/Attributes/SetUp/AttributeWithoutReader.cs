@@ -4,7 +4,7 @@ using RedisLocking.Core.Attributes.Messages;
 
 namespace RedisLocking.Core.Attributes.SetUp;
 
-/// <summary>Represents an attribute that no part of RedisLocking enforces. That's an error, unless application code reads the attribute.</summary>
+/// <summary>Represents an attribute that no part of RedisLocking enforces. That's an error, unless the application enforces the attribute itself.</summary>
 /// <param name="Place">The kind of code that has the attribute.</param>
 /// <param name="Name"><see cref="Locked"/>, <see cref="Idempotent"/> or <see cref="Fenced"/>.</param>
 /// <param name="Problem">The error message, which identifies the code that has the attribute and how to fix it.</param>
@@ -14,21 +14,26 @@ internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name
     public const string Idempotent = "Idempotent";
     public const string Fenced = "Fenced";
 
-    public const string EndpointRemedy = "Call builder.AddRedisLocks(). With another provider registration, call builder.Services.AddEndpointLocking().";
-    public const string RequestRemedy = "Call builder.AddRedisLocks(). With another provider registration, call builder.Services.AddMediatRLocking().";
+    public const string EndpointRemedy =
+        "Call builder.AddRedisLocks(). If you register the lock provider another way, call builder.Services.AddEndpointLocking().";
 
-    public static AttributeWithoutReader ForEndpoint(string name, object? endpoint, string remedy = EndpointRemedy) =>
-        new(AttributePlaces.Endpoints, name, $"The endpoint '{endpoint}' is [{name}], but nothing is registered that reads the attribute. {remedy}");
+    public const string RequestRemedy =
+        "Call builder.AddRedisLocks(). If you register the lock provider another way, call builder.Services.AddMediatRLocking().";
+
+    public static AttributeWithoutReader ForEndpoint(string name, object? endpoint, string remedy = EndpointRemedy) => new(
+        AttributePlaces.Endpoints, name,
+        $"The endpoint '{endpoint}' has the [{name}] attribute, but the services that enforce it are not registered. {remedy}");
 
     public static AttributeWithoutReader ForRequest(Type request, string remedy = RequestRemedy) => new(
         AttributePlaces.MediatRRequests, GetAttributeName(request),
-        $"The request {request.FullName} is [{GetAttributeName(request)}], but the pipeline of MediatR takes no locks. {remedy}");
+        $"The request {request.FullName} has the [{GetAttributeName(request)}] attribute, "
+        + $"but the locking behavior is not registered in the MediatR pipeline. {remedy}");
 
     /// <summary>Gets the name of the attribute to report for a type that requires a lock.</summary>
     public static string GetAttributeName(Type type) => type.IsFenced() ? Fenced : Locked;
 
-    /// <summary>Throws unless the application reads each of the attributes.</summary>
-    /// <exception cref="InvalidOperationException">At least one attribute has no effect. The message lists all of them.</exception>
+    /// <summary>Throws unless the application enforces each of the attributes itself.</summary>
+    /// <exception cref="InvalidOperationException">At least one attribute isn't enforced. The message lists all such attributes.</exception>
     public static void ThrowIfUnhandled(IServiceProvider services, params IEnumerable<AttributeWithoutReader> attributes)
     {
         var errors = attributes
@@ -40,7 +45,11 @@ internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name
             throw new InvalidOperationException(string.Join(Environment.NewLine, errors));
     }
 
-    /// <summary>Returns the error message, or null if the application reads the attribute. If it only appears to read it, a warning is logged.</summary>
+    /// <summary>Returns the error message, or null if the application enforces the attribute itself.</summary>
+    /// <remarks>
+    /// An application declares that with <see cref="ReadsLockAttributesAttribute"/>. Unless <c>AddRedisLocks</c> was called, it's also sufficient that the
+    /// metadata of an assembly suggests it, for example because the assembly reads a property of the attribute. In that case, a warning is logged.
+    /// </remarks>
     public string? FindError(IServiceProvider services)
     {
         // Application code that acquires the locks doesn't begin fenced transactions, so [Fenced] is always an error.
@@ -49,9 +58,9 @@ internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name
         if (ApplicationReaders.AreDeclared(Place))
             return null;
 
-        var error = $"{Problem} If your own code reads the attribute, declare that: [assembly: ReadsLockAttributes(AttributePlaces.{Place})].";
+        var error = $"{Problem} If your own code reads the attribute, add [assembly: ReadsLockAttributes(AttributePlaces.{Place})].";
 
-        // AddRedisLocks requires the declaration. The older registration methods also accept code that appears to read the attribute.
+        // AddRedisLocks requires the declaration. Only the older registration methods fall back to inspecting assembly metadata.
         if (RecommendedSetUp.IsRegistered(services))
             return error;
 

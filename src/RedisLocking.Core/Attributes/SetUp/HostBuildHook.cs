@@ -99,7 +99,8 @@ internal sealed class HostBuildHook : IObserver<DiagnosticListener>, IObserver<K
         if (descriptor?.ImplementationInstance is not HostBuilderContext context)
             return false;
 
-        // Only HostApplicationBuilder, which WebApplicationBuilder also uses, has a mutable configuration and exposes its services before Build.
+        // Before Build, a registration can be deferred only for HostApplicationBuilder, which WebApplicationBuilder also uses. It's the only builder that
+        // exposes its services that early, and it can be recognized by its mutable configuration.
         var hasStage = context.Properties.TryGetValue(StageKey, out var stage);
         var isBeforeBuild = !hasStage && context.Configuration is IConfigurationManager;
         if (!isBeforeBuild && stage is not Stage.Building)

@@ -3,19 +3,19 @@ using Microsoft.Extensions.DependencyInjection;
 namespace RedisLocking.Core.Attributes.SetUp;
 
 /// <summary>
-/// Indicates whether startup code can resolve a provider. Creating a provider might call the application's Redis client factory, which can block or
-/// throw while Redis is unavailable.
+/// Tracks whether startup code can safely resolve a lock provider. Creating a provider might call the application's Redis client factory, which can
+/// block or throw while Redis is unavailable.
 /// </summary>
 /// <param name="key">The service key of the provider, if any.</param>
-/// <param name="mayBlockOrFail">Whether the application supplies the client, or lacks a required connection string.</param>
+/// <param name="mayBlockOrFail">True if the application supplies the Redis client, or if a required connection string is missing.</param>
 internal sealed class ProviderCreation(object? key, bool mayBlockOrFail)
 {
     private readonly object? _key = key;
     private volatile bool _mayBlockOrFail = mayBlockOrFail;
 
     /// <summary>
-    /// Runs a startup step that resolves the provider or its store. The step is skipped if it would call or wait for the application's factory, if the
-    /// required connection string is missing, and during build-time document generation, when Redis might not exist.
+    /// Runs a startup step that resolves the provider or its store. The step is skipped if it would call or wait for the application's factory, or if
+    /// the required connection string is missing. It's also skipped while a build tool generates the OpenAPI document, because Redis might not exist then.
     /// </summary>
     public static void RunIfReady(IServiceProvider services, Action step, object? key = null)
     {

@@ -14,8 +14,8 @@ internal sealed class AfterCommitCallbacks
     }
 
     /// <summary>
-    /// Adds a callback. If a task that the handler hasn't awaited adds one after the transaction completes, it runs immediately after a commit, and is
-    /// discarded after a rollback.
+    /// Adds a callback. A task that the handler hasn't awaited can call this method after the transaction has completed. In that case, the callback
+    /// runs immediately if the transaction was committed, and is discarded if it was rolled back.
     /// </summary>
     public Task AddAsync(Func<Task> work)
     {

@@ -36,7 +36,7 @@ internal abstract class ApplicationTransactions(TimeProvider time)
     /// <summary>Gets the leases whose release is deferred until the current <see cref="TransactionScope"/> ends, or null if there is no scope.</summary>
     public static DeferredLeaseSet? DeferredByScope => Ambient is { } ambient ? GetOrCreateForScope(ambient) : null;
 
-    /// <summary>Gets the collections from which a request can borrow the leases of previous requests.</summary>
+    /// <summary>Gets the collections of deferred leases. A request can borrow a lease from them instead of acquiring the same lock again.</summary>
     public DeferredLeaseSet[] Lenders
     {
         get
@@ -73,14 +73,20 @@ internal abstract class ApplicationTransactions(TimeProvider time)
             leases);
     }
 
-    /// <summary>Releases the leases that are waiting for a save. Used when no more saves can follow, even though the scope isn't disposed yet.</summary>
+    /// <summary>
+    /// Releases the leases whose release is deferred until <c>SaveChanges</c>. Call this method when no more changes can be saved, even though the scope
+    /// isn't disposed yet.
+    /// </summary>
     public Task ReleaseUnsavedAsync()
     {
         var waitingForSave = GetTracked().Where(leases => leases.IsForSave);
         return Task.WhenAll(waitingForSave.Select(leases => leases.ReleaseAsync()));
     }
 
-    /// <summary>Creates a collection for leases that wait for a save. The wait is limited, because a scope can last for hours without saving.</summary>
+    /// <summary>
+    /// Creates a collection for leases whose release is deferred until <c>SaveChanges</c>. They're released after <paramref name="limit"/> at the latest,
+    /// because a scope can last for hours without saving.
+    /// </summary>
     public DeferredLeaseSet DeferUntilSave(TimeSpan limit)
     {
         var leases = DeferredLeaseSet.CreateForSave(time, limit);

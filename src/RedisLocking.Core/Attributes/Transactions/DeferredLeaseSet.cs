@@ -5,8 +5,8 @@ using RedisLocking.Core.Locks.MultiLocks;
 namespace RedisLocking.Core.Attributes.Transactions;
 
 /// <summary>
-/// Defers the release of leases whose requests have completed before their writes are committed, because the next holder wouldn't see those writes. A later
-/// request for the same lock borrows the lease.
+/// Holds the leases of requests that have completed before their writes are committed. If such a lease were released immediately, the next holder
+/// wouldn't see those writes. A later request for the same lock borrows the lease instead of acquiring the lock again.
 /// </summary>
 /// <remarks>This class is thread-safe, because the requests in an application-managed transaction can run concurrently.</remarks>
 internal sealed class DeferredLeaseSet
@@ -29,8 +29,8 @@ internal sealed class DeferredLeaseSet
     public bool HasFreeLease => HasEntry(static entry => entry.IsFree);
 
     /// <summary>
-    /// Gets or sets the collection that inherits the leases when this one ends, unless it has also ended. A save can follow a transaction, and a transaction
-    /// can follow a save.
+    /// Gets or sets the collection that inherits the leases when <see cref="ReleaseAsync"/> is called, unless that collection was already released. It's
+    /// needed because a lease can be required first by a transaction and then by a save, or in the opposite order.
     /// </summary>
     public DeferredLeaseSet? Successor { get; set; }
 
@@ -45,7 +45,9 @@ internal sealed class DeferredLeaseSet
         return leases;
     }
 
-    /// <summary>Takes ownership of the locks that a request has acquired. Returns the lease that the request releases instead of its original one.</summary>
+    /// <summary>
+    /// Takes ownership of the locks that a request has acquired. Returns a borrowed lease, which the request must release instead of the original lease.
+    /// </summary>
     public ILockLease TakeOver(ILockLease lease, LockPolicy policy)
     {
         if (lease is SharedLease)

@@ -9,7 +9,8 @@ namespace RedisLocking.Core.Attributes.Transactions;
 /// <param name="outer">The open transaction on another database in the same scope, if any.</param>
 internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTransaction? outer = null)
 {
-    // The handler runs as a nested request, so that the code of IFencedWork before and after the handler doesn't see the transaction.
+    // Represents the handler as a nested request. The transaction is attached to that request, so it's visible to the handler, but not to the code that
+    // IFencedWork runs before and after the handler.
     private RunningRequest? _handlerRequest;
 
     private OpenTransaction? Transaction => _handlerRequest?.Transaction;
@@ -42,7 +43,7 @@ internal sealed class FencedRun(IFencedWork work, IServiceProvider scope, OpenTr
         catch (Exception failure) when (Transaction?.FindCausingLoss(failure) is { } lost)
         {
             throw new LockLostException(
-                lost.Name, $"The lease of lock '{lost.Name}' was lost while its request was handled. Nothing is committed.", failure);
+                lost.Name, $"The lease on lock '{lost.Name}' was lost while the request was being handled. The transaction was not committed.", failure);
         }
         finally
         {

@@ -37,7 +37,7 @@ internal sealed class OpenTransaction
     public bool HasCommitted { get; private set; }
 
     public static LockUnavailableException CreateUnavailableException(ILockLease lease, Exception failure) =>
-        new(lease.Name, $"The transaction under lock '{lease.Name}' failed in its database: {failure.Message}", failure);
+        new(lease.Name, $"The transaction under lock '{lease.Name}' failed because of a database error: {failure.Message}", failure);
 
     /// <summary>Returns this transaction or an enclosing one if it belongs to the given fencing implementation, and otherwise null.</summary>
     public OpenTransaction? Find(IFencedWork work) => _work.Equals(work) ? this : _outer?.Find(work);
@@ -151,8 +151,9 @@ internal sealed class OpenTransaction
     }
 
     /// <summary>
-    /// Returns the lost lease that explains a failure, or null. The database terminates the transaction of a paused holder, which can then fail with any
-    /// driver exception. The result is null if the commit was sent, because it might have succeeded, or if the failure already reports a loss.
+    /// Returns the lost lease that probably caused a failure, or null. If a lock holder is paused for too long, the database terminates its transaction,
+    /// and the holder can then get any driver exception. The result is null if the commit was already sent, because it might have succeeded. It's also
+    /// null if the failure is already a <see cref="LockLostException"/>.
     /// </summary>
     public ILockLease? FindCausingLoss(Exception failure) => _isCommitSent || failure is LockLostException ? null : FindLostLease();
 
@@ -174,7 +175,7 @@ internal sealed class OpenTransaction
         if (_failure is not null)
         {
             throw new InvalidOperationException(
-                "The fenced transaction commits nothing, because a handler in it has thrown, and the exception was caught. Catch or retry outside of the "
+                "The fenced transaction cannot be committed, because a handler in it threw an exception that was caught. Catch or retry outside of the "
                 + "transaction, such as in a behavior before cfg.AddLocking(), or let the handler return its failure as a result.",
                 _failure);
         }

@@ -1,6 +1,6 @@
 namespace RedisLocking.Core.Attributes.Transactions;
 
-// Lets code find the requests that it runs in, through the async flow.
+// Tracks the running requests of each async flow, so that code can find the request that it runs in and the requests that enclose it.
 internal partial class RunningRequest
 {
     private static readonly AsyncLocal<RunningRequest?> Current = new();

@@ -2,8 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace RedisLocking.Core.Attributes.Transactions;
 
-// The state of a request inside a fenced transaction. The locked requests that it sends take turns, because they share one connection. Its own completion
-// also takes a turn, so that nothing is committed or released while a nested request is still running.
+// Contains the state of a request inside a fenced transaction. The locked requests that it sends (its nested requests) share one connection, so they
+// run one at a time. A nested request has its "turn" while it holds the semaphore of its sender. The sender also waits for that semaphore before it
+// completes, so that nothing is committed or released while a nested request is still running.
 [SuppressMessage("Design", "CA1001", Justification = "Tasks that outlive the request still use the semaphore, which has no wait handle.")]
 internal partial class RunningRequest
 {
@@ -20,8 +21,8 @@ internal partial class RunningRequest
     public static OpenTransaction? CurrentTransaction => Find(static request => request.Transaction is not null)?.Transaction;
 
     /// <summary>
-    /// Gets a value indicating whether the request is <c>[Fenced]</c>, even if its transaction hasn't begun yet. The guard of that transaction makes
-    /// the next holder wait for the commit.
+    /// Gets a value indicating whether the request is <c>[Fenced]</c>, even if its transaction hasn't begun yet. The fencing token check in that
+    /// transaction makes the next lock holder wait for the commit.
     /// </summary>
     public bool IsFenced { get; init; }
 
@@ -32,7 +33,8 @@ internal partial class RunningRequest
     public object? DatabaseState { get; set; }
 
     /// <summary>
-    /// Gets or sets the type of the first fenced message that has committed during the request. That commit can't contain the request's stored response.
+    /// Gets or sets the type of the first fenced message that committed a transaction during this request. If this request is idempotent, its stored
+    /// response can't be part of that commit.
     /// </summary>
     public Type? CommittedMessage { get; set; }
 
@@ -74,7 +76,8 @@ internal partial class RunningRequest
     /// <summary>Waits for the nested requests that the handler hasn't awaited. Requests that are sent later wait until this one has completed.</summary>
     public Task WaitForNestedAsync() => _completionTurn ??= _turn!.WaitAsync();
 
-    // The transaction still holds the lock. Return the lease before waiting, because a request that is waiting for its turn might need it.
+    // Releases the lease, waits for the nested requests, and then ends the turn. Releasing only returns the lease to the transaction, which still holds
+    // the lock. It comes first, because a request that is waiting for its turn might need the lease.
     private async ValueTask ReleaseInTurnAsync(ILockLease? lease)
     {
         try

@@ -22,7 +22,10 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     /// <summary>Gets all leases of the request combined into one, or null if it has none.</summary>
     public ILockLease? Lease { get; private set; }
 
-    /// <summary>Gets the lease without its <see cref="RequestNames.GetHandlerLease">legacy names</see>.</summary>
+    /// <summary>
+    /// Gets the lease that the handler sees. It excludes the locks that are acquired only for compatibility with previous versions (see
+    /// <see cref="RequestNames.GetHandlerLease"/>).
+    /// </summary>
     public ILockLease? HandlerLease { get; private set; }
 
     /// <summary>Gets a value indicating whether an endpoint can still acquire a lock after model binding.</summary>
@@ -132,8 +135,8 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     public void OnCompleting(Action action) => ImmutableInterlocked.Update(ref _completionCallbacks, static (actions, added) => actions.Add(added), action);
 
     /// <summary>
-    /// Defers the release of the lease to the given collection. If both a transaction and a save need the lease, the transaction gets it first and passes it
-    /// on.
+    /// Defers the release of the lease by assigning it to the specified collection. If the lease is needed by both a transaction and a pending
+    /// <c>SaveChanges</c> call, the transaction's collection receives it first, and transfers it to the other collection when the transaction completes.
     /// </summary>
     public void DeferReleaseTo(DeferredLeaseSet deferredLeases)
     {
@@ -152,7 +155,8 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
     }
 
     /// <summary>
-    /// Logs that the lock is released while a transaction is open, unless the lock outlasts the request or the next holder waits for the commit.
+    /// Logs a warning that the lock is released while a transaction is still open. The warning doesn't apply to a fenced request, because the next holder
+    /// waits for its commit, or to a shared lease, because its lock is still held after the request.
     /// </summary>
     public void WarnOfOpenTransaction(string transaction)
     {
@@ -212,7 +216,8 @@ internal partial class RunningRequest(string name, ILogger? logger = null)
         foreach (var action in callbacks)
             action();
 
-        // A fenced request's guard makes the next holder wait for the commit, and a shared lease is released by its owner.
+        // The release needn't be deferred for a fenced request, because the database makes the next holder wait for the commit. A shared lease is released
+        // by its owner.
         if (lease is null || IsFenced || lease.IsShared())
             return lease;
 

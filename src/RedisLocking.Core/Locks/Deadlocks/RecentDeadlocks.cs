@@ -7,8 +7,8 @@ namespace RedisLocking.Core.Locks.Deadlocks;
 /// and those waits can time out after its victim (the wait that is chosen to break the cycle) was aborted.
 /// </summary>
 /// <remarks>
-/// Times are measured by the provider's clock, except for the times in a <see cref="WaitRecord"/>. Each search replaces the dictionaries,
-/// so readers don't need the gate.
+/// Times are measured by the provider's clock, except for the times in a <see cref="WaitRecord"/>, which use the store's clock. Each search replaces
+/// the dictionaries instead of modifying them, so they can be read without locking.
 /// </remarks>
 internal sealed class RecentDeadlocks
 {
@@ -28,7 +28,7 @@ internal sealed class RecentDeadlocks
     /// <summary>Records the result of a search.</summary>
     /// <param name="waits">All waits that the search has seen.</param>
     /// <param name="cycles">The cycles among these waits.</param>
-    /// <param name="recordTime">The time of the search on the clock of the records.</param>
+    /// <param name="recordTime">The time of the search on the store's clock.</param>
     /// <param name="now">The time of the search on the provider's clock, or slightly earlier.</param>
     public void Add(IEnumerable<WaitRecord> waits, List<WaitCycle> cycles, TimeSpan recordTime, TimeSpan now)
     {
@@ -82,10 +82,13 @@ internal sealed class RecentDeadlocks
     }
 
     /// <summary>
-    /// Determines whether the current async flow holds a lock that a victim just released for the other callers in its cycle. Such a flow acquired the lock
-    /// instead of them because it was first in the queue. If its next wait recreates the cycle, that wait must be the victim, or no caller would ever finish.
-    /// The result is always false if the provider uses quick victims.
+    /// Determines whether the current async flow must be the victim of its next deadlock, because it holds a lock that a victim just released.
     /// </summary>
+    /// <remarks>
+    /// The victim released the lock for the other callers in its cycle, but this flow acquired it because it was first in the queue. If the flow's next
+    /// wait recreates the cycle, that wait must be aborted, or no caller would ever finish. The result is always false if the provider aborts victims
+    /// as soon as it detects a cycle.
+    /// </remarks>
     public bool MustYield(FlowRules rules, TimeSpan now)
     {
         if (rules.HasQuickVictims || !IsInHandoff(now))

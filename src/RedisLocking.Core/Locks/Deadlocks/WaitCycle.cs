@@ -8,7 +8,9 @@ namespace RedisLocking.Core.Locks.Deadlocks;
 /// Represents waits that block each other, assuming that each async flow still holds the leases that it acquired. The assumption can be
 /// wrong, so the cycle might resolve without intervention.
 /// </summary>
-/// <param name="waits">The waits, starting with the victim. Each waits for a lock that the next one holds.</param>
+/// <param name="waits">
+/// The waits, starting with the victim, which is the wait that is aborted to break the cycle. Each caller waits for a lock that the next one holds.
+/// </param>
 internal sealed class WaitCycle(WaitRecord[] waits)
 {
     // How long a cycle can persist if none of its waits has a timeout.
@@ -29,8 +31,8 @@ internal sealed class WaitCycle(WaitRecord[] waits)
     public LockName LockReleasedByVictim => waits[^1].Name;
 
     /// <summary>
-    /// Gets the time at which the victim is aborted. A cycle is due immediately if any of its waits uses <see cref="VictimRule.Quick"/>, or
-    /// uses <see cref="VictimRule.Youngest"/> and therefore doesn't report its timeout.
+    /// Gets the time at which the victim is aborted. That's the time at which the cycle formed if any wait uses <see cref="VictimRule.Quick"/>. The same
+    /// applies to <see cref="VictimRule.Youngest"/>, because such a wait doesn't report its timeout.
     /// </summary>
     public TimeSpan Due { get; } = GetDueTime(waits);
 
@@ -43,7 +45,7 @@ internal sealed class WaitCycle(WaitRecord[] waits)
     /// <summary>Converts the waits to their public representation.</summary>
     public LockWait[] ToWaits(TimeSpan now) => Array.ConvertAll(waits, wait => wait.ToWait(now));
 
-    /// <summary>Logs a cycle that is not due yet.</summary>
+    /// <summary>Logs a cycle whose victim isn't aborted yet.</summary>
     public void Log(ILogger logger, TimeSpan now)
     {
         // Each caller holds the lock that the previous caller waits for.

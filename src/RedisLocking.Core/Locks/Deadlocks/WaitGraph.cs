@@ -1,6 +1,9 @@
 namespace RedisLocking.Core.Locks.Deadlocks;
 
-/// <summary>Finds the deadlocks among waits, and chooses their victims. <c>tests/System/model/deadlock.pml</c> verifies the choice of victims.</summary>
+/// <summary>
+/// Finds cycles of callers that wait for each other's locks, and chooses the victim of each cycle: the wait that is aborted to break the deadlock.
+/// The model in <c>tests/System/model/deadlock.pml</c> verifies the choice of victims.
+/// </summary>
 internal sealed class WaitGraph
 {
     private readonly List<WaitRecord> _waits;
@@ -15,7 +18,7 @@ internal sealed class WaitGraph
     }
 
     /// <summary>
-    /// Returns one cycle for each victim, even if it isn't due yet. Victims that use <see cref="VictimRule.Youngest"/> are excluded.
+    /// Returns one cycle for each victim, even if it's too early to abort that victim. Victims that use <see cref="VictimRule.Youngest"/> are excluded.
     /// </summary>
     /// <remarks>
     /// All waits are sorted, and the victim is the last wait of its cycle in that order. The order depends only on values that never
@@ -64,7 +67,7 @@ internal sealed class WaitGraph
                 var holderCount = blockedLocks.GetValueOrDefault(lease.Name).Holders + 1;
                 blockedLocks[lease.Name] = (blocked.Cycle, holderCount);
 
-                // A wait becomes blocked when the holder of its lock's last permit does.
+                // A wait is blocked as soon as the holders of all permits of its lock are blocked.
                 foreach (var newlyBlocked in waitsByLock[lease.Name].Where(wait => wait.Permits == holderCount))
                     blockedWaits.Enqueue((newlyBlocked, blocked.Cycle));
             }
@@ -131,7 +134,7 @@ internal sealed class WaitGraph
             return null;
 
         // The waits were reported at different times, so one might have completed before another started. If they did overlap, they all
-        // existed at the earliest of their confirmation times, so only those times need to be checked.
+        // existed at the earliest of their Confirmed times, so only the Confirmed times need to be checked.
         var moments = reached
             .Select(wait => wait.Confirmed)
             .Where(moment => Existed(victim, moment))

@@ -36,8 +36,8 @@ internal sealed class WaitRecord
     public required VictimRule Rule { get; init; }
 
     /// <summary>
-    /// Gets a value indicating whether the wait is preferred as the victim, because its caller gets null instead of an exception or must
-    /// yield to a previous cycle (see <see cref="RecentDeadlocks.MustYield"/>).
+    /// Gets a value indicating whether the wait is preferred as the victim, which is the wait that is aborted to break a deadlock. That's the case if its
+    /// caller gets null instead of an exception, or holds a lock that a previous victim just released (see <see cref="RecentDeadlocks.MustYield"/>).
     /// </summary>
     public bool IsPreferredVictim { get; init; }
 

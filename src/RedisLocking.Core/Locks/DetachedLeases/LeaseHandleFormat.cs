@@ -102,7 +102,7 @@ internal static class LeaseHandleFormat
         while (reader.BaseStream.Position < reader.BaseStream.Length)
             grants.Add(ReadGrant(reader, version));
         if (grants.Count is 0 or > ILockProvider.MaxLocks)
-            throw new FormatException("The handle contains no lock or too many.");
+            throw new FormatException("The handle contains no locks or too many locks.");
         return grants;
     }
 

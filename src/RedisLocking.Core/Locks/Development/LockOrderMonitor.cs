@@ -19,7 +19,7 @@ internal sealed class LockOrderMonitor(Action<LockName, LockName, string, string
     private readonly Lock _gate = new();
     private readonly Dictionary<(LockName Held, LockName Requested), string> _callSitesByOrder = [];
 
-    /// <summary>Records that a caller with these leases will wait for these locks.</summary>
+    /// <summary>Records that a caller requests the named locks while it holds the leases, and reports any pair that was seen in the opposite order.</summary>
     public void RecordRequest(IEnumerable<ILockLease> leases, IEnumerable<LockName> names, string site)
     {
         foreach (var lease in leases)
@@ -59,7 +59,7 @@ internal sealed class LockOrderMonitor(Action<LockName, LockName, string, string
         {
             if (_callSitesByOrder.ContainsKey((held, requested)))
                 return null;
-            // The limit keeps many different names from filling the memory. After the list is cleared, a pair may be
+            // Limit the memory usage if the application uses many different lock names. After the dictionary is cleared, a pair might be
             // reported again.
             if (_callSitesByOrder.Count >= MaxOrders)
                 _callSitesByOrder.Clear();

@@ -10,7 +10,7 @@ internal static class ElectionOptions
         if (options is { MinHold.Ticks: > 0 })
         {
             throw new NotSupportedException(
-                $"Election '{name}' cannot have a MinHold, because it would have no leader in that time. Remove MinHold, or use a mutex.");
+                $"Election '{name}' cannot have a MinHold, because it would have no leader until that time elapses. Remove MinHold, or use a mutex.");
         }
 
         if (options is { ShareHeld: true })

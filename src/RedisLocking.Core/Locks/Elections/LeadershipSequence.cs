@@ -1,9 +1,8 @@
 namespace RedisLocking.Core.Locks.Elections;
 
 /// <summary>
-/// Decides what one observer of an election reports. Each time the observer reads the state of the election, this class
-/// compares it with the last reported state. It reports only changes, and never a state that is older than one it has
-/// seen.
+/// Determines which leadership changes are reported to one observer of an election. Each time the observer reads the state of the election, this
+/// class compares it with the last reported state. It reports only changes, and never reports a state that is older than one that was already read.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -16,12 +15,12 @@ namespace RedisLocking.Core.Locks.Elections;
 /// so the state is treated as "no leader".
 /// </para>
 /// <code>
-///   state read                        last report      reported now
-///   no leader                         no leader        –
+///   State that was read               Last report      New report
+///   no leader                         no leader        none
 ///   no leader                         a leader         no leader
-///   a smaller token than any before   as "no leader"
-///   the same token and value          that leader      –
-///   the same token, smaller revision  that leader      –  (the same server again, from a snapshot)
+///   a lower token than the highest    (the state is treated as "no leader")
+///   the same token and value          that leader      none
+///   the same token, lower revision    that leader      none (the server was restored from a snapshot)
 ///   anything else                     any              the leader that was read
 /// </code>
 /// The first read is always reported. If a value changes twice between two reads, only the second change is reported. A leader that came and went between two

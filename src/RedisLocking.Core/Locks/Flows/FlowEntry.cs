@@ -37,7 +37,7 @@ internal sealed class FlowEntry
         }
     }
 
-    /// <summary>Adds an entry to the current flow, and removes the entries that hold nothing.</summary>
+    /// <summary>Adds an entry to the current flow, and removes the entries that have no held lease.</summary>
     /// <param name="passedOn">
     /// A lock whose lease the flow is assumed to have passed to another task. That lease and all later leases are removed from the flow's
     /// list.

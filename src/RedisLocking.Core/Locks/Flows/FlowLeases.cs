@@ -44,8 +44,8 @@ internal static class FlowLeases
     public static void AddToFlow(ILockLease lease) => Scopes.Enter(lease);
 
     /// <summary>
-    /// Adds the inner lease of each of a wrapping provider's leases to the current async flow, so that the wrapped provider knows what a
-    /// waiter holds.
+    /// Supports a provider that wraps another provider. For each of the wrapper's leases that the current async flow holds, this method adds the inner
+    /// lease to the flow, so that the wrapped provider can determine which locks a waiting caller holds.
     /// </summary>
     public static void AddInnerToFlow<TLease>(FlowRules rules, Func<TLease, ILockLease> inner)
         where TLease : LockLease

@@ -34,7 +34,7 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, LockOrd
     /// <summary>Gets the time after which a waiter searches for a deadlock, or null if detection is disabled.</summary>
     public TimeSpan? SearchAfter { get; } = options.Detect ? options.SearchAfter : null;
 
-    /// <summary>Gets a value indicating whether a victim is aborted as soon as a cycle is found.</summary>
+    /// <summary>Gets a value indicating whether a deadlock is broken as soon as it's detected, rather than as late as possible.</summary>
     public bool HasQuickVictims { get; } = options.QuickVictim;
 
     /// <summary>Gets a value indicating whether any enabled feature needs to track the leases that an async flow acquires.</summary>
@@ -46,8 +46,9 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, LockOrd
 
     /// <summary>Adds a request to the current flow.</summary>
     /// <remarks>
-    /// Unless recursion is rejected, an async flow that expects to acquire a lock again is assumed to have passed the first lease to
-    /// another task, so it doesn't wait for itself. An example is a loop that acquires a permit for each task that it starts.
+    /// If a flow waits for a lock that it has already acquired, or requests another permit of the same semaphore, it's assumed to have passed the first
+    /// lease to another task, so it isn't waiting for itself. An example is a loop that acquires a permit for each task that it starts. The assumption
+    /// isn't made if recursion is rejected.
     /// </remarks>
     public FlowEntry AddEntry(DistributedLock requested, TimeSpan wait)
     {

@@ -7,8 +7,8 @@ namespace RedisLocking.Core.Locks.Idempotency;
 internal interface ILockingResponseStore
 {
     /// <summary>
-    /// Acquires a lock of any provider like <see cref="IDistributedLock.TryAcquireAsync(TimeSpan, CancellationToken)"/>, and starts or
-    /// reads the records if it can do so in the same call.
+    /// Tries to acquire the mutex, which can belong to any provider, like <see cref="IDistributedLock.TryAcquireAsync(TimeSpan, CancellationToken)"/>.
+    /// If possible, the same call also creates or reads the idempotency records (see <see cref="KeyAttempt.Records"/>).
     /// </summary>
     ValueTask<KeyAttempt> TryAcquireAsync(IDistributedLock mutex, RecordToBegin[] records, TimeSpan wait, CancellationToken cancellationToken);
 }

@@ -16,7 +16,10 @@ internal interface IJobRecords
     /// <summary>Sets <see cref="JobStatus.Scheduler"/> and <see cref="JobStatus.ScheduledSince"/>.</summary>
     ValueTask RecordSchedulerAsync(LockName name, JobScheduler scheduler, DateTimeOffset since, CancellationToken cancellationToken);
 
-    /// <summary>Counts an attempt for the occurrence, unless it must not run.</summary>
+    /// <summary>
+    /// Records the start of an attempt to run the occurrence, which is one scheduled run of the job. If the occurrence must not run, no attempt is
+    /// recorded, and the result contains the reason.
+    /// </summary>
     /// <exception cref="LockLostException">The lease does not hold the mutex.</exception>
     /// <exception cref="ArgumentOutOfRangeException">The occurrence violates a rule of <see cref="Occurrences"/>.</exception>
     ValueTask<JobStart> BeginAsync(JobLease lease, DateTimeOffset occurrence, int maxAttempts, JobScheduler? scheduler, CancellationToken cancellationToken);

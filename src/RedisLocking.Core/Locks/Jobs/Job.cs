@@ -17,8 +17,8 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
     private JobScheduler Scheduler => _options.Scheduler ?? JobSchedulers.ProcessDefault;
 
     /// <summary>
-    /// Gets a value indicating whether to warn about other applications that use the same job name. The host of a cron job reads the record
-    /// and logs a separate warning that refers to its options.
+    /// Gets a value indicating whether to warn about other applications that use the same job name. A job with a cron schedule is excluded, because
+    /// its host reads the record and logs a separate warning that refers to the cron job's options.
     /// </summary>
     private bool WarnsAboutOtherApplications => logger is not null && Scheduler.Schedule is null;
 
@@ -123,7 +123,7 @@ internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOption
         var jobLease = JobLease.From(lease);
         var retryTimeout = lease.Ttl ?? LeaseOptions.DefaultTtl;
 
-        // The start isn't cancelable, because the store could count the attempt without this method being able to revert it.
+        // BeginAsync isn't cancelable, because the store could record the attempt after the cancellation, and this method couldn't revert it.
         var start = await JobStoreRetry.RetryAsync(
             () => records.BeginAsync(jobLease, occurrence, _options.MaxAttempts, Scheduler, CancellationToken.None).AsTask(), retryTimeout, time, lease.Lost)
             .ConfigureAwait(false);

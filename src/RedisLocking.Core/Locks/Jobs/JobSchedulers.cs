@@ -13,8 +13,8 @@ internal static class JobSchedulers
     public static readonly JobScheduler ProcessDefault = new(Sanitize(Assembly.GetEntryAssembly()?.GetName().Name) ?? "unnamed");
 
     /// <summary>
-    /// Converts a string to a valid scheduler value, or returns null if it's blank. The string is sanitized instead of rejected, because
-    /// the user didn't choose it for a job.
+    /// Converts a string to a valid value for a scheduler property, or returns null if it's blank. An invalid string is sanitized instead of
+    /// rejected, because it's a default, such as the assembly name, that the user didn't configure for the job.
     /// </summary>
     public static string? Sanitize(string? text)
     {

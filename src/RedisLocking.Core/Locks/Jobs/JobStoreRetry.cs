@@ -1,8 +1,8 @@
 namespace RedisLocking.Core.Locks.Jobs;
 
 /// <summary>
-/// Retries a job's store call during a short outage. Otherwise, a lost reply to the start would use up an attempt, and a lost reply to the
-/// completion could cause the work to run again.
+/// Retries a job's call to the store during a short outage. Without retries, an attempt would be wasted if the reply to the call that starts it is lost,
+/// and the work could run again if the call that records its completion fails.
 /// </summary>
 internal static class JobStoreRetry
 {
@@ -30,6 +30,7 @@ internal static class JobStoreRetry
             }
         }
 
+        // IsOtherKind means that the name is held as a different lock type. That's a configuration error, so a retry wouldn't help.
         bool CanRetry(LockUnavailableException failure) =>
             !failure.IsOtherKind && !cancellationToken.IsCancellationRequested && time.GetElapsedTime(startedAt) < timeout;
     }

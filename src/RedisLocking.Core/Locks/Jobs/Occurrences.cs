@@ -3,7 +3,7 @@ using RedisLocking.Jobs;
 
 namespace RedisLocking.Core.Locks.Jobs;
 
-/// <summary>Validates the time that identifies an occurrence.</summary>
+/// <summary>Validates an occurrence, which is one scheduled run of a job, identified by the time at which it's due.</summary>
 internal static class Occurrences
 {
     /// <summary>
@@ -24,15 +24,16 @@ internal static class Occurrences
             throw new ArgumentOutOfRangeException(nameof(occurrence), string.Create(
                 CultureInfo.InvariantCulture,
                 $"The occurrence of job '{job}' is {occurrence:O}. It must be the time at which the work was due, in whole seconds and not before 1970. "
-                + $"The current time would differ on each server."));
+                + $"Do not pass the current time, because it differs between application instances."));
         }
     }
 
     /// <summary>
-    /// Throws if the occurrence appears to be unset. A missing number defaults to Unix time 0, and the call would then silently do nothing.
-    /// That value remains valid for a job that runs only once, or that numbers its runs in seconds or days from the epoch.
+    /// Throws if the caller appears to have omitted the occurrence. An omitted timestamp defaults to Unix time 0, so the call would be treated as an
+    /// outdated run and silently do nothing. Unix time 0 is still valid for a job that runs only once, or that numbers its runs in seconds or days from
+    /// the epoch.
     /// </summary>
-    /// <exception cref="ArgumentOutOfRangeException">The time is 0, and the job has had an occurrence of this century.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">The occurrence is Unix time 0, and the last one that started is in the year 2000 or later.</exception>
     public static void ThrowIfUnset(DateTimeOffset occurrence, LockName job, JobStatus status)
     {
         var usesRealDates = status.LastStarted?.Year >= 2000;

@@ -36,7 +36,10 @@ internal sealed class LinkedLossSource
         }
     }
 
-    /// <summary>Removes the links to shared parts, whose leases outlive the combined lease and would keep this object alive.</summary>
+    /// <summary>
+    /// Unregisters the callbacks from the parts that are shared with an outer caller. Those leases outlive the combined lease, so their callbacks would
+    /// keep the token source alive.
+    /// </summary>
     public void UnlinkShared()
     {
         for (var index = 0; index < _parts.Length; index++)
