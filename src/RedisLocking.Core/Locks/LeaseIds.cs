@@ -15,8 +15,8 @@ internal sealed class LeaseIds
     private const int RandomLength = 11;
     private const string RandomAlphabet = "abcdefghijkmnpqrstuvwxyz23456789";
 
-    // Indicates to the scripts that this process sends alerts (Waiting/alert.lua). Library versions that don't send alerts never use this
-    // letter in the random part.
+    // The first letter of the random part. It indicates to the scripts that this process sends alerts to waiting callers (see Waiting/alert.lua).
+    // Library versions that don't send these alerts never use this letter in the random part.
     private const string AlertSupportMarker = "o";
 
     private readonly TimeProvider _time;
@@ -64,13 +64,13 @@ internal sealed class LeaseIds
         return string.Create(CultureInfo.InvariantCulture, $"{prefix}{sequence}{kind}");
     }
 
-    private long NextSequence(long now)
+    private long NextSequence(long unixMicroseconds)
     {
         while (true)
         {
-            var last = Volatile.Read(ref _sequence);
-            var next = Math.Max(last + 1, now);
-            if (Interlocked.CompareExchange(ref _sequence, next, last) == last)
+            var previous = Volatile.Read(ref _sequence);
+            var next = Math.Max(previous + 1, unixMicroseconds);
+            if (Interlocked.CompareExchange(ref _sequence, next, previous) == previous)
                 return next;
         }
     }

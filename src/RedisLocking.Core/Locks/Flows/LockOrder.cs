@@ -10,12 +10,12 @@ internal sealed class LockOrder(string[] prefixes) : IComparer<LockName>
     /// <param name="requested">The requested locks, in acquisition order.</param>
     public (LockName Requested, LockName Held)? FindViolation(IEnumerable<LockName> held, IEnumerable<LockName> requested)
     {
-        var last = held.Max(this);
+        var highest = held.Max(this);
         foreach (var name in requested)
         {
-            if (last is not null && Compare(name, last) < 0)
-                return (name, last);
-            last = name;
+            if (highest is not null && Compare(name, highest) < 0)
+                return (name, highest);
+            highest = name;
         }
 
         return null;
