@@ -7,6 +7,6 @@ internal static class PermitCount
     public static void ThrowIfOutOfRange(int permits, LockName name)
     {
         if (permits is < 1 or > ILockProvider.MaxPermits)
-            throw new ArgumentOutOfRangeException(nameof(permits), permits, $"The permits of semaphore '{name}' must be 1 to 1,000,000.");
+            throw new ArgumentOutOfRangeException(nameof(permits), permits, $"Semaphore '{name}' must have between 1 and 1,000,000 permits.");
     }
 }

@@ -10,8 +10,9 @@ internal static class SessionText
     public static string NewId() => RandomNumberGenerator.GetHexString(Digits, lowercase: true);
 
     /// <summary>
-    /// Returns the suffix of the IDs of a session's leases. No other ID contains <c>@</c>. The election suffix <c>e</c> is also a
-    /// hexadecimal digit, but it identifies an election only directly after the sequence number.
+    /// Returns the suffix that is appended to the ID of each lease in the session. No other lease ID contains <c>@</c>. A session ID can end in the
+    /// hexadecimal digit <c>e</c>, which is also the suffix of an election's lease ID. The two can't be confused, because <c>e</c> identifies an
+    /// election only if it directly follows the sequence number in the lease ID.
     /// </summary>
     public static string GetLeaseIdSuffix(string id) => "@" + id;
 

@@ -19,15 +19,15 @@ internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? onReturn = 
     public TimeSpan? Ttl => owned.Ttl;
 
     /// <summary>
-    /// Gets the loss token. The surrounding flow can release its lease while the nested call is still running, which also cancels this
-    /// token. A transaction holds its lease until the nested call returns it.
+    /// Gets a cancellation token that is canceled when the lease is lost. If the lease belongs to the surrounding flow, the token is also canceled when
+    /// that flow releases it, which can happen while the nested call is still running. A transaction holds its lease until the nested call returns it.
     /// </summary>
     public CancellationToken Lost => !_isBorrowedFromTransaction && owned is LockLease lockLease ? lockLease.Ended : owned.Lost;
 
     /// <summary>Gets the shared lease as the only part, so that <c>Flatten</c> finds the provider's lease.</summary>
     public IReadOnlyList<ILockLease> Parts { get; } = [owned];
 
-    /// <summary>Shares a lease that the flow runs under, or the one that has replaced it.</summary>
+    /// <summary>Shares a lease of the surrounding async flow. If that lease has been replaced, its latest replacement is shared instead.</summary>
     /// <inheritdoc cref="ThrowIfInsufficient"/>
     /// <exception cref="LockLostException">The lease is no longer valid.</exception>
     public static SharedLease Create(ILockLease held, LockAccess requested, string caller)
@@ -38,6 +38,7 @@ internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? onReturn = 
         return new SharedLease(latest);
     }
 
+    /// <summary>Throws if the held lease doesn't provide the access that the nested call requests.</summary>
     /// <param name="held">The lease of an individual lock.</param>
     /// <param name="requested">The access that the nested call requests.</param>
     /// <param name="caller">A description of the nested call, as the subject of a sentence.</param>

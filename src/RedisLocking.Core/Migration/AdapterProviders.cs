@@ -3,10 +3,13 @@ using RedisLocking.Core.Locks;
 
 namespace RedisLocking.Core.Migration;
 
-/// <summary>Reconciles the expectations of the old libraries with the features of a provider, such as its restart hold-off.</summary>
+/// <summary>Prepares a lock provider for use by the DistributedLock and RedLock.net adapters, and selects their clock and TTL.</summary>
 internal static class AdapterProviders
 {
-    /// <summary>Notifies the provider that it replaces an old library, and returns its features.</summary>
+    /// <summary>
+    /// Returns the provider's features, after notifying the provider that it replaces another lock library. A quorum provider then skips the restart
+    /// hold-off if none of its Redis servers has been used for RedisLocking.
+    /// </summary>
     public static ProviderFeatures PrepareForMigration(ILockProvider locks)
     {
         var features = ProviderFeatures.From(locks);

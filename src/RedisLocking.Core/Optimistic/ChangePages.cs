@@ -2,21 +2,24 @@ using RedisLocking.Optimistic;
 
 namespace RedisLocking.Core.Optimistic;
 
-/// <summary>Creates the pages of an <see cref="IRangeHistory"/>, so that their positions follow the same rules in all stores.</summary>
+/// <summary>
+/// Creates the pages of changes that an <see cref="IRangeHistory"/> returns. Each page has a position from which the caller can resume, and all stores
+/// use this class to choose that position.
+/// </summary>
 internal static class ChangePages
 {
-    // A watch that finds no changes reports a new position at most this often. A revision is a time in microseconds.
+    // A watch that finds no changes still reports its progress with an empty page, but at most this often. Revisions are timestamps in microseconds.
     private const long MicrosecondsBetweenPositions = 1_000_000;
 
-    // A caller that resumes from the position of a change can detect that a failover lost the change, no matter how late it resumes. With a
-    // later position, that's possible only until the retention limits pass it. The reported position therefore remains at a change until
-    // the replicas have had time to receive it.
+    // After a change, a watch waits this long before it reports a later position, so that the replicas have time to receive the change.
+    // If a failover loses the change, a caller that resumes from the change's own position can detect the loss at any time. A caller that resumes from
+    // a later position can detect it only until the retention limits have removed the history up to that position.
     private const long MicrosecondsAfterChange = 10_000_000;
 
     /// <summary>Creates the page for a single read.</summary>
-    /// <param name="changes">The changes of the range.</param>
-    /// <param name="reached">The position up to which the read examined the changes of all entries.</param>
-    /// <param name="hasMore">Whether there are changes after that.</param>
+    /// <param name="changes">The changes to keys in the requested range.</param>
+    /// <param name="reached">The position up to which the history was examined, including changes to keys outside the range.</param>
+    /// <param name="hasMore">Whether the history has changes after <paramref name="reached"/>.</param>
     public static ChangePage CreateForRead(IReadOnlyList<StoredChange> changes, ChangePosition reached, bool hasMore)
     {
         // Prefer the position of the last change if it's in the revision that was reached, so that the caller can detect a failover.
@@ -28,9 +31,9 @@ internal static class ChangePages
     }
 
     /// <summary>Creates the next page of a watch, or returns null if there are no changes and it's too early to report a new position.</summary>
-    /// <param name="changes">The changes of the range.</param>
-    /// <param name="reached">The position up to which the read examined the changes of all entries.</param>
-    /// <param name="hasMore">Whether there are changes after that.</param>
+    /// <param name="changes">The changes to keys in the watched range.</param>
+    /// <param name="reached">The position up to which the history was examined, including changes to keys outside the range.</param>
+    /// <param name="hasMore">Whether the history has changes after <paramref name="reached"/>.</param>
     /// <param name="reported">The position of the previous page, which is updated to the position of the returned page.</param>
     public static ChangePage? CreateForWatch(IReadOnlyList<StoredChange> changes, ChangePosition reached, bool hasMore, ref ChangePosition reported)
     {

@@ -2,11 +2,14 @@ using RedisLocking.Optimistic;
 
 namespace RedisLocking.Core.Optimistic;
 
-/// <summary>Compares and classifies positions in a history.</summary>
+/// <summary>
+/// Compares and classifies positions in a store's change history. A position consists of the revision of a transaction and the one-based number of a
+/// change within that transaction.
+/// </summary>
 internal static class ChangePositions
 {
-    // A transaction has fewer than 10,000 changes. For compatibility with the second release of version 0.1.0, this number and any larger one mean the end of
-    // the revision.
+    // A transaction has fewer than 10,000 changes, so this change number and any larger one represent the end of the revision. Don't change the
+    // value, because positions from the second release of version 0.1.0 must keep their meaning.
     private const int AfterLastChange = 10_000;
 
     public static IComparer<ChangePosition> Order { get; } = Comparer<ChangePosition>.Create(Compare);
@@ -25,15 +28,15 @@ internal static class ChangePositions
     public static bool IsEndOfRevision(this ChangePosition position) => position.Number >= AfterLastChange;
 
     /// <summary>
-    /// Returns a change that the history contained when the position was issued, or null if the position doesn't imply one. A reader
-    /// checks whether this witness still exists to detect that the store has lost changes.
+    /// Returns the position's witness: a change that the history must have contained when the position was issued. If the witness no longer exists, a
+    /// reader can detect that the store has lost changes. Returns null if the position doesn't imply that any change existed.
     /// </summary>
     public static ChangePosition? GetWitness(this ChangePosition position)
     {
         if (position.IsChange())
             return position;
 
-        // A position after a transaction implies the transaction's first change.
+        // AfterTransaction is used only for a transaction that had changes, so its first change must have existed.
         return position.Number == AfterLastChange ? position with { Number = 1 } : null;
     }
 

@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace RedisLocking.Core.Threads;
 
 /// <summary>
-/// Contains the helpers for code that would otherwise continue on the thread pool. They have no effect unless a thread is blocked. A
-/// continuation must not run the code of an asynchronous caller, because that would delay the blocked thread.
+/// Contains helpers that run continuations on a thread that is blocked in a synchronous call, instead of on the thread pool. If no thread is blocked,
+/// the continuations run as usual. Don't use these helpers for a continuation that runs an asynchronous caller's code, which would delay the blocked thread.
 /// </summary>
 internal sealed partial class BlockedThread
 {
@@ -38,10 +38,11 @@ internal sealed partial class BlockedThread
     }
 
     /// <summary>
-    /// Treats the current thread as blocked until the result is disposed, if <paramref name="isWaitedFor"/> indicates that a blocked thread
-    /// waits for its work. The current thread might be the last available thread pool thread, so continuations are collected and then
-    /// passed to the blocked threads when the result is disposed.
+    /// Makes the current thread a stand-in for the blocked threads until the result is disposed. A stand-in collects the continuations that would
+    /// otherwise be queued to the thread pool, and passes them to the blocked threads on disposal. This is needed because the current thread might be
+    /// the last available thread pool thread.
     /// </summary>
+    /// <param name="isWaitedFor">Whether a blocked thread might be waiting for the current work. If false, this method has no effect.</param>
     public static StandIn StandInIf(bool isWaitedFor)
     {
         var needsStandIn = isWaitedFor && Volatile.Read(ref _blockedThreadCount) > 0 && _current is null;
@@ -68,7 +69,7 @@ internal sealed partial class BlockedThread
         return relay.Task;
     }
 
-    /// <summary>Represents the scope in which the current thread is treated as blocked.</summary>
+    /// <summary>Represents the scope in which the current thread collects continuations for the blocked threads.</summary>
     internal readonly ref struct StandIn(BlockedThread? thread)
     {
         public void Dispose()

@@ -43,8 +43,8 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
     private BlockedThread(int threadId) => _threadId = threadId;
 
     /// <summary>
-    /// Gets the blocked thread that receives the continuations of the running code, or null if the thread pool does. Timers serve all
-    /// callers, including blocked ones, so they use the shared queue.
+    /// Gets the blocked thread that receives the continuations of the running code, or null if the thread pool does. Time-critical code, such as a
+    /// timer callback, works for all callers, including blocked ones, so its continuations go to the shared queue.
     /// </summary>
     public static new BlockedThread? Current
     {
@@ -105,7 +105,8 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
 
         wakeSignal?.SetResult();
 
-        // A sleeping thread runs its own work as soon as it wakes up. A thread that is woken for shared work might leave before it runs it.
+        // Queue the work to the thread pool too, unless its own thread was just woken and will run it. A thread that is woken for shared work might
+        // return from its synchronous call before it runs that work.
         var hasWokenOwner = wakeSignal is not null && owner != Shared;
         if (!hasWokenOwner)
             ThreadPool.UnsafeQueueUserWorkItem(owner, preferLocal: false);
@@ -120,7 +121,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
                 return;
         }
 
-        // This might have been the last available thread pool thread, so post further work to the blocked thread again.
+        // This might be the last available thread pool thread, so route the callback's continuations back to a blocked thread.
         var isSharedWork = this == Shared;
         _current = isSharedWork ? null : this;
         using (StandInIf(isSharedWork))
@@ -165,7 +166,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
             }
         }
 
-        // Wait on a task, because the thread pool then adds threads sooner. A Redis client without dedicated threads needs them.
+        // Block on a task, because the thread pool detects that and adds threads sooner. A Redis client without dedicated threads depends on the pool.
         if (wakeTask is not null)
             wakeTask.Wait();
         else

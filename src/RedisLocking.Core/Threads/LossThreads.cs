@@ -20,7 +20,8 @@ internal static class LossThreads
     private static int _threadCount;
     private static int _sleepingCount;
 
-    // The number of threads that aren't running a callback, including the sleeping ones. A thread counts itself before it waits for the gate.
+    // The number of threads that aren't running a callback, including the sleeping ones. It's updated atomically, because a thread increments it
+    // as soon as its callbacks return, before it acquires the gate.
     private static int _availableCount;
 
     /// <summary>Cancels the tokens. Returns when they are canceled, and does not wait for their callbacks.</summary>

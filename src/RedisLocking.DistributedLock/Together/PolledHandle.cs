@@ -28,7 +28,7 @@ internal sealed class PolledHandle : PolledLease
 
     protected override TimeSpan? Poll(TimeSpan previousPoll)
     {
-        // The median is the latest time since which a majority of the servers has extended the lock.
+        // Sort the servers' extension times from newest to oldest. A majority of the servers has extended the lock at or after the middle time.
         var extensionTimes = _servers.Zip(_calls, (server, call) => server.Poll(call, previousPoll));
         return extensionTimes.OrderDescending().ElementAt(_servers.Length / 2);
     }
@@ -42,7 +42,7 @@ internal sealed class PolledHandle : PolledLease
         private TimeSpan _sentAt;
         private TimeSpan? _extendedAt;
 
-        /// <summary>Returns the earliest time at which the last successful call can have been sent, or null if no call has succeeded.</summary>
+        /// <summary>Returns a lower bound for the time at which the last successful call was sent, or null if no call has succeeded.</summary>
         public TimeSpan? Poll(Task<bool> latestCall, TimeSpan previousPoll)
         {
             if (latestCall != _call)

@@ -88,7 +88,7 @@ internal sealed class DbContextResponseStore<TContext>(IServiceScopeFactory scop
         {
             try
             {
-                // Don't treat this as an open by the application, which would record a fencing token.
+                // Mark the connection as opened by EF Core. If the application opens it under a lock, the fence records a fencing token.
                 ContextState.GetOrCreate(context).Fence?.OpenTracker.ExpectsOpenByEF = true;
                 await context.Database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
             }

@@ -6,8 +6,8 @@ namespace RedisLocking.EntityFrameworkCore.Answers;
 
 /// <summary>Accesses the pending idempotency record of a request from within its fenced transaction.</summary>
 /// <remarks>
-/// If the transaction can't find the record, it uses different tables than the store, for example a tenant's. A duplicate request then wouldn't find the
-/// stored response.
+/// The idempotency store creates the record through a context in a separate scope. If the transaction can't find the record, the request's context uses
+/// different tables, such as those of a tenant. That's an error, because a duplicate request wouldn't find a response that is stored there.
 /// </remarks>
 internal static class PendingResponseRecord
 {
@@ -31,8 +31,9 @@ internal static class PendingResponseRecord
         {
             var name = watch.Context.GetType().Name;
             throw new InvalidOperationException(
-                $"The {name} of this request uses another database or other tables than a {name} in a new scope, where duplicate requests look for "
-                + "the response. Select them from something that flows with the request, such as IHttpContextAccessor, and not from a scoped service.");
+                $"Cannot store the response because this request's {name} uses a different database or different tables than a {name} in a new scope, "
+                + "which is used to look up the responses for duplicate requests. Select the database and tables from a source that any scope can "
+                + "access, such as IHttpContextAccessor, instead of from a scoped service.");
         }
     }
 

@@ -26,7 +26,7 @@ internal enum TransactionKind
 /// <param name="HasRawSql">Whether the command is a LINQ query that contains raw SQL.</param>
 internal readonly record struct CommandFacts(CommandSource Source, bool HasRawSql)
 {
-    /// <summary>Gets whether the command runs in a transaction of <c>[Fenced]</c> or <c>GuardAsync</c>.</summary>
+    /// <summary>Gets whether the command runs in a transaction whose fencing tokens were checked by <c>[Fenced]</c> or <c>GuardAsync</c>.</summary>
     public bool IsGuarded { get; init; }
 
     /// <summary>
@@ -47,7 +47,10 @@ internal readonly record struct CommandFacts(CommandSource Source, bool HasRawSq
     /// <summary>Gets whether a previous command of the same transaction ran under an exclusive lock.</summary>
     public bool TransactionHasLocks { get; init; }
 
-    /// <summary>Gets whether recording the token would wait for another context of the scope, because the database allows only one writer.</summary>
+    /// <summary>
+    /// Gets whether another context of the scope has an open transaction in a database that allows only one writer, so that recording the fencing token
+    /// would have to wait for it.
+    /// </summary>
     public bool HasOtherWriter { get; init; }
 
     public SqlEffect Effect { get; init; }

@@ -4,8 +4,9 @@ namespace RedisLocking.EntityFrameworkCore.Commands;
 
 /// <summary>Determines which fence applies to a command, and which steps that fence performs before the command. All methods are pure functions.</summary>
 /// <remarks>
-/// There are two fences. A <em>guard</em> is the check of <c>[Fenced]</c> and <c>GuardAsync</c> at the start of a transaction. The <em>automatic fence</em>
-/// of <c>GuardOwnTransactions</c> applies to all other commands under a lock.
+/// A fence checks a lock's fencing token against the lock's row in the fence table. There are two fences. A <em>guard</em> is the check that
+/// <c>[Fenced]</c> and <c>GuardAsync</c> perform at the start of a transaction. The <em>automatic fence</em> of <c>GuardOwnTransactions</c> applies to all
+/// other commands under a lock. It wraps a write that would autocommit in a <em>hidden transaction</em>, which the application doesn't see.
 /// </remarks>
 internal static class CommandRules
 {
@@ -76,7 +77,7 @@ internal static class CommandRules
 
     private static FenceSteps GetHiddenTransactionSteps(CommandFacts command)
     {
-        // The application's code runs between the rows of a query, so an idle limit could terminate a slow handler.
+        // The idle limit makes the database terminate an idle transaction. Don't set it for a query, because application code runs between its rows.
         var isStreamed = command.Source is CommandSource.LinqQuery or CommandSource.FromSqlQuery;
         var isRawSql = command.Effect is not SqlEffect.Write;
         return FenceSteps.RecordToken
@@ -90,11 +91,11 @@ internal static class CommandRules
         // No statement may precede this command. The tokens are checked before the commit.
         { Effect: SqlEffect.MustRunFirst, Transaction: TransactionKind.OfContext } => FenceSteps.None,
 
-        // The rollback can release the row locks. Only a commit through EF Core is checked again afterward, so any other transaction gets a warning.
+        // The rollback can release the locks on the fence rows. The tokens are checked again only if EF Core commits, so other transactions get a warning.
         { Effect: SqlEffect.PartialRollback, Transaction: TransactionKind.OfContext } => FenceSteps.ForgetRowLocks,
         { Effect: SqlEffect.PartialRollback } => FenceSteps.ForgetRowLocks | FenceSteps.WarnOfUnguardedSql,
 
-        // Other code can write in a TransactionScope without EF Core, so even a read locks the rows.
+        // Other code can write in a TransactionScope without EF Core, so even a read locks the fence rows.
         { Effect: SqlEffect.Read, Transaction: TransactionKind.OfScope } => FenceSteps.LockRow,
         { Effect: SqlEffect.Read } => FenceSteps.RecordToken,
 

@@ -1,6 +1,10 @@
 namespace RedisLocking.EntityFrameworkCore.Commands;
 
-/// <summary>Specifies the steps that are performed before a command.</summary>
+/// <summary>Specifies the steps that the fence performs before a database command.</summary>
+/// <remarks>
+/// Each lock has a <em>fence row</em>, in which its holder records its fencing token. A <em>guarded transaction</em> is one whose tokens were checked by
+/// <c>[Fenced]</c> or <c>GuardAsync</c>. A <em>hidden transaction</em> is one that the fence wraps around a command that would otherwise autocommit.
+/// </remarks>
 [Flags]
 internal enum FenceSteps
 {
@@ -21,19 +25,19 @@ internal enum FenceSteps
     /// <summary>Reports a write under a read lock or a semaphore permit, which can't be fenced.</summary>
     WarnOfSharedLock = 1 << 4,
 
-    /// <summary>Reports SQL whose writes can be committed separately from the check of the tokens.</summary>
+    /// <summary>Reports SQL whose writes can be committed outside of the transaction that checks the tokens.</summary>
     WarnOfUnguardedSql = 1 << 5,
 
-    /// <summary>Reports a save of an entity that was loaded before the lock.</summary>
+    /// <summary>Reports a save of an entity that was loaded before the lock was acquired.</summary>
     WarnOfOldEntities = 1 << 6,
 
-    /// <summary>Leaves the recording of the tokens to another context's open transaction. No other holder can write before that transaction commits.</summary>
+    /// <summary>Lets another context's open transaction record the tokens. No other lock holder can write before that transaction commits.</summary>
     DeferToOtherWriter = 1 << 7,
 
-    /// <summary>Checks the tokens again, without a transaction. A pause between that check and the command isn't covered.</summary>
+    /// <summary>Checks the tokens again, without a transaction. The command isn't protected if the process pauses between the check and the command.</summary>
     RecheckToken = 1 << 8,
 
-    /// <summary>Makes the commit of the transaction depend on the locks.</summary>
+    /// <summary>Associates the current locks with the transaction, so that it commits only if their tokens are accepted.</summary>
     DependOnLocks = 1 << 9,
 
     /// <summary>Begins a new transaction if the database has terminated the current one without the driver detecting it.</summary>
@@ -45,7 +49,7 @@ internal enum FenceSteps
     /// <summary>Wraps the command in a hidden transaction that locks the fence rows.</summary>
     BeginTransaction = 1 << 12,
 
-    /// <summary>Applies the idle limit to the hidden transaction, because no application code runs before it commits.</summary>
+    /// <summary>Makes the database terminate the hidden transaction if it stays idle. That's safe because no application code runs before it commits.</summary>
     LimitIdleTime = 1 << 13,
 
     /// <summary>Logs a warning after the command if the command itself has completed the hidden transaction.</summary>
@@ -54,7 +58,7 @@ internal enum FenceSteps
     /// <summary>Checks the tokens and locks their rows now, because the commit might bypass EF Core.</summary>
     LockRow = 1 << 15,
 
-    /// <summary>Reports a second commit under one lease, and a write after reads without a recorded token.</summary>
+    /// <summary>Tracks the write, in order to report a second commit under one lease, or a write that follows a read without a recorded token.</summary>
     TrackWrite = 1 << 16,
 
     /// <summary>Treats the fence rows as unlocked, because the command might end the transaction or roll part of it back.</summary>
@@ -63,6 +67,6 @@ internal enum FenceSteps
     /// <summary>Makes the next command check the tokens again, because this one might switch the connection to another fence table.</summary>
     ClearKnownRows = 1 << 18,
 
-    /// <summary>Reports a second read under a read lock.</summary>
+    /// <summary>Tracks the read, in order to report a second read under the same read lock.</summary>
     TrackRead = 1 << 19,
 }

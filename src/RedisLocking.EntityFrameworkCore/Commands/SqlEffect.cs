@@ -4,7 +4,8 @@ namespace RedisLocking.EntityFrameworkCore.Commands;
 internal enum SqlEffect
 {
     /// <summary>
-    /// The command accesses no rows, and might have to be the first statement of its transaction. This is also the value if the effect wasn't determined.
+    /// The command doesn't access any rows, like a <c>SET</c> statement, and might have to be the first statement of its transaction. This is also the
+    /// default value, which is used if the effect wasn't determined.
     /// </summary>
     Setting,
 
@@ -14,7 +15,7 @@ internal enum SqlEffect
     /// <summary>The command only reads.</summary>
     Read,
 
-    /// <summary>EF Core generated the command, so it only writes.</summary>
+    /// <summary>The command is a write that EF Core generated, so it's known not to commit or to change the schema.</summary>
     Write,
 
     /// <summary>The command looks like a query, but might call a function that writes.</summary>
@@ -26,7 +27,7 @@ internal enum SqlEffect
     /// <summary>The command performs database maintenance, and changes no rows.</summary>
     Maintenance,
 
-    /// <summary>The command changes the schema or calls a procedure. A transaction that the application doesn't expect could change its result.</summary>
+    /// <summary>The command changes the schema or calls a procedure. Wrapping it in a transaction could change its result.</summary>
     Standalone,
 
     /// <summary>The command reads or writes, and also contains a statement that must be the first of its transaction or must run outside of one.</summary>

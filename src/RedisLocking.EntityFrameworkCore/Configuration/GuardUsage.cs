@@ -5,8 +5,8 @@ namespace RedisLocking.EntityFrameworkCore.Configuration;
 
 /// <summary>Determines from assembly metadata whether the application might use <c>[Fenced]</c> or <c>GuardAsync</c>.</summary>
 /// <remarks>
-/// Both reload the entities that were loaded before the lock, which requires a snapshot of each entity from the time it was loaded. An application
-/// that uses neither doesn't have to pay for those snapshots.
+/// Both features reload the entities that were loaded before the lock was acquired, which requires a snapshot of each entity from the time it was loaded.
+/// If the application uses neither feature, the library avoids the cost of those snapshots.
 /// </remarks>
 internal sealed class GuardUsage
 {

@@ -13,8 +13,13 @@ using RedisLocking.EntityFrameworkCore.Tracking;
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
 /// <summary>
-/// Holds the fencing state of one <see cref="DbContext"/>: its transaction, its two fences, its entity history, and the requests that use it.
+/// Holds the fencing state of one <see cref="DbContext"/>: its transaction, its fences, the history of how its entities were loaded, and the locked
+/// requests that use it.
 /// </summary>
+/// <remarks>
+/// If a request completes while the context has an open transaction or unsaved changes, the release of its lease is <em>deferred</em> until that work is
+/// committed. In the meantime, a later request can <em>borrow</em> the deferred lease instead of acquiring the lock again.
+/// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The application or the connection disposes the transaction.")]
 internal sealed class ContextState
 {
@@ -53,7 +58,7 @@ internal sealed class ContextState
     /// <summary>Gets the automatic fence of <c>GuardOwnTransactions</c>, or null if that option is off.</summary>
     public ContextFence? Fence { get; }
 
-    /// <summary>Gets the fence of <c>[Fenced]</c> and <c>GuardAsync</c>, or null outside of a guarded transaction.</summary>
+    /// <summary>Gets the object that monitors a transaction that <c>[Fenced]</c> or <c>GuardAsync</c> has guarded, or null if there is none.</summary>
     public TransactionWatch? Watch
     {
         get
@@ -96,9 +101,9 @@ internal sealed class ContextState
         }
     }
 
-    // Tracking how entities were loaded is expensive, and only the reload of a guard needs it. An assembly that uses a guard can be loaded at any time,
-    // but a history that has missed a query would treat its results as attached entities. Once a command has been missed, commands therefore stay
-    // unobserved until the context is reset.
+    // Recording how entities were loaded is expensive, and only [Fenced] and GuardAsync need it, to reload them. An assembly that uses them can be
+    // loaded at any time, so MayUseGuard can become true later. However, a history that missed a query would mistake its results for attached
+    // entities. Therefore, after one command is missed, no commands are recorded until the context is reset.
     private bool RecordsHistory => MayUseGuard && !_hasUnobservedCommands;
 
     private bool MayUseGuard => _options is { GuardUsage: null or { IsPossible: true } };
@@ -108,7 +113,7 @@ internal sealed class ContextState
     /// <summary>Returns the state if it exists. Unlike <see cref="GetOrCreate"/>, this doesn't cause a new context to initialize its services.</summary>
     public static ContextState? Find(DbContext? context) => context is not null && States.TryGetValue(context, out var state) ? state : null;
 
-    /// <summary>Returns the wrapper of a transaction. A new transaction releases the leases that were deferred to the previous one.</summary>
+    /// <summary>Returns the wrapper of a transaction. If the transaction is new, also releases the leases that were deferred to the previous one.</summary>
     public OuterTransaction Wrap(IDbContextTransaction transaction)
     {
         if (_outer?.Inner == transaction)
@@ -148,8 +153,8 @@ internal sealed class ContextState
     public void OnResultsRead(Guid commandId) => _history?.OnResultsRead(commandId);
 
     /// <summary>
-    /// Registers the context with the locked requests of the current async flow. Each request calls back once when it completes. With the automatic fence,
-    /// this also makes the commit of the context's open transaction depend on the locks of those requests.
+    /// Registers the context with the locked requests of the current async flow, so that it's notified when each of them completes. With the automatic
+    /// fence, the context's open transaction then commits only if the fencing tokens of those requests are accepted.
     /// </summary>
     public void RegisterUse()
     {
@@ -330,7 +335,7 @@ internal sealed class ContextState
             _pendingSave = new PendingSave(saveLeases, scope);
         }
 
-        // If a transaction is open, it gets the lease first, and passes it on when it ends.
+        // If a transaction is open, the lease is deferred to it first. When the transaction ends, the lease moves to its successor, the pending save.
         transactionLeases ??= scope.DeferredLeases;
         if (transactionLeases is not null)
             transactionLeases.Successor = saveLeases;

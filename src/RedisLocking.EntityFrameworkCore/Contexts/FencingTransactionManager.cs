@@ -147,8 +147,8 @@ internal sealed class FencingTransactionManager(IRelationalConnection connection
         if (level > local.IsolationLevel)
         {
             throw new InvalidOperationException(
-                $"A transaction inside a fenced handler is part of the fenced transaction, which is {local.IsolationLevel}, so it cannot be {level}. "
-                + "Begin it without an isolation level, or before the lock.");
+                $"Cannot begin a transaction with isolation level {level} inside a fenced handler, because it would be part of the fenced transaction, "
+                + $"which is {local.IsolationLevel}. Omit the isolation level, or begin the transaction before the lock is acquired.");
         }
 
         return new SavepointTransaction(connection.CurrentTransaction!, watch);

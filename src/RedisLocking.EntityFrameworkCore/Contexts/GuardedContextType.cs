@@ -28,8 +28,8 @@ internal sealed class GuardedContextType
     public bool HasScopedOptions { get; }
 
     /// <summary>
-    /// Gets whether the context is independent of its scope, for example of a tenant, so that it can be created at any time. This is true for a pooled
-    /// context.
+    /// Gets whether the context doesn't depend on any scoped state, such as the current tenant, so that it's safe to create at any time. This is true
+    /// for a pooled context.
     /// </summary>
     public bool IsIndependentOfScope { get; }
 
@@ -44,7 +44,7 @@ internal sealed class GuardedContextType
             return parameters.All(parameter => parameter.ParameterType.IsAssignableFrom(optionsType));
         }
 
-        // A factory method can use any service, so only EF Core's own is accepted. It registers a pooled context that way.
+        // An application's factory can use any scoped service. Accept only the factory that EF Core itself registers for a pooled context.
         return registration.ImplementationFactory?.Method.DeclaringType?.Assembly == typeof(DbContext).Assembly;
     }
 }

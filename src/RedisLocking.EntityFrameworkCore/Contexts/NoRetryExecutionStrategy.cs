@@ -10,8 +10,8 @@ namespace RedisLocking.EntityFrameworkCore.Contexts;
 internal sealed class NoRetryExecutionStrategy(DbContext context) : ExecutionStrategy(context, maxRetryCount: 0, TimeSpan.Zero)
 {
     /// <summary>
-    /// Gets the value of the application's strategy. EF Core buffers query results for a retrying strategy, and code that runs a query while it enumerates
-    /// another one depends on that.
+    /// Gets whether the application's own strategy retries, even though this one doesn't. EF Core buffers query results if this value is true, and
+    /// application code that runs a query while it enumerates another one relies on that buffering.
     /// </summary>
     public override bool RetriesOnFailure { get; } = context.Database.CreateExecutionStrategy().RetriesOnFailure;
 

@@ -9,8 +9,8 @@ using RedisLocking.Sql;
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
 /// <summary>
-/// Wraps a database transaction. It ends the <see cref="TransactionWatch"/> when its owner commits or rolls back, and prevents a <c>[Fenced]</c> handler from
-/// doing either.
+/// Wraps a real database transaction, as opposed to a savepoint inside it. When the transaction is committed or rolled back, this class ends its
+/// <see cref="TransactionWatch"/> and releases the leases that were held for it. A <c>[Fenced]</c> handler isn't allowed to commit it or roll it back.
 /// </summary>
 internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalConnection connection, ContextState state)
     : WrappedTransaction(inner)
@@ -27,7 +27,7 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
     /// </summary>
     public bool IsExposed { get; set; }
 
-    /// <summary>Gets whether the transaction hasn't ended through EF Core or, as far as its driver knows, in any other way.</summary>
+    /// <summary>Gets whether the transaction is still open according to both EF Core and the database driver.</summary>
     public bool IsOpen => !DeferredLeases.HasEnded && LocalTransaction.Find(Inner.GetDbTransaction()) is not null;
 
     /// <summary>
@@ -61,7 +61,10 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
 
     public void MarkAsOwner() => Owners.AddOrUpdate(Inner.GetDbTransaction(), new WeakReference<OuterTransaction>(this));
 
-    /// <summary>Keeps the connection open after the transaction ends, so that the idle limit can then be removed from it.</summary>
+    /// <summary>
+    /// Schedules the removal of an idle limit, which is a session timeout that would otherwise remain on the connection. The connection is kept open after
+    /// the transaction ends, until the limit is removed.
+    /// </summary>
     public void ScheduleIdleLimitRemoval(IAsyncDisposable idleLimit)
     {
         if (_idleLimits.Count == 0)
@@ -141,8 +144,8 @@ internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalC
         var isLost = connection.DbConnection.State != ConnectionState.Open;
         await connection.CloseAsync().ConfigureAwait(false);
 
-        // MySql.Data can't reuse a connection object that the idle limit has terminated, and a pooled context would retain it. After this call, EF Core
-        // creates a new one.
+        // MySql.Data can't reuse a connection object after the database has terminated it for being idle, and a pooled context would retain that
+        // object. Dispose it, so that EF Core creates a new one.
         if (isLost)
             await connection.DisposeAsync().ConfigureAwait(false);
     }

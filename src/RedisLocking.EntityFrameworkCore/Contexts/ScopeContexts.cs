@@ -8,10 +8,12 @@ using RedisLocking.EntityFrameworkCore.OwnTransactions;
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
 /// <summary>
-/// Finds the open transactions of the contexts in a service scope, because a request can work in such a transaction without sending an EF Core command.
+/// Tracks the fenced contexts of a service scope and their open transactions. This is needed because a locked request can use such a transaction
+/// without sending an EF Core command, for example through Dapper.
 /// </summary>
 /// <remarks>
-/// A context is resolved only if it already exists or is independent of its scope. Any other context could be created before its tenant is selected.
+/// A context is resolved from the scope only if it already exists or doesn't depend on scoped state. Resolving any other context might create it before
+/// the application has selected its tenant.
 /// </remarks>
 internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedContextType> types, TimeProvider? time = null)
     : ApplicationTransactions(time ?? TimeProvider.System)
@@ -25,7 +27,7 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
 
     public override bool IsAnyOpen => GetExistingContexts().Any(state => state.LatestTransaction is { IsOpen: true });
 
-    /// <summary>Marks a context type as created, because a scope builds scoped options only when it creates that context.</summary>
+    /// <summary>Records that the scope has created a context of this type. Scoped options are built only when the scope creates their context.</summary>
     public static void OnOptionsBuilt(IServiceProvider services, Type context)
     {
         var hasScopedOptions = services.GetServices<GuardedContextType>().Any(type => type.Type == context && type.HasScopedOptions);
@@ -50,7 +52,7 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
     }
 
     /// <summary>Returns whether the context belongs to this scope. Call this when a request that has used the context completes.</summary>
-    /// <remarks>After an endpoint, any scoped context can be resolved, because its tenant has been selected by then.</remarks>
+    /// <remarks>If the completed request is an endpoint request, any scoped context can be resolved, because the tenant has been selected by then.</remarks>
     public bool Owns(DbContext context, RunningRequest completed)
     {
         var isEndpoint = completed.MessageType is null;
@@ -91,7 +93,7 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
                 var stillNeeded = previous.Where(other => !other.HasSuccessor && other != held);
                 _uncommittedLeases[held.Entry.Name] = [.. stillNeeded, held];
 
-                // Break the chain of replaced leases, so that a loop in one scope doesn't retain all of them.
+                // A lease with a successor has been replaced by a newer one. Clear its links, so that a loop in one scope doesn't retain every lease.
                 foreach (var replaced in previous.Where(other => other.HasSuccessor))
                     replaced.PreviousLeases = [];
             }

@@ -6,8 +6,8 @@ namespace RedisLocking.EntityFrameworkCore.Guards;
 /// Indicates that the connection of a guarded transaction has closed. It derives from <see cref="DbException"/>, so that callers treat it as an outage.
 /// </summary>
 internal sealed class ConnectionLostException(string contextName) : DbException(
-    $"The connection of {contextName} was lost inside a guarded transaction, so nothing of it is committed. "
-    + "The database also terminates a transaction that is idle for longer than "
+    $"The connection of {contextName} was lost inside a guarded transaction, so the transaction was not committed. "
+    + "One possible cause is that the database terminated the transaction because it was idle for longer than "
     + $"{nameof(DbContextFencingOptions)}.{nameof(DbContextFencingOptions.IdleLimit)}.")
 {
     public override bool IsTransient => true;

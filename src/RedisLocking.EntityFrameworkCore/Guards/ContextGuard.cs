@@ -5,10 +5,13 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Guards;
 
-/// <summary>Guards the transaction of a context, and reloads its tracked entities so that they are as current as the results of later queries.</summary>
+/// <summary>
+/// Guards the transaction of a context. A guard checks the fencing token of a lease inside the transaction, and then reloads the tracked entities, because
+/// a previous lock holder might have changed their rows.
+/// </summary>
 internal static class ContextGuard
 {
-    /// <summary>Checks the token of the lease, saves the changes from under previous locks, and reloads the entities.</summary>
+    /// <summary>Checks the token of the lease, saves any changes that were made under the transaction's previous locks, and reloads the entities.</summary>
     /// <remarks>Any exception also fails the transaction, so that it can't be committed even if the application catches the exception.</remarks>
     public static async Task RunAsync(TransactionWatch watch, ILockLease lease, CancellationToken cancellationToken)
     {
@@ -56,7 +59,7 @@ internal static class ContextGuard
         await watch.Context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Runs the guards again that a rollback to a savepoint has undone, because the caller still relies on them.</summary>
+    /// <summary>Repeats the token checks that were undone by a rollback to a savepoint, because the caller still relies on them.</summary>
     public static async Task RestoreGuardsAsync(TransactionWatch watch, string savepoint, CancellationToken cancellationToken)
     {
         try
@@ -92,7 +95,8 @@ internal static class ContextGuard
 
     private static async Task CheckTokenAsync(TransactionWatch watch, ILockLease lease, CancellationToken cancellationToken)
     {
-        // Don't set an idle limit that can't be removed, because it would terminate the connection for its next user in the pool.
+        // The idle limit makes the database terminate an idle transaction. In some databases, it remains on the connection afterward. Set it there
+        // only if it can be removed, because it would otherwise terminate the pooled connection for its next user.
         var staysOnConnection = watch.Tables.Provider.HasSessionIdleLimit;
         var canSetLimit = !staysOnConnection || watch.ScheduleIdleLimitRemoval is not null;
         var idleLimit = canSetLimit ? DbContextFencingOptions.GetIdleLimit(lease, watch.IdleLimit) : null;

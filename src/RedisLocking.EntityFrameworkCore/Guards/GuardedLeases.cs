@@ -3,7 +3,8 @@ using RedisLocking.Core.Locks;
 namespace RedisLocking.EntityFrameworkCore.Guards;
 
 /// <summary>
-/// Tracks the leases whose guards have succeeded in a transaction. A rollback to a savepoint undoes the guards that ran after that savepoint.
+/// Tracks the leases that are guarded in a transaction, which means that their fencing tokens were checked and accepted in it. A rollback to a savepoint
+/// undoes the checks that ran after that savepoint.
 /// </summary>
 internal sealed class GuardedLeases
 {

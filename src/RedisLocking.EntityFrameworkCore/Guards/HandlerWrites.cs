@@ -20,7 +20,9 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     public bool HasWritten { get; private set; }
 
     /// <summary>Resets the state before a <c>[Fenced]</c> handler runs.</summary>
-    /// <param name="isBegunForHandler">Whether the library began the transaction for the handler. If so, the handler expects each save to be atomic.</param>
+    /// <param name="isBegunForHandler">
+    /// Whether the library began the transaction for the handler. If so, the handler expects each save to be atomic.
+    /// </param>
     public void Begin(bool isBegunForHandler)
     {
         _isBegunForHandler = isBegunForHandler;
@@ -28,8 +30,8 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     }
 
     /// <summary>
-    /// Throws before a save that has changes if the transaction isn't open. If the save's command were rejected instead, EF Core would throw a
-    /// <see cref="DbUpdateException"/>, as it does for a duplicate key.
+    /// Throws if the transaction is no longer open. Call this before a save that has changes. If the save's command were rejected later instead, EF Core
+    /// would wrap the error in a <see cref="DbUpdateException"/>, which the application might mistake for a duplicate key.
     /// </summary>
     public void BeforeSave()
     {
@@ -37,7 +39,8 @@ internal sealed class HandlerWrites(TransactionWatch watch)
         _isCheckedForSave = true;
     }
 
-    /// <summary>Throws before a command that might write if the transaction isn't open. It blocks, because its calling interceptor is synchronous.</summary>
+    /// <summary>Throws if the transaction is no longer open. Call this before a command that might write.</summary>
+    /// <remarks>This method blocks, because the interceptor method that calls it is synchronous.</remarks>
     public void BeforeCommand(CommandSource source, string sql)
     {
         var isSave = source == CommandSource.SaveChanges;
@@ -49,7 +52,7 @@ internal sealed class HandlerWrites(TransactionWatch watch)
         _isSaveInProgress |= isSave;
         _hasSentRawSql |= source is CommandSource.ExecuteSqlRaw or CommandSource.FromSqlQuery;
 
-        // OnSaved detects whether a save has written anything.
+        // For a save, OnSaved sets HasWritten from the number of saved entities.
         if (!isSave)
         {
             var effect = RawSql.GetEffect(sql, watch.Tables.FenceTable.Database!);
@@ -70,7 +73,10 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     /// <summary>Fails the transaction if a failed or canceled save might have been partially applied.</summary>
     public void OnSaveInterrupted()
     {
-        var mayBePartial = _isSaveInProgress && _isBegunForHandler && watch.HasHandler && watch.Savepoints.Count == 0;
+        // A handler that doesn't know about the transaction expects each save to be atomic. If the handler has begun its own transaction, which is a
+        // savepoint here, it's responsible for that transaction, and rolling it back undoes the partial save.
+        var handlerExpectsAtomicSaves = _isBegunForHandler && watch.HasHandler && watch.Savepoints.Count == 0;
+        var mayBePartial = _isSaveInProgress && handlerExpectsAtomicSaves;
         _isSaveInProgress = false;
         _isCheckedForSave = false;
         if (!mayBePartial)
@@ -81,14 +87,14 @@ internal sealed class HandlerWrites(TransactionWatch watch)
         if (rowCount > 1)
         {
             watch.SetFailure(new InvalidOperationException(
-                $"A save of multiple rows in {watch.Context.GetType().Name} was interrupted, and EF Core has not undone its first part, so nothing is "
-                + "committed. EF Core does not undo a save that is canceled, or any save with AutoSavepointsEnabled = false or MultipleActiveResultSets=true. "
-                + "Let the exception leave the handler."));
+                $"SaveChanges on {watch.Context.GetType().Name} was interrupted and might have written only some rows, so the transaction will not be "
+                + "committed. EF Core does not roll back a save that is canceled, or any save with AutoSavepointsEnabled = false or "
+                + "MultipleActiveResultSets=true. Do not catch the exception in the handler, or rethrow it."));
         }
     }
 
-    // Queries the database if needed, because the driver doesn't detect a deadlock inside a reader, or raw SQL that commits. Each later write would then
-    // autocommit.
+    // The transaction can end without the driver detecting it: after a deadlock while a DbDataReader is being read, or when raw SQL commits.
+    // Later writes would autocommit, so query the database if the driver has one of these limitations.
     private async Task ThrowIfEndedAsync()
     {
         var provider = watch.Tables.Provider;

@@ -6,7 +6,8 @@ using RedisLocking.EntityFrameworkCore.Tracking;
 namespace RedisLocking.EntityFrameworkCore.Guards;
 
 /// <summary>
-/// Tracks the other contexts that have joined a fenced transaction with <c>UseTransaction</c>. They can also track entities that were loaded before a lock.
+/// Tracks the other contexts that have joined a fenced transaction with <c>UseTransaction</c>. Their entities are reloaded too, because they might have
+/// been loaded before a lock was acquired. Each context is represented by its <see cref="TrackingHistory"/>.
 /// </summary>
 internal sealed class JoinedContexts(TransactionWatch watch)
 {
@@ -22,7 +23,7 @@ internal sealed class JoinedContexts(TransactionWatch watch)
         return RefreshAsync(joined, isFirstGuard: true, cancellationToken);
     }
 
-    /// <summary>Reloads the entities of the joined contexts. Call this after the guard of an additional lock.</summary>
+    /// <summary>Reloads the entities of the joined contexts. Call this after the transaction has checked the token of an additional lock.</summary>
     public async Task RefreshAsync(CancellationToken cancellationToken)
     {
         _histories.RemoveWhere(HasLeft);
@@ -59,7 +60,8 @@ internal sealed class JoinedContexts(TransactionWatch watch)
                 throw new InvalidOperationException(
                     $"The {joined.Context.GetType().Name} that has joined the fenced transaction tracks entities whose rows have changed: "
                     + $"{string.Join(", ", stale)}. "
-                    + "It cannot reload them, because it has unsaved changes. Join before you change anything, and save before a nested locked request.");
+                    + "It cannot reload them, because it has unsaved changes. Call UseTransaction before you change any entity, and call SaveChanges "
+                    + "before you send a nested locked request.");
             }
         }
         catch (Exception failure)

@@ -11,7 +11,10 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Guards;
 
-/// <summary>Prevents a context from working outside of its guarded transaction.</summary>
+/// <summary>
+/// Monitors a guarded transaction, which is one whose fencing tokens are checked by <c>[Fenced]</c> or <c>GuardAsync</c>, and prevents its context from
+/// sending commands outside of it.
+/// </summary>
 /// <remarks>
 /// After a failure, EF Core would discard the transaction, open a new connection, and autocommit each statement. The first failure is therefore rethrown on
 /// every use until the owner of the transaction ends it.
@@ -65,7 +68,8 @@ internal sealed class TransactionWatch
     public TimeSpan? IdleLimit { get; set; }
 
     /// <summary>
-    /// Gets a callback that schedules the removal of an idle limit after the transaction. It's null if the end of the transaction can't be observed.
+    /// Gets a callback that schedules the removal of the idle limit from the connection after the transaction ends. It's null if the end of the
+    /// transaction can't be observed.
     /// </summary>
     public Action<IAsyncDisposable>? ScheduleIdleLimitRemoval { get; init; }
 
@@ -94,8 +98,8 @@ internal sealed class TransactionWatch
 
     private bool IsCurrent => _contextTransaction is null ? IsInScope() : _contextConnection.CurrentTransaction == _contextTransaction;
 
-    // EF Core clears its current transaction both when the connection is lost and when the owner completes it. After a lost connection, only a call to End
-    // shows that the owner has completed it.
+    // EF Core clears its current transaction both when the connection is lost and when the owner completes the transaction. After a lost connection,
+    // the watch therefore remains active until the owner calls End, or until the context is disposed or returned to its pool.
     private bool IsTransactionCompleted => !HasHandler && (_hasLostConnection ? IsDisposedOrReturnedToPool() : !IsCurrent);
 
     /// <summary>Stops the watch if its transaction has completed, and returns whether the watch is stopped.</summary>
@@ -127,7 +131,8 @@ internal sealed class TransactionWatch
     public void SetFailure(Exception failure) => _failure ??= ExceptionDispatchInfo.Capture(failure);
 
     /// <summary>
-    /// Sets the failure, replacing any previous one. If the fence has closed the connection after a rejection, the rejection is the real cause.
+    /// Sets the failure, replacing any previous one. The fence can close the connection when it rejects a token, and the rejection must then be reported
+    /// instead of the lost connection.
     /// </summary>
     public void ReplaceFailure(Exception rejection) => _failure = ExceptionDispatchInfo.Capture(rejection);
 
@@ -142,13 +147,13 @@ internal sealed class TransactionWatch
         if (_failure is null && !IsStillInUse())
         {
             SetFailure(new InvalidOperationException(
-                $"The guarded transaction of {ContextName} was ended or left before its work was done. "
-                + "Let its owner commit it, and do not create a TransactionScope inside it."));
+                $"The guarded transaction of {ContextName} is no longer the current transaction, although its work has not completed. "
+                + "Only the code that began the transaction may commit it or roll it back. Do not create a TransactionScope inside it."));
         }
 
         _failure?.Throw();
 
-        // The interceptor methods that call this are synchronous. It blocks only once after each error.
+        // This call blocks, because the calling interceptor methods are synchronous. It runs only once after each error.
         if (_hasSeenError)
             ThrowIfEndedInDatabaseAsync().GetAwaiter().GetResult();
     }

@@ -4,7 +4,10 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RedisLocking.EntityFrameworkCore.Guards;
 
-/// <summary>The base class of the transactions that the application sees. Derived classes define what a commit and a rollback do.</summary>
+/// <summary>
+/// Provides the base class for the transactions that the application sees. It reports savepoints to the <see cref="TransactionWatch"/>, so that the fencing
+/// tokens can be checked again after a rollback to a savepoint. Derived classes implement commit and rollback.
+/// </summary>
 internal abstract class WrappedTransaction(IDbContextTransaction inner) : IDbContextTransaction, IInfrastructure<DbTransaction>
 {
     public IDbContextTransaction Inner => inner;
@@ -79,7 +82,7 @@ internal abstract class WrappedTransaction(IDbContextTransaction inner) : IDbCon
         // The exception is thrown on the next use, because here it would hide the reason for the rollback.
         watch.SetFailure(new InvalidOperationException(
             $"A rollback has undone changes of {watch.Context.GetType().Name} from before the savepoint: {lostChanges}. "
-            + "The guard of a nested lock had saved them after it, so nothing is committed. "
+            + "A nested lock's guard saved these changes after the savepoint was created, so the transaction will not be committed. "
             + "Call SaveChangesAsync before BeginTransaction or CreateSavepoint, or make the changes after it."));
         return Task.CompletedTask;
     }

@@ -54,7 +54,7 @@ internal abstract class PolledLease : IOldLease
     /// <param name="requestedAt">The timestamp at which the lock was requested from the old library.</param>
     public IOldLease Start(long requestedAt)
     {
-        // The libraries don't report when they sent the successful attempt of a wait. Assume that it was at most one interval ago.
+        // The old libraries retry while they wait, and don't report when they sent the successful attempt. Assume that it was at most one interval ago.
         var timeSinceRequest = _time.GetElapsedTime(requestedAt);
         var assumedAge = timeSinceRequest < _interval ? timeSinceRequest : _interval;
         lock (_gate)
@@ -74,8 +74,11 @@ internal abstract class PolledLease : IOldLease
         return ReleaseCoreAsync();
     }
 
-    /// <summary>Returns the earliest time at which the latest extension can have started, or null if none was found. Calls never overlap.</summary>
-    /// <param name="previousPoll">The time of the previous poll. An extension that this poll detects first started after that time.</param>
+    /// <summary>Checks whether the old library has extended the lock. Calls never overlap.</summary>
+    /// <param name="previousPoll">The time of the previous poll. An extension that no previous poll has seen must have started after that time.</param>
+    /// <returns>
+    /// A lower bound for the start time of the most recent extension, on the same clock as <paramref name="previousPoll"/>, or null if none was found.
+    /// </returns>
     protected abstract TimeSpan? Poll(TimeSpan previousPoll);
 
     protected abstract ValueTask ReleaseCoreAsync();
