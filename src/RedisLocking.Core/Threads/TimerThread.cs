@@ -7,13 +7,13 @@ internal static class TimerThread
     private static readonly long StartTimestamp = TimeProvider.System.GetTimestamp();
     private static readonly SortedSet<ThreadTimer> ArmedTimers = new(Comparer<ThreadTimer>.Create(CompareByDueTime));
 
-    private static long _lastNumber;
+    private static long _lastTimerId;
     private static bool _isStarted;
     private static TimeSpan _sleepsUntil;
 
     private static TimeSpan Now => TimeProvider.System.GetElapsedTime(StartTimestamp);
 
-    public static long GetNextNumber() => Interlocked.Increment(ref _lastNumber);
+    public static long GetNextNumber() => Interlocked.Increment(ref _lastTimerId);
 
     /// <summary>Sets the timer to fire after this time, and replaces its previous time. An infinite time stops it.</summary>
     public static void Arm(ThreadTimer timer, TimeSpan dueTime)

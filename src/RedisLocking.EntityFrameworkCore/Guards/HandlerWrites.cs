@@ -9,7 +9,7 @@ namespace RedisLocking.EntityFrameworkCore.Guards;
 /// <summary>Ensures that each write goes into the guarded transaction, and that a partially applied save isn't committed.</summary>
 internal sealed class HandlerWrites(TransactionWatch watch)
 {
-    private bool _isBegunForHandler;
+    private bool _isLibraryManagedTransaction;
     private bool _isSaveInProgress;
     private bool _hasSentRawSql;
 
@@ -25,7 +25,7 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     /// </param>
     public void Begin(bool isBegunForHandler)
     {
-        _isBegunForHandler = isBegunForHandler;
+        _isLibraryManagedTransaction = isBegunForHandler;
         HasWritten = false;
     }
 
@@ -75,7 +75,7 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     {
         // A handler that doesn't know about the transaction expects each save to be atomic. If the handler has begun its own transaction, which is a
         // savepoint here, it's responsible for that transaction, and rolling it back undoes the partial save.
-        var handlerExpectsAtomicSaves = _isBegunForHandler && watch.HasHandler && watch.Savepoints.Count == 0;
+        var handlerExpectsAtomicSaves = _isLibraryManagedTransaction && watch.HasHandler && watch.Savepoints.Count == 0;
         var mayBePartial = _isSaveInProgress && handlerExpectsAtomicSaves;
         _isSaveInProgress = false;
         _isCheckedForSave = false;

@@ -14,51 +14,51 @@ internal sealed class JoinedContexts(TransactionWatch watch)
     private readonly HashSet<TrackingHistory> _histories = [];
 
     /// <summary>Adds a context and reloads its entities, unless it has already joined.</summary>
-    public Task JoinAsync(TrackingHistory joined, CancellationToken cancellationToken)
+    public Task JoinAsync(TrackingHistory history, CancellationToken cancellationToken)
     {
         watch.ThrowIfFailed();
-        if (!_histories.Add(joined))
+        if (!_histories.Add(history))
             return Task.CompletedTask;
 
-        return RefreshAsync(joined, isFirstGuard: true, cancellationToken);
+        return RefreshAsync(history, isFirstGuard: true, cancellationToken);
     }
 
     /// <summary>Reloads the entities of the joined contexts. Call this after the transaction has checked the token of an additional lock.</summary>
     public async Task RefreshAsync(CancellationToken cancellationToken)
     {
         _histories.RemoveWhere(HasLeft);
-        foreach (var joined in _histories)
-            await RefreshAsync(joined, isFirstGuard: false, cancellationToken).ConfigureAwait(false);
+        foreach (var history in _histories)
+            await RefreshAsync(history, isFirstGuard: false, cancellationToken).ConfigureAwait(false);
     }
 
     // Returns the type names of the entities whose rows have changed. A context with unsaved changes can't be reloaded, because that would discard them, and
     // only the application may save them. Its entities must therefore already be current.
-    private static async Task<List<string>> FindStaleAsync(TrackingHistory joined, List<EntityEntry> unsaved, CancellationToken cancellationToken)
+    private static async Task<List<string>> FindStaleAsync(TrackingHistory history, List<EntityEntry> unsaved, CancellationToken cancellationToken)
     {
-        var staleChanges = new StaleChanges(joined, unsaved, new SavedMembers());
+        var staleChanges = new StaleChanges(history, unsaved, new SavedMembers());
         var stale = await staleChanges.FindAsync(cancellationToken).ConfigureAwait(false);
-        var outdated = await TrackedEntities.FindOutdatedAsync(joined, cancellationToken).ConfigureAwait(false);
+        var outdated = await TrackedEntities.FindOutdatedAsync(history, cancellationToken).ConfigureAwait(false);
         return [.. stale.Concat(outdated).Select(entry => entry.Metadata.ShortName()).Distinct(StringComparer.Ordinal)];
     }
 
-    private async Task RefreshAsync(TrackingHistory joined, bool isFirstGuard, CancellationToken cancellationToken)
+    private async Task RefreshAsync(TrackingHistory history, bool isFirstGuard, CancellationToken cancellationToken)
     {
         try
         {
-            joined.IsGuarded = true;
-            joined.OnRejection = watch.SetFailure;
-            var unsaved = TrackedEntities.GetUnsaved(joined.Context);
+            history.IsGuarded = true;
+            history.OnRejection = watch.SetFailure;
+            var unsaved = TrackedEntities.GetUnsaved(history.Context);
             if (unsaved.Count == 0)
             {
-                await TrackedEntities.ReloadForGuardAsync(joined, new SavedMembers(), isFirstGuard, cancellationToken).ConfigureAwait(false);
+                await TrackedEntities.ReloadForGuardAsync(history, new SavedMembers(), isFirstGuard, cancellationToken).ConfigureAwait(false);
                 return;
             }
 
-            var stale = await FindStaleAsync(joined, unsaved, cancellationToken).ConfigureAwait(false);
+            var stale = await FindStaleAsync(history, unsaved, cancellationToken).ConfigureAwait(false);
             if (stale.Count > 0)
             {
                 throw new InvalidOperationException(
-                    $"The {joined.Context.GetType().Name} that has joined the fenced transaction tracks entities whose rows have changed: "
+                    $"The {history.Context.GetType().Name} that has joined the fenced transaction tracks entities whose rows have changed: "
                     + $"{string.Join(", ", stale)}. "
                     + "It cannot reload them, because it has unsaved changes. Call UseTransaction before you change any entity, and call SaveChanges "
                     + "before you send a nested locked request.");
@@ -71,14 +71,14 @@ internal sealed class JoinedContexts(TransactionWatch watch)
         }
     }
 
-    private bool HasLeft(TrackingHistory joined)
+    private bool HasLeft(TrackingHistory history)
     {
         try
         {
-            if (!joined.IsCurrent)
+            if (!history.IsCurrent)
                 return true; // The context was returned to its pool.
 
-            var transaction = joined.Context.GetService<IRelationalConnection>().CurrentTransaction;
+            var transaction = history.Context.GetService<IRelationalConnection>().CurrentTransaction;
             return transaction?.GetDbTransaction() != watch.DriverTransaction;
         }
         catch (ObjectDisposedException)

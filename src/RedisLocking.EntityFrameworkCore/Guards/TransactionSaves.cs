@@ -40,14 +40,14 @@ internal sealed class TransactionSaves(DbContext context)
         Abandoned.UnionWith(TrackedEntities.GetUnsaved(context).Select(entry => entry.Entity));
     }
 
-    /// <summary>Records for each savepoint which of its older changes a guard is about to save, because a rollback to it would lose them.</summary>
+    /// <summary>Records for each savepoint which of the changes made before it a guard is about to save, because a rollback would lose them.</summary>
     public void OnGuardSaving(List<EntityEntry> unsaved)
     {
         foreach (var savepoint in _savepoints.Values)
         {
-            var olderChanges = unsaved.FindAll(entry => savepoint.Unsaved.Contains(entry.Entity));
-            if (olderChanges.Count > 0)
-                savepoint.OlderChanges = TrackedEntities.Describe(olderChanges);
+            var preSavepointChanges = unsaved.FindAll(entry => savepoint.Unsaved.Contains(entry.Entity));
+            if (preSavepointChanges.Count > 0)
+                savepoint.PreSavepointChangesDescription = TrackedEntities.Describe(preSavepointChanges);
         }
     }
 
@@ -80,7 +80,7 @@ internal sealed class TransactionSaves(DbContext context)
         // An unknown savepoint was created before the first guard, so the rollback undoes all tracked saves.
         var savepoint = _savepoints.GetValueOrDefault(name);
         Saved = savepoint?.Saved.Copy() ?? new SavedMembers();
-        return savepoint?.OlderChanges;
+        return savepoint?.PreSavepointChangesDescription;
     }
 
     /// <summary>Represents the state of the saves when a savepoint was created.</summary>
@@ -89,6 +89,6 @@ internal sealed class TransactionSaves(DbContext context)
     private sealed record Savepoint(SavedMembers Saved, HashSet<object> Unsaved)
     {
         /// <summary>Gets or sets a description of the changes from before the savepoint that a guard has saved after it, or null if there are none.</summary>
-        public string? OlderChanges { get; set; }
+        public string? PreSavepointChangesDescription { get; set; }
     }
 }
