@@ -13,7 +13,7 @@ internal static class ChangePages
 
     // After a change, a watch waits this long before it reports a later position, so that the replicas have time to receive the change.
     // If a failover loses the change, a caller that resumes from the change's own position can detect the loss at any time. A caller that resumes from
-    // a later position can detect it only until the retention limits have removed the history up to that position.
+    // a later position can detect it only until the retention limits have removed that part of the history.
     private const long MicrosecondsAfterChange = 10_000_000;
 
     /// <summary>Creates the page for a single read.</summary>

@@ -102,7 +102,7 @@ internal sealed class ContextState
     }
 
     // Recording how entities were loaded is expensive, and only [Fenced] and GuardAsync need it, to reload them. An assembly that uses them can be
-    // loaded at any time, so MayUseGuard can become true later. However, a history that missed a query would mistake its results for attached
+    // loaded at any time, so MayUseGuard can become true later. However, a history that missed a query would treat its results as attached
     // entities. Therefore, after one command is missed, no commands are recorded until the context is reset.
     private bool RecordsHistory => MayUseGuard && !_hasUnobservedCommands;
 

@@ -31,7 +31,7 @@ internal sealed class HandlerWrites(TransactionWatch watch)
 
     /// <summary>
     /// Throws if the transaction is no longer open. Call this before a save that has changes. If the save's command were rejected later instead, EF Core
-    /// would wrap the error in a <see cref="DbUpdateException"/>, which the application might mistake for a duplicate key.
+    /// would wrap the error in a <see cref="DbUpdateException"/>, as it does for a duplicate key.
     /// </summary>
     public void BeforeSave()
     {
@@ -73,7 +73,7 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     /// <summary>Fails the transaction if a failed or canceled save might have been partially applied.</summary>
     public void OnSaveInterrupted()
     {
-        // A handler that doesn't know about the transaction expects each save to be atomic. If the handler has begun its own transaction, which is a
+        // A handler that doesn't know about the transaction expects each save to be atomic. If the handler starts its own transaction, which is a
         // savepoint here, it's responsible for that transaction, and rolling it back undoes the partial save.
         var handlerExpectsAtomicSaves = _isLibraryManagedTransaction && watch.HasHandler && watch.Savepoints.Count == 0;
         var mayBePartial = _isSaveInProgress && handlerExpectsAtomicSaves;
