@@ -9,11 +9,12 @@ using RedisLocking.EntityFrameworkCore.OwnTransactions;
 
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
-/// <summary>Reports the commands of a context to its <see cref="ContextFence"/>.</summary>
+/// <summary>Notifies the <see cref="ContextFence"/> of a context before and after each command, so that it can record and check the fencing tokens.</summary>
 internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCommandInterceptor
 {
     public DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result)
     {
+        // A command without a context, such as one from a HiLo value generator, is about to open the connection. Don't attribute that to the application.
         if (eventData is { Context: null, Connection.State: ConnectionState.Closed })
             ConnectionOpenTracker.ExpectWithoutContext(eventData.Connection);
         return result;
@@ -106,7 +107,8 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
         var initialFacts = new CommandFacts(eventData.CommandSource, state.HasRawSql);
         var (facts, locks) = await fence.PrepareCommandAsync(command, initialFacts, state.IsExposed).ConfigureAwait(false);
 
-        // If the database allows only one writer and another context has a transaction open, that transaction records the tokens instead.
+        // If the database allows only one writer and another context has a transaction open, recording the fencing tokens would wait for that
+        // transaction. In that case, the other context's transaction records them instead.
         var writer = facts.HasLocks && fence.NeedsDatabaseWriteLock ? ScopeContexts.FindOtherWriter(context) : null;
         var steps = CommandRules.Decide(facts with { HasOtherWriter = writer is not null });
         if (steps.HasFlag(FenceSteps.DeferToOtherWriter))

@@ -16,7 +16,8 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
     // The default command timeout of SqlClient.
     private const int DefaultTimeoutSeconds = 30;
 
-    // Dapper opens the connection without EF Core, which only this event reveals. The context owns the connection, so the handler doesn't need to be removed.
+    // Libraries such as Dapper open the connection without EF Core, which can only be detected through the StateChange event. The context owns the
+    // connection, so the event handler doesn't need to be removed.
     public DbConnection ConnectionCreated(ConnectionCreatedEventData eventData, DbConnection result)
     {
         var context = eventData.Context;
@@ -24,9 +25,11 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
         return result;
     }
 
-    // A connection enlists in a TransactionScope when it opens. To record the tokens with autocommit, it's first opened outside of the scope. It's then also
-    // closed directly, because EF Core doesn't close it if a previous user of a pooled context left it open. The synchronous and asynchronous methods share
-    // no code, because a thread-bound scope must be suppressed and restored on its own thread.
+    // A connection enlists in the ambient TransactionScope when it opens, but the fencing tokens should be committed independently of that scope. This
+    // method therefore first opens the connection with the scope suppressed, records the tokens, and closes it again. It also closes the DbConnection
+    // directly, because EF Core doesn't close it if a previous user of a pooled context left it open.
+    //
+    // The synchronous and asynchronous methods share no code, because a thread-bound scope must be suppressed and restored on its own thread.
     public InterceptionResult ConnectionOpening(DbConnection connection, ConnectionEventData eventData, InterceptionResult result)
     {
         if (FindState(eventData.Context, connection) is not { Fence: { } fence } state)
@@ -104,7 +107,7 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
     {
         if (newState == ConnectionState.Open)
         {
-            // ConnectionOpened handles an open through EF Core.
+            // If EF Core is opening the connection, ConnectionOpened is called next and does this work.
             var state = FindState(context, connection);
             if (state is { Fence.OpenTracker.IsOpeningThroughEF: false })
                 AfterOpenByApplication(state);
@@ -141,7 +144,7 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
 
             state.RegisterUse();
 
-            // If recording the tokens would wait for another context's transaction, make that transaction's commit depend on the locks instead.
+            // If recording the fencing tokens would wait for another context's transaction, let that transaction check them when it commits instead.
             if (fence.NeedsDatabaseWriteLock && ScopeContexts.FindOtherWriter(state.Context) is { } writer)
                 writer.RegisterUse();
             else
@@ -153,8 +156,8 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
         }
     }
 
-    // If a command breaks the connection, SqlClient closes it and waits for the Open call that raised this event. On SQL Server, the work therefore runs on
-    // another thread, so that the timeout can break that deadlock.
+    // Runs inside the driver's Open call. If a command breaks the connection here, SqlClient closes the connection and waits for that Open call to return,
+    // which is a deadlock. On SQL Server, AfterOpenAsync therefore runs on another thread, so that this thread can stop waiting after a timeout.
     private static void AfterOpenByApplication(ContextState state)
     {
         var commandSeconds = state.Connection.CommandTimeout ?? DefaultTimeoutSeconds;

@@ -28,8 +28,8 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
 
     /// <summary>Adds the extension to the options. The settings of a previous call are preserved unless this call also sets them.</summary>
     /// <remarks>
-    /// The exception is <see cref="DbContextFencingOptions.GuardUsage"/>, which a second call clears. The context is then assumed to use <c>[Fenced]</c> or
-    /// <c>GuardAsync</c>, as it is with <c>UseFencing</c> alone.
+    /// <see cref="DbContextFencingOptions.GuardUsage"/>, which detects whether the application uses <c>[Fenced]</c> or <c>GuardAsync</c>, isn't preserved.
+    /// A second call clears it, so the context is assumed to use them, as it is if only <c>UseFencing</c> is called.
     /// </remarks>
     public static void AddTo(DbContextOptionsBuilder options, DbContextFencingOptions added, bool isInTest = false)
     {

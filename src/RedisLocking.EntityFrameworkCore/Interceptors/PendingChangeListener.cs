@@ -9,7 +9,8 @@ using RedisLocking.EntityFrameworkCore.Contexts;
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
 /// <summary>
-/// Detects that a locked request attaches, adds, updates or removes an entity, so that its lock is held until the save even if it sends no command.
+/// Detects when a request that holds a lock attaches, adds, updates or removes an entity. The lock can then be held until that change is saved, even if the
+/// request itself sends no database command.
 /// </summary>
 [SuppressMessage("Usage", "EF1001", Justification = "The public events need a subscription before the context's first use, and allocate for each entity.")]
 internal sealed class PendingChangeListener : LocalViewListener

@@ -5,7 +5,8 @@ using RedisLocking.Sql;
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
 /// <summary>
-/// Represents the hidden transaction around a single command that would otherwise autocommit. It allows the fence to lock the fence rows for that command.
+/// Represents a hidden transaction: one that the library begins around a single command that would otherwise autocommit. It keeps the rows that store the
+/// fencing tokens locked while the command runs, so that a newer lock holder can't record its token between the check and the write.
 /// </summary>
 /// <remarks>
 /// The transaction isn't registered with EF Core, because a retrying execution strategy would reject it. It's committed even if the command fails, because by

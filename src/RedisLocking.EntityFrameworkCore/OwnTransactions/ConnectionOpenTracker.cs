@@ -9,8 +9,8 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// Tracks whether EF Core or the application opens the connection of a context. The application does so to send SQL without EF Core, for example with Dapper.
 /// </summary>
 /// <remarks>
-/// EF Core opens the connection for a query before it calls any command interceptor. Only its concurrency detector is called earlier, so this class wraps
-/// that detector.
+/// EF Core opens the connection for a query before it calls any command interceptor. The only service that it calls before opening the connection is the
+/// concurrency detector, so this class wraps that detector to determine whether an EF Core operation is running.
 /// </remarks>
 internal sealed class ConnectionOpenTracker(IServiceProvider services, IDbContextOptions options) : IConcurrencyDetector
 {
@@ -30,10 +30,12 @@ internal sealed class ConnectionOpenTracker(IServiceProvider services, IDbContex
     /// <summary>Gets or sets whether the application has opened the connection, and it is still open.</summary>
     public bool IsOpenedByApplication { get; set; }
 
-    // Without thread safety checks, EF Core doesn't report its operations, so every open through EF Core is assumed to be for one of them.
+    // If thread safety checks are disabled, EF Core doesn't call the detector. Whenever EF Core opens the connection, it's then assumed to do so for its
+    // own operation.
     private bool IsOpeningForEFOperation => IsOpeningThroughEF && (ExpectsOpenByEF || _runningOperationCount > 0 || !_detectsOperations);
 
-    /// <summary>Marks the next open of a connection as EF Core's. A HiLo value generator creates its command without a reference to the context.</summary>
+    /// <summary>Indicates that EF Core, not the application, is about to open the connection.</summary>
+    /// <remarks>This method is static because a HiLo value generator creates its command without a reference to the context.</remarks>
     public static void ExpectWithoutContext(DbConnection connection) => ExpectedWithoutContext.AddOrUpdate(connection, null);
 
     /// <summary>Updates <see cref="IsOpenedByApplication"/> after the connection has opened.</summary>

@@ -6,13 +6,13 @@ using RedisLocking.EntityFrameworkCore.Guards;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-// This part performs the steps that CommandRules selects for a single command.
+// This part records and checks the fencing tokens before a single command, by performing the steps that CommandRules selects for it.
 internal sealed partial class ContextFence
 {
     /// <summary>Gets a value indicating whether there is no locked request, no transaction, and no unsaved change that was made under a lock.</summary>
     private bool IsIdle => RunningRequest.Innermost is null && _hiddenTransaction is null && !_entityTracker.HasUnsaved && GetCurrentTransaction() is null;
 
-    /// <summary>Handles a command that can't need the fence, without allocating. Returns false for any other command.</summary>
+    /// <summary>Provides an allocation-free fast path. Returns true if the command needs no fencing, and false if the caller must process it.</summary>
     public bool TrySkipCommand(CommandSource source)
     {
         if (!IsIdle)
@@ -26,8 +26,8 @@ internal sealed partial class ContextFence
     }
 
     /// <summary>
-    /// Reports a command whose connection is open to the fence, and adds it to the hidden transaction if one is still open. Returns the completed facts of
-    /// the command, and the locks that it runs under.
+    /// Gathers the facts from which <see cref="CommandRules"/> selects the steps for a command, and returns them with the locks that the command runs under.
+    /// If the hidden transaction (<see cref="CommandTransaction"/>) of a previous command is still open, the command joins it. The connection must be open.
     /// </summary>
     /// <param name="command">The command that is about to run.</param>
     /// <param name="facts">The facts that were known when EF Core created the command.</param>
@@ -133,7 +133,7 @@ internal sealed partial class ContextFence
 
         OpenTracker.ExpectsOpenByEF = false;
 
-        // A migration opens the connection in the same way as the application, so only its first command tells them apart.
+        // A migration opens the connection in the same way as the application does, so it can only be recognized when it sends its first command.
         if (source == CommandSource.Migrations)
             OpenTracker.IsOpenedByApplication = false;
     }
@@ -171,7 +171,8 @@ internal sealed partial class ContextFence
         if (facts.IsInFencedDatabase && effect.Writes())
             transaction.OnWrite(SqlEffect.RawWrite);
 
-        // A setting can make the transaction read-only, or select a schema without the fence table, so the next check must determine that again.
+        // A command that changes a setting can make the transaction read-only, or select a schema without the fence table. The next check must
+        // therefore determine again whether the table can be used.
         if (effect == SqlEffect.Setting)
             transaction.CanUseFenceTable = false;
         else if (!transaction.HasSnapshot && !facts.IsInFencedDatabase)

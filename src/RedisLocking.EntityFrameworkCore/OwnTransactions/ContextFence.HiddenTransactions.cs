@@ -4,7 +4,8 @@ using RedisLocking.EntityFrameworkCore.Commands;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-// This part begins and commits the hidden transaction of a write that would otherwise autocommit. See CommandTransaction.
+// This part manages hidden transactions. The library begins one around a write that would otherwise autocommit, so that the fencing token check and the
+// write are atomic. See CommandTransaction.
 internal sealed partial class ContextFence
 {
     private CommandTransaction? _hiddenTransaction;
@@ -44,7 +45,7 @@ internal sealed partial class ContextFence
             var session = hidden.Guarded.FindSession(connection.DbConnection);
             if (hidden.MayBeEndedByCommand && !hasFailed)
             {
-                // If the SQL has completed the transaction itself, the row locks haven't covered its later statements.
+                // If the raw SQL has committed or rolled back the transaction, its later statements ran without the locks on the fence rows.
                 var isOpen = await _checker.Rows.IsInTransactionAsync(session, CancellationToken.None).ConfigureAwait(false);
                 if (!isOpen)
                     Warnings.OnUnguardedSql();

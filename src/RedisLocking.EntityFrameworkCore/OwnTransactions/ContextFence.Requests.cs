@@ -6,7 +6,7 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 // This part tracks the requests that use the context, and the changes that they leave unsaved. It sends no statements.
 internal sealed partial class ContextFence
 {
-    /// <summary>Adds the locks of a request that starts inside the open transaction to that transaction.</summary>
+    /// <summary>Marks the locks of a new request as still needed after it completes, and adds them to the open transaction, if there is one.</summary>
     public void OnRequestStarted(RunningRequest request)
     {
         foreach (var held in HeldLock.From(request))
@@ -14,7 +14,8 @@ internal sealed partial class ContextFence
             held.IsNeededAfterRequest = true;
             _transaction?.InnerLocks.Enqueue(held);
 
-            // Warn only about a new lease, because one that this request reuses from a previous request can be older than the snapshot.
+            // Warn if the transaction's snapshot predates the lock, because reads can then miss the previous holder's commit. A lease that is reused
+            // from a previous request is skipped, because it might have been acquired before the snapshot was created.
             var isNewLease = held.Request == request;
             if (isNewLease && _transaction is { HasSnapshot: true })
                 Warnings.OnSnapshotBeforeLock(held);
@@ -71,7 +72,10 @@ internal sealed partial class ContextFence
             Warnings.OnConnectionOpenedByApplication(request);
     }
 
-    /// <summary>Logs a warning if the guard of a <c>[Fenced]</c> handler is about to create the snapshot of the transaction that it has joined.</summary>
+    /// <summary>
+    /// Called before a <c>[Fenced]</c> handler checks its fencing token in an application-managed transaction. Logs a warning if that check will create
+    /// the transaction's snapshot before it locks the fence row, because the snapshot can then miss a commit of the previous lock holder.
+    /// </summary>
     public void BeforeGuardInJoinedTransaction()
     {
         var unrecorded = HeldLock.FromCurrentFlow().Find(held => !held.WasRecorded);

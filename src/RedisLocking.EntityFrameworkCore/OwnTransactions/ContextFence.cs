@@ -8,7 +8,9 @@ using RedisLocking.EntityFrameworkCore.Guards;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-/// <summary>Prevents one context from committing under a lock that a newer holder has since used. This implements <c>GuardOwnTransactions</c>.</summary>
+/// <summary>
+/// Prevents a context from committing under a lock after a newer holder of that lock has used the database. This implements <c>GuardOwnTransactions</c>.
+/// </summary>
 /// <remarks>
 /// Each lock has a row in the fence table, which contains the fencing token of the most recent holder that has used the database.
 /// <list type="number">
@@ -18,7 +20,8 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// </item>
 /// <item>
 /// <b>The token is checked</b> before each commit, and the row is locked until the transaction ends (<see cref="BeforeCommitAsync"/>). A write without a
-/// transaction gets one (<see cref="BeginHiddenTransactionAsync"/>). If the commit might bypass EF Core, the check precedes the write.
+/// transaction is wrapped in a hidden, library-managed one (<see cref="BeginHiddenTransactionAsync"/>). If the commit might bypass EF Core, the check
+/// precedes the write.
 /// </item>
 /// <item>
 /// <b>The work is rejected</b> with <see cref="LockLostException"/> if either step finds a newer token in the row (<see cref="TokenComparison"/>).
@@ -66,8 +69,8 @@ internal sealed partial class ContextFence(
 
     /// <summary>Determines whether the tokens can be recorded outside of a <c>TransactionScope</c>, before the connection enlists in it.</summary>
     /// <remarks>
-    /// That needs a connection that isn't enlisted. If the scope is older than a lock, or the database was already used under a lock, the scope might have
-    /// the last connection of the pool. Opening another one could then wait until it times out, so this method returns false.
+    /// Recording them needs a connection that isn't enlisted. If the scope was created before a lock was acquired, or the database was already used under a
+    /// lock, the scope might be using the last connection in the pool. Opening another one could then block until it times out, so this method returns false.
     /// </remarks>
     public bool CanRecordBeforeScope(System.Transactions.Transaction scope)
     {
@@ -172,7 +175,7 @@ internal sealed partial class ContextFence(
             held.HasWritten = true;
     }
 
-    /// <summary>Checks the tokens and locks the fence rows again, because the rollback releases the row locks from after the savepoint.</summary>
+    /// <summary>Checks the tokens and locks the fence rows again, because the rollback releases the row locks that were acquired after the savepoint.</summary>
     public Task AfterRollbackToSavepointAsync()
     {
         if (GetCurrentTransaction() is not { Rejection: null } transaction)
@@ -184,7 +187,8 @@ internal sealed partial class ContextFence(
 
         _checker.KnownRows.Clear();
 
-        // The transaction can still write, so specify an effect that counts as a write. Standalone does, and unlike Write, it tolerates a missing table.
+        // The transaction can still write, so the check needs an effect that counts as a write. SqlEffect.Standalone is used instead of SqlEffect.Write,
+        // which would make a missing fence table an error.
         var check = RowCheck.Lock(transaction, SqlEffect.Standalone);
         return _checker.EnsureRowStateAsync(locks, check, CancellationToken.None);
     }
@@ -197,8 +201,8 @@ internal sealed partial class ContextFence(
     }
 
     /// <summary>
-    /// Makes the next command verify the tokens if the new session might use another schema, because it has lost the settings of the previous session or an
-    /// interceptor has selected a tenant.
+    /// Clears the cached row states if the new database session might use another schema, so that the next command verifies the tokens again. The schema
+    /// can differ because the settings of the previous session are lost, or because a connection interceptor has selected a tenant.
     /// </summary>
     public void OnConnectionOpened()
     {
@@ -312,7 +316,10 @@ internal sealed partial class ContextFence(
         return locks.FindAll(held => _checker.KnownRows.GetState(held, transaction: null) == RowState.Unknown);
     }
 
-    /// <summary>Assumes that the application reads and selects another schema, because it can now send commands that the fence doesn't see.</summary>
+    /// <summary>
+    /// Called when the application gets direct access to the connection. The fence can't observe those commands, so it assumes that they read data and
+    /// might select another schema.
+    /// </summary>
     private void OnConnectionExposed(IEnumerable<HeldLock> locks)
     {
         foreach (var held in locks)

@@ -6,8 +6,8 @@ using RedisLocking.Sql;
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
 /// <summary>
-/// Performs each <see cref="RowCheck"/> of one context, whose connection must be open. It selects the locks that need a round trip, passes them
-/// to a <see cref="TokenComparison"/>, and handles the failures.
+/// Checks the fencing tokens of one context's locks against their rows in the fence table. For each <see cref="RowCheck"/>, it selects the locks that need a
+/// database round trip, passes them to a <see cref="TokenComparison"/>, and handles database errors. The context's connection must be open.
 /// </summary>
 /// <param name="connection">The connection of the context.</param>
 /// <param name="idleLimit">The value of <see cref="DbContextFencingOptions.IdleLimit"/>.</param>
@@ -123,8 +123,8 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
         return comparison.Result;
     }
 
-    // Sorting by name keeps two transactions with the same locks from deadlocking. If there are multiple leases of one lock, a batch has only the newest,
-    // because recording it can make it the successor of the older ones, which then need no separate check.
+    // Sorting by name keeps two transactions with the same locks from deadlocking. If there are multiple leases of one lock, a batch has only the newest.
+    // Recording its token can make it the successor of the older leases, which means that its token is checked instead of theirs.
     private List<HeldLock> SelectNextBatch(IEnumerable<HeldLock> locks, HashSet<HeldLock> attempted, RowCheck check) =>
     [
         .. locks
@@ -152,8 +152,8 @@ internal sealed class FenceChecker(IRelationalConnection connection, TimeSpan? i
             return SkipReason.None;
         }
 
-        // Save the round trip before a commit. No check has been skipped, so the table could be used before the first command.
-        // If a later setting has made it unusable, the check fails, and so does the commit.
+        // Omit the query before a commit to save a round trip. No check has been skipped, so the table was usable before the first command.
+        // If a setting has made it unusable since then, the check fails, and so does the commit.
         if (check.IsCommitNext && !_hasSkippedCheck)
             return SkipReason.None;
 

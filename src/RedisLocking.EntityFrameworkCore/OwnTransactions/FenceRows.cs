@@ -7,7 +7,8 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-/// <summary>Executes the statements on the fence table, using the open connection of a context.</summary>
+/// <summary>Reads, locks and updates the rows of the fence table, using the open connection of a context.</summary>
+/// <remarks>The table has one row for each lock, which stores the fencing token of the most recent holder that has used the database.</remarks>
 internal sealed class FenceRows(IRelationalConnection connection)
 {
     /// <summary>The SQLSTATE of a write in a read-only transaction.</summary>
@@ -46,7 +47,8 @@ internal sealed class FenceRows(IRelationalConnection connection)
     public LeaseFenceState GetLeaseState(HeldLock held) => LeaseFenceState.GetOrCreate(held.Lease, Connection, Table);
 
     /// <summary>
-    /// Returns the most recent successor of a lease, whose token is checked instead of the lease's own. Returns the lease itself if it has no successor.
+    /// Returns the most recent successor of a lease, or the lease itself if it has none. A successor is a newer lease of the same lock and scope, with no
+    /// other holder using the database in between. Its token is checked instead of the older lease's.
     /// </summary>
     public HeldLock GetLatestSuccessor(HeldLock held)
     {
@@ -55,8 +57,8 @@ internal sealed class FenceRows(IRelationalConnection connection)
     }
 
     /// <summary>
-    /// Determines whether another transaction of the lease has written the row. That transaction blocks the next holder. Locking the row on this connection
-    /// would wait for it too, and so deadlock the request.
+    /// Determines whether a transaction on another connection has written the row under the same lease. Such a transaction already blocks the next lock
+    /// holder. Locking the row on this connection would also wait for it, which would deadlock the request.
     /// </summary>
     public bool IsWrittenByOther(HeldLock held) => GetLeaseState(held).GetOtherHolders(Connection).Any(holder => holder.IsExclusive);
 
@@ -90,8 +92,8 @@ internal sealed class FenceRows(IRelationalConnection connection)
     }
 
     /// <summary>
-    /// Returns whether recording a token in the transaction creates its snapshot before the fence row is locked. The snapshot then misses a commit of the
-    /// previous holder for which the statement waits. The database reports that only if the commit has updated the row.
+    /// Returns whether the statement that records a token would create the transaction's snapshot before it locks the fence row. If that statement has to
+    /// wait for the previous holder to commit, the snapshot doesn't include that commit. The database reports a conflict only if the commit updated the row.
     /// </summary>
     public bool CreatesSnapshotBeforeLocking(GuardedTransaction transaction) => !Provider.LocksRowsWithoutSnapshot && UsesSnapshots(transaction);
 
@@ -103,7 +105,10 @@ internal sealed class FenceRows(IRelationalConnection connection)
     public Task<bool> HasNewerTokenAsync(SqlSession session, HeldLock held, CancellationToken cancellationToken) =>
         HasResultAsync(session, Database.FindNewerRow, held, cancellationToken);
 
-    /// <summary>Brings the rows that already have their lease's token into the given state, and returns the locks of the other rows.</summary>
+    /// <summary>
+    /// Compares each row with its lease's token, and returns the locks whose rows don't match. The matching rows are locked or updated if
+    /// <paramref name="state"/> requires it.
+    /// </summary>
     public Task<List<HeldLock>> FindMismatchedAsync(SqlSession session, List<HeldLock> locks, RowState state, CancellationToken cancellationToken)
     {
         var statements = state switch

@@ -8,7 +8,7 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-/// <summary>Logs every warning about a request that uses a context outside of the fence's guarantee, once for each endpoint or message type.</summary>
+/// <summary>Logs warnings about uses of a context that fencing can't fully protect. Each warning is logged once per endpoint or message type.</summary>
 internal sealed class FenceWarnings(DbContext context)
 {
     // SQLSTATE values.
@@ -28,7 +28,7 @@ internal sealed class FenceWarnings(DbContext context)
 
     private string ContextName => context.GetType().Name;
 
-    /// <summary>Explains the failure of a statement on the fence table, unless the application would have had the same error without the fence.</summary>
+    /// <summary>Logs how to fix a failed statement on the fence table. Errors that would also have occurred without fencing aren't logged.</summary>
     public static void OnStatementFailed(HeldLock? held, DbException failure)
     {
         if (FindRemedy(failure) is { } remedy)
@@ -51,7 +51,10 @@ internal sealed class FenceWarnings(DbContext context)
         committed?.Request.WarnOnce(FencingLog.SecondCommitUnderLease, ContextName);
     }
 
-    /// <summary>Reports a second read under a read lock, unless both reads use one snapshot. A paused writer could commit between them.</summary>
+    /// <summary>
+    /// Logs a warning for a second query under a read lock, unless both queries use the same snapshot. Read locks aren't fenced, so a writer that was
+    /// paused and lost its lock could commit between the two queries.
+    /// </summary>
     public void BeforeUnfencedRead(GuardedTransaction? transaction)
     {
         var reader = RunningRequest.Find(static request => request is { Lease: not null, Policy.Mode: LockMode.Read });
@@ -101,8 +104,9 @@ internal sealed class FenceWarnings(DbContext context)
 
     private static string? FindRemedy(DbException failure) => failure switch
     {
-        _ when IsPermissionDenied(failure) => "The context needs the permission to write that table, even for a request that only reads",
-        { SqlState: UntranslatableCharacter } => "The database encoding lacks a character of the lock name. Add |hash to the placeholder that contains it",
+        _ when IsPermissionDenied(failure) => "The database user needs write permission on that table, even for read-only requests",
+        { SqlState: UntranslatableCharacter } =>
+            "The lock name contains a character that the database encoding does not support. Add |hash to the placeholder that contains it",
         _ when IsConcurrentUpdate(failure) =>
             "At REPEATABLE READ and above, this happens if another holder has used the lock since the transaction's first read. Retry the request",
         _ when IsTimeout(failure) =>

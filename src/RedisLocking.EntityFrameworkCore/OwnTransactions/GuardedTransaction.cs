@@ -9,7 +9,7 @@ using IsolationLevel = System.Data.IsolationLevel;
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
 /// <summary>
-/// Represents the fence's state for one transaction of a context: the locks that its commit depends on, and the fence rows that it has locked.
+/// Tracks one transaction of a context: the locks whose fencing tokens must be checked before it commits, and the rows that it has locked in the fence table.
 /// </summary>
 /// <param name="identity">
 /// The EF Core transaction, the transaction of a <c>TransactionScope</c>, or the <c>DbTransaction</c> of a hidden transaction. A <c>DbTransaction</c> isn't
@@ -165,8 +165,8 @@ internal sealed class GuardedTransaction(object identity)
     }
 
     /// <summary>
-    /// Marks a local transaction as completed after the context has left it. This doesn't affect a <c>TransactionScope</c>, which can remain active around
-    /// a nested scope or after the context is disposed.
+    /// Marks a <c>DbTransaction</c> as completed after the context has stopped using it. This doesn't affect a <c>TransactionScope</c>, which can remain
+    /// active around a nested scope or after the context is disposed.
     /// </summary>
     public void End() => _hasEnded = true;
 

@@ -7,7 +7,10 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-/// <summary>Represents the lease of a single lock. All contexts that work under the lease share one instance.</summary>
+/// <summary>
+/// Tracks the database work that is done under the lease of a single lock, such as whether its fencing token has been recorded in a fence table. All
+/// contexts that work under the lease share one instance.
+/// </summary>
 internal sealed class HeldLock
 {
     private static readonly ConditionalWeakTable<ILockLease, HeldLock> ByLease = [];
@@ -32,8 +35,8 @@ internal sealed class HeldLock
     public FenceEntry Entry { get; }
 
     /// <summary>
-    /// Gets whether a context has recorded the token in any fence table. <see cref="LeaseFenceState.IsRecorded"/> is the same fact for one table. Both remain
-    /// true after a rollback.
+    /// Gets whether a context has recorded the fencing token in any fence table. For a specific table, use <see cref="LeaseFenceState.IsRecorded"/>. Both
+    /// properties remain true after a rollback.
     /// </summary>
     public bool WasRecorded => LeaseFenceState.GetAll(Lease).Any(static state => state.IsRecorded);
 
@@ -52,8 +55,8 @@ internal sealed class HeldLock
     public bool IsNeededAfterRequest { get; set; }
 
     /// <summary>
-    /// Gets whether only a command that has outlived its request still refers to the lease: the request has completed, the lease wasn't lost, and no
-    /// transaction, unsaved change or request of the current async flow depends on it.
+    /// Gets whether the request has completed and nothing needs the lease anymore: it wasn't lost, and no transaction, unsaved change or request of the
+    /// current async flow depends on it. A command that still refers to such a lease has outlived its request.
     /// </summary>
     public bool IsAbandonedByRequest => Request.HasEnded && !IsNeededAfterRequest && !Lease.Lost.IsCancellationRequested && !FromCurrentFlow().Contains(this);
 

@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-/// <summary>Caches the <see cref="RowState"/> of each lock for one context, to save round trips.</summary>
+/// <summary>Caches the <see cref="RowState"/> of each lock's row in the fence table for one context, to save database round trips.</summary>
 /// <remarks>Contexts don't share this cache, because two contexts with the same connection string can use different schemas.</remarks>
 internal sealed class KnownRows(IRelationalConnection connection)
 {

@@ -55,7 +55,8 @@ internal sealed class LockedEntityTracker(DbContext context)
     {
         UpdateLoadedBeforeLock(isUnderLock: locks.Count > 0, source);
 
-        // Stop watching at a command under a new lock, because it belongs to a later request. A command under the enclosing locks doesn't.
+        // A command under a new lock belongs to a later request, so stop watching the completed one. Keep watching if the command runs only under locks
+        // that the enclosing requests already held.
         if (_watchedRequest is { } watched && !locks.All(watched.EnclosingLocks.Contains))
             _watchedRequest = null;
         if (source != CommandSource.SaveChanges)
@@ -65,7 +66,10 @@ internal sealed class LockedEntityTracker(DbContext context)
         return completed?.Request;
     }
 
-    /// <summary>Treats an entity that the application attaches under a lock as current if another context has read under that lock.</summary>
+    /// <summary>
+    /// Called when the application attaches an entity. If any context has already read under a current lock, the entity might come from that read, so it
+    /// isn't treated as loaded before the lock.
+    /// </summary>
     public void OnAttached(object entity)
     {
         if (!_hasReadWithoutLock || !HeldLock.FromCurrentFlow().Exists(held => held.HasRead))
@@ -81,8 +85,8 @@ internal sealed class LockedEntityTracker(DbContext context)
     public void OnOutermostRequestCompleted() => _hasReadWithoutLock = true;
 
     /// <summary>
-    /// Attributes the next save to a request that has completed. This replaces <see cref="TrackUnsavedChanges"/> for a context that might be in use on
-    /// another thread, because its change tracker can't be read safely.
+    /// Attributes the next save to a request that has completed, so that a warning can be logged. Call this instead of <see cref="TrackUnsavedChanges"/>
+    /// if the context might be in use on another thread, because its change tracker can't be read safely.
     /// </summary>
     public void WatchForLateSave(RunningRequest request) => _watchedRequest = new CompletedRequest(request, HeldLock.FromCurrentFlow());
 
@@ -118,7 +122,7 @@ internal sealed class LockedEntityTracker(DbContext context)
     private static bool CanOverwrite(EntityEntry entry) =>
         entry.State != EntityState.Added && !entry.Metadata.GetProperties().Any(property => property.IsConcurrencyToken);
 
-    // The first command under a lock captures the entities that were tracked until then, if any query could have loaded them without that lock.
+    // If a query has run without the lock, the first command under the lock marks the entities that are already tracked as loaded before the lock.
     private void UpdateLoadedBeforeLock(bool isUnderLock, CommandSource source)
     {
         if (!isUnderLock)

@@ -3,15 +3,17 @@ using RedisLocking.EntityFrameworkCore.Commands;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-/// <summary>Specifies what a context has established about the fence row of a lock. Each state includes the preceding ones.</summary>
+/// <summary>
+/// Specifies what a context knows about a lock's fence row, which stores the most recently recorded fencing token. Each state implies the preceding ones.
+/// </summary>
 internal enum RowState
 {
     /// <summary>The row might have the token of another lease.</summary>
     Unknown,
 
     /// <summary>
-    /// The row has had the lease's token, so no previous holder can commit anymore. Reads require this state. It's also cached after a skipped check, so that
-    /// the check isn't attempted before each read.
+    /// The lease's token has been written to the row, so no previous holder can commit anymore. Reads require this state. It's also cached after a skipped
+    /// check, so that the check isn't attempted before each read.
     /// </summary>
     Recorded,
 
@@ -34,7 +36,7 @@ internal enum CheckResult
     Skipped,
 }
 
-/// <summary>Represents a request to bring the fence rows of some locks into a state.</summary>
+/// <summary>Describes a check of the fencing tokens in the fence table, and whether it must also lock or update their rows.</summary>
 /// <param name="RequiredState">The state that the rows must reach.</param>
 /// <param name="Transaction">The transaction to check in, or null to autocommit.</param>
 /// <param name="Effect">What the command or commit that follows the check does.</param>

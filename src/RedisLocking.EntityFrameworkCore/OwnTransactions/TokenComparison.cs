@@ -7,12 +7,12 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// <remarks>
 /// The row determines the outcome, so a lost lease can still write until a newer holder records its token:
 /// <list type="bullet">
-/// <item>The row has this lease: the check passes (<see cref="VerifyAsync"/>).</item>
+/// <item>The row has this lease's token: the check passes (<see cref="VerifyAsync"/>).</item>
 /// <item>The row is missing or has an older token: this lease's token is recorded (<see cref="RecordAsync"/>).</item>
 /// <item>The row has a newer token: the work is rejected (<see cref="OnNewerToken"/>).</item>
 /// </list>
-/// There are exceptions. <see cref="RecordAsync"/> rejects a very old lost lease that has already read, even without a newer token, and
-/// <see cref="OnNewerToken"/> allows some commands despite one.
+/// There are two exceptions. <see cref="RecordAsync"/> can reject a very old lost lease under which data was already read, even if the row has no newer
+/// token. <see cref="OnNewerToken"/> allows some commands even if the row has a newer token.
 /// </remarks>
 internal sealed class TokenComparison(FenceChecker checker, SqlSession session, RowCheck check)
 {
@@ -71,7 +71,7 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
     }
 
     /// <summary>
-    /// Verifies that the rows of previously recorded leases still contain those leases, and locks or updates the rows if <paramref name="state"/>
+    /// Verifies that each previously recorded token is still in its row, and locks or updates the rows if <paramref name="state"/>
     /// requires it. Returns the locks whose tokens must still be recorded.
     /// </summary>
     private async Task<List<HeldLock>> VerifyAsync(List<HeldLock> locks, RowState state, CancellationToken cancellationToken)
@@ -104,13 +104,13 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
         return remaining;
     }
 
-    /// <summary>Writes each lease to its row, unless the row has a newer token.</summary>
+    /// <summary>Writes the token of each lease to its row, unless the row has a newer token.</summary>
     private async Task RecordAsync(List<HeldLock> locks, CancellationToken cancellationToken)
     {
         var readWithoutToken = locks.FindAll(HasReadWithoutToken);
 
-        // The cleanup might have removed the row of a newer holder since a very old lost lease has read its data, so reject that lease. MayPredateCleanup is
-        // true only for a lost lease, so ThrowIfLost always throws here.
+        // Reject a lease that is lost and very old, because a newer holder might have changed the data that was read, and the cleanup of the fence table
+        // might have removed that holder's row since. MayPredateCleanup is true only for a lost lease, so ThrowIfLost always throws here.
         var unverifiable = readWithoutToken.Find(held => held.MayPredateCleanup);
         unverifiable?.Lease.ThrowIfLost();
 
@@ -139,8 +139,8 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
     }
 
     /// <summary>
-    /// Rejects the work of a lease whose row has a newer token, except for a query after a possible write of the handler and for a command that has outlived
-    /// its request.
+    /// Rejects the work of a lease whose row has a newer token. A query is still allowed if the handler might already have committed a write. A command that
+    /// has outlived its request is also allowed, with a warning.
     /// </summary>
     private void OnNewerToken(HeldLock held)
     {
@@ -208,8 +208,8 @@ internal sealed class TokenComparison(FenceChecker checker, SqlSession session, 
 
     private async Task LimitIdleTimeAsync(FencedTransaction transaction, HeldLock held, CancellationToken cancellationToken)
     {
-        // A configured limit applies as soon as the row is locked. That's not possible on MySQL, where the limit remains on the connection and can only be
-        // removed after a commit that EF Core sends.
+        // An idle limit that the application has configured is set as soon as the row is locked, and the default limit only just before the commit. On
+        // MySQL, both are set just before the commit, because the limit remains on the connection and can only be removed after a commit that EF Core sends.
         var appliesEarly = checker.IdleLimit is not null && !Rows.Provider.HasSessionIdleLimit;
         var needsLimit = (check.IsCommitNext || appliesEarly) && check.Transaction!.IdleLimit is null;
         if (!needsLimit)

@@ -32,13 +32,13 @@ namespace RedisLocking;
 /// written. If you committed it, a duplicate idempotent request receives 410.
 /// </para>
 /// <para>
-/// If the handler catches a failed save, those changes are discarded. Nothing is committed if EF Core didn't undo that save, because it was canceled or
-/// savepoints are turned off. If unsaved changes remain after a failed save or a savepoint rollback, the context's next save throws once, even if it's
-/// unrelated. After a rollback, entities from before the handler are reloaded if possible, and all others are detached.
+/// If the handler catches the exception of a failed save, those changes are discarded. If EF Core didn't undo that save, because it was canceled or
+/// savepoints are turned off, nothing is committed. If unsaved changes remain after a failed save or a savepoint rollback, the context's next save throws
+/// once, even if it's unrelated. After a rollback, the entities that were tracked before the handler ran are reloaded if possible, and all others are detached.
 /// </para>
 /// <para>
-/// The context must be scoped. With a transient one, error 126 is logged at startup. Each save under <c>[Locked]</c> and <c>AddFence</c> is then fenced
-/// and committed separately, and other writes throw <c>InvalidOperationException</c>.
+/// The context must be registered as a scoped service. If it's transient, an error (event ID 126) is logged at startup. With <c>[Locked]</c> and
+/// <c>AddFence</c>, each save is then fenced and committed separately. All other writes throw <c>InvalidOperationException</c>.
 /// </para>
 /// </remarks>
 /// <typeparam name="TContext">The context type that the handler resolves from the container.</typeparam>
@@ -64,7 +64,7 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
                 $"An [Idempotent] endpoint that is [Fenced<{ContextName}>] commits its response in the database of {ContextName}, "
                 + $"but duplicate requests read another {nameof(IAnswerStore)}. "
                 + $"Call AddFence<{ContextName}>(options => options.StoreAnswers = true). "
-                + $"Remove your own registration of the store, and leave {nameof(DbContextFencingOptions.StoreAnswers)} on only for this context.");
+                + $"Remove your own registration of the store, and enable {nameof(DbContextFencingOptions.StoreAnswers)} only for this context.");
         }
     }
 
@@ -77,7 +77,7 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
             return work(new NoTransaction(services));
 
         // With a transient context, the handler wouldn't get the instance that has the transaction, so don't begin one. Each save of the handler's own
-        // instances is fenced instead, which the startup check reports as error 126.
+        // instances is fenced instead, and the startup check logs an error (event ID 126).
         var fencesEachSave = registration.Options.GuardOwnTransactions && registration.IsTransient(services) && HeldLock.FromCurrentFlow().Count > 0;
         if (fencesEachSave)
             return work(new NoTransaction(services));
@@ -92,7 +92,7 @@ public sealed class FencedAttribute<TContext> : Attribute, IFencedWork
         if (registration is null && !TestHost.IsTestWithoutHost(services))
         {
             throw new InvalidOperationException(
-                $"[Fenced<{ContextName}>] needs a registration: call builder.AddFence<{ContextName}>() or services.AddFencing<{ContextName}>().");
+                $"[Fenced<{ContextName}>] requires fencing to be registered. Call builder.AddFence<{ContextName}>() or services.AddFencing<{ContextName}>().");
         }
 
         return registration;

@@ -13,10 +13,11 @@ using RedisLocking.Sql;
 namespace RedisLocking.EntityFrameworkCore.Requests;
 
 /// <summary>
-/// Represents the transaction of a <c>[Fenced]</c> handler. If the application began a transaction before the lock, the handler runs in a savepoint of it.
-/// That transaction can commit after the lock is released, because the locked fence row blocks the next holder.
+/// Represents the transaction of a <c>[Fenced]</c> handler. If the application began a transaction before the lock was acquired, the handler joins it and
+/// runs in a savepoint. That transaction can safely commit after the lock is released: it has locked the row with the fencing token, which blocks the next
+/// lock holder until then.
 /// </summary>
-/// <param name="watch">The watch of the transaction.</param>
+/// <param name="watch">Tracks the leases, writes and failures of the transaction.</param>
 /// <param name="ownedTransaction">The transaction, if the library began it for the handler.</param>
 /// <param name="outer">The transaction of the context, or null in a <c>TransactionScope</c>.</param>
 internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTransaction? ownedTransaction, OuterTransaction? outer)
@@ -56,7 +57,8 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         if (ownedTransaction is not null || outer is null)
             return;
 
-        // Save pending changes first. The guard would save them after the savepoint, where a failure of the handler would undo them.
+        // Save pending changes first. Otherwise, the fencing token check (GuardAsync) would save them after the savepoint, where a failure of the handler
+        // would undo them.
         if (!watch.Leases.IsEmpty)
             await ContextGuard.SavePendingChangesAsync(watch, "the guard of a fenced request", cancellationToken).ConfigureAwait(false);
         await outer.CreateSavepointAsync(Savepoint, cancellationToken).ConfigureAwait(false);
@@ -157,16 +159,16 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
 
     private async Task RollBackJoinedAsync()
     {
-        // The rollback undoes the handler's guards and saves. The results aren't needed, because those guards aren't restored, and changes from before the
-        // handler were saved before the savepoint.
+        // Update the tracked state, because the rollback undoes the handler's token checks and saves. Both return values can be ignored: those checks aren't
+        // repeated, and the changes from before the handler were saved before the savepoint.
         watch.Leases.RemoveAfter(Savepoint);
         watch.Saves.RollBackTo(Savepoint);
         try
         {
             watch.Scope?.Rollback();
 
-            // Roll back, because the owner might still commit through the driver. Don't do so after a rejected guard, because on PostgreSQL, that would make
-            // the failed transaction usable again.
+            // Roll back to the savepoint, because the application might still commit its transaction through the driver. Don't do so after a failed token
+            // check, because on PostgreSQL, the rollback would make the failed transaction usable again.
             var mayRollBack = watch.Failure is null or InvalidOperationException;
             if (_joinedTransaction is not null && mayRollBack)
                 await _joinedTransaction.RollbackToSavepointAsync(Savepoint).ConfigureAwait(false);

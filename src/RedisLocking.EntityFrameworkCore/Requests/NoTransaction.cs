@@ -2,7 +2,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RedisLocking.EntityFrameworkCore.Requests;
 
-/// <summary>Replaces the transaction of <c>[Fenced]</c> if the context is transient, or can't be fenced in a test. Each save then commits.</summary>
+/// <summary>
+/// Runs a <c>[Fenced]</c> handler without a transaction, so that each save commits separately. It's used if the context is transient, or if a test uses a
+/// context that can't be fenced.
+/// </summary>
 internal sealed class NoTransaction(IServiceProvider services) : IFencedTransaction
 {
     public Task GuardAsync(ILockLease lease, CancellationToken cancellationToken = default)

@@ -44,7 +44,8 @@ internal static class TransactionRunner
         watch.Saves.HasUndoneWrites = false;
         watch.IdleLimit = idleLimit ?? watch.IdleLimit;
 
-        // An application can call IFencedWork directly, outside of any request, so create one that makes the watch visible to the async flow.
+        // Other code finds the transaction's state through the requests of the current async flow. An application can call IFencedWork directly, outside
+        // of any request, so always create one here.
         var request = new RunningRequest(context.GetType().Name) { DatabaseState = watch };
         try
         {

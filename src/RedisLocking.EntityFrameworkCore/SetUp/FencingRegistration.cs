@@ -39,7 +39,7 @@ internal abstract class FencingRegistration(Type contextType, DbContextFencingOp
     protected static DbContext Resolve(IServiceProvider scope, Type type) =>
         scope.GetService(type) as DbContext
         ?? throw new FencingSetUpException(
-            $"The fence of {type.Name} needs the context as a service. Call AddDbContext, AddDbContextPool or AddDbContextFactory for that type.");
+            $"Fencing requires {type.Name} to be registered as a service. Call AddDbContext, AddDbContextPool or AddDbContextFactory for that type.");
 
     private bool CreatesSeparateInstances(IServiceProvider scope)
     {

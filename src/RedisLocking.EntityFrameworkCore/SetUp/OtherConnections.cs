@@ -7,8 +7,8 @@ using RedisLocking.EntityFrameworkCore.Diagnostics;
 namespace RedisLocking.EntityFrameworkCore.SetUp;
 
 /// <summary>
-/// Warns if the application can open database connections without a context. The fence can't observe their commands, so this check inspects assembly
-/// metadata.
+/// Logs a warning if the application's code can open database connections without a <c>DbContext</c>, because commands on such connections aren't fenced.
+/// They can't be observed at run time, so this check searches the assembly metadata for uses of ADO.NET.
 /// </summary>
 internal static class OtherConnections
 {

@@ -11,7 +11,7 @@ using RedisLocking.EntityFrameworkCore.Tables;
 
 namespace RedisLocking.EntityFrameworkCore.SetUp;
 
-/// <summary>Checks every precondition of the fence that can be checked at startup. Each finding is logged once.</summary>
+/// <summary>Verifies at startup that the application's contexts are configured correctly for fencing. Each problem is logged once.</summary>
 /// <remarks>A check throws if the fence can't work at all. In a test, the warnings about the application's design are omitted.</remarks>
 internal sealed class StartupChecks(IServiceProvider services, IEnumerable<FencingRegistration> registrations, ILoggerFactory? loggers = null)
 {
@@ -131,7 +131,8 @@ internal sealed class StartupChecks(IServiceProvider services, IEnumerable<Fenci
 
     private void ReportUnfencedContexts(FencedContextInfo fenced)
     {
-        // [Fenced] rejects the writes of any other context that has a registration. Without [Fenced], that context needs its own automatic fence.
+        // Determine which other contexts are safe. With GuardOwnTransactions, another context must also have that option. With [Fenced] alone, any fencing
+        // registration is sufficient, because it causes the other context's writes to be rejected while the handler runs.
         var fencedRegistrations = fenced.Options.GuardOwnTransactions ? AutomaticFences : registrations;
         foreach (var type in RegisteredContexts.FindTypes(fenced.Registration.Services))
         {

@@ -58,8 +58,8 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     };
 
     /// <summary>
-    /// Gets the isolation level for a <c>[Fenced]</c> handler. With a snapshot, a nested request couldn't see what previous holders of its lock have
-    /// committed.
+    /// Gets the isolation level for a <c>[Fenced]</c> handler. The default avoids a snapshot, which would hide from a nested request what the previous
+    /// holders of its lock have committed.
     /// </summary>
     public IsolationLevel IsolationLevel { get; init; } = IsolationLevel.ReadCommitted;
 
@@ -74,7 +74,7 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     /// </summary>
     public string? InverseTransactionProbe { get; init; }
 
-    /// <summary>Gets whether the idle limit remains on the connection after the transaction.</summary>
+    /// <summary>Gets whether the timeout for idle transactions is a session setting, so that it remains in effect after the transaction ends.</summary>
     public bool HasSessionIdleLimit { get; init; }
 
     /// <summary>
@@ -83,7 +83,10 @@ internal sealed record DatabaseProvider(SqlFenceDialect Dialect, ColumnTypes Typ
     /// </summary>
     public string? TableAccessQuery { get; init; }
 
-    /// <summary>Gets statements that restart a new transaction with the database server's default isolation level, which the driver has overridden.</summary>
+    /// <summary>
+    /// Gets statements that replace a transaction that has just begun with one that has the database server's default isolation level. They're needed if
+    /// the driver specifies its own level when it begins a transaction.
+    /// </summary>
     public string? BeginWithDefaultsStatement { get; init; }
 
     /// <summary>Gets statements that make a transaction read-only before it has written. It's null if a query can't write in this database.</summary>

@@ -9,7 +9,7 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.Tables;
 
-/// <summary>Provides the fence table and the response table of a model, with the names that its migrations use.</summary>
+/// <summary>Provides the tables for fencing tokens and for idempotent responses, under the names that an EF Core model maps them to.</summary>
 internal sealed class LockingTables
 {
     public const string FenceEntity = "RedisLocking.Fence";
@@ -20,8 +20,10 @@ internal sealed class LockingTables
     private LockingTables(DbContext context)
     {
         Provider = DatabaseProvider.Get(context.Database.ProviderName);
-        var remedy = $"Add a migration to {context.GetType().Name} and apply it. If it is empty, call modelBuilder.AddLockingTables() in OnModelCreating. "
-            + "EnsureCreated adds no table to a database that has any. Without migrations, run the SQL scripts in the package RedisLocking.Fencing.";
+        var remedy = $"Add a migration to {context.GetType().Name} and apply it. "
+            + "If the migration is empty, call modelBuilder.AddLockingTables() in OnModelCreating. "
+            + "EnsureCreated does not add tables to a database that already has tables. "
+            + "If you do not use migrations, run the SQL scripts in the RedisLocking.Fencing package.";
         FenceTable = SqlTable.ForFences(ValidateAndGetTableName(context, FenceEntity), Provider.Dialect, remedy);
         Fence = new SqlFence(FenceTable);
         ResponseTable = SqlTable.ForResponses(ValidateAndGetTableName(context, ResponseEntity), Provider.Dialect, remedy);
@@ -83,7 +85,7 @@ internal sealed class LockingTables
         {
             throw new FencingSetUpException(
                 $"The table of '{entity}' in {context.GetType().Name} has the required column '{added.Name}', which fencing cannot fill. "
-                + "Call modelBuilder.AddLockingTables() after the loop that changes all entity types.");
+                + "Call modelBuilder.AddLockingTables() after any code that adds properties to all entity types.");
         }
 
         var schema = type.GetSchema();

@@ -90,8 +90,8 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.GuardSt
         }
     }
 
-    // Entities that only describe a raw SQL result can't be reloaded. If they remained tracked, the application's next raw query would return their old
-    // values.
+    // Detaches the entities that were loaded with raw SQL and have no table or view, because they can't be reloaded. If they remained tracked, the
+    // application's next raw query would return their old values.
     private async Task DetachRawResultsAsync(List<EntityEntry> entries, CancellationToken cancellationToken)
     {
         foreach (var ofType in entries.Where(entry => !entry.Metadata.IsOwned()).GroupBy(entry => entry.Metadata))
@@ -125,9 +125,12 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.GuardSt
         });
     }
 
-    // Detects a row that a query filter now hides, because Find would otherwise return an entity that has since been soft-deleted. A row that fails the filters
-    // is newly hidden if it should still pass them, or if another transaction has changed any of its values. An entity that the application has loaded with
-    // IgnoreQueryFilters or has hidden itself otherwise remains tracked. A reload without a guard never detaches an entity that is known to have been hidden.
+    // Detects a row that a query filter now hides. Its entity must be detached, or Find would return an entity that has since been soft-deleted.
+    // A row that fails the filters is newly hidden in two cases:
+    // - It passed the filters before, and this context has changed nothing that they depend on.
+    // - Another transaction has changed one of its values.
+    // In any other case, the application might have loaded it with IgnoreQueryFilters or hidden it deliberately, so it remains tracked. A reload without
+    // a guard never treats an entity as newly hidden if it's known to have been hidden before.
     private bool IsNewlyHidden(EntityEntry entry, RowDifferences differences)
     {
         if (!_rows.TryGetFilterResult(entry, out var passesFilters) || passesFilters)
@@ -138,7 +141,8 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.GuardSt
         return history.Filters.ShouldStillPass(entry) || differences.Values.Exists(IsExternalChange);
     }
 
-    // A difference shows that another transaction has changed the value, unless this transaction has saved it or two reads of it always differ.
+    // Determines whether another transaction has caused the difference. That can't be concluded if this transaction has saved the value, or if the value
+    // can't be compared reliably because two reads of the same row always differ.
     private bool IsExternalChange(ValueDifference difference)
     {
         if (IsSaved(difference.Entry, difference.Member))
@@ -173,8 +177,9 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.GuardSt
         if (lost.Count > 0)
         {
             throw new InvalidOperationException(
-                $"{_context.GetType().Name} has changes from before the guard of a lock that EF has not detected: {string.Join(", ", lost)}. "
-                + "The database has changed too, so a reload would discard them. Make them after the guard, or mark and save them before it.");
+                $"{_context.GetType().Name} has changes from before the guard that EF has not detected: {string.Join(", ", lost)}. "
+                + "The database values have also changed, so reloading the entities would discard these changes. "
+                + "Make the changes after the guard (GuardAsync or [Fenced]), or mark them as modified and save them before it.");
         }
     }
 

@@ -48,8 +48,8 @@ internal sealed class FilterResults(IModel model)
     public bool WasHidden(EntityEntry entry) => _results.TryGetValue(entry.Entity, out var result) && !result.Passes;
 
     /// <summary>
-    /// Returns whether the entity has passed filters that read other rows, and the context has since changed neither the entity nor the tables of those
-    /// filters.
+    /// Returns whether the entity passed the filters when they were last evaluated, and this context has since written neither the entity nor a table that
+    /// the filters read. The result can be true only for an entity type whose filters read other rows.
     /// </summary>
     public bool ShouldStillPass(EntityEntry entry) =>
         _results.TryGetValue(entry.Entity, out var result) && result.Passes && result.WriteCount == GetWriteCount(entry);

@@ -4,7 +4,10 @@ using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
-/// <summary>Restores owned collections in a JSON column. The next save writes such an array as it is in memory, so its order must match the database.</summary>
+/// <summary>
+/// Restores the order of owned collections that are stored in a JSON column after their owner is reloaded. The next save writes such an array in its
+/// in-memory order, so that order must match the database.
+/// </summary>
 internal static class JsonArrays
 {
     public static bool IsJsonArray(INavigation navigation) => navigation.IsCollection && navigation.TargetEntityType.IsMappedToJson();
@@ -18,7 +21,7 @@ internal static class JsonArrays
     }
 
     /// <summary>Sorts the elements of each array, because a query adds missing elements in an arbitrary order.</summary>
-    /// <exception cref="InvalidOperationException">An array differs from that of the stored copy.</exception>
+    /// <exception cref="InvalidOperationException">A tracked array has a different length than the array in the database.</exception>
     public static void RestoreOrder(EntityEntry owner, object storedOwner)
     {
         foreach (var navigation in owner.GetOwnedNavigations().Where(navigation => navigation.TargetEntityType.IsMappedToJson()))
@@ -31,7 +34,7 @@ internal static class JsonArrays
             {
                 throw new InvalidOperationException(
                     $"{owner.Metadata.ShortName()}.{navigation.Name} cannot be reloaded, because this context has saved another version of that JSON. "
-                    + "Call ChangeTracker.Clear() before the lock.");
+                    + "Call ChangeTracker.Clear() before the lock is acquired.");
             }
 
             if (navigation.IsCollection)

@@ -5,8 +5,9 @@ using Microsoft.EntityFrameworkCore.Metadata;
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
 /// <summary>
-/// Finds the changes that a save would silently omit because of a previous reload: changes to an entity that the reload has detached, and values of an
-/// attached entity that the reload has replaced. Neither is an error until the application tries to save it.
+/// Finds the changes that a save would silently omit because a guard has reloaded the entities. A guard is the fencing token check of <c>[Fenced]</c> or
+/// <c>GuardAsync</c>. Its reload can detach an entity, so that later changes to it are ignored, or overwrite a value that the application supplied when it
+/// attached an entity. Neither is an error until the application tries to save the change.
 /// </summary>
 internal sealed class LostChanges(LoadedValues values)
 {
@@ -47,8 +48,9 @@ internal sealed class LostChanges(LoadedValues values)
     }
 
     private static string Describe(DetachedEntity detached) =>
-        $"The guard of a lock has detached an entity of type {detached.Type.ShortName()}, because its row is deleted, hidden by a query filter, "
-        + "or in no table. The application has changed or referenced it since. Load it after the guard, and handle a missing row.";
+        $"The guard (GuardAsync or [Fenced]) detached an entity of type {detached.Type.ShortName()} because its row was deleted, is hidden by a query filter, "
+        + "or does not belong to a table. The application then modified or referenced that entity. "
+        + "Load the entity after the guard, and handle the case in which it is not found.";
 
     private static IEnumerable<INavigationBase> GetNavigations(IEntityType type) =>
         type.GetNavigations().Concat<INavigationBase>(type.GetSkipNavigations()).Where(navigation => !navigation.IsShadowProperty());
@@ -65,8 +67,8 @@ internal sealed class LostChanges(LoadedValues values)
         bool IsLost(DetachedEntity candidate) => !tracked.TryGetValue(candidate.Entity, out var entry) || IsInsertedAgain(candidate, entry, tracked.Values);
     }
 
-    // Add also inserts each untracked entity that the new entity references, which would recreate a deleted row. A retry that adds its own entities again
-    // does so intentionally.
+    // Determines whether a save would unintentionally recreate a deleted row, because DbContext.Add also inserts each untracked entity that a new entity
+    // references. An entity that the application had added itself is excluded, because a retry adds it again intentionally.
     private bool IsInsertedAgain(DetachedEntity detached, EntityEntry entry, IEnumerable<EntityEntry> entries)
     {
         if (entry.State != EntityState.Added || detached.WasAdded || entry.Metadata.IsOwned())
@@ -98,8 +100,9 @@ internal sealed class LostChanges(LoadedValues values)
                 continue;
 
             descriptions.Add(
-                $"{entry.Metadata.ShortName()}.{replaced.Stored.Member.Name} is marked as modified, but the guard of a lock has replaced the value "
-                + "that it was attached with. Attach the entity after the guard, or mark and save it before the guard.");
+                $"{entry.Metadata.ShortName()}.{replaced.Stored.Member.Name} is marked as modified, but the guard (GuardAsync or [Fenced]) replaced "
+                + "the value that the entity was attached with by reloading it from the database. "
+                + "Attach the entity after the guard, or mark the property as modified and save it before the guard.");
         }
 
         return descriptions;

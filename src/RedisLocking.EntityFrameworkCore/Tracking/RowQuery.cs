@@ -109,7 +109,8 @@ internal sealed class RowQuery(DbContext context, IEntityType type)
     private async Task<List<object?[]>> RunAsync(
         IReadOnlyList<IProperty> properties, IEnumerable<RowKey> keys, Func<Expression, Expression> select, CancellationToken cancellationToken)
     {
-        // A list requires a provider that can translate collection parameters of any type. Oracle's MySQL provider isn't known to do that.
+        // Querying with a list of keys requires a provider that can translate collection parameters of any type. That isn't confirmed for
+        // Oracle's MySQL provider.
         var usesList = properties.Count == 1 && context.Database.ProviderName != "MySql.EntityFrameworkCore";
         var batchSize = usesList ? MaxListLength : GetMaxAlternatives(properties.Count);
         var source = GetSource(type);

@@ -6,8 +6,9 @@ using Microsoft.EntityFrameworkCore.Storage;
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
 /// <summary>
-/// Identifies entity types that only describe the result of raw SQL. They are unmapped, or are mapped to a view or table that doesn't exist. The database
-/// catalog is queried, because a failed query would abort the transaction on PostgreSQL.
+/// Determines whether the rows of an entity type can be queried. They can't if the type is only used for the results of raw SQL, and is either unmapped or
+/// mapped to a view or table that doesn't exist. This class checks the database catalog instead of trying the query, because a failed query would abort the
+/// transaction on PostgreSQL.
 /// </summary>
 internal sealed class RowSources(DbContext context)
 {

@@ -51,6 +51,7 @@ internal sealed class StaleChanges(TrackingHistory history, List<EntityEntry> un
     private bool DiffersFromLoaded(List<PropertyEntry> properties, StoredRow row) =>
         properties.Exists(property => !_values.WasLoadedAs(property, row.GetValue(property.Metadata)));
 
+    // Returns the properties that this transaction hasn't saved, whether or not they have changed.
     private IEnumerable<PropertyEntry> GetUnsavedProperties(EntityEntry entry) => entry.Properties.Where(property => !saved.Contains(entry, property.Metadata));
 
     // A deleted row isn't reported here, because the save itself then fails.

@@ -48,8 +48,8 @@ internal sealed class StoredRows(DbContext context)
             }
             catch (Exception failure) when (!IsDatabaseErrorOrCancellation(failure))
             {
-                // A filter can throw in situations where the application ignores it, for example without a tenant. Any other failure occurs again in the next
-                // query.
+                // A filter can throw if the application only uses IgnoreQueryFilters in this situation, for example because there is no tenant. If the
+                // exception has another cause, the unfiltered query below throws it again.
                 continue;
             }
 

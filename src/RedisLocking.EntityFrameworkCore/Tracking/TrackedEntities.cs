@@ -36,7 +36,8 @@ internal static class TrackedEntities
         ReloadAsync(history, entitiesToKeep, guard: null, cancellationToken);
 
     /// <summary>
-    /// Reloads the entities for a guard, after the detected changes have been saved or rejected. Changes that EF Core hasn't detected are preserved.
+    /// Reloads the entities for a guard, which is the fencing token check of <c>[Fenced]</c> or <c>GuardAsync</c>. The detected changes must already have
+    /// been saved or rejected. Changes that EF Core hasn't detected are preserved.
     /// </summary>
     /// <param name="history">The history of the context.</param>
     /// <param name="saved">The members that the transaction has saved.</param>
