@@ -6,9 +6,13 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 namespace RedisLocking.EntityFrameworkCore.Tracking;
 
 /// <summary>
-/// Records how the entities of a context were loaded, which a reload needs and EF Core doesn't retain. It lasts until the context is disposed or returned to
-/// its pool. Without the fencing interceptor, it starts at the first guard and doesn't observe commands.
+/// Records how each entity of a context was loaded. EF Core doesn't retain this information, but it's needed to reload the entities after a guard, which is
+/// the check of a lock's fencing token in a transaction.
 /// </summary>
+/// <remarks>
+/// The history is valid until the context is disposed or returned to its pool. If the context doesn't use the fencing interceptor, the history starts at
+/// the first guard and isn't notified of the context's commands.
+/// </remarks>
 internal sealed class TrackingHistory
 {
     private readonly DbContextId _contextId;
@@ -54,7 +58,8 @@ internal sealed class TrackingHistory
     public UnsavedHandlerChanges LeftUnsaved { get; } = new();
 
     /// <summary>
-    /// Gets or sets whether a guard has checked a lock's fencing token in this context. Data that only a nested guard needs isn't collected before then.
+    /// Gets or sets whether a guard has checked a lock's fencing token in this context. Until then, the history doesn't collect the data that is needed only
+    /// when a later, nested guard reloads the entities.
     /// </summary>
     public bool IsGuarded { get; set; }
 
@@ -78,8 +83,8 @@ internal sealed class TrackingHistory
     }
 
     /// <summary>
-    /// Returns whether the application has attached, updated or removed the entity without loading it, so that it has no shadow values. Updates and removals
-    /// are recorded only after the first guard.
+    /// Returns whether the application has attached, updated or removed the entity without loading it, in which case its shadow properties weren't loaded
+    /// either. Updates and removals are recorded only after the first guard.
     /// </summary>
     public bool WasNeverLoaded(EntityEntry entry) => _origins.TryGetValue(entry.Entity, out var origin) && origin is not EntityState.Added;
 
@@ -105,7 +110,7 @@ internal sealed class TrackingHistory
         Context.SavingChanges += OnSaving;
         Context.SavedChanges += (_, _) => Values.OnSaved();
 
-        // If commands are observed, the history starts before the first one, so none of the existing entities came from a query.
+        // A history that observes commands is created before the context's first command, so no entity that is already tracked came from a query.
         using var pause = new DetectionPause(tracker);
         foreach (var entry in tracker.Entries())
             OnTracked(entry, fromQuery: !ObservesCommands);

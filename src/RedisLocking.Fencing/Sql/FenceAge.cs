@@ -5,8 +5,8 @@ namespace RedisLocking.Sql;
 /// <summary>Defines how old a fence row must be before it can be removed.</summary>
 internal static class FenceAge
 {
-    // A row rejects the holders that lost the lock before it was written. Unless such a holder is paused, it detects the loss within one TTL, and the guard
-    // then throws even without the row. The maximum TTL is 24 h, and the second day allows for pauses.
+    // A fence row is needed to reject the writes of previous holders that have lost the lock. Unless such a holder is paused, it detects the loss within one
+    // TTL, after which SqlFence rejects its lease even without the row. The maximum TTL is 24 hours, and the second day allows for pauses.
     public static readonly TimeSpan Min = TimeSpan.FromDays(2);
 
     private static readonly TimeSpan Max = TimeSpan.FromDays(3650);

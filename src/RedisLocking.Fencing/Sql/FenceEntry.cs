@@ -3,7 +3,7 @@ namespace RedisLocking.Sql;
 /// <summary>Represents the values that a transaction attempts to record in the fence row of one lock.</summary>
 internal sealed record FenceEntry(LockName Name, FencingToken Token, string LeaseId)
 {
-    /// <summary>Gets the lease of the single lock, or null for a token without a lease.</summary>
+    /// <summary>Gets the lease of this entry's lock, or null if the fencing token is recorded without a lease.</summary>
     public ILockLease? Lease { get; private init; }
 
     /// <summary>

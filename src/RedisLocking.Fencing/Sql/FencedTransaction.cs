@@ -8,8 +8,8 @@ internal abstract class FencedTransaction(DbConnection connection, DbTransaction
     /// <summary>Gets whether the transaction is still open, as far as its driver knows.</summary>
     public abstract bool IsOpen { get; }
 
-    /// <summary>Runs a step. If the step fails for any reason, the transaction is aborted, so that it can't commit anything.</summary>
-    /// <returns>An object that removes the idle limit from the connection when it's disposed.</returns>
+    /// <summary>Runs an operation in the transaction. If it fails for any reason, the transaction is aborted, so that it can't commit anything.</summary>
+    /// <returns>An object that, when it's disposed, removes the limit on how long the transaction can be idle.</returns>
     public async Task<IAsyncDisposable> RunOrAbortAsync(SqlTable table, TimeSpan? idleLimit, Func<Task> step, CancellationToken cancellationToken)
     {
         var limit = new IdleLimit(Connection, Transaction);
@@ -29,7 +29,10 @@ internal abstract class FencedTransaction(DbConnection connection, DbTransaction
         }
     }
 
-    /// <summary>Runs a guard statement for each lock in turn. Returns the first one that is rejected, or null.</summary>
+    /// <summary>
+    /// Runs the <see cref="SqlFenceDialect.Guard"/> statement for each entry in turn. Returns the first entry whose fencing token is rejected, or null if all
+    /// are accepted.
+    /// </summary>
     public async Task<FenceEntry?> GuardEachAsync(string guard, SqlTable table, FenceEntry[] entries, CancellationToken cancellationToken)
     {
         foreach (var entry in entries)

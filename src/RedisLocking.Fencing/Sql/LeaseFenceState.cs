@@ -6,8 +6,8 @@ using System.Runtime.CompilerServices;
 namespace RedisLocking.Sql;
 
 /// <summary>
-/// Tracks what one lease has recorded and locked in one fence table, across all connections. This prevents the lease's transactions from deadlocking with
-/// each other.
+/// Tracks, for one lease and one fence table, whether the lease's fencing token has been recorded and which transactions have locked its row. The state is
+/// shared by all connections, so that the transactions of one lease can avoid deadlocking with each other.
 /// </summary>
 internal sealed class LeaseFenceState
 {
@@ -15,14 +15,15 @@ internal sealed class LeaseFenceState
 
     private ImmutableList<RowHolder> _holders = [];
 
-    /// <summary>Gets or sets whether a context has recorded the token of the lease. A rollback might have undone that.</summary>
+    /// <summary>Gets or sets whether an EF Core context has recorded the lease's fencing token. It remains true even if that write is rolled back.</summary>
     public bool IsRecorded { get; set; }
 
-    /// <summary>Gets or sets whether a transaction has passed the guard of <see cref="SqlFence"/> with the lease.</summary>
+    /// <summary>Gets or sets whether <see cref="SqlFence"/> has accepted the lease in at least one transaction.</summary>
     public bool HasGuarded { get; set; }
 
     /// <summary>
-    /// Gets or sets a newer lease of the same scope, if no other holder has used the database in between. Its token is checked instead of this lease's.
+    /// Gets or sets a later lease on the same lock from the same service scope, whose fencing token is checked instead of this lease's. It's set only if no
+    /// other holder has recorded a token in between, or if this lease's token was never recorded.
     /// </summary>
     public ILockLease? Successor { get; set; }
 
@@ -41,13 +42,13 @@ internal sealed class LeaseFenceState
     public IEnumerable<RowHolder> GetOtherHolders(DbConnection connection) => _holders.Where(holder => holder.Connection != connection && holder.HoldsRow());
 
     /// <summary>
-    /// Returns the results of <see cref="GetOtherHolders"/>, except those that the database server reports as not having written this table. Such a
-    /// transaction might have failed, or might have written a row in a different schema than this session uses. Only an exclusive holder with a session ID
-    /// can be verified, and only on PostgreSQL. All others are returned unverified.
+    /// Returns the results of <see cref="GetOtherHolders"/>, except for transactions that, according to the database server, haven't written to this table.
+    /// Such a transaction might have failed, or might have written to a table in a different schema than this session uses. Only an exclusive holder with a
+    /// session ID can be verified, and only on PostgreSQL. All others are returned unverified.
     /// </summary>
     /// <exception cref="LockLostException">
-    /// The database server has terminated such a transaction without the driver detecting it. A newer holder might then have an uncommitted token, which no
-    /// query can see.
+    /// The database server has terminated one of the verified transactions without the driver detecting it. A newer lock holder might then have written a
+    /// fencing token that isn't committed yet, and that no query can see.
     /// </exception>
     public async Task<List<RowHolder>> ConfirmOtherHoldersAsync(SqlSession session, SqlTable table, LockName name, CancellationToken cancellationToken)
     {
@@ -59,7 +60,8 @@ internal sealed class LeaseFenceState
             if (query is not null && holder is { IsExclusive: true, SessionId: { } id })
                 row = await session.FindAsync(table.Fill(query), [new("@session", id)], cancellationToken).ConfigureAwait(false);
 
-            // The columns are whether the session exists and whether it has written the table. Without a row, the driver's state is used.
+            // The two columns indicate whether the session exists and whether it has written to the table. If there's no row, the holder can't be verified
+            // and is assumed to still have its row lock.
             var isTerminated = row is [false, _];
             var hasNotWrittenTable = row is [_, false];
             if (isTerminated)

@@ -60,8 +60,9 @@ internal sealed class LocalTransaction : FencedTransaction
 
         try
         {
-            // The method depends on both the driver and the database. On MySQL, for example, no error aborts a whole transaction. The method for SQL Server
-            // blocks the connection until it's closed, so it isn't used for a custom dialect, whose application doesn't expect that.
+            // How to abort depends on both the driver and the database. On MySQL, for example, a failing statement can't be used to abort the transaction.
+            // The built-in procedure for SQL Server makes the connection unusable until it's closed. An application with a custom dialect doesn't expect
+            // that, so the dialect's own abort statement (Doom) is used instead.
             var database = SqlDatabase.Find(Connection);
             var isCustomSqlServerDialect = database == SqlDatabase.SqlServer && SqlDatabase.Find(dialect) != database;
             if (database is null || isCustomSqlServerDialect)

@@ -8,7 +8,7 @@ internal static class OldRows
     public static Task<long> RemoveAsync(DbConnection connection, SqlTable table, string timeColumn, TimeSpan age, CancellationToken cancellationToken)
     {
         var database = table.Database ?? throw new NotSupportedException(
-            $"Old rows are removed only with a built-in dialect, because the columns of '{table.Name}' are unknown. "
+            $"Cannot remove old rows from '{table.Name}' because its columns are known only for a built-in dialect. "
             + "Delete the rows with a custom statement.");
         var (findFirst, findNext, delete) = GetStatements(database, table.KeyColumn, timeColumn);
         var session = new SqlSession(connection);

@@ -35,9 +35,9 @@ internal sealed class ScopeTransaction : FencedTransaction
     public static ScopeTransaction Join(DbConnection connection, LockName name)
     {
         var transaction = System.Transactions.Transaction.Current ?? throw new InvalidOperationException(
-            $"There is no TransactionScope around the guard of lock '{name}'. "
+            $"Cannot guard the connection with lock '{name}' because there is no ambient TransactionScope. "
             + $"Create the scope with {nameof(TransactionScopeAsyncFlowOption)}.{nameof(TransactionScopeAsyncFlowOption.Enabled)}, so that it flows "
-            + "across await. Alternatively, begin a transaction on the connection, and guard that.");
+            + "across await. Alternatively, begin a transaction on the connection, and pass that transaction to GuardAsync.");
         try
         {
             // A connection that was opened before the scope, or with Enlist=false, would autocommit each statement. If it's already enlisted, this call has
@@ -48,8 +48,8 @@ internal sealed class ScopeTransaction : FencedTransaction
         catch (NotSupportedException failure)
         {
             throw new InvalidOperationException(
-                $"A {connection.GetType().Name} cannot join the TransactionScope around the guard of lock '{name}'. "
-                + "Begin a transaction on the connection, and guard that.",
+                $"Cannot guard the connection with lock '{name}' because {connection.GetType().Name} cannot enlist in a TransactionScope. "
+                + "Begin a transaction on the connection, and pass that transaction to GuardAsync.",
                 failure);
         }
     }
@@ -73,7 +73,8 @@ internal sealed class ScopeTransaction : FencedTransaction
         if (_transaction.Equals(System.Transactions.Transaction.Current))
         {
             Connection.Close();
-            throw new TransactionAbortedException("A guard has failed in this TransactionScope, so its connection can write nothing more. Dispose the scope.");
+            throw new TransactionAbortedException(
+                "Cannot reopen the connection because a fencing check has failed in this TransactionScope. Dispose the scope.");
         }
 
         Connection.StateChange -= RejectOpenInScope;

@@ -41,8 +41,8 @@ internal abstract class SqlDatabase
     public virtual string LockMatchingRow => FindMatchingRow;
 
     /// <summary>
-    /// Gets statements like <see cref="LockMatchingRow"/> that also update the row, so that <see cref="Guard"/> fails in a snapshot that is older than the
-    /// commit. SQLite needs no update, because it rejects every write from an outdated snapshot.
+    /// Gets statements like <see cref="LockMatchingRow"/> that also update the row. The update makes <see cref="Guard"/> fail in another transaction whose
+    /// snapshot predates this transaction's commit. SQLite needs no update, because it rejects every write from an outdated snapshot.
     /// </summary>
     public virtual string UpdateMatchingRow => LockMatchingRow;
 
@@ -146,7 +146,9 @@ internal abstract class SqlDatabase
         return missing;
     }
 
-    /// <summary>Guards the transaction. Returns the first lock that was rejected, or null.</summary>
+    /// <summary>
+    /// Checks and records the fencing token of each entry in the transaction. Returns the first entry that was rejected, or null if all were accepted.
+    /// </summary>
     public virtual async Task<FenceEntry?> GuardAsync(
         FencedTransaction transaction, SqlTable table, FenceEntry[] entries, CancellationToken cancellationToken)
     {

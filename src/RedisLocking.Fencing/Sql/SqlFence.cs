@@ -10,12 +10,12 @@ namespace RedisLocking;
 /// </summary>
 /// <remarks>
 /// <para>
-/// The guard must be the first statement of the transaction, before the reads that determine what is written. From then on, the transactions of one lock
-/// run sequentially. It works with any ADO.NET transaction, including those of Dapper and Entity Framework Core.
+/// Call <c>GuardAsync</c> first in the transaction, before the reads that determine what is written. From then on, the transactions of one lock run
+/// sequentially. The fence works with any ADO.NET transaction, including those of Dapper and Entity Framework Core.
 /// </para>
 /// <para>
-/// On MySQL and MariaDB, <c>GuardAsync</c> can also fail with a deadlock (1213) at any level. This occurs if the first transaction for a lock name rolls
-/// back while two others wait for it. Retry the transaction.
+/// On MySQL and MariaDB, <c>GuardAsync</c> can fail with a deadlock (error 1213) at any isolation level. This occurs if the first transaction for a lock
+/// name rolls back while two others wait for it. Retry the transaction.
 /// </para>
 /// </remarks>
 public sealed class SqlFence
@@ -23,7 +23,7 @@ public sealed class SqlFence
     /// <summary>The default name of the fence table: <c>lock_fence</c>.</summary>
     public const string DefaultTable = "lock_fence";
 
-    /// <summary>The value that is stored as the lease ID if the token was raised without a lease.</summary>
+    /// <summary>The value that <see cref="RaiseAsync"/> stores as the lease ID, because it records a fencing token without a lease.</summary>
     private const string RaisedLeaseId = "raised";
 
     private readonly SqlTable _table;
@@ -231,8 +231,8 @@ public sealed class SqlFence
         }
     }
 
-    // GuardOwnTransactions might have locked the row in another transaction of the same request. That lock already blocks other holders, and waiting for it
-    // would deadlock the request.
+    // With the GuardOwnTransactions option, the EF Core integration might have locked the fence row automatically in another transaction of the same
+    // request. That row lock already blocks other holders, and waiting for it would deadlock the request.
     private async Task<bool> IsGuardedByOtherTransactionAsync(FencedTransaction transaction, FenceEntry entry, CancellationToken cancellationToken)
     {
         var state = LeaseFenceState.GetOrCreate(entry.Lease!, transaction.Connection, _table);

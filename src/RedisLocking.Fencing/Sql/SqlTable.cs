@@ -3,7 +3,10 @@ using System.Data.Common;
 
 namespace RedisLocking.Sql;
 
-/// <summary>Represents a fence table or a response table: its name, its key values, and the translation of configuration errors.</summary>
+/// <summary>
+/// Represents a fence table or a response table. It inserts the table name into statements, converts lock names to keys, and translates database errors
+/// that indicate a misconfiguration.
+/// </summary>
 internal sealed class SqlTable
 {
     private readonly ConcurrentDictionary<(string Server, string Database), bool> _verifiedDatabases = [];
@@ -110,7 +113,7 @@ internal sealed class SqlTable
     }
 
     private static string GetDefaultRemedy(string owner) =>
-        $"Create it with {owner}.{nameof(SqlFence.EnsureTableAsync)}, or run {nameof(SqlFence.CreateTableScript)} among your migrations.";
+        $"Create it with {owner}.{nameof(SqlFence.EnsureTableAsync)}, or run {nameof(SqlFence.CreateTableScript)} as part of your migrations.";
 
     // Returns the connection's database if it differs from the dialect's. This is checked only after a failure, because a dialect can work on a database that
     // it wasn't written for.
@@ -124,7 +127,7 @@ internal sealed class SqlTable
     }
 
     private string DescribeDialectMismatch(SqlDatabase actual) =>
-        $"The dialect for '{Name}' is {Database!.Name}, which does not fit the connection. Pass 'dialect: {nameof(SqlFenceDialect)}.{actual.Name}'.";
+        $"The dialect for '{Name}' is {Database!.Name}, which does not match the connection. Pass 'dialect: {nameof(SqlFenceDialect)}.{actual.Name}'.";
 
     // Throws if the table has the wrong structure. After the check has passed for a database, it isn't repeated.
     private async Task VerifyStructureOnceAsync(SqlSession session, CancellationToken cancellationToken)
@@ -140,7 +143,8 @@ internal sealed class SqlTable
         if (row is null)
         {
             throw new InvalidOperationException(
-                $"'{Name}' is not a {_kind}: it needs the engine InnoDB, and '{KeyColumn} varbinary(2048)' as its primary key. Drop it. {_remedy}");
+                $"'{Name}' is not a {_kind}: it must use the InnoDB engine and have '{KeyColumn} varbinary(2048)' as its primary key. "
+                + $"Drop the table. {_remedy}");
         }
 
         _verifiedDatabases[location] = true;

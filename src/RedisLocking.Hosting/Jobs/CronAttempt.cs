@@ -14,7 +14,10 @@ internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, TimeProv
     /// <summary>How long the work can continue after its lease is lost, before the schedule proceeds without it.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>How often a run is checked for delaying the schedule. If a shorter run causes skips, the warnings about those skips reveal it.</summary>
+    /// <summary>
+    /// The interval between checks of whether a run is delaying the next occurrence. A shorter run is never checked, but any occurrences that are skipped
+    /// because of it are logged separately.
+    /// </summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(1);
 
     private readonly long _createdAt = time.GetTimestamp();
@@ -63,7 +66,7 @@ internal sealed class CronAttempt(CronJob job, DateTimeOffset storeNow, TimeProv
         await work.WaitAsync(StopTimeout, time, CancellationToken.None)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         if (!work.IsCompleted)
-            throw new LockLostException(job.Name, $"The lease of job '{job.Name}' is lost, but its work ignores the cancellation and still runs.");
+            throw new LockLostException(job.Name, $"The lease of job '{job.Name}' is lost, but the job has ignored the cancellation and is still running.");
 
         // Propagate the exception of the work, which the waits above have suppressed.
         await work.ConfigureAwait(false);

@@ -3,12 +3,12 @@ using RedisLocking.Core.Locks.Jobs;
 namespace RedisLocking.Jobs;
 
 /// <summary>Selects the next occurrence of a cron job. It uses only the store's time, so all instances select the same occurrence.</summary>
-/// <param name="scheduler">The scheduler of this instance.</param>
+/// <param name="scheduler">The identity of this instance in the job record, which consists of its application and its schedule.</param>
 /// <param name="schedule">The schedule.</param>
 /// <param name="rule">The handling of missed occurrences.</param>
 internal sealed class CronPlanner(JobScheduler scheduler, CronSchedule schedule, MissedRuns rule)
 {
-    /// <summary>The maximum delay with which an occurrence still starts under <see cref="MissedRuns.Skip"/>.</summary>
+    /// <summary>How late an occurrence can be and still start if the rule is <see cref="MissedRuns.Skip"/>.</summary>
     public static readonly TimeSpan MaxLateness = TimeSpan.FromMinutes(1);
 
     // The last occurrence that needs no further attempt.
@@ -71,8 +71,8 @@ internal sealed class CronPlanner(JobScheduler scheduler, CronSchedule schedule,
     private static DateTimeOffset? Max(DateTimeOffset? first, DateTimeOffset? second) => first is null || second > first ? second : first;
 
     /// <summary>
-    /// Determines whether the occurrence became due before the last run completed. A run of a previous schedule is ignored, because this instance
-    /// might have found and completed that run only when it woke up for the occurrence.
+    /// Determines whether the occurrence became due before the last run completed. A run that belongs to a previous schedule is ignored, because this
+    /// instance might not have resumed that run until it woke up for the occurrence. The run would then always complete after the occurrence was due.
     /// </summary>
     private bool WasDueDuringRun(DateTimeOffset occurrence, JobStatus status)
     {

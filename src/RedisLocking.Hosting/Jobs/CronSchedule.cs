@@ -78,9 +78,9 @@ internal sealed class CronSchedule
 
     /// <summary>Returns the first occurrence after the specified time.</summary>
     /// <remarks>
-    /// A local time that is skipped by a transition is due at the transition. A repeated local time is due once, unless the expression is an interval,
-    /// such as <c>*/5 * * * *</c>.
-    /// Cronos receives only wall-clock times, because for some time zones, it returns an occurrence that isn't later than its input.
+    /// If a daylight saving transition skips a local time, that occurrence is due at the transition. If a transition repeats a local time, that occurrence
+    /// is due only once, unless the expression is an interval, such as <c>*/5 * * * *</c>. This method handles transitions itself and passes only
+    /// wall-clock times to the Cronos library, because for some time zones, Cronos returns an occurrence that isn't later than its input.
     /// </remarks>
     public DateTimeOffset GetNext(DateTimeOffset time)
     {
@@ -120,8 +120,8 @@ internal sealed class CronSchedule
     /// <summary>Returns the last occurrence that is no later than the specified time.</summary>
     public DateTimeOffset GetLatest(DateTimeOffset time)
     {
-        // Cronos searches only forward. Double a window until it contains an occurrence, and then find the first second that no occurrence in the
-        // window follows.
+        // Cronos searches only forward. Double a window that ends at the specified time until it contains an occurrence. The latest occurrence is then
+        // the first second in the window whose next occurrence is beyond the end of the window.
         var end = WholeSeconds.Floor(time);
         var window = TimeSpan.FromSeconds(1);
         while (GetNext(end - window) > end)
@@ -141,7 +141,7 @@ internal sealed class CronSchedule
             null => null,
             { } next when next > wallClockTime => new DateTimeOffset(next - offset),
             _ => throw new InvalidOperationException(
-                $"The schedule {Text} has no next time that is later than {time.ToString("u", CultureInfo.InvariantCulture)}."),
+                $"The schedule {Text} did not produce an occurrence later than {time.ToString("u", CultureInfo.InvariantCulture)}."),
         };
     }
 
@@ -168,7 +168,8 @@ internal sealed class CronSchedule
         }
     }
 
-    // AWS has six fields with the year last, and requires '?' for either the day or the weekday. Here, those positions are the hour and the month.
+    // The AWS format has six fields with the year last, and requires '?' in either the day field (the third) or the weekday field (the fifth). In this
+    // library's six-field format, those are the hour and the month.
     private static bool IsAwsFormat(string[] fields) => fields is [_, _, "?", _, _, _] or [_, _, _, _, "?", _];
 
     // An expression is an interval if it's @hourly, @every_minute or @every_second, or if one of its time fields, which precede the three date

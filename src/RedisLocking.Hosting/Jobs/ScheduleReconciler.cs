@@ -30,13 +30,13 @@ internal sealed record Reconciliation(DateTimeOffset Since, bool MustRecord)
 /// missed occurrences from a period in which the job had a different schedule. This class reads no clock.
 /// </summary>
 /// <remarks>
-/// A scheduler identifies an application and its schedule, and the record stores one. Each instance writes its own when it finds a different one, and
-/// when it stops. After a deployment or a rollback, the record therefore has the scheduler that remains. If an instance finds a different scheduler a
-/// second time, both are running.
+/// The job record stores one scheduler, which identifies an application and its schedule. Each instance writes its own scheduler when it finds a different
+/// one in the record, and again when it stops. After a deployment or a rollback, the record therefore contains the scheduler of the instances that remain.
+/// If an instance finds a different scheduler after it has written its own, instances with both schedulers are running.
 /// </remarks>
 internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule schedule)
 {
-    /// <summary>The placeholder for the schedule of a process that writes version 1 of the record, which doesn't include the schedule.</summary>
+    /// <summary>The placeholder for the schedule of an older process. Such a process writes version 1 of the record format, which has no schedule.</summary>
     private const string UnknownSchedule = "unknown";
 
     /// <summary>The maximum number of occurrences to compare between two schedules. A frequent job has many after a long downtime.</summary>
@@ -80,7 +80,7 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
 
     private Reconciliation ReconcileFirst(JobStatus status, DateTimeOffset instanceStart)
     {
-        // If no scheduler is recorded, use the one that started the last run. A starter without a schedule made a manual run, so it's ignored.
+        // If no scheduler is recorded, use the one that started the last run. Ignore it if it has no schedule, which means that the run was started manually.
         var scheduledStarter = status.StartedBy is { Schedule: not null } starter ? starter : null;
         var previous = status.Scheduler ?? scheduledStarter;
         var result = FindUnknownRun(status) is { } unknownRun
@@ -93,7 +93,10 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
         return new Reconciliation(result.Since, result.MustRecord) { OtherApplication = previous };
     }
 
-    /// <summary>Reconciles with the last run of an older process that has an unknown schedule. No missed occurrence is due.</summary>
+    /// <summary>
+    /// Handles a record whose last run was started by an older process with an unknown schedule. Occurrences that were missed before this instance started
+    /// aren't run.
+    /// </summary>
     private Reconciliation ReconcileWithUnknownRun(JobStatus status, DateTimeOffset unknownRun, DateTimeOffset instanceStart)
     {
         var result = CreateResult(status, Max(instanceStart, unknownRun)) with { PreviousSchedule = UnknownSchedule };
@@ -130,8 +133,9 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
     }
 
     /// <summary>
-    /// Returns the first missed occurrence if the last run belonged to a different schedule. A rollback is indistinguishable from downtime until
-    /// the rolled-back instances write the record, and instances that write version 1 do so only when they run the job.
+    /// Returns the first missed occurrence if the last run belonged to a different schedule. It's uncertain whether that occurrence was due, because the
+    /// schedule change might have been rolled back. A rollback looks like downtime until the rolled-back instances write the record, and instances that use
+    /// version 1 of the record format write it only when they run the job.
     /// </summary>
     private DateTimeOffset? FindUncertainOccurrence(JobStatus status, DateTimeOffset since, DateTimeOffset instanceStart)
     {
@@ -143,8 +147,9 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
     }
 
     /// <summary>
-    /// Returns the first dropped occurrence of this schedule if this schedule started the last run. The recorded schedule might then belong to a
-    /// canary deployment, whose entry the other instances had no time to replace.
+    /// Returns the first occurrence after the last run that won't run because it isn't later than <paramref name="since"/>. This applies only if the last run
+    /// used this instance's schedule. The different schedule in the record might then have been written by a canary deployment, and the other instances
+    /// might have stopped before they could overwrite it.
     /// </summary>
     private DateTimeOffset? FindDroppedOccurrence(JobStatus status, DateTimeOffset since)
     {
@@ -175,7 +180,7 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
         return Max(from, latest);
     }
 
-    /// <summary>Reconciles in the rounds after the first. A different scheduler in the record now indicates another running instance.</summary>
+    /// <summary>Handles every update after the first. A different scheduler in the record now indicates that another instance is running.</summary>
     private Reconciliation ReconcileAgain(JobStatus status, DateTimeOffset since)
     {
         var unknownRun = FindUnknownRun(status);
@@ -188,7 +193,10 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
         return AddConflicts(CreateResult(status, since), status, hasUnknownRun: unknownRun is not null);
     }
 
-    /// <summary>Adds the other application, or else the other schedule, that the record or a run since the previous round reveals.</summary>
+    /// <summary>
+    /// Adds a conflict to the result if the recorded scheduler, or the scheduler of a run since the previous update, differs from this instance's. A different
+    /// application takes precedence over a different schedule.
+    /// </summary>
     private Reconciliation AddConflicts(Reconciliation result, JobStatus status, bool hasUnknownRun)
     {
         var isNewRun = status.LastStarted != _lastStarted;
@@ -205,7 +213,10 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
         return result with { OtherSchedule = otherSchedule };
     }
 
-    /// <summary>Returns the scheduler of the last run. A manual run, which has no schedule, is ignored unless it ran an occurrence of this one.</summary>
+    /// <summary>
+    /// Returns the scheduler that started the last run, if any. The scheduler of a manual run has no schedule, and is returned only if the run was for an
+    /// occurrence of this instance's schedule.
+    /// </summary>
     private JobScheduler? FindCompetingStarter(JobStatus status)
     {
         if (status is not { StartedBy: { } starter, LastStarted: { } started })

@@ -2,7 +2,10 @@ using RedisLocking.Core.Attributes.SetUp;
 
 namespace RedisLocking.Retries;
 
-/// <summary>Creates a job or an election on first use, because its provider can't be created while the application's Redis client fails to connect.</summary>
+/// <summary>
+/// Creates a job or an election on first use. Creation is deferred because it requires the lock provider, which can't be created as long as the
+/// application's connection factory fails to connect to Redis.
+/// </summary>
 /// <typeparam name="T">The type of the job or election.</typeparam>
 /// <param name="services">The application's services.</param>
 /// <param name="key">The service key of the provider, if any.</param>

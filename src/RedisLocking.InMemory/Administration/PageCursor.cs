@@ -3,7 +3,7 @@ using System.Text;
 
 namespace RedisLocking.Administration;
 
-/// <summary>Encodes and decodes a page cursor, which is <c>1.</c> followed by the last name of the page in URL-safe Base64.</summary>
+/// <summary>Encodes and decodes a page cursor, which is <c>1.</c> followed by the name of the last lock on the page in URL-safe Base64.</summary>
 internal static class PageCursor
 {
     private const string Version = "1.";
@@ -34,5 +34,5 @@ internal static class PageCursor
     }
 
     private static ArgumentException CreateInvalidCursorException(Exception? inner) =>
-        new("This cursor does not come from a page of this provider. Pass LockPage.Next without changes.", "cursor", inner);
+        new("The cursor is not valid for this provider. Pass the unmodified LockPage.Next value of the previous page.", "cursor", inner);
 }

@@ -5,6 +5,8 @@ using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Contention;
 
+// Detects deadlocks. A wait becomes a "long wait" when its caller holds another lock and its search timer has fired. If long waits form a cycle, one of
+// them, the victim, is aborted when the cycle's due time is reached.
 internal sealed partial class LockTable
 {
     private readonly Dictionary<LockWaiter, LongWait> _longWaits = [];
@@ -15,7 +17,7 @@ internal sealed partial class LockTable
     /// <summary>Gets the current time on the clock that <see cref="GetLongWaits"/> uses.</summary>
     public TimeSpan Now => Time.GetElapsedTime(0);
 
-    /// <summary>Returns the waits that take part in the search for deadlocks.</summary>
+    /// <summary>Returns the long waits, which are the only waits that are included in the search for deadlocks.</summary>
     public IReadOnlyCollection<WaitRecord> GetLongWaits()
     {
         lock (_gate)
@@ -26,8 +28,8 @@ internal sealed partial class LockTable
     }
 
     /// <summary>
-    /// Starts the deadlock search timer. Returns null if the search is disabled, the wait times out before the search, the wait is for an election,
-    /// or the caller holds no lock.
+    /// Starts a timer that adds the wait to the deadlock search. Returns null if the search is disabled, the wait would time out before the search, the wait
+    /// is for an election, or the caller holds no lock.
     /// </summary>
     private Alarm? StartDeadlockSearchTimer(LockWaiter waiter, TimeSpan wait, OnConflict onConflict)
     {
@@ -44,6 +46,7 @@ internal sealed partial class LockTable
 
     private Alarm StartDeadlockSearchTimer(LongWait wait)
     {
+        // If the caller might recreate a recently resolved deadlock, search immediately, and prefer this wait as the victim.
         wait.MustYield = _recentDeadlocks.MustYield(Rules, wait.Since);
         var delay = wait.MustYield ? TimeSpan.Zero : Rules.SearchAfter!.Value;
         var alarm = new Alarm(Time, Time.GetTimestamp(), delay, () => AddLongWait(wait));
@@ -51,8 +54,8 @@ internal sealed partial class LockTable
         return alarm;
     }
 
-    // A waiter doesn't acquire more leases while it waits, so only a new wait can complete a cycle. A search is therefore needed only if
-    // another long wait is blocked by a lease of the added waiter.
+    // A waiter doesn't acquire more leases while it waits, so only a new wait can complete a cycle. A search is therefore needed only if a long wait is
+    // queued for one of the locks that the added waiter holds.
     private void AddLongWait(LongWait added)
     {
         lock (_gate)

@@ -5,6 +5,8 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.Contention;
 
+// Manages detached leases. A detached lease isn't tied to the caller that acquired it, and holds its lock until it's released or its TTL expires. Callers
+// can attach to it by its lease ID. It's renewed automatically while at least one lease is attached.
 internal sealed partial class LockTable
 {
     private const string ReleasedByOtherReason = "another caller released the detached lease";
@@ -97,7 +99,7 @@ internal sealed partial class LockTable
         return true;
     }
 
-    // Called when an attached lease is released or lost, which releases the detached lease for all attached leases.
+    // Called when an attached lease is released or lost. This releases the underlying detached lease, which revokes all other leases that are attached to it.
     private bool ReleaseAttachedLease(AttachedLease lease, bool keepsMinHold)
     {
         var now = _leases.ReadClock();
@@ -173,7 +175,7 @@ internal sealed partial class LockTable
         }
     }
 
-    // Renewals don't reschedule the alarm. It fires when the lease would have expired without them, and is then restarted.
+    // Called when the holder's expiration alarm fires. Renewals don't reschedule the alarm, so if the lease has been renewed, this method restarts the alarm.
     private void RemoveIfExpired(DetachedHolder holder)
     {
         var now = _leases.ReadClock();

@@ -4,7 +4,9 @@ namespace RedisLocking.Contention;
 
 internal sealed partial class LockTable
 {
-    /// <summary>Runs the function, passing whether the lease holds its lock. The holder can't change while the function runs.</summary>
+    /// <summary>
+    /// Calls <paramref name="action"/> with a value that indicates whether the lease still holds its lock. The holder can't change during the call.
+    /// </summary>
     public T RunWithLease<T>(LockName name, string leaseId, Func<bool, T> action)
     {
         IHolder? holder;

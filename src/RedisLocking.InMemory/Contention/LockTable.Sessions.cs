@@ -8,6 +8,7 @@ internal sealed partial class LockTable
     /// <summary>The open sessions, each with the action to call when the provider is closed.</summary>
     private readonly Dictionary<string, Action> _sessions = new(StringComparer.Ordinal);
 
+    /// <summary>Opens a session, so that locks can be acquired in it.</summary>
     /// <param name="session">The ID of the session.</param>
     /// <param name="onProviderClosed">Called once if the provider is closed before the session.</param>
     public void OpenSession(string session, Action onProviderClosed)

@@ -12,7 +12,7 @@ namespace RedisLocking.Contention;
 /// to the next waiter, so a new caller can't bypass the queue.
 /// </summary>
 /// <remarks>
-/// One gate guards all state. No application code runs and nothing is awaited while it's held. Clocks are read before the gate is entered.
+/// A single lock, the gate, guards all state. No application code runs and nothing is awaited while the gate is held. Clocks are read before it's entered.
 /// Timers are started and waiters are notified after it's exited. The exception is a transaction of an <c>InMemoryVersionedStore</c>
 /// that depends on leases: it runs inside <see cref="RunWithLeases"/>, and reads the store's clock there.
 /// </remarks>
@@ -257,7 +257,8 @@ internal sealed partial class LockTable : ILeaseTable
 
     private void TimeOut(LockWaiter waiter, TimeSpan wait, OnConflict onConflict)
     {
-        // No deadlock search runs until the victim of a cycle is due. Search again, so that the exception doesn't report an outdated cycle.
+        // After a cycle is found, the next scheduled search is at the time when its victim is to be aborted. The cycle might have been resolved since, so
+        // search again to avoid reporting an outdated cycle in the exception.
         if (_hasCycles && onConflict == OnConflict.Throw)
             SearchForDeadlocks();
         var holder = RemoveWaiter(waiter);

@@ -41,7 +41,7 @@ internal sealed class LockWaiter
 
     public void JoinAtHead_NeedsGate(LinkedList<LockWaiter> queue) => queue.AddFirst(_node);
 
-    /// <summary>Returns false if the waiter has already left the queue.</summary>
+    /// <summary>Removes the waiter from its queue. Returns false if it has already been removed.</summary>
     public bool TryLeave_NeedsGate()
     {
         if (_node.List is not { } queue)

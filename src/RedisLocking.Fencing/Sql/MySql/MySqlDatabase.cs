@@ -31,8 +31,9 @@ internal sealed class MySqlDatabase : SqlDatabase
 
     public override string Name => nameof(SqlFenceDialect.MySql);
 
-    // At REPEATABLE READ, the first non-locking read creates the snapshot for all later ones. The subquery reads from that snapshot, and FOR UPDATE reads the
-    // newest row. If they differ, the snapshot is missing a commit under this lock. Every guard increases guarded_at, so that its commit can be detected.
+    // At REPEATABLE READ, the first non-locking read creates the snapshot that all later non-locking reads use. The subquery reads guarded_at from that
+    // snapshot, and FOR UPDATE reads its latest value. If they differ, another transaction has committed under this lock since the snapshot was created.
+    // This statement always increases guarded_at, so that later transactions can detect its commit in the same way.
     public override string Guard =>
         $$"""
         {{LockRow}};
@@ -46,7 +47,8 @@ internal sealed class MySqlDatabase : SqlDatabase
 
     public override string UpdateMatchingRow => $"UPDATE {{table}} SET {AdvanceTime} WHERE {MatchesLease};\n{LockMatchingRow}";
 
-    // No error aborts a whole transaction, and after a plain rollback, each later statement would autocommit.
+    // MySQL has no error that leaves a transaction in a failed state. After a plain rollback, each later statement would autocommit, so a read-only
+    // transaction is started to reject later writes.
     public override string AbortStatement => "ROLLBACK; START TRANSACTION READ ONLY";
 
     public override ResponseStatements Responses { get; } = new(MySqlResponseStatements.Begin, MySqlResponseStatements.Store);
@@ -55,8 +57,8 @@ internal sealed class MySqlDatabase : SqlDatabase
 
     public override string NowWithOffset => NowPlusMilliseconds;
 
-    // The statements would also succeed on MyISAM, without a primary key, or on a column that ignores case or truncates names. However, they would lock
-    // nothing or the wrong row.
+    // The structure must be checked explicitly, because the other statements would also succeed on a MyISAM table, on a table without a primary key, or on a
+    // key column that ignores case or truncates names. In those cases, they would lock nothing or the wrong row.
     public override string TableCheck =>
         """
         SELECT 1 FROM information_schema.tables
@@ -84,7 +86,7 @@ internal sealed class MySqlDatabase : SqlDatabase
 
     public override async Task<FenceEntry?> GuardAsync(FencedTransaction transaction, SqlTable table, FenceEntry[] entries, CancellationToken cancellationToken)
     {
-        // The first guard creates the snapshot, so all rows must be locked before it.
+        // Lock the rows of all entries first, because the first Guard statement creates the snapshot.
         if (entries.Length > 1)
         {
             foreach (var entry in entries)
@@ -121,7 +123,8 @@ internal sealed class MySqlDatabase : SqlDatabase
 
     public override Task AbortAsync(LocalTransaction transaction) => transaction.ExecuteAsync(AbortStatement, [], CancellationToken.None);
 
-    // MySQL has no idle limit for a transaction, only for the connection. GREATEST allows multiple limits to be removed in any order.
+    // MySQL has no idle limit for a transaction, only for the connection. The returned statement restores the previous timeout. It uses GREATEST, so that
+    // multiple limits on one connection can be removed in any order.
     public override async Task<string?> LimitIdleTimeAsync(SqlSession session, TimeSpan limit, CancellationToken cancellationToken)
     {
         var row = await session.FindAsync(

@@ -32,7 +32,8 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
 
     public override string LockMatchingRow => $"{FindMatchingRow} FOR SHARE";
 
-    // SERIALIZABLE tracks reads by page or table, so the update would make transactions of unrelated locks fail each other. It's skipped at that level.
+    // The update is skipped at SERIALIZABLE. That level can track reads by page or table, so the update would cause serialization failures in the
+    // transactions of unrelated locks.
     public override string UpdateMatchingRow =>
         $"UPDATE {{table}} SET guarded_at = now() WHERE {MatchesLease} AND current_setting('transaction_isolation') <> 'serializable';\n{LockMatchingRow}";
 
@@ -87,6 +88,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     }
 
     // The setting is transaction-local, so it doesn't need to be removed.
+    // The WHERE clause preserves an existing limit that is at least as strict. A value of 0 means that there is no limit.
     public override Task<string?> LimitIdleTimeAsync(SqlSession session, TimeSpan limit, CancellationToken cancellationToken)
     {
         var time = string.Create(CultureInfo.InvariantCulture, $"'{Math.Ceiling(limit.TotalMilliseconds)}ms'");

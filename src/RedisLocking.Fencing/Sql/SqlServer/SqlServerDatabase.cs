@@ -17,8 +17,8 @@ internal sealed class SqlServerDatabase : SqlDatabase
     private const string Deadlock = "1205";
     private const string UserError = "50000";
 
-    // sp_getapplock reports a deadlock by returning -3. THROW can't raise error 1205, so this message distinguishes the deadlock from other errors with the
-    // same number.
+    // sp_getapplock reports a deadlock by returning -3. THROW can't raise the deadlock error 1205, so LockKey raises error 50000. This message distinguishes
+    // the deadlock from other errors with that number.
     private const string KeyDeadlockMessage = "RedisLocking could not lock a row: the wait was part of a deadlock. Run the transaction again.";
 
     // The maximum lengths of nvarchar(n) and varbinary(n), and the parameter size that represents "max".
@@ -105,14 +105,16 @@ internal sealed class SqlServerDatabase : SqlDatabase
         return start.TrimEnd('\\') + DigestSeparator + digest;
     }
 
-    // A parameterized command runs as a procedure, so these settings apply only to it. The isolation level is set because a pooled connection retains its
-    // previous user's. A missing table must fail before the transaction begins, because XACT_ABORT doesn't roll back after that error.
+    // A parameterized command runs as a procedure, so these settings apply only to that command. The isolation level is set because a pooled connection
+    // retains the level of its previous user. The first statement raises the error for a missing table before the transaction begins, because XACT_ABORT
+    // doesn't roll back after that error.
     public override string WithAutocommit(string statements) =>
         "IF OBJECT_ID(N'{table}') IS NULL DELETE FROM {table} WHERE 1 = 0;\n"
         + $"SET XACT_ABORT ON; SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN TRANSACTION;\n{statements};\nCOMMIT";
 
-    // A failed transaction doesn't outlast its batch, and SqlClient autocommits the commands of a completed transaction. However, it rejects those
-    // commands while the connection has another transaction. This method therefore begins one, which lasts until the connection is closed.
+    // SQL Server can't leave a transaction in a failed state after its batch completes, and SqlClient autocommits the commands of a completed transaction.
+    // However, SqlClient rejects those commands while the connection has another transaction. This method therefore rolls back and then begins a new
+    // transaction, which remains open until the connection is closed.
     public override async Task AbortAsync(LocalTransaction transaction)
     {
         await transaction.RollbackAsync().ConfigureAwait(false);
