@@ -18,7 +18,8 @@ internal sealed record FenceEntry(LockName Name, FencingToken Token, string Leas
         return [.. lease.Parts.SelectMany(From).OrderBy(entry => entry.Name.Value, StringComparer.Ordinal)];
     }
 
-    public static FenceEntry FromSingle(ILockLease single) => new(single.Name, single.FencingToken, single.LeaseId) { Lease = single };
+    public static FenceEntry FromSingle(ILockLease singleLockLease) =>
+        new(singleLockLease.Name, singleLockLease.FencingToken, singleLockLease.LeaseId) { Lease = singleLockLease };
 
     public LockLostException CreateRejection(SqlTable table) => new(
         Name,

@@ -10,14 +10,14 @@ internal abstract class FencedTransaction(DbConnection connection, DbTransaction
 
     /// <summary>Runs an operation in the transaction. If it fails for any reason, the transaction is aborted, so that it can't commit anything.</summary>
     /// <returns>An object that, when it's disposed, removes the limit on how long the transaction can be idle.</returns>
-    public async Task<IAsyncDisposable> RunOrAbortAsync(SqlTable table, TimeSpan? idleLimit, Func<Task> step, CancellationToken cancellationToken)
+    public async Task<IAsyncDisposable> RunOrAbortAsync(SqlTable table, TimeSpan? idleLimit, Func<Task> operation, CancellationToken cancellationToken)
     {
         var limit = new IdleLimit(Connection, Transaction);
         try
         {
-            if (idleLimit is { } time)
-                await limit.SetAsync(this, table, time, cancellationToken).ConfigureAwait(false);
-            await step().ConfigureAwait(false);
+            if (idleLimit is { } maxIdleTime)
+                await limit.SetAsync(this, table, maxIdleTime, cancellationToken).ConfigureAwait(false);
+            await operation().ConfigureAwait(false);
             return limit;
         }
         catch

@@ -27,12 +27,12 @@ internal sealed class LeaseFenceState
     /// </summary>
     public ILockLease? Successor { get; set; }
 
-    public static LeaseFenceState GetOrCreate(ILockLease single, DbConnection connection, SqlTable table) =>
-        ByLease.GetOrCreateValue(single).GetOrAdd(table.GetLocation(connection), static _ => new LeaseFenceState());
+    public static LeaseFenceState GetOrCreate(ILockLease singleLockLease, DbConnection connection, SqlTable table) =>
+        ByLease.GetOrCreateValue(singleLockLease).GetOrAdd(table.GetLocation(connection), static _ => new LeaseFenceState());
 
     /// <summary>Returns the state of the lease in every fence table that it has used.</summary>
-    public static IEnumerable<LeaseFenceState> GetAll(ILockLease single) =>
-        ByLease.TryGetValue(single, out var states) ? states.Select(static pair => pair.Value) : [];
+    public static IEnumerable<LeaseFenceState> GetAll(ILockLease singleLockLease) =>
+        ByLease.TryGetValue(singleLockLease, out var states) ? states.Select(static pair => pair.Value) : [];
 
     /// <summary>Adds a transaction that has locked the row, and removes those that no longer have their row lock.</summary>
     public void Add(RowHolder holder) => ImmutableInterlocked.Update(

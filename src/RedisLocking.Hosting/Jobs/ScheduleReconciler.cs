@@ -55,8 +55,8 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
     {
         // If Since is far in the future, the store's clock was set back, so start over.
         var result = Since is { } since && since - status.Now <= Occurrences.MaxAhead
-            ? ReconcileAgain(status, since)
-            : ReconcileFirst(status, WholeSeconds.Floor(status.Now - uptime));
+            ? ReconcileLaterUpdate(status, since)
+            : ReconcileFirstUpdate(status, WholeSeconds.Floor(status.Now - uptime));
         Since = result.Since;
         _lastStarted = status.LastStarted;
         return result;
@@ -78,11 +78,11 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
         return status.LastStarted ?? status.Registered;
     }
 
-    private Reconciliation ReconcileFirst(JobStatus status, DateTimeOffset instanceStart)
+    private Reconciliation ReconcileFirstUpdate(JobStatus status, DateTimeOffset instanceStart)
     {
         // If no scheduler is recorded, use the one that started the last run. Ignore it if it has no schedule, which means that the run was started manually.
-        var scheduledStarter = status.StartedBy is { Schedule: not null } starter ? starter : null;
-        var previous = status.Scheduler ?? scheduledStarter;
+        var lastRunScheduler = status.StartedBy is { Schedule: not null } starter ? starter : null;
+        var previous = status.Scheduler ?? lastRunScheduler;
         var result = FindUnknownRun(status) is { } unknownRun
             ? ReconcileWithUnknownRun(status, unknownRun, instanceStart)
             : ReconcileWithRecordedSchedule(previous?.Schedule, status, instanceStart);
@@ -181,7 +181,7 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
     }
 
     /// <summary>Handles every update after the first. A different scheduler in the record now indicates that another instance is running.</summary>
-    private Reconciliation ReconcileAgain(JobStatus status, DateTimeOffset since)
+    private Reconciliation ReconcileLaterUpdate(JobStatus status, DateTimeOffset since)
     {
         var unknownRun = FindUnknownRun(status);
         var isOwnSchedule = status.Scheduler?.Schedule is { } recorded && schedule.IsSameAs(recorded);
@@ -200,7 +200,7 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
     private Reconciliation AddConflicts(Reconciliation result, JobStatus status, bool hasUnknownRun)
     {
         var isNewRun = status.LastStarted != _lastStarted;
-        var starter = isNewRun ? FindCompetingStarter(status) : null;
+        var starter = isNewRun ? FindLastRunScheduler(status) : null;
         var schedulers = new[] { status.Scheduler, starter }.OfType<JobScheduler>().ToArray();
         var otherApplication = Array.Find(schedulers, other => !other.IsSameApplication(scheduler));
         if (otherApplication is not null)
@@ -217,7 +217,7 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
     /// Returns the scheduler that started the last run, if any. The scheduler of a manual run has no schedule, and is returned only if the run was for an
     /// occurrence of this instance's schedule.
     /// </summary>
-    private JobScheduler? FindCompetingStarter(JobStatus status)
+    private JobScheduler? FindLastRunScheduler(JobStatus status)
     {
         if (status is not { StartedBy: { } starter, LastStarted: { } started })
             return null;

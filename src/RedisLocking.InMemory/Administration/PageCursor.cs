@@ -10,7 +10,7 @@ internal static class PageCursor
 
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    public static string Encode(LockName last) => Version + Base64Url.EncodeToString(StrictUtf8.GetBytes(last.Value));
+    public static string Encode(LockName lastName) => Version + Base64Url.EncodeToString(StrictUtf8.GetBytes(lastName.Value));
 
     /// <exception cref="ArgumentException">The cursor wasn't returned by a previous page.</exception>
     public static string? Decode(string? cursor)

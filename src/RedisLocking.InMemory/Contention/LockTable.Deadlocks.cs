@@ -40,8 +40,8 @@ internal sealed partial class LockTable
         if (heldLeases.Length == 0)
             return null;
 
-        var number = Interlocked.Increment(ref _lastWaitNumber);
-        return StartDeadlockSearchTimer(new LongWait(waiter, heldLeases, Now, wait, onConflict, number));
+        var waitNumber = Interlocked.Increment(ref _lastWaitNumber);
+        return StartDeadlockSearchTimer(new LongWait(waiter, heldLeases, Now, wait, onConflict, waitNumber));
     }
 
     private Alarm StartDeadlockSearchTimer(LongWait wait)

@@ -12,7 +12,7 @@ internal sealed partial class LockTable
         if (remaining is not { } time || _isClosed)
             return null;
 
-        var placeholder = new MinHoldPlaceholder(released, time, Time, now);
+        var placeholder = new MinHoldPlaceholder(released, holdTime, Time, now);
         released.Node.List!.AddBefore(released.Node, placeholder.Node);
         return placeholder;
     }

@@ -71,12 +71,13 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     {
         // Each lock gets a copy of the statements with numbered parameters: @token0, @token1, and so on.
         var suffixes = entries.Select((_, index) => index.ToString(CultureInfo.InvariantCulture)).ToList();
-        var sql = table.Fill(string.Join(";\n", suffixes.Select(WithSuffix)));
+        var sql = table.Fill(string.Join(";\n", suffixes.Select(AddParameterSuffix)));
         var values = entries.SelectMany((entry, index) => entry.GetParameters(table, suffixes[index]));
         var rows = await session.QueryAsync(sql, values, cancellationToken).ConfigureAwait(false);
         return [.. entries.Where((_, index) => rows[index] is null)];
 
-        string WithSuffix(string suffix) => ParameterNames.Aggregate(statements, (text, name) => text.Replace(name, name + suffix, StringComparison.Ordinal));
+        string AddParameterSuffix(string suffix) =>
+            ParameterNames.Aggregate(statements, (text, name) => text.Replace(name, name + suffix, StringComparison.Ordinal));
     }
 
     public override async Task AbortAsync(LocalTransaction transaction)
