@@ -111,8 +111,8 @@ public sealed class LockPoliciesTests
         { new LockedAttribute("a") { Permits = -1 }, "Permits of [Locked] must be 1 to 1,000,000, or 0 for no semaphore; it is -1." },
         { new LockedAttribute("a") { Permits = 1_000_001 }, "Permits of [Locked] must be 1 to 1,000,000, or 0 for no semaphore; it is 1000001." },
         { new LockedAttribute("a") { Mode = (LockMode)7 }, "Mode of [Locked] must be one of Exclusive, Read, Write; it is 7." },
-        { new LockedAttribute("a") { Mode = LockMode.Read, Permits = 5 }, "Mode (Read) and Permits (5) exclude each other" },
-        { new LockedAttribute("a") { Policy = "five", Mode = LockMode.Write }, "Mode (Write) and Permits (5) exclude each other" },
+        { new LockedAttribute("a") { Mode = LockMode.Read, Permits = 5 }, "Mode (Read) and Permits (5) cannot be combined" },
+        { new LockedAttribute("a") { Policy = "five", Mode = LockMode.Write }, "Mode (Write) and Permits (5) cannot be combined" },
     };
 
     [Theory]

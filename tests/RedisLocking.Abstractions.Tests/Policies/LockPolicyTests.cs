@@ -53,7 +53,7 @@ public sealed class LockPolicyTests
     [Fact]
     public void Policy_with_both_a_mode_and_permits_is_rejected_in_either_order()
     {
-        const string message = "Mode (Read) and Permits (5) exclude each other: a semaphore has neither readers nor writers.";
+        const string message = "Mode (Read) and Permits (5) cannot be combined, because a semaphore has no read or write mode.";
 
         Should.Throw<ArgumentException>(() => new LockPolicy { Permits = 5, Mode = LockMode.Read }).Message.ShouldBe(message);
         Should.Throw<ArgumentException>(() => new LockPolicy { Mode = LockMode.Read, Permits = 5 }).Message.ShouldBe(message);

@@ -89,11 +89,11 @@ public sealed class LockTemplateFormatTests
     [InlineData(null, "is missing or empty")]
     [InlineData("", "is missing or empty")]
     [InlineData(" \t\u00A0\r\n", "is missing or empty")]
-    [InlineData("a\0b", "holds a control character")]
-    [InlineData("a\nb", "holds a control character")]
-    [InlineData("a\u0085b", "holds a control character")]
-    [InlineData("a}b", "holds a brace")]
-    [InlineData("{", "holds a brace")]
+    [InlineData("a\0b", "contains a control character")]
+    [InlineData("a\nb", "contains a control character")]
+    [InlineData("a\u0085b", "contains a control character")]
+    [InlineData("a}b", "contains a brace")]
+    [InlineData("{", "contains a brace")]
     [InlineData("a\uFFFEb", "is not valid Unicode")]
     public void Format_rejects_an_invalid_value_and_reports_the_placeholder_and_the_rule(string? value, string rule)
     {
@@ -197,7 +197,7 @@ public sealed class LockTemplateFormatTests
             catch (LockTemplateValueException exception)
             {
                 exception.Message.ShouldMatch(
-                    @"^The value of \{(x\|trim\|lower|y\|upper)\} (is missing or empty|is not valid Unicode|holds a control character|holds a brace)\.$");
+                    @"^The value of \{(x\|trim\|lower|y\|upper)\} (is missing or empty|is not valid Unicode|contains a control character|contains a brace)\.$");
             }
         }
     }

@@ -14,9 +14,9 @@ public sealed class MappedEndpointTests
         "has no value: the route '/orders' has no parameter")]
     [InlineData(
         """app.MapPost("/orders/{id}", [Locked({|RL0002:"order:{orderId}"|})] (string id) => id);""",
-        "has no value: the route '/orders/{id}' has the parameter id, and the handler takes no 'orderId' from the query; "
-        + "a value of the query that only the lock needs is written {query:orderId}")]
-    [InlineData("""app.MapPost("/orders", (Order order) => order.Id).RequireLock({|RL0002:"order:{id}"|});""", "a value of the body is written {body:id}")]
+        "has no value: the route '/orders/{id}' has the parameter id, and the handler has no query parameter 'orderId'; "
+        + "to read it from the query string for the lock only, use {query:orderId}")]
+    [InlineData("""app.MapPost("/orders", (Order order) => order.Id).RequireLock({|RL0002:"order:{id}"|});""", "from the body, use {body:id}")]
     [InlineData(
         """app.MapPost("/orders", (Order order) => order.Id).RequireLock({|RL0002:"order:{body:amount}"|});""",
         "is not a value that the handler reads from the body: Order has the properties id, number, customer")]
@@ -25,7 +25,7 @@ public sealed class MappedEndpointTests
         "is not a value that the handler reads from the body")]
     [InlineData(
         """app.MapPost("/orders", (Order order) => order.Id).RequireLock({|RL0002:"order:{body:customer..name}"|});""",
-        "has a path with an empty step; it is written {body:user.email}")]
+        "has an empty path segment; use a path such as {body:user.email}")]
     [InlineData(
         """app.MapPost("/orders/{id}", (string id) => id).RequireLock({|RL0002:"order:{rout:id}"|});""",
         "has the unknown source 'rout'; the sources are route, query, header, cookie, claim, value, form and body")]

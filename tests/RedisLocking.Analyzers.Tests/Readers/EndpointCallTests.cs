@@ -17,7 +17,7 @@ public sealed class EndpointCallTests
     [InlineData("""[Locked("a"), Fenced<int>] public void Inner() { }""", $"""[Locked("a")] public void Outer() => {Call};""", "Fenced")]
     public async Task Call_to_another_action_is_reported_if_the_caller_lacks_its_attribute(string inner, string outer, string attribute) =>
         (await Verify.DiagnosticsAsync($"public class Orders : ControllerBase {{ {inner} {outer} }} {FencedAttributeTests.Attribute}")).ShouldHaveSingleItem()
-            .ShouldBe($"Nothing reads [{attribute}] on Inner in this call; put it on the calling endpoint too");
+            .ShouldBe($"[{attribute}] has no effect on Inner in this call; apply it to the calling endpoint too");
 
     [Theory]
     [InlineData($"""app.MapPost("/old", () => {Call});""")]

@@ -6,7 +6,7 @@ namespace RedisLocking.Analyzers.Tests.Readers;
 public sealed class FencedAttributeTests
 {
     private const string Fenced = "{|RL0009:Fenced<int>|}";
-    private const string GuardAdvice = "put it on the endpoint or the request, or guard a transaction in the method";
+    private const string GuardAdvice = "apply it to the endpoint or the request, or guard a transaction in the method";
 
     internal const string Attribute = """
         public sealed class FencedAttribute<T> : Attribute, IFencedWork
@@ -21,17 +21,17 @@ public sealed class FencedAttributeTests
     [Theory]
     [InlineData($"public class Orders {{ [{Fenced}] public void Pay() {{ }} }}", GuardAdvice)]
     [InlineData($"class Chat : Microsoft.AspNetCore.SignalR.Hub {{ [{Fenced}] public void Send() {{ }} }}", GuardAdvice)]
-    [InlineData($"class Edit : Microsoft.AspNetCore.Mvc.RazorPages.PageModel {{ [{Fenced}] public void OnPost() {{ }} }}", "put it on the class of the page")]
+    [InlineData($"class Edit : Microsoft.AspNetCore.Mvc.RazorPages.PageModel {{ [{Fenced}] public void OnPost() {{ }} }}", "apply it to the page class")]
     [InlineData(
         $"record Pay : IRequest; [{Fenced}] class Handler : IRequestHandler<Pay> "
         + "{ public Task Handle(Pay request, CancellationToken ct) => Task.CompletedTask; }",
-        "put it on the request")]
+        "apply it to the request")]
     [InlineData($"[{Fenced}] record Pay(int Id);", "and declare [assembly: ReadsLockAttributes(AttributePlaces.Messages)]")]
     public async Task Misplaced_Fenced_attribute_is_reported_even_if_the_application_reads_lock_attributes(string source, string advice)
     {
         var message = (await Verify.DiagnosticsAsync($"[assembly: ReadsLockAttributes(AttributePlaces.Services)] {source} {Attribute}")).ShouldHaveSingleItem();
 
-        message.ShouldStartWith("Nothing reads [Fenced] on ");
+        message.ShouldStartWith("[Fenced] has no effect on ");
         message.ShouldEndWith(advice);
     }
 

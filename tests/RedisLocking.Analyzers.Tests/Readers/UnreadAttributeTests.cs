@@ -20,16 +20,16 @@ public sealed class UnreadAttributeTests
         {
             $"record Pay : IRequest; [{Locked}] class Handler : IRequestHandler<Pay> {{ {Handle} }}",
             AttributePlaces.Services,
-            "on a handler; put it on the request"
+            "on a handler; apply it to the request"
         },
         {
             $"record Pay : IRequest; class Handler : IRequestHandler<Pay> {{ [{Locked}] {Handle} }}",
             AttributePlaces.Services,
-            "on a handler; put it on the request"
+            "on a handler; apply it to the request"
         },
         { $"[{Locked}] record Mail : IJob; interface IJob;", AttributePlaces.Messages, "IMessageLocks" },
-        { $"[{Idempotent}] record Pay : IRequest;", AttributePlaces.MediatRRequests, "put it on the endpoint that sends it" },
-        { $"[{Idempotent}] record Pay(int Id);", AttributePlaces.Messages, "put it on the endpoint that sends it" },
+        { $"[{Idempotent}] record Pay : IRequest;", AttributePlaces.MediatRRequests, "apply it to the endpoint that sends it" },
+        { $"[{Idempotent}] record Pay(int Id);", AttributePlaces.Messages, "apply it to the endpoint that sends it" },
         { $"[{Locked}] public record Pay(int Id);", AttributePlaces.Messages, "run the message through IMessageLocks in its pipeline, and declare [assembly:" },
         { $"[{Locked}] public class Pay {{ public int Id {{ get; set; }} }}", AttributePlaces.Messages, "IMessageLocks" },
         {
@@ -45,25 +45,25 @@ public sealed class UnreadAttributeTests
         {
             $"class Chat : Microsoft.AspNetCore.SignalR.Hub {{ [{Locked}] public void Send() {{ }} }}",
             AttributePlaces.Services,
-            $"on a method of a hub; {AcquireLock}"
+            $"on a hub method; {AcquireLock}"
         },
-        { $"public class Orders : ControllerBase {{ [{Locked}, HttpPost] private void Pay() {{ }} }}", AttributePlaces.Services, "put it on the action" },
+        { $"public class Orders : ControllerBase {{ [{Locked}, HttpPost] private void Pay() {{ }} }}", AttributePlaces.Services, "apply it to the action" },
         {
             $"class Edit : Microsoft.AspNetCore.Mvc.RazorPages.PageModel {{ [{Idempotent}] public void OnPost() {{ }} }}",
             AttributePlaces.Services,
-            "put it on the class of the page"
+            "apply it to the page class"
         },
         { $"[{Route}, {Locked}, Server] class Pay : {Component}; {Mode}", AttributePlaces.Services, "component; acquire the lock in the event handler" },
         { $"[{Locked}] class Pay : {Component};", AttributePlaces.Services, "on a component that is not a page" },
         {
             $"[{Route}] class Pay : {Component} {{ [{Locked}] void Click() {{ }} Action OnClick => Click; }}",
             AttributePlaces.Services,
-            "on a method of a component"
+            "on a component method"
         },
         {
             $"class Pay : FastEndpoints.BaseEndpoint {{ [{Locked}] public void HandleAsync() {{ }} }} {FastEndpoints}",
             AttributePlaces.Services,
-            "put it on the class of the endpoint"
+            "apply it to the endpoint class"
         },
     };
 
@@ -105,7 +105,7 @@ public sealed class UnreadAttributeTests
     [Fact]
     public async Task Locked_notification_is_reported() =>
         (await Verify.DiagnosticsAsync($"[{Locked}] record Paid : INotification;")).ShouldHaveSingleItem().ShouldBe(
-            "Nothing reads [Locked] on a notification; let its handlers send a request with the lock; "
+            "[Locked] has no effect on a notification; send a locked request from its handlers; "
             + "if your own code reads it, declare [assembly: ReadsLockAttributes(AttributePlaces.Services)]");
 
     [Fact]

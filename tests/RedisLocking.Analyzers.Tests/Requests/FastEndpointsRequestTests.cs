@@ -34,7 +34,7 @@ public sealed class FastEndpointsRequestTests
     [InlineData("Fenced<int>")]
     public async Task Idempotent_or_Fenced_on_a_FastEndpoints_request_is_reported(string attribute) =>
         (await Verify.DiagnosticsAsync($"[{{|RL0009:{attribute}|}}] {Cart} {Checkout} {FencedAttributeTests.Attribute} {Framework}"))
-            .ShouldHaveSingleItem().ShouldContain("on a request of FastEndpoints; put it on the class of the endpoint");
+            .ShouldHaveSingleItem().ShouldContain("on a FastEndpoints request; apply it to the endpoint class");
 
     [Theory]
     [InlineData("{id}")]

@@ -9,9 +9,9 @@ public sealed class InvalidTemplateTests
     [InlineData("order:{id", "has a '{' at index 6 that is not closed")]
     [InlineData("order:{id|lowercase}", "has the unknown modifier 'lowercase' in {id|lowercase} at index 6; the modifiers are lower, upper, trim, hash")]
     [InlineData("{a}{b}", "has no separator before the placeholder at index 3")]
-    [InlineData("order:{ id }", "has the placeholder { id } at index 6, which names no value")]
+    [InlineData("order:{ id }", "has the placeholder { id } at index 6, whose path is invalid")]
     [InlineData("", "is empty")]
-    [InlineData("order:}", "has a '}' at index 6 that closes nothing")]
+    [InlineData("order:}", "has a '}' at index 6 without a matching '{'")]
     public async Task Invalid_template_is_reported_with_the_message_of_the_parser(string template, string expectedMessage)
     {
         var messages = await Verify.DiagnosticsAsync($"[Locked({{|RL0001:\"{template}\"|}})] public sealed record Any : IRequest;");

@@ -31,7 +31,7 @@ public sealed class ForRouteTests
 
         failure.Message.ShouldBe(
             "ForRoute(\"/login\") matches no endpoint. Specify the full route, including the group prefix. "
-            + "Its builder has: /account/login, /account/register/{plan}.");
+            + "Available routes: /account/login, /account/register/{plan}.");
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class ForRouteTests
     {
         var failure = await Should.ThrowAsync<InvalidOperationException>(() => TestApp.StartAsync(app => app.MapGroup("/a").ForRoute("/a/b").RequireLock("a")));
 
-        failure.Message.ShouldEndWith("Its builder has: no endpoint.");
+        failure.Message.ShouldEndWith("Available routes: none.");
     }
 
     [Theory]

@@ -39,8 +39,8 @@ public sealed class LockedMethodTests
     }
 
     [Theory]
-    [InlineData("order:{id}", new string[0], "Methods of [Locked] is empty")]
-    [InlineData("order:{id}", new[] { "PSOT" }, "Methods of [Locked] has 'PSOT', which is not an HTTP method that the endpoint serves")]
+    [InlineData("order:{id}", new string[0], "The Methods property of [Locked] is empty")]
+    [InlineData("order:{id}", new[] { "PSOT" }, "The Methods property of [Locked] contains 'PSOT', which is not an HTTP method that the endpoint serves")]
     [InlineData("order:{form:x}", new[] { "POST", "HEAD" }, "but a GET request has no form")]
     public async Task Startup_fails_if_the_Methods_setting_is_invalid(string template, string[] methods, string expectedError)
     {

@@ -21,8 +21,8 @@ public sealed class StartupValidationTests
     [InlineData("order:{session:id}", "whose source 'session' is unknown; the sources are route, query, header, cookie, claim, value, form and body;")]
     [InlineData("order:{id|title}", "unknown modifier 'title'")]
     [InlineData("order:{id", "'{' at index 6 that is not closed")]
-    [InlineData("order:id}", "'}' at index 8 that closes nothing")]
-    [InlineData("order:{}", "names no value")]
+    [InlineData("order:id}", "'}' at index 8 without a matching '{'")]
+    [InlineData("order:{}", "path is invalid")]
     [InlineData("order:{route:other}", "the route '/orders/{id}' has no parameter of that name")]
     [InlineData("order:{body:user..email}", "whose path has an empty step")]
     [InlineData("{id}{query:x}", "no separator")]
@@ -55,7 +55,7 @@ public sealed class StartupValidationTests
         (await GetStartupErrorAsync(new LockedAttribute("a") { Permits = -1 })).ShouldContain("Permits of [Locked] must be 1 to 1,000,000");
         (await GetStartupErrorAsync(new LockedAttribute("a") { Permits = 1_000_001 })).ShouldContain("it is 1000001");
         (await GetStartupErrorAsync(new LockedAttribute("a") { Mode = LockMode.Write, Permits = 5 }))
-            .ShouldContain("Mode (Write) and Permits (5) exclude each other");
+            .ShouldContain("Mode (Write) and Permits (5) cannot be combined");
     }
 
     [Fact]

@@ -22,7 +22,8 @@ public sealed class IdempotencyStartupTests
             },
             options => options.AddPolicy("long", new IdempotencyPolicy { KeepFor = TimeSpan.FromDays(30) })));
 
-        failure.Message.ShouldContain("The endpoint 'One' cannot be [Idempotent]. There is no idempotency policy 'lnog'; named are 'long'.");
+        failure.Message.ShouldContain(
+            "The endpoint 'One' cannot be [Idempotent]. There is no idempotency policy 'lnog'. Use one of the registered policies ('long').");
         failure.Message.ShouldContain("The endpoint 'Two' cannot be [Idempotent]. WaitMilliseconds of [Idempotent] must be 0 or more");
     }
 
@@ -68,10 +69,10 @@ public sealed class IdempotencyStartupTests
     [Fact]
     public void Invalid_idempotency_policy_value_throws_with_the_valid_range()
     {
-        GetErrorMessage(() => new IdempotencyPolicy { KeepFor = TimeSpan.Zero }).ShouldContain("KeepFor must be 1 second to 365 days");
+        GetErrorMessage(() => new IdempotencyPolicy { KeepFor = TimeSpan.Zero }).ShouldContain("KeepFor must be between 1 second and 365 days");
         GetErrorMessage(() => new IdempotencyPolicy { KeepFor = TimeSpan.FromDays(366) }).ShouldContain("KeepFor must be");
-        GetErrorMessage(() => new IdempotencyPolicy { MaxAnswerBytes = 0 }).ShouldContain("MaxAnswerBytes must be 1 byte to 16 MB");
-        GetErrorMessage(() => new IdempotencyPolicy { MaxRequestBytes = 0 }).ShouldContain("MaxRequestBytes must be 1 byte to 1 GB");
+        GetErrorMessage(() => new IdempotencyPolicy { MaxAnswerBytes = 0 }).ShouldContain("MaxAnswerBytes must be between 1 byte and 16 MB");
+        GetErrorMessage(() => new IdempotencyPolicy { MaxRequestBytes = 0 }).ShouldContain("MaxRequestBytes must be between 1 byte and 1 GB");
         GetErrorMessage(() => new IdempotencyPolicy { Wait = TimeSpan.FromSeconds(-2) }).ShouldContain("Wait must be");
         GetErrorMessage(() => new IdempotencyPolicy { ExcludedHeaders = [""] }).ShouldContain("ExcludedHeaders has an empty name");
 

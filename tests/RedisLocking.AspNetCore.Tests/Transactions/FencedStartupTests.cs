@@ -10,7 +10,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Transactions;
 
-/// <summary>Verifies that the application fails to start if a fenced endpoint can't have its transaction.</summary>
+/// <summary>Verifies that the application fails to start if a fenced endpoint can't run in a transaction.</summary>
 [Tier.Unit]
 public sealed class FencedStartupTests
 {
@@ -39,7 +39,7 @@ public sealed class FencedStartupTests
     public async Task Startup_fails_if_the_fenced_database_is_not_registered(bool withMiddleware) =>
         (await GetStartupErrorAsync(
             app => app.MapPost("/", [Locked("a"), Fenced] () => ""), services => AddOtherStore(services.RemoveAll<RecordedDatabase>()), withMiddleware))
-            .ShouldEndWith("cannot have its transaction. Register the database.");
+            .ShouldEndWith("cannot run in a transaction. Register the database.");
 
     [Fact]
     public async Task Only_an_idempotent_endpoint_requires_the_response_store_of_its_database()

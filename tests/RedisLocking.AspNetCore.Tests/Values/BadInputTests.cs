@@ -27,10 +27,10 @@ public sealed class BadInputTests
         { """["s3cret"]""", "{body:user.email} is not inside an object" },
         { """{"user":{"email":["s3cret"]} }""", "{body:user.email} is an array or an object" },
         { """{"user":{"email":{"x":"s3cret"}} }""", "{body:user.email} is an array or an object" },
-        { """{"user":{"email":"s3cret\n"}}""", "{body:user.email} holds a control character" },
-        { """{"user":{"email":"s3cret\u0000"}}""", "{body:user.email} holds a control character" },
-        { """{"user":{"email":"s3cret}"}}""", "{body:user.email} holds a brace" },
-        { """{"user":{"email":"{ s3cret"}}""", "{body:user.email} holds a brace" },
+        { """{"user":{"email":"s3cret\n"}}""", "{body:user.email} contains a control character" },
+        { """{"user":{"email":"s3cret\u0000"}}""", "{body:user.email} contains a control character" },
+        { """{"user":{"email":"s3cret}"}}""", "{body:user.email} contains a brace" },
+        { """{"user":{"email":"{ s3cret"}}""", "{body:user.email} contains a brace" },
         { "{\"user\":{\"email\":\"" + new string('x', 10_240) + Secret + "\"}}", "{body:user.email} makes the name of the lock longer than 1024 bytes" },
         { """{"user":{"email":"s3cret\ud800"}}""", "not valid JSON" },
         { """{"user":{"email":"s3cret"}""", "not valid JSON" },
@@ -103,10 +103,10 @@ public sealed class BadInputTests
     [InlineData("query?id=", "{query:id} is missing or empty")]
     [InlineData("query?id=%20", "{query:id} is missing or empty")]
     [InlineData("query?id=" + Secret + "&id=b", "{query:id} occurs more than once")]
-    [InlineData("query?id=" + Secret + "%0A", "{query:id} holds a control character")]
-    [InlineData("query?id=%7B" + Secret, "{query:id} holds a brace")]
-    [InlineData("route/" + Secret + "%01", "{route:id} holds a control character")]
-    [InlineData("route/" + Secret + "%7D", "{route:id} holds a brace")]
+    [InlineData("query?id=" + Secret + "%0A", "{query:id} contains a control character")]
+    [InlineData("query?id=%7B" + Secret, "{query:id} contains a brace")]
+    [InlineData("route/" + Secret + "%01", "{route:id} contains a control character")]
+    [InlineData("route/" + Secret + "%7D", "{route:id} contains a brace")]
     [InlineData("header", "{header:X-Id} is missing or empty")]
     [InlineData("claim", "{claim:sub} is missing or empty")]
     [InlineData("optional", "{id} is missing or empty")]

@@ -15,7 +15,7 @@ public abstract partial class SemaphoreContract<TFixture>
         var exception = Should.Throw<ArgumentOutOfRangeException>(() => Locks.Semaphore("smtp", permits));
 
         exception.ParamName.ShouldBe("permits");
-        exception.Message.ShouldContain("The permits of semaphore 'smtp' must be 1 to 1,000,000.");
+        exception.Message.ShouldContain("Semaphore 'smtp' must have between 1 and 1,000,000 permits.");
     }
 
     [Fact]

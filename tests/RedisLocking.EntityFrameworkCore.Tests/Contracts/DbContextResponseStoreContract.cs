@@ -42,7 +42,7 @@ public abstract class DbContextResponseStoreContract(Databases databases, Provid
 
     [Fact]
     public Task Storing_a_response_fails_in_a_database_that_the_store_does_not_read() =>
-        ShouldRejectAsync(() => RunAsync(transaction => transaction.KeepAsync(Response)), "uses another database");
+        ShouldRejectAsync(() => RunAsync(transaction => transaction.KeepAsync(Response)), "uses a different database");
 
     [Fact]
     public async Task Storing_a_response_fails_in_a_transaction_that_the_application_commits_later()

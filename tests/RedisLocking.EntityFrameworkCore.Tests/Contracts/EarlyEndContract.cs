@@ -115,7 +115,7 @@ public abstract class EarlyEndContract(Databases databases, Provider provider) :
             // The first product is new, and the second is a duplicate that makes the save fail.
             Db.AddRange(new Product { Id = -Id }, new Product { Id = Id });
             await Should.ThrowAsync<DbUpdateException>(() => Db.SaveChangesAsync());
-        }), "EF Core has not undone its first part");
+        }), "might have written only some rows");
 
         (await Db.Products.AnyAsync(product => product.Id == -Id)).ShouldBeFalse();
     }

@@ -21,7 +21,7 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
             failure.SqlState.ShouldBe(PostgresErrorCodes.InsufficientPrivilege);
         }
 
-        ShouldLogRemedyOnce("needs the permission");
+        ShouldLogRemedyOnce("needs write permission");
     }
 
     [Fact]

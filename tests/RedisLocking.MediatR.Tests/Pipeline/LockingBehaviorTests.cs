@@ -166,7 +166,7 @@ public sealed class LockingBehaviorTests : IAsyncDisposable
 
         var exception = await Should.ThrowAsync<LockTemplateValueException>(_app.Sender.Send(new Register("a\0b")));
 
-        exception.Message.ShouldBe("The value of {UserName|trim|lower} holds a control character.");
+        exception.Message.ShouldBe("The value of {UserName|trim|lower} contains a control character.");
     }
 
     [Locked("order:{Id}")]

@@ -33,7 +33,7 @@ public sealed class NestedSendTests : IAsyncDisposable
 
         exception.Name.ShouldBe(new LockName("order:1"));
         exception.Message.ShouldStartWith("Lock 'order:1' is already held by this async flow, which would wait for itself.");
-        exception.Message.ShouldContain($"With ShareHeld = true in its [Locked], request {typeof(Pay).FullName} runs under that lease.");
+        exception.Message.ShouldContain($"To run request {typeof(Pay).FullName} under that lease, set ShareHeld = true in its [Locked].");
         await _app.ShouldBeFreeAsync("order:1");
     }
 

@@ -53,7 +53,8 @@ public abstract class GroupContract<TFixture>(TFixture fixture) : StoreContract(
         conflict.Key.ShouldBe("order:42");
         conflict.Conflicts[0].IsGroup.ShouldBeTrue();
         conflict.Conflicts[0].ChangedMember.ShouldBe("{order:42}:line:1");
-        conflict.Message.ShouldStartWith("The group 'order:42' was expected to be version");
+        conflict.Message.ShouldStartWith("Expected version ");
+        conflict.Message.ShouldContain("for the group 'order:42', but found version");
         conflict.Message.ShouldContain("'{order:42}:line:1' was changed last");
         conflict.Current!.Version.ShouldBe(await Order.GetVersionAsync());
         (await Store.GetAsync<string>(Order.Key("head")))!.Value.ShouldBe("open");

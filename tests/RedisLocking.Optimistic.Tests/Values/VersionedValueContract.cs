@@ -46,7 +46,8 @@ public abstract partial class VersionedValueContract<TFixture>(TFixture fixture)
         conflict.Key.ShouldBe("a");
         conflict.Current!.Version.ShouldBe(current.Version);
         Encoding.UTF8.GetString(conflict.Current.Value.Span).ShouldBe("\"new\"");
-        conflict.Message.ShouldContain($"expected to be version {stale.Version} and is version {current.Version}");
+        conflict.Message.ShouldContain($"Expected version {stale.Version} for ");
+        conflict.Message.ShouldContain($"but found version {current.Version}");
         (await Store.GetAsync<string>("a"))!.Value.ShouldBe("new");
     }
 

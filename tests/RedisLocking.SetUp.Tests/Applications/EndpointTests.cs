@@ -4,7 +4,7 @@ namespace RedisLocking.SetUp.Tests.Applications;
 [Tier.System]
 public sealed class EndpointTests
 {
-    private const string Remedy = "Call builder.AddRedisLocks(). With another provider registration, call builder.Services.AddEndpointLocking().";
+    private const string Remedy = "Call builder.AddRedisLocks(). If you register the lock provider another way, call builder.Services.AddEndpointLocking().";
 
     private const string Locked = """app.MapPost("/", [Locked("a")] () => Work.Run());""";
     private const string Idempotent = """app.MapPost("/", [Idempotent] () => Work.Run());""";

@@ -29,7 +29,7 @@ public sealed class FencedTests
             OmittedPackage = omittedPackage,
         };
 
-        await application.ShouldNotStartAsync("is [Fenced], but nothing is registered that reads the attribute. Call builder.AddRedisLocks().");
+        await application.ShouldNotStartAsync("has the [Fenced] attribute, but the services that enforce it are not registered. Call builder.AddRedisLocks().");
         (await application.GetWarningsAsync()).ShouldBe(["RL0010"]);
     }
 
@@ -42,5 +42,5 @@ public sealed class FencedTests
                 [Locked("a"), Fenced<int>] public record Pay : IRequest;
                 public class Handler : IRequestHandler<Pay> { public Task Handle(Pay request, CancellationToken ct) => Work.Run(); }
                 """)
-        { Directives = $"using MediatR; {Declaration}" }.ShouldFailTheRequestAsync("is [Fenced], but the pipeline of MediatR takes no locks.");
+        { Directives = $"using MediatR; {Declaration}" }.ShouldFailTheRequestAsync("has the [Fenced] attribute, but the locking behavior is not registered");
 }

@@ -4,7 +4,7 @@ namespace RedisLocking.SetUp.Tests.Applications;
 [Tier.System]
 public sealed class MediatRTests
 {
-    private const string Remedy = "Call builder.AddRedisLocks(). With another provider registration, call builder.Services.AddMediatRLocking().";
+    private const string Remedy = "Call builder.AddRedisLocks(). If you register the lock provider another way, call builder.Services.AddMediatRLocking().";
     private const string AddMediatR = ".AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<Pay>())";
     private const string AddMediatRWithLocks = ".AddMediatR(cfg => cfg.RegisterServicesFromAssemblyContaining<Pay>().AddLocking())";
     private const string Locked = """[Locked("order:{Id}")]""";

@@ -14,7 +14,7 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
     [InlineData(
         64, "--wait takes a number and a unit, such as 250ms, 30s, 5m or 24h; '10' is not a duration", "run", "--key", "k", "--wait", "10",
         "--", "true")]
-    [InlineData(64, "--ttl is 100ms to 24h; '25h' is not", "run", "--key", "k", "--ttl", "25h", "--", "true")]
+    [InlineData(64, "--ttl must be from 100ms to 24h, but is '25h'", "run", "--key", "k", "--ttl", "25h", "--", "true")]
     [InlineData(64, "--grace must be at most half of the TTL, 15s of 30s, but is '16s'", "run", "--key", "k", "--grace", "16s", "--", "true")]
     [InlineData(64, "--permits must be from 1 to 1,000,000, but is 0", "run", "--key", "k", "--permits", "0", "--", "true")]
     [InlineData(64, "--mode and --permits cannot be used together", "run", "--key", "k", "--permits", "2", "--mode", "read", "--", "true")]
@@ -38,9 +38,9 @@ public sealed class BadInputTests(RedisServerFixture redis) : IClassFixture<Redi
     [InlineData(126, "'/tmp' is not executable", "run", "--key", "k", "--", "/tmp")]
     [InlineData(64, "a lease handle", "release", "no handle!")]
     [InlineData(64, "the lease handle is missing", "renew")]
-    [InlineData(64, "--timeout (or REDISLOCK_TIMEOUT) is 10ms to 1m; '5m' is not", "list", "--timeout", "5m")]
+    [InlineData(64, "--timeout (or REDISLOCK_TIMEOUT) must be from 10ms to 1m, but is '5m'", "list", "--timeout", "5m")]
     [InlineData(64, "--redis and --server cannot be used together", "list", "--redis", "a", "--server", "http://b")]
-    [InlineData(64, "--server (or REDISLOCK_SERVER) is an address", "list", "--server", "locks.example.org")]
+    [InlineData(64, "--server (or REDISLOCK_SERVER) must be a URL", "list", "--server", "locks.example.org")]
     [InlineData(64, "--api-key is for a lock service", "list", "--redis", "a", "--api-key", "b")]
     [InlineData(64, "--prefix is for a Redis", "list", "--server", "http://b", "--prefix", "p")]
     [InlineData(64, "--password-file is for a Redis", "list", "--server", "http://127.0.0.1:1", "--password-file", "p")]

@@ -118,7 +118,7 @@ public abstract class CronContract
         var other = await RunCronLineAsync(cron, "/bin/../bin/sh", "-c", "exit 3");
 
         other.ExitCode.ShouldBe(3);
-        other.Error.ShouldContain("from another job, which is then not tried again");
+        other.Error.ShouldContain("from another job, which will not be retried");
     }
 
     private protected abstract Redislock Start(params IEnumerable<string> arguments);

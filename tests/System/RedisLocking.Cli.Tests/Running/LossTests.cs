@@ -135,7 +135,7 @@ public sealed class LossTests
 
         var result = await run.WaitForExitAsync(ExitTimeout);
         result.ExitCode.ShouldBe(6);
-        result.Error.ShouldContain("The lock is free after its TTL at the latest");
+        result.Error.ShouldContain("If the release failed, the lease expires after its TTL");
     }
 
     // It's unknown whether the release ran, so the library retries it in the background. The tool doesn't wait another deadline for that.
@@ -155,6 +155,6 @@ public sealed class LossTests
         await cut.WithTestTimeout();
         var result = await run.WaitForExitAsync(ExitTimeout);
         result.ExitCode.ShouldBe(6);
-        result.Error.ShouldContain("The lock is free after its TTL at the latest");
+        result.Error.ShouldContain("If the release failed, the lease expires after its TTL");
     }
 }
