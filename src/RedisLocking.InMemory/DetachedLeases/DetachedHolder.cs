@@ -3,7 +3,10 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.DetachedLeases;
 
-/// <summary>Represents a detached lease among the holders of its lock. Unlike an ordinary lease in this process, it expires.</summary>
+/// <summary>
+/// Represents a detached lease in the list of a lock's holders. Unlike an ordinary in-memory lease, a detached lease expires if it isn't renewed
+/// within its TTL.
+/// </summary>
 internal sealed class DetachedHolder : IHolder, ILifetimeOwner
 {
     private readonly TimeProvider _time;
@@ -42,8 +45,8 @@ internal sealed class DetachedHolder : IHolder, ILifetimeOwner
     public bool IsRemoved_NeedsGate => Node.List is null;
 
     /// <summary>
-    /// Gets the leases through which this process holds the detached lease. It does not expire while there are any. Guarded by the table's
-    /// gate.
+    /// Gets the in-process leases through which callers currently hold the detached lease. The detached lease doesn't expire while this list
+    /// has any items. The lock table's gate guards the list.
     /// </summary>
     public List<AttachedLease> Attached { get; } = [];
 

@@ -17,8 +17,9 @@ internal sealed class InMemoryResponseStore(TimeProvider time) : IAnswerStore
         {
             if (Find_NeedsGate(name) is { } existing)
             {
-                var keepsExisting = existing.Answer is not null || !existing.IsOf(request) || existing.Token > token;
-                if (keepsExisting)
+                // Only a retry of a request that hasn't stored a response can replace the record, and only if no newer attempt has started.
+                var isRetryOfUnfinishedRequest = existing.Answer is null && existing.IsOf(request);
+                if (!isRetryOfUnfinishedRequest || existing.Token > token)
                     return new(existing);
             }
 

@@ -2,7 +2,10 @@ using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Leases;
 
-/// <summary>Manages the expiration alarm of a holder. The alarm is started outside the gate, so the holder can be removed concurrently.</summary>
+/// <summary>
+/// Manages the timer that signals when a lock holder expires. The timer is started outside the lock table's gate, so another thread can remove the
+/// holder and call <see cref="Stop"/> at the same time.
+/// </summary>
 internal sealed class HolderAlarm(TimeProvider time)
 {
     private Alarm? _alarm;
@@ -10,10 +13,10 @@ internal sealed class HolderAlarm(TimeProvider time)
 
     public bool IsStopped => _isStopped;
 
-    /// <summary>Invokes the callback after the time span has elapsed, replacing any previous alarm.</summary>
-    public void Start(long since, TimeSpan span, Action callback)
+    /// <summary>Invokes the callback when the delay has elapsed, measured from the start timestamp. Replaces any previous alarm.</summary>
+    public void Start(long startTimestamp, TimeSpan delay, Action callback)
     {
-        var alarm = new Alarm(time, since, span, callback);
+        var alarm = new Alarm(time, startTimestamp, delay, callback);
         var previous = Interlocked.Exchange(ref _alarm, alarm);
         previous?.Dispose();
         alarm.Start();

@@ -17,14 +17,14 @@ internal interface ILeaseTable
     /// <exception cref="LockLostException">The lease no longer holds its lock.</exception>
     Detachment Detach(InMemoryLease lease, TimeSpan? ttl);
 
-    /// <summary>Proclaims a leader's value. Returns false if the lease no longer leads.</summary>
+    /// <summary>Publishes the value of an election's leader. Returns false if the lease is no longer the leader.</summary>
     /// <param name="leader">The leader's lease.</param>
-    /// <param name="value">The value.</param>
-    /// <param name="whileLeading">An action that is called while no other value can be proclaimed.</param>
+    /// <param name="value">The value to publish.</param>
+    /// <param name="whileLeading">A callback that runs after the value is published, and before any other value can be published.</param>
     bool Proclaim(InMemoryLease leader, string value, Action whileLeading);
 
     /// <summary>
-    /// Runs an action with the leases that still hold their locks. No lock changes its holder while the action runs.
+    /// Runs an action, and passes it the subset of the leases that still hold their locks. No lock changes its holder while the action runs.
     /// </summary>
     void RunWithLeases(IReadOnlyCollection<InMemoryLease> leases, Action<IReadOnlySet<InMemoryLease>> action);
 }

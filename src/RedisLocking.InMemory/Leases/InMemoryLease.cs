@@ -36,8 +36,8 @@ internal class InMemoryLease : LockLease, IHolder, ILifetimeOwner
     }
 
     /// <summary>
-    /// Gets a value indicating whether the entries that are bound to this lease must be deleted. As in Redis, the entries of an upgraded
-    /// read lease remain until the write lease is no longer valid.
+    /// Gets a value indicating whether the versioned store must delete the entries whose lifetime is bound to this lease. As in Redis, the
+    /// entries of an upgraded read lease remain until the write lease is no longer valid.
     /// </summary>
     public bool HasEnded
     {
@@ -83,7 +83,7 @@ internal class InMemoryLease : LockLease, IHolder, ILifetimeOwner
 
     private TimeSpan? RemainingHoldTime => Terms.MaxHold - _time.GetElapsedTime(_grantedAt);
 
-    /// <summary>Gets the table that has the lease.</summary>
+    /// <summary>Gets the lock table that the lease belongs to.</summary>
     public ILeaseTable Table => _table;
 
     public override FlowRules Rules => _table.Rules;
@@ -117,7 +117,7 @@ internal class InMemoryLease : LockLease, IHolder, ILifetimeOwner
         _maxHoldAlarm = new Alarm(_time, _grantedAt, maxHold, () => Lose());
         _maxHoldAlarm.Start();
         if (!IsHeld)
-            _maxHoldAlarm.Dispose(); // The provider was disposed before it could see this alarm.
+            _maxHoldAlarm.Dispose(); // The provider was disposed concurrently, so OnEnded might have run before the alarm was assigned.
     }
 
     public void OnProviderDisposed()

@@ -65,6 +65,6 @@ internal sealed class LeaseSource(TimeProvider time)
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct GrantMoment(long Timestamp, long UnixMicroseconds);
 
-/// <summary>Represents the values of a new lease.</summary>
+/// <summary>Contains the values that initialize a new lease. <c>GrantedAt</c> is a monotonic timestamp from <c>Time</c>.</summary>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct LeaseGrant(LockName Name, string LeaseId, FencingToken Token, LeaseTerms Terms, long GrantedAt, TimeProvider Time);

@@ -41,7 +41,7 @@ internal static class LifetimeOwners
                 var other = (object?)lifetime.Lease ?? (object?)lifetime.DetachedLease ?? lifetime.Session!;
                 throw new ArgumentException(
                     $"The lifetime of an entry depends on a {other.GetType().Name}. "
-                    + $"An entry in memory can be bound only to a lease or a session of an {nameof(InMemoryLockProvider)}.",
+                    + $"An entry of an in-memory store can be bound only to a lease or a session of an {nameof(InMemoryLockProvider)}.",
                     nameof(lifetime));
         }
     }

@@ -3,7 +3,10 @@ using RedisLocking.Core.Optimistic;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>Represents the history of an <see cref="InMemoryVersionedStore"/>. The store's gate guards it.</summary>
+/// <summary>
+/// Provides access to the previous states and the changes of the entries in an <see cref="InMemoryVersionedStore"/>. The store's gate guards this object.
+/// All times are Unix times in microseconds.
+/// </summary>
 internal sealed class MemoryHistory(
     MemoryEntries committed, MemoryLifetimes lifetimes, Lock gate, TimeProvider clock, Func<long> getUnixMicroseconds) : IRangeHistory
 {
@@ -125,6 +128,7 @@ internal sealed class MemoryHistory(
             return RemoveExpiredAndGetStates_NeedsGate(time).Scan(range, after, last, limit);
     }
 
+    // If isTime is true, the revision is a point in time, and the result is null for entries that had expired by then.
     private ValueTask<IReadOnlyList<StoredEntry?>> ReadStatesAsync(IReadOnlyList<string> keys, long revision, bool isTime, CancellationToken cancellationToken)
     {
         HistoryRules.ValidateRead(keys, revision);

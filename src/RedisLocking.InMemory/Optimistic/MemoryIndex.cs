@@ -4,9 +4,9 @@ using RedisLocking.Core.Optimistic;
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// Indexes the keys of a store, and the keys of each group, in the order of their UTF-8 bytes. It uses the same members as the index in
-/// Redis (see <c>Transactions/index.lua</c>): <c>k</c> followed by the key, and <c>g</c> followed by the group, a closing brace and the
-/// key.
+/// Indexes the keys of a store, and the keys of each group, in the order of their UTF-8 bytes. Like the index in Redis (see
+/// <c>Transactions/index.lua</c>), it's a sorted set of strings. Every key has the member <c>k&lt;key&gt;</c>, and a key that belongs to a group
+/// also has the member <c>g&lt;group&gt;}&lt;key&gt;</c>.
 /// </summary>
 internal sealed class MemoryIndex
 {

@@ -3,8 +3,9 @@ using RedisLocking.Leases;
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// Tracks the expiration of entries that have a lifetime. As in Redis (see <c>Lifetimes/remove.lua</c>), each call first removes the
-/// expired entries as if a transaction deleted them. Entries that are bound to a lease are removed when the lease becomes invalid.
+/// Tracks the expiration of entries that have a lifetime. As in Redis (see <c>Lifetimes/remove.lua</c>), each store operation first removes
+/// the expired entries as if a transaction deleted them. Entries that are bound to a lease or session are removed when it becomes invalid.
+/// All times are Unix times in microseconds.
 /// </summary>
 internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<long> getUnixMicroseconds)
 {
@@ -54,7 +55,7 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
     }
 
     /// <summary>
-    /// Arranges for the entries of leases and sessions to be removed when those become invalid. The entries must already be written, and
+    /// Registers callbacks that remove the entries of each lease or session when it becomes invalid. The entries must already be written, and
     /// the caller must not hold a gate.
     /// </summary>
     public void Track(MemoryHistory history, IEnumerable<ILifetimeOwner> owners)

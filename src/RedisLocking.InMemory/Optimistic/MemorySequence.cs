@@ -5,7 +5,7 @@ namespace RedisLocking.Optimistic;
 /// <summary>Represents a sequence of an <see cref="InMemoryVersionedStore"/>.</summary>
 /// <param name="name">The name of the sequence.</param>
 /// <param name="requestedRange">The range that the application specified, or null.</param>
-/// <param name="numbers">The next numbers of all sequences.</param>
+/// <param name="numbers">The table that stores the next number and the range of every sequence.</param>
 /// <param name="gate">The store's gate.</param>
 internal sealed class MemorySequence(string name, SequenceOptions? requestedRange, MemorySequenceTable numbers, Lock gate) : ISequence
 {

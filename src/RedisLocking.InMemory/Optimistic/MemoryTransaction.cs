@@ -29,6 +29,8 @@ internal sealed class MemoryTransaction(
     private readonly Dictionary<string, long> _nextNumbers = new(StringComparer.Ordinal);
     private readonly OrderedDictionary<string, VersionConflict> _conflicts = new(StringComparer.Ordinal);
     private readonly Dictionary<string, MemoryExpiration> _expirations = new(StringComparer.Ordinal);
+
+    // The revision that this transaction commits. A revision is a Unix time in microseconds, and increases even if the clock doesn't.
     private readonly long _revision = Math.Max(committed.Revision + 1, now);
 
     public TransactionReply Execute(TransactionRequest request)

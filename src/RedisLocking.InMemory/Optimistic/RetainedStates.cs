@@ -7,22 +7,23 @@ namespace RedisLocking.Optimistic;
 /// Stores the state of each entry before each change, with the same retention rules as in Redis (see <c>History/keep.lua</c> and
 /// <c>trim.lua</c>). The store's gate guards this object.
 /// </summary>
+/// <remarks>Every revision is a Unix time in microseconds, so subtracting a maximum age from a revision gives a cutoff revision.</remarks>
 internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes lifetimes, long firstRevision)
 {
     // MaxVersions doesn't remove states that are younger than this, because watches might not have read them yet.
     private const long WatchGracePeriodMicroseconds = 60_000_000;
 
-    // Limits the size of _lastTrimmedByKey. Above the limit, its oldest position is merged into _lastDroppedChange.
+    // Limits the size of _lastTrimmedByKey. Above the limit, its oldest position is removed and then applies to all keys.
     private const int MaxTrimmedKeys = 1000;
 
     // Each state is in both logs: the log of all entries, and the log of its key.
     private readonly StateLog _states = new();
     private readonly Dictionary<string, StateLog> _statesByKey = new(StringComparer.Ordinal);
 
-    // The last removed change of each entry that was trimmed individually.
+    // For each key whose states were removed because of MaxVersions or MaxAgeOfDeleted, the position of the last removed change.
     private readonly Dictionary<string, ChangePosition> _lastTrimmedByKey = new(StringComparer.Ordinal);
 
-    // The last removed change of any entry that isn't in _lastTrimmedByKey.
+    // The position up to which the changes of any key might have been removed.
     private ChangePosition _lastDroppedChange = ChangePosition.EndOf(firstRevision);
 
     // No entry can be read at a revision before this one.
@@ -53,10 +54,10 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
 
         if (number == 0)
             return false;
-        if (HistoryRules.ToMicroseconds(Limits.MaxAge) is { } age)
-            DropUntil(revision - age);
-        if (HistoryRules.ToMicroseconds(Limits.MaxAgeOfDeleted) is { } ageOfDeleted)
-            DropDeleted(revision - ageOfDeleted);
+        if (HistoryRules.ToMicroseconds(Limits.MaxAge) is { } maxAgeMicroseconds)
+            DropUntil(revision - maxAgeMicroseconds);
+        if (HistoryRules.ToMicroseconds(Limits.MaxAgeOfDeleted) is { } maxAgeOfDeletedMicroseconds)
+            DropDeleted(revision - maxAgeOfDeletedMicroseconds);
         return true;
     }
 
@@ -80,15 +81,21 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
         return [.. states.Select(state => isTime && state.ExpiresAt <= revision ? null : state.Entry)];
     }
 
-    /// <summary>Examines the next changes and returns those that are in the range.</summary>
+    /// <summary>Reads one page of changes.</summary>
+    /// <param name="range">The keys whose changes are returned.</param>
+    /// <param name="after">The position after which the page starts.</param>
+    /// <param name="maxRevision">The highest revision to read.</param>
+    /// <param name="limit">The maximum number of changes to examine, including changes outside the range.</param>
+    /// <returns>The changes in the range, the position after which the next page starts, and whether more changes follow.</returns>
     /// <exception cref="HistoryCompactedException">A change in the range might no longer be retained.</exception>
-    public (IReadOnlyList<StoredChange> Changes, ChangePosition Reached, bool HasMore) Scan(KeyRange range, ChangePosition after, long last, int limit)
+    public (IReadOnlyList<StoredChange> Changes, ChangePosition NextCursor, bool HasMore) Scan(
+        KeyRange range, ChangePosition after, long maxRevision, int limit)
     {
         ThrowIfChangesWereRemoved(range, after);
 
         // Read one additional change to determine whether there are more, and whether the page splits a transaction.
         var candidates = _states.GetAfter(after)
-            .TakeWhile(state => state.Position.Revision <= last)
+            .TakeWhile(state => state.Position.Revision <= maxRevision)
             .Take(limit + 1)
             .ToList();
         var page = candidates.Take(limit).ToList();
@@ -106,7 +113,7 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
         return ([.. changes], reached, following is not null);
     }
 
-    /// <summary>Removes the changes of all entries up to a revision.</summary>
+    /// <summary>Removes the changes of all entries up to and including a revision.</summary>
     public void DropUntil(long revision)
     {
         _oldestReadableRevision = Math.Max(_oldestReadableRevision, revision);
@@ -151,7 +158,7 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
 
     private EntryState GetStateAfter(string key, ChangePosition position)
     {
-        // The first later change has retained the state. If there is no later change, the current state applies.
+        // Each change stores the state that preceded it, so use the first change after the position. If there is none, use the current state.
         var retained = _statesByKey.GetValueOrDefault(key)?.GetAfter(position).FirstOrDefault();
         if (retained is not null)
             return new EntryState(retained.Since, retained.Before, retained.ExpiresAt);
@@ -161,7 +168,7 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
 
     private long GetLastChangeRevision(string key) => _statesByKey.GetValueOrDefault(key)?.Last?.Position.Revision ?? 0;
 
-    // Removes the states of the entries that were deleted at or before the revision and haven't been created again.
+    // Removes the states of the entries that were deleted at or before the cutoff revision and haven't been created again.
     private void DropDeleted(long until)
     {
         var changesOfDeletedEntries = _states.GetAfter(ChangePosition.EndOf(_deletionsCheckedUntil))
@@ -177,6 +184,7 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
         _deletionsCheckedUntil = Math.Max(_deletionsCheckedUntil, until);
     }
 
+    // Removes the oldest states of a key until only retainedCount remain. States after the cutoff revision are never removed.
     private void TrimEntry(string key, int retainedCount, long until)
     {
         var log = _statesByKey[key];

@@ -3,7 +3,9 @@ using RedisLocking.Core.Optimistic;
 
 namespace RedisLocking.Optimistic;
 
-/// <summary>Represents a list of states in the order of their positions. Adding, removing and finding a state take logarithmic time.</summary>
+/// <summary>
+/// Represents a list of previous entry states, sorted by their position in the store's history. Adding, removing and finding a state take logarithmic time.
+/// </summary>
 internal sealed class StateLog
 {
     private static readonly Comparer<RetainedState> ByPosition =
@@ -38,7 +40,7 @@ internal sealed class StateLog
 /// <summary>Represents the state of an entry before a change.</summary>
 /// <param name="Key">The key of the entry.</param>
 /// <param name="Position">The position of the change.</param>
-/// <param name="Since">The revision of the previous change.</param>
-/// <param name="Before">The entry before the change, or null.</param>
-/// <param name="ExpiresAt">The expiration time of that entry, or null.</param>
+/// <param name="Since">The revision of the entry's previous change, or 0 if none is known.</param>
+/// <param name="Before">The entry before the change, or null if it didn't exist.</param>
+/// <param name="ExpiresAt">The expiration time of that entry in Unix microseconds, or null if it had no TTL.</param>
 internal sealed record RetainedState(string Key, ChangePosition Position, long Since, StoredEntry? Before, long? ExpiresAt);

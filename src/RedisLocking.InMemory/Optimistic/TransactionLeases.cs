@@ -22,7 +22,7 @@ internal static class TransactionLeases
         if (other is not null)
         {
             throw new ArgumentException(
-                $"The leases of '{first.Name}' and '{other.Name}' belong to two providers. A transaction can depend only on leases of one provider.",
+                $"The leases on '{first.Name}' and '{other.Name}' belong to different providers. All leases in a transaction must belong to one provider.",
                 "request");
         }
 
@@ -39,7 +39,7 @@ internal static class TransactionLeases
             {
                 throw new ArgumentException(
                     $"The lease on lock '{lease.Name}' is a {lease.GetType().Name}. "
-                    + $"A transaction in memory can depend only on leases of an {nameof(InMemoryLockProvider)}.",
+                    + $"A transaction of an in-memory store can depend only on leases of an {nameof(InMemoryLockProvider)}.",
                     nameof(request));
             }
 

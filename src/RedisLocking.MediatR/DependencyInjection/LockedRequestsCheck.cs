@@ -51,7 +51,11 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
     {
         request.ValidateHttpPlaceholders(services);
         if (RecommendedSetUp.IsRegistered(services) && LockedMessage.HasInvalidInner(request.Type))
-            throw new LockedMessageException(request.Type, "Inner of its [Locked] names a collection or a single value; name a property with a request");
+        {
+            throw new LockedMessageException(
+                request.Type, "[Locked] sets Inner to a collection or a scalar value; set Inner to a property that contains a request");
+        }
+
         if (request.Fenced is not { } fenced)
             return;
 
@@ -82,7 +86,7 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
 
     private static bool PostProcessorsRunWithoutLock(MediatRServiceConfiguration configuration)
     {
-        // AddRequestPostProcessor puts its behavior outside all others.
+        // If AddRequestPostProcessor was called, MediatR runs the post-processors outside all other behaviors, and therefore outside the lock.
         if (configuration.RequestPostProcessorsToRegister.Count > 0)
             return true;
 

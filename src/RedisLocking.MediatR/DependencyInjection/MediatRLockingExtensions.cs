@@ -52,8 +52,8 @@ public static class MediatRLockingExtensions
         configuration.AddOpenBehavior(typeof(LockingBehavior<,>), ServiceLifetime.Singleton);
         configuration.AddOpenStreamBehavior(typeof(LockingStreamBehavior<,>), ServiceLifetime.Singleton);
 
-        // MediatR doesn't expose the service collection here. It registers the contents of these lists once, with the stream list last, so this
-        // behavior is closest to the handler.
+        // LeaseTokenBehavior must be the behavior closest to the handler, but MediatR doesn't expose the service collection here. MediatR
+        // registers the contents of its lists once, with the stream list last, so adding the behavior to that list puts it after the others.
         configuration.StreamBehaviorsToRegister.Add(ServiceDescriptor.Singleton(typeof(IPipelineBehavior<,>), typeof(LeaseTokenBehavior<,>)));
         configuration.BehaviorsToRegister.Add(ServiceDescriptor.Singleton<ILockLeaseAccessor, LockLeaseAccessor>());
         configuration.BehaviorsToRegister.Add(

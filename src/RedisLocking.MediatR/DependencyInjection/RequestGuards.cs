@@ -16,9 +16,13 @@ namespace RedisLocking.DependencyInjection;
 internal static class RequestGuards
 {
     /// <summary>
-    /// Adds a guard for each locked request type that is currently loaded. The providers call this method by name (<c>AttributeGuards</c>).
+    /// Adds a guard for each locked request type that is currently loaded. <c>AttributeGuards</c> calls this method by reflection when a lock
+    /// provider is registered.
     /// </summary>
-    /// <remarks>Each type gets its own guard, because an open generic behavior would turn the application's <c>TryAdd</c> of a behavior into a no-op.</remarks>
+    /// <remarks>
+    /// Each request type gets a separate guard. An open generic guard would already occupy the open generic service type, so the application's
+    /// <c>TryAdd</c> call for another behavior would have no effect.
+    /// </remarks>
     public static void Add(IServiceCollection services)
     {
         if (services.Any(service => service.ServiceType == typeof(MissingBehaviors)))
@@ -40,9 +44,10 @@ internal static class RequestGuards
 
     /// <summary>Replaces the guards of individual request types with open generic behaviors, which acquire the lock if no other behavior does.</summary>
     /// <remarks>
-    /// Only an open generic behavior covers generic requests and assemblies that are loaded later. It would turn a later <c>TryAdd</c> by the
-    /// application into a no-op, so <c>AddRedisLocks</c> defers it until the host is built. Until then, the guards acquire the lock for a service
-    /// provider that the application builds early. They don't cover generic requests, or requests that have a dedicated behavior class.
+    /// Only an open generic behavior covers generic requests and assemblies that are loaded later. However, it makes the application's later
+    /// <c>TryAdd</c> calls for open generic behaviors ineffective, so <c>AddRedisLocks</c> defers the registration until the host is built. If the
+    /// application builds a service provider before then, the guards acquire the locks in that provider. The guards don't cover generic requests, or
+    /// requests that have a dedicated behavior class.
     /// </remarks>
     public static void AddOpenBehaviors(IServiceCollection services)
     {
@@ -67,7 +72,7 @@ internal static class RequestGuards
     public static bool IsImplementedByAny(this ServiceDescriptor service, params Type[] definitions) =>
         service.ImplementationType is { IsGenericType: true } type && definitions.Contains(type.GetGenericTypeDefinition());
 
-    // A behavior class for one specific request has the same service type as the guard of that request, so the guard would block its TryAdd.
+    // A behavior class for one specific request has the same service type as that request's guard, so TryAdd would skip the class if the guard remained.
     private static void RemoveGuardsThatBlockTryAdd(IServiceCollection services)
     {
         var implementedInterfaces = LoadedTypes.GetLockCandidates().SelectMany(static type => type.GetInterfaces()).ToHashSet();

@@ -11,8 +11,8 @@ internal static class BehaviorOrder
     // Exception handlers always run outside the lock, so they aren't reported.
     private static readonly Type[] ExceptionProcessors = [typeof(RequestExceptionProcessorBehavior<,>), typeof(RequestExceptionActionProcessorBehavior<,>)];
 
-    /// <summary>Returns the names of the behaviors that precede the one that should be outermost, and therefore run outside the lock.</summary>
-    /// <remarks>The result is empty if a decorator hides that behavior, or if the application has put a locking behavior before it.</remarks>
+    /// <summary>Returns the names of the behaviors that precede the library's outermost behavior, and therefore run outside the lock.</summary>
+    /// <remarks>The result is empty if a decorator hides the outermost behavior, or if the application has put a locking behavior before it.</remarks>
     public static List<string> FindPrecedingBehaviors(IEnumerable<object> behaviors)
     {
         var preceding = new List<string>();

@@ -5,9 +5,9 @@ using RedisLocking.Core.Attributes.Transactions;
 namespace RedisLocking.Pipeline;
 
 /// <summary>
-/// Runs immediately before the handler, and cancels the handler's cancellation token when the lease is lost. Without it, a behavior that calls
-/// <c>next()</c> without a cancellation token would pass the sender's token to the handler. It also observes a fenced handler's exception before
-/// another behavior can convert it to a result, which would commit partial work.
+/// Runs immediately before the handler, and gives the handler a cancellation token that is canceled when the lease is lost. Otherwise, if another
+/// behavior called <c>next()</c> without a cancellation token, the handler would receive the sender's token. If the handler of a <c>[Fenced]</c>
+/// request throws, this behavior also prevents the commit, because an outer behavior could convert the exception to a result and commit partial work.
 /// </summary>
 /// <typeparam name="TRequest">The type of the request.</typeparam>
 /// <typeparam name="TResponse">The type of the response.</typeparam>

@@ -21,7 +21,7 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
     /// <summary>Returns the locking behavior that the caller must run, or null if an inner behavior or the application acquires the lock.</summary>
     /// <typeparam name="TBehavior">The service type of the behaviors in the request's pipeline.</typeparam>
     /// <typeparam name="TLocking">The type of the locking behavior for that pipeline.</typeparam>
-    /// <exception cref="InvalidOperationException">No behavior acquires the lock.</exception>
+    /// <exception cref="InvalidOperationException">The pipeline has no locking behavior, and this instance isn't allowed to create one.</exception>
     public TLocking? GetOrCreate<TBehavior, TLocking>(IServiceProvider scope)
         where TLocking : class, TBehavior
     {
@@ -35,6 +35,7 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
     /// <summary>Returns whether the request's pipelines include the behavior that captures the sender's service scope.</summary>
     public bool CapturesSenderScope(Type request) => createsMissingBehavior || RegisteredRequest.GetBehaviorServiceTypes(request).All(HasGuard);
 
+    // A guard is an OutermostBehavior that is registered for one specific request type.
     private bool HasGuard(Type behavior) =>
         registrations.Any(service =>
             service.ServiceType == behavior && service.ImplementationType == typeof(OutermostBehavior<,>).MakeGenericType(behavior.GenericTypeArguments));

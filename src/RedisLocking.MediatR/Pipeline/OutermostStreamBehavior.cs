@@ -35,6 +35,8 @@ internal sealed class OutermostStreamBehavior<TRequest, TResponse>(IServiceProvi
     {
         var missingBehaviors = scope.GetRequiredService<MissingBehaviors>();
         var lockingBehavior = missingBehaviors.GetOrCreate<IStreamPipelineBehavior<TRequest, TResponse>, LockingStreamBehavior<TRequest, TResponse>>(scope);
+
+        // Null means that an inner behavior or the application acquires the lock.
         return lockingBehavior is null ? next() : lockingBehavior.Handle(request, next, cancellationToken);
     }
 }

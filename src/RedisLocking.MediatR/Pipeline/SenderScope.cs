@@ -12,7 +12,10 @@ internal static class SenderScope<TRequest>
     /// <summary>Gets the sender's service provider, or null if no outermost behavior has captured it.</summary>
     public static IServiceProvider? Current => RunningRequest.Find(static request => request.MessageType == typeof(TRequest))?.Scope;
 
-    /// <summary>Returns whether the request reads values from the HTTP request, begins a transaction, or might belong to one.</summary>
+    /// <summary>
+    /// Determines whether the sender's service provider must be captured. That is the case if the request might read values from the HTTP request,
+    /// begins a transaction, or might run inside an existing transaction.
+    /// </summary>
     public static bool IsNeeded(IServiceProvider scope) =>
         IsAlwaysNeeded || RunningRequest.CurrentTransaction is not null || ApplicationTransactions.From(scope) is not null;
 

@@ -18,7 +18,10 @@ internal static class RegisteredRequest
         Type type, LockPolicies policies, Func<Type, bool> isRegistered, Action<LockedMessage> validateSetup) =>
         IsHandledUnderLock(type, isRegistered) ? FindSettingsError(type, policies, validateSetup) : null;
 
-    /// <summary>Determines whether the application handles requests of this type, and their <c>Inner</c> refers to a collection or a scalar value.</summary>
+    /// <summary>
+    /// Determines whether the application handles requests of this type under a lock, and <c>LockedAttribute.Inner</c> refers to a collection or a
+    /// scalar value instead of a nested request.
+    /// </summary>
     public static bool HasInvalidInner(Type type, Func<Type, bool> isRegistered) =>
         IsHandledUnderLock(type, isRegistered) && LockedMessage.HasInvalidInner(type);
 
@@ -41,7 +44,8 @@ internal static class RegisteredRequest
             return new AttributeWithoutReader(
                 AttributePlaces.MediatRRequests,
                 AttributeWithoutReader.Idempotent,
-                $"The request {type.FullName} is [Idempotent], which only endpoints can be. Put the attribute on the endpoint that sends it.");
+                $"The request {type.FullName} has the [Idempotent] attribute, which applies only to endpoints. "
+                + "Put the attribute on the endpoint that sends it.");
         }
 
         var isLockedNotification = type.IsAssignableTo(typeof(INotification)) && type.HasLock();

@@ -22,8 +22,9 @@ internal static class DocumentClasses
         if (unreadableClass is not null)
         {
             throw new InvalidOperationException(
-                $"A fenced write adds the field '{FenceMark.Field}' to the document, and the driver could then no longer read it as {unreadableClass.Name}. "
-                + $"Give that class [BsonIgnoreExtraElements], or a member [BsonElement(\"{FenceMark.Field}\"), BsonIgnoreIfNull] BsonDocument? Fence.");
+                $"A fenced write adds the field '{FenceMark.Field}' to the document, which would prevent the driver from deserializing it as "
+                + $"{unreadableClass.Name}. Apply [BsonIgnoreExtraElements] to that class, "
+                + $"or add the member [BsonElement(\"{FenceMark.Field}\"), BsonIgnoreIfNull] BsonDocument? Fence.");
         }
     }
 

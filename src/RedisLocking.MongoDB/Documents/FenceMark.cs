@@ -5,7 +5,8 @@ using MongoDB.Bson;
 namespace RedisLocking.Mongo;
 
 /// <summary>
-/// Represents the lease of one lock as it's stored in a document. Each lock has a separate mark, because the tokens of different locks aren't comparable.
+/// Represents the fencing token and lease ID that a fenced write stores in a document. A document has a separate mark for each lock, because the
+/// tokens of different locks aren't comparable.
 /// </summary>
 internal sealed class FenceMark(ILockLease lease)
 {

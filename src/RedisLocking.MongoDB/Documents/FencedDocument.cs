@@ -62,8 +62,8 @@ internal sealed class FencedDocument<TDocument>
             }
             catch (MongoWriteException duplicate) when (options is { IsUpsert: true } && duplicate.WriteError?.Category == ServerErrorCategory.DuplicateKey)
             {
-                // A rejected upsert tries to insert the ID again. So does an upsert that loses a race with another insert, and its second attempt performs
-                // the update.
+                // A duplicate key has two possible causes. If a mark rejected the upsert, MongoDB tried to insert the existing ID again. Otherwise, the
+                // upsert might have lost a race with another insert, in which case a single retry performs the update.
                 await ThrowIfRejectedAsync(options.Collation, cancellationToken).ConfigureAwait(false);
                 if (isRetry)
                     throw;
@@ -71,8 +71,8 @@ internal sealed class FencedDocument<TDocument>
         }
     }
 
-    // Determines why a write didn't update a document. A separate query is reliable, because the token of a mark only increases, so a mark that has rejected
-    // the write still rejects the lease here.
+    // Throws if a mark is the reason why the write matched no document. A separate query is reliable because the token of a mark only increases:
+    // a mark that rejected the write still rejects the lease when this query runs.
     private async Task ThrowIfRejectedAsync(Collation? collation, CancellationToken cancellationToken)
     {
         var primary = _collection.WithReadPreference(ReadPreference.Primary).WithReadConcern(ReadConcern.Local);

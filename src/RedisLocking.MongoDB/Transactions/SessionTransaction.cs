@@ -30,7 +30,8 @@ internal static class SessionTransaction
             if (!session.Client.Cluster.ClusterId.Equals(collection.Database.Client.Cluster.ClusterId))
             {
                 throw new ArgumentException(
-                    $"The session for '{name}' belongs to another MongoClient than '{collection.Namespace}'. Start it with the client of that database.",
+                    $"The session for '{name}' and the collection '{collection.Namespace}' belong to different MongoClient instances. "
+                    + "Start the session with the client of that database.",
                     nameof(session));
             }
 
@@ -51,8 +52,9 @@ internal static class SessionTransaction
     public static bool IsStandalone(IMongoClient client) => client.Cluster.Description.Servers.Any(static server => server.Type == ServerType.Standalone);
 
     public static InvalidOperationException CreateStandaloneException(Exception? failure = null) => new(
-        "This MongoDB is a standalone server, which has no transactions. Make it a replica set, which may have a single member: start mongod with --replSet, "
-        + $"and run rs.initiate() once. Or fence single documents with {nameof(FencedDocumentExtensions.UpdateFencedAsync)}, which needs no transaction.",
+        "The MongoDB server is a standalone server, which does not support transactions. Convert it to a replica set, which can have a single member: "
+        + "start mongod with --replSet, and run rs.initiate() once. "
+        + $"Alternatively, fence single documents with {nameof(FencedDocumentExtensions.UpdateFencedAsync)}, which does not require a transaction.",
         failure);
 
     /// <summary>
@@ -65,8 +67,9 @@ internal static class SessionTransaction
         await session.AbortTransactionAsync(timeout.Token).ConfigureAwait(false);
         session.StartTransaction(InvalidOptions);
 
-        // The driver reports the commit of an unused transaction as successful, so an invalid query is sent in it. That query has a higher transaction
-        // number, so that MongoDB fails later commands with TransactionTooOld. WithTransactionAsync would retry NoSuchTransaction for two minutes.
+        // The driver reports the commit of an unused transaction as successful, so send an invalid query in the new transaction. Give the query a
+        // higher transaction number, so that MongoDB fails the later commands with TransactionTooOld. They would otherwise fail with
+        // NoSuchTransaction, which WithTransactionAsync retries for two minutes.
         var transactionNumber = session.WrappedCoreSession.AdvanceTransactionNumber();
         var query = new BsonDocument
         {

@@ -4,8 +4,8 @@ using MongoDB.Driver;
 namespace RedisLocking.Mongo;
 
 /// <summary>
-/// Represents a collection with one document for each lock name, which is replaced conditionally on its fencing token. Fences and stored responses both use
-/// it.
+/// Represents a MongoDB collection that has one document for each lock name. A write replaces the document only if a condition, such as a comparison
+/// of fencing tokens, is true. Both <see cref="MongoFence"/> and <see cref="MongoAnswerStore"/> store their data in such a collection.
 /// </summary>
 internal sealed class TokenCollection
 {

@@ -4,12 +4,16 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Optimistic.Calls;
 
-/// <summary>Represents calls of one kind that are sent to Redis in one script call.</summary>
+/// <summary>Represents store calls of one kind that are sent to Redis in one script call.</summary>
+/// <remarks>
+/// If the reply is delayed or lost, the batch can be sent again, and each transmission is called a copy. To deduplicate the copies of a write, Redis
+/// retains a record of the batch's call number and reply (see <c>record.lua</c>).
+/// </remarks>
 internal sealed class CallBatch
 {
     private const int MaxBytes = 64 * 1024;
 
-    // The call number and the TTL of the record precede the arguments of the calls.
+    // The call number and the TTL of the deduplication record precede the arguments of the calls.
     private const int HeaderArgumentCount = 2;
 
     private readonly List<StoreCall> _calls;
@@ -24,7 +28,7 @@ internal sealed class CallBatch
 
     public CallKind Kind => _calls[0].Kind;
 
-    /// <summary>Gets the script of the kind, with or without the flag for undeclared keys.</summary>
+    /// <summary>Gets the script that executes the calls. It might be the variant that is allowed to access keys that it doesn't declare.</summary>
     public RedisScript Script { get; }
 
     public IReadOnlyList<StoreCall> Calls => _calls;
@@ -32,10 +36,10 @@ internal sealed class CallBatch
     /// <summary>Gets the earliest deadline of the pending calls, or null if no call is pending.</summary>
     public TimeSpan? NextDeadline => _calls.Min(call => call.IsCompleted ? default(TimeSpan?) : call.Deadline);
 
-    /// <summary>Gets a value indicating whether the meter of any call has <see cref="CallMeter.HasLargeCalls"/>.</summary>
+    /// <summary>Gets a value indicating whether any call or its reply can be large (see <see cref="CallMeter.HasLargeCalls"/>).</summary>
     public bool IsLarge => _calls.Exists(static call => call.Meter is { HasLargeCalls: true });
 
-    /// <summary>Passes the reply task of a sent copy of this batch to the meters of its pending calls.</summary>
+    /// <summary>Notifies the meters of the pending calls that a copy of this batch was sent, so that they can track its reply.</summary>
     public void OnSent(Task reply)
     {
         foreach (var call in _calls)
@@ -59,7 +63,7 @@ internal sealed class CallBatch
 
     /// <summary>Builds the arguments of the script. A call that has completed keeps its position, but is not sent again.</summary>
     /// <param name="number">The number of this script call, or 0 if it isn't deduplicated (see <see cref="CallKind.Writes"/>).</param>
-    /// <param name="recordTtl">The time for which its record is retained, in milliseconds.</param>
+    /// <param name="recordTtl">The time for which Redis retains the deduplication record, in milliseconds.</param>
     public RedisValue[] BuildArguments(RedisValue number, RedisValue recordTtl)
     {
         var arguments = new RedisValue[HeaderArgumentCount + _calls.Count];
@@ -97,7 +101,7 @@ internal sealed class CallBatch
         return [.. redisKeys];
     }
 
-    // The part contains only the number of keys. The script skips such a part, and needs that number to find the keys of the following parts.
+    // Encodes a placeholder for a completed call. The script skips it, but needs its number of keys to find the keys of the following calls.
     private static byte[] CreateEmptyPart(StoreCall call)
     {
         var part = new PartWriter();
@@ -125,7 +129,7 @@ internal sealed class CallBatch
                 continue;
             var advice = partition is null
                 ? $"Give the keys the same {{tag}}, or set {nameof(RedisStoreOptions.Partition)}."
-                : $"The {nameof(RedisStoreOptions.Partition)} has the slot of its name, "
+                : $"All entries are in the hash slot of the {nameof(RedisStoreOptions.Partition)} name, "
                     + $"so transactions can use only the sequence and the lock with the name '{partition}'.";
             throw new ArgumentException(
                 $"'{first.Name}' and '{key.Name}' are in different hash slots of the Cluster, but all keys of a transaction must be in one. {advice}",

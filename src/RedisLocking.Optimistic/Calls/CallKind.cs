@@ -4,7 +4,7 @@ namespace RedisLocking.Optimistic.Calls;
 
 /// <summary>Describes a kind of store call. Calls of the same kind can share a batch.</summary>
 /// <param name="script">The script that executes them.</param>
-/// <param name="hasRevision">Whether the second key of the script is the revision.</param>
+/// <param name="hasRevision">Whether the script expects the key of the store's revision as its second key.</param>
 /// <param name="writes">
 /// Whether the calls must be deduplicated with a record in Redis (see <c>record.lua</c>). False for calls that can safely run twice: reads, and
 /// idempotent writes such as the steps of an index build.

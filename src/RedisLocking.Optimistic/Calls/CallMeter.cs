@@ -1,7 +1,7 @@
 namespace RedisLocking.Optimistic.Calls;
 
 /// <summary>
-/// Tracks the store calls of one async flow, for a service that limits their memory cost in Redis. A call that timed out or was canceled
+/// Tracks the store calls of one async flow, so that a service can limit how much Redis memory they use. A call that timed out or was canceled
 /// can still be in flight, and Redis still needs memory for the call and its reply.
 /// </summary>
 internal sealed class CallMeter
@@ -15,8 +15,8 @@ internal sealed class CallMeter
     public static CallMeter? Current => CurrentMeter.Value;
 
     /// <summary>
-    /// Gets a delegate that runs before each call that can add data to the store, and throws to reject the call. Its result is disposed
-    /// when Redis has replied. If null, all calls are admitted.
+    /// Gets a delegate that runs before each call that can add data to the store, and throws to reject the call. It can return a memory
+    /// reservation, which is disposed when Redis has replied. If the delegate is null, all calls are admitted.
     /// </summary>
     public Func<MemoryGrowth, CancellationToken, Task<IDisposable?>>? Admit { get; init; }
 
@@ -24,15 +24,15 @@ internal sealed class CallMeter
     public int MaxReadBytes { get; init; }
 
     /// <summary>
-    /// Gets or sets a value indicating whether the calls or their replies can be large. If true, only one copy of a call is sent to Redis
-    /// at a time.
+    /// Gets or sets a value indicating whether the calls or their replies can be large. If true, a client doesn't resend a call while a
+    /// previous attempt is still in flight.
     /// </summary>
     public bool HasLargeCalls { get; set; }
 
     /// <summary>Meters the calls of this flow, until the calling async method returns.</summary>
     public void Begin() => CurrentMeter.Value = this;
 
-    /// <summary>Tracks the reply task of a sent copy of a call.</summary>
+    /// <summary>Tracks the pending reply each time a call is sent or resent.</summary>
     public void OnSent(Task reply)
     {
         lock (_gate)

@@ -16,8 +16,8 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
     // more.
     private const int DefaultMaxInFlight = 2;
 
-    // On a slow network, a call can't afford to wait for another call's round trip, so more batches are sent. This limit bounds what is
-    // sent to a stalled server.
+    // When replies are slow, a call can't afford to wait for another call's round trip, so additional batches are sent. This is the upper
+    // limit, which prevents an unbounded number of batches from being sent to a stalled server.
     private const int MaxInFlight = 64;
 
     private readonly Lock _gate = new();
@@ -114,8 +114,8 @@ internal sealed class CallQueue(RedisScript script, CallSender sender, ScriptRun
         if (_queuedCalls.Count == 0)
             return null;
 
-        // Only a known Cluster is exempt from the limit. While the server type is unknown, for example during an outage, every attempt
-        // might fail.
+        // The limit is ignored only if the server is known to be a Cluster. It still applies while the server type is unknown, for example
+        // during an outage, because every attempt might then fail.
         var isAtLimit = _inFlightCount >= Math.Min(limit, MaxInFlight);
         if (isAtLimit && !runner.Connection.Cluster.IsKnownToBeCluster)
             return null;

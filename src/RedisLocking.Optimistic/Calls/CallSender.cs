@@ -10,8 +10,8 @@ namespace RedisLocking.Optimistic.Calls;
 /// </summary>
 internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan operationDeadline)
 {
-    // The time for which Redis retains the record of a write. It's longer than a packet of an abandoned call can remain in the network, so
-    // Redis still recognizes a late copy.
+    // The time, in milliseconds, for which Redis retains the reply to a write. It's longer than a packet of an abandoned call can remain in
+    // the network, so Redis still recognizes a duplicate that arrives late.
     private static readonly RedisValue RecordTtl = (long)TimeSpan.FromMinutes(10).TotalMilliseconds;
 
     private readonly ScriptResender _resender = new(runner, operationDeadline);
@@ -19,7 +19,7 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
 
     /// <summary>Returns the replies in the order of the calls, or null if all calls have failed or were canceled.</summary>
     /// <param name="batch">The calls.</param>
-    /// <param name="onSlow">Called after each attempt that leaves the batch in flight.</param>
+    /// <param name="onSlow">A callback that runs before each further attempt while a previous attempt is still in flight.</param>
     public async Task<PartReply[]?> SendAsync(CallBatch batch, Action<CallBatch> onSlow)
     {
         var lane = batch.Kind.Writes ? _lanes.Rent() : null;
@@ -54,7 +54,7 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
         {
             CompleteFailedOrCanceledCalls(batch, scriptCall, failure);
 
-            // The reply to a previous copy has a part for each call that was sent, so calls can be removed only if no copy might have run.
+            // The reply to a previous attempt has a part for each call that was sent, so calls can be removed only if no attempt might have run.
             if (!scriptCall.MayHaveRun)
                 batch.RemoveCompleted();
             if (batch.NextDeadline is not { } deadline)

@@ -5,8 +5,9 @@ using System.Security.Cryptography;
 namespace RedisLocking.Optimistic.Calls;
 
 /// <summary>
-/// Manages the lanes of this client. A lane carries one write batch at a time, and Redis stores the reply of its last batch (see
-/// <c>record.lua</c>). The number of lanes is the peak number of write batches in flight.
+/// Pools the IDs, called lanes, that Redis uses to deduplicate this client's writes. A lane is used by one write batch at a time. Redis stores
+/// the number and the reply of the last batch in each lane, so a batch that is resent isn't executed again (see <c>record.lua</c>). The number of
+/// lanes is the peak number of write batches in flight.
 /// </summary>
 internal sealed class LanePool
 {

@@ -2,7 +2,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Optimistic.Calls;
 
-/// <summary>Reads a script's reply to one call in a batch (see <c>record.lua</c>). The values are read sequentially.</summary>
+/// <summary>Reads one part of a script's reply: the values that belong to one call in a batch (see <c>record.lua</c>). They are read sequentially.</summary>
 internal sealed class PartReply
 {
     private const int FailedMarker = -1;

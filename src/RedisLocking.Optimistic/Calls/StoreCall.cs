@@ -26,7 +26,7 @@ internal abstract class StoreCall(CallKind kind, string name)
     /// <summary>Gets the caller's meter, or null if the caller doesn't meter its calls.</summary>
     public CallMeter? Meter { get; } = CallMeter.Current;
 
-    /// <summary>Gets or sets the time at which the call is abandoned.</summary>
+    /// <summary>Gets or sets the time, on the script runner's monotonic clock, at which the call is abandoned.</summary>
     public TimeSpan Deadline { get; set; }
 
     /// <summary>Gets or sets a cancellation token that cancels the call only while it's certain that the call hasn't changed anything.</summary>

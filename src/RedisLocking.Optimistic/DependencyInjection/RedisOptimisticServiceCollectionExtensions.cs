@@ -130,7 +130,7 @@ public static class RedisOptimisticServiceCollectionExtensions
 
         options.ConnectionString = services.GetService<IConfiguration>()?[ConnectionString.ConfigurationKey]
             ?? throw new InvalidOperationException(
-                $"The versioned store has no Redis: set {nameof(RedisStoreOptions)}.{nameof(RedisStoreOptions.ConnectionString)} or "
+                $"The versioned store has no Redis connection configured. Set {nameof(RedisStoreOptions)}.{nameof(RedisStoreOptions.ConnectionString)} or "
                 + $"{ConnectionString.ConfigurationKey}, or register an {nameof(IConnectionMultiplexer)}.");
         var store = new RedisVersionedStore(options, time, loggers, meters);
         settings.MonitorReloads(name, options, usesDefaultConnectionString: true);

@@ -40,6 +40,7 @@ internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadCursor Cur
         AddWitnesses(part);
         part.Add(EncodeRanges(after));
 
+        // A query that ends at its starting revision only validates the position. Its reply is short, so it can be batched with similar queries.
         var onlyChecksPosition = Limit == 1 && LastRevision <= after.Revision;
         var kind = onlyChecksPosition ? HistoryCall.CheckPositionKind : HistoryCall.ReadChangesKind;
         return new HistoryCall(kind, [keys.GetRangeKey(KeyRange.All)], part);
@@ -67,8 +68,8 @@ internal sealed record ChangeQuery(IReadOnlyList<(KeyRange Range, ReadCursor Cur
         return ranges.ToArray();
     }
 
-    // Adds the ranges for which findRangeName returns a key, prefix or group name. Each range is sent with the number of revisions by which
-    // its slowest reader is ahead, so that Redis omits the changes that its readers already have.
+    // Adds the ranges for which findRangeName returns a key, prefix or group name. Each range is sent with the number of revisions between
+    // the start of the page and the range's earliest cursor, so that Redis omits the changes that the readers of that range already have.
     private void AddRanges(PartWriter part, ChangePosition after, Func<KeyRange, string?> findRangeName)
     {
         var revisionsAheadByName = new Dictionary<string, long>(StringComparer.Ordinal);

@@ -3,15 +3,21 @@ using RedisLocking.Optimistic.Calls;
 
 namespace RedisLocking.Optimistic.History;
 
-/// <summary>Represents the reply of <c>changes.lua</c>. Each reader uses it to check whether the page is complete for its range and cursor.</summary>
+/// <summary>
+/// Represents one page of changes, as returned by <c>changes.lua</c>. Multiple readers can share a page, and each of them checks whether the page is
+/// complete for its key range and cursor.
+/// </summary>
+/// <remarks>
+/// A witness is a change that a reader has already seen. If Redis no longer has it, either the retention limits removed it or Redis has lost data.
+/// </remarks>
 internal sealed class ChangeScan
 {
-    // A notice in the reply reports either a missing witness (see ChangeQuery) or a gap in the history.
+    // The type code of a notice that reports a missing witness. Any other notice in the reply reports a gap in the history.
     private const int MissingWitnessNotice = 0;
 
     private readonly HashSet<ChangePosition> _missingWitnesses = [];
 
-    // The changes of each key are incomplete up to the position. An empty key represents all entries.
+    // Each gap indicates that changes of a key are missing up to the End position. An empty key represents all entries.
     private readonly List<(string Key, ChangePosition End)> _gaps = [];
 
     // The newest change that the retention limits have removed.
@@ -76,7 +82,7 @@ internal sealed class ChangeScan
         return hasRetentionPassedCursor && isAtChangeOrCanRewind;
     }
 
-    /// <summary>Returns the exception for a reader that relies on the witness if Redis has definitely lost it; otherwise, null.</summary>
+    /// <summary>Returns an exception if Redis has definitely lost the witness, which means that the retention limits can't explain its absence.</summary>
     public HistoryCompactedException? FindLossError(ChangePosition? witness)
     {
         var isLost = witness is { } change && _missingWitnesses.Contains(change) && change.IsAfter(_lastDroppedChange);

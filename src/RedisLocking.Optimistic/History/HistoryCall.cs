@@ -5,7 +5,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Optimistic.History;
 
-/// <summary>Represents a call of one of the scripts of the history.</summary>
+/// <summary>Represents a call to one of the Lua scripts that read or manage the store's history.</summary>
 internal sealed class HistoryCall(CallKind kind, IReadOnlyList<StoreKey> keys, PartWriter part) : StoreCall(kind, keys[0].Name)
 {
     public static readonly CallKind ManageKind = new(Load("History/manage.lua"), hasRevision: true, writes: true, maxCalls: 1);

@@ -3,11 +3,14 @@ using RedisLocking.Core.Optimistic;
 namespace RedisLocking.Optimistic.History;
 
 /// <summary>
-/// Represents how far a reader has read the history. If Redis has lost changes to other entries at this position, a watch rewinds to an
-/// earlier cursor. The earliest cursor is the last change that the watch returned, or its start, so rewinding never returns a change twice.
+/// Represents how far a reader has read the history. Cursors form a chain, so that a watch can rewind to an earlier cursor if Redis loses changes
+/// that the watch has skipped because they were outside its key range. The chain starts at the last change that the watch returned, or at the
+/// position where the watch started, so rewinding never returns a change twice.
 /// </summary>
-/// <param name="After">The reader has all changes of its range up to this position.</param>
-/// <param name="Witness">A change that Redis still contains if it has lost nothing before the position, or null if no such change is known.</param>
+/// <param name="After">The position up to which the reader has received all changes in its key range.</param>
+/// <param name="Witness">
+/// A change that is used to detect data loss: Redis still has it if nothing before the position was lost. Null if no such change is known.
+/// </param>
 /// <param name="Earlier">The cursor to rewind to, or null if this is the earliest cursor.</param>
 internal sealed record ReadCursor(ChangePosition After, ChangePosition? Witness, ReadCursor? Earlier = null)
 {
@@ -18,8 +21,8 @@ internal sealed record ReadCursor(ChangePosition After, ChangePosition? Witness,
     public static ReadCursor At(ChangePosition after) => new(after, after.GetWitness());
 
     /// <summary>
-    /// Returns the cursor at the end of a read, given that the range has no change between this cursor and that position. The result links to
-    /// the earliest cursor through at most two intermediate cursors.
+    /// Returns a cursor for the position at which a read ended. The reader's key range must have no change between this cursor and that position.
+    /// The new cursor links to the earliest cursor through at most two intermediate cursors.
     /// </summary>
     public ReadCursor MoveTo(ChangePosition reached, ChangePosition? witness)
     {

@@ -10,7 +10,7 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Optimistic.History;
 
-/// <summary>Represents the history of a <see cref="RedisVersionedStore"/>.</summary>
+/// <summary>Provides access to the previous states and the changes of the entries in a <see cref="RedisVersionedStore"/>.</summary>
 internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
 {
     // The outcomes that the scripts return. Compacted is returned by read.lua, and MoreToRemove by manage.lua.
@@ -139,7 +139,7 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
         return new ChangeScan(reply, query.IncludesNewest);
     }
 
-    /// <summary>Removes expired entries by making a call that has no other effect.</summary>
+    /// <summary>Removes expired entries. The call only reads the current revision, but the script removes expired entries as a side effect.</summary>
     /// <param name="slotKey">A key in the hash slot of the entries.</param>
     public Task RemoveExpiredAsync(StoreKey slotKey) => ManageAsync(HistoryCall.ReadRevisionKind, CreateCommand("last"), CancellationToken.None, slotKey);
 

@@ -7,14 +7,15 @@ namespace RedisLocking.Optimistic.History;
 /// Contains the state of one watch: its cursor in the history, and the pages that its consumer hasn't received yet. The gate of the
 /// <see cref="WatchReader"/> guards this object.
 /// </summary>
+/// <remarks>A witness is a change whose presence Redis verifies on each read, in order to detect data loss (see <see cref="ChangeQuery"/>).</remarks>
 internal sealed class Watch(KeyRange range, ChangePosition after)
 {
     /// <summary>The maximum number of pages that are queued for a consumer.</summary>
     public const int MaxQueuedPages = 256;
 
     /// <summary>
-    /// The number of additional bytes that the reader can read before a queued page is dropped. Watches share their changes, so this limits
-    /// the total memory of all watches.
+    /// The number of bytes that the reader can read after it has queued a page, before the watch's queued pages are dropped. Watches share their
+    /// change objects, so this limits the total memory of all watches.
     /// </summary>
     public const long MaxBacklogBytes = 4 * StoreLimits.MaxValueBytes;
 
@@ -28,8 +29,9 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
     public ReadCursor Cursor { get; private set; } = ReadCursor.At(after);
 
     /// <summary>
-    /// Gets the newest change at the time of the first read, until the watch has passed it. The caller might have seen that change in the
-    /// later pages of a listing, so it's an additional witness (see <see cref="ChangeQuery"/>): if Redis loses it, the watch fails.
+    /// Gets the change that was the newest when the watch first read the history, or null after the watch has passed it. If the caller listed the
+    /// entries in multiple pages, the later pages might already include that change. It's therefore an additional witness: if Redis loses it, the
+    /// watch fails.
     /// </summary>
     public ChangePosition? WitnessAhead { get; private set; }
 

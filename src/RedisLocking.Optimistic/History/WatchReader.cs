@@ -171,6 +171,7 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
             notStarted = [.. _watches.Where(watch => !watch.HasStarted)];
         try
         {
+            // A witness is a change that Redis must still have, unless it has lost data. A new watch without one uses the newest change.
             var query = new ChangeQuery([.. chosen.Select(watch => (watch.Range, watch.Cursor))], PageSize)
             {
                 OtherWitnesses = [.. chosen.Select(watch => watch.WitnessAhead)],
