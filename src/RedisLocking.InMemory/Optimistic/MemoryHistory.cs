@@ -21,13 +21,13 @@ internal sealed class MemoryHistory(
     {
         ArgumentNullException.ThrowIfNull(limits);
         cancellationToken.ThrowIfCancellationRequested();
-        var time = getUnixMicroseconds();
+        var now = getUnixMicroseconds();
         lock (gate)
         {
             if (_states is null)
             {
                 // The history starts at a new revision. Revisions are Unix times in microseconds, and increase even if the clock doesn't.
-                committed.Revision = Math.Max(committed.Revision + 1, time);
+                committed.Revision = Math.Max(committed.Revision + 1, now);
                 _states = new RetainedStates(committed, lifetimes, committed.Revision);
             }
 
@@ -53,9 +53,9 @@ internal sealed class MemoryHistory(
     {
         HistoryRules.ValidateRevision(revision, nameof(revision));
         cancellationToken.ThrowIfCancellationRequested();
-        var time = getUnixMicroseconds();
+        var now = getUnixMicroseconds();
         lock (gate)
-            RemoveExpiredAndGetStates_NeedsGate(time).DropUntil(Math.Min(revision, committed.Revision));
+            RemoveExpiredAndGetStates_NeedsGate(now).RemoveThrough(Math.Min(revision, committed.Revision));
         return ValueTask.CompletedTask;
     }
 
@@ -72,8 +72,8 @@ internal sealed class MemoryHistory(
     public ValueTask<ChangePage> ReadRangeChangesAsync(
         KeyRange range, ChangePosition after, long last, int limit, CancellationToken cancellationToken = default)
     {
-        var (changes, reached, hasMore) = Scan(range, after, last, limit, cancellationToken);
-        return new(ChangePages.CreateForRead(changes, reached, hasMore));
+        var (changes, nextCursor, hasMore) = Scan(range, after, last, limit, cancellationToken);
+        return new(ChangePages.CreateForRead(changes, nextCursor, hasMore));
     }
 
     public IAsyncEnumerable<ChangePage> WatchAsync(ChangePosition? after, CancellationToken cancellationToken = default) =>
@@ -83,10 +83,10 @@ internal sealed class MemoryHistory(
         KeyRange range, ChangePosition? after, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         ChangePosition position;
-        var time = getUnixMicroseconds();
+        var now = getUnixMicroseconds();
         lock (gate)
         {
-            _ = RemoveExpiredAndGetStates_NeedsGate(time); // Throws if the history is disabled.
+            _ = RemoveExpiredAndGetStates_NeedsGate(now); // Throws if the history is disabled.
             position = after ?? ChangePosition.EndOf(committed.Revision);
         }
 
@@ -97,8 +97,8 @@ internal sealed class MemoryHistory(
             Task changed;
             lock (gate)
                 changed = _changed.Task;
-            var (changes, reached, hasMore) = Scan(range, position, StoreLimits.MaxNumber, PageSize, cancellationToken);
-            position = reached;
+            var (changes, nextCursor, hasMore) = Scan(range, position, StoreLimits.MaxNumber, PageSize, cancellationToken);
+            position = nextCursor;
             var page = ChangePages.CreateForWatch(changes, position, hasMore, ref lastReportedPosition);
             if (page is not null)
                 yield return page;
@@ -108,24 +108,24 @@ internal sealed class MemoryHistory(
     }
 
     /// <summary>Records the states that a transaction is about to change. The caller must hold the gate.</summary>
-    public void Record_NeedsGate(IEnumerable<string> changed, long revision)
+    public void Record_NeedsGate(IEnumerable<string> changedKeys, long revision)
     {
         if (_states is null)
             return;
 
-        var hasChanges = _states.Record(changed, revision);
+        var hasChanges = _states.Record(changedKeys, revision);
         if (hasChanges)
             NotifyWatchers_NeedsGate();
     }
 
-    private (IReadOnlyList<StoredChange> Changes, ChangePosition Reached, bool HasMore) Scan(
-        KeyRange range, ChangePosition after, long last, int limit, CancellationToken cancellationToken)
+    private (IReadOnlyList<StoredChange> Changes, ChangePosition NextCursor, bool HasMore) Scan(
+        KeyRange range, ChangePosition after, long maxRevision, int limit, CancellationToken cancellationToken)
     {
-        HistoryRules.ValidatePageRequest(range, after, last, limit);
+        HistoryRules.ValidatePageRequest(range, after, maxRevision, limit);
         cancellationToken.ThrowIfCancellationRequested();
-        var time = getUnixMicroseconds();
+        var now = getUnixMicroseconds();
         lock (gate)
-            return RemoveExpiredAndGetStates_NeedsGate(time).Scan(range, after, last, limit);
+            return RemoveExpiredAndGetStates_NeedsGate(now).Scan(range, after, maxRevision, limit);
     }
 
     // If isTime is true, the revision is a point in time, and the result is null for entries that had expired by then.
@@ -133,18 +133,18 @@ internal sealed class MemoryHistory(
     {
         HistoryRules.ValidateRead(keys, revision);
         cancellationToken.ThrowIfCancellationRequested();
-        var time = getUnixMicroseconds();
+        var now = getUnixMicroseconds();
         lock (gate)
-            return new(RemoveExpiredAndGetStates_NeedsGate(time).Read(keys, revision, isTime));
+            return new(RemoveExpiredAndGetStates_NeedsGate(now).Read(keys, revision, isTime));
     }
 
     // Waits until the next change, or until the next entry expires.
     private async Task WaitForChangeAsync(Task changed, CancellationToken cancellationToken)
     {
-        var time = getUnixMicroseconds();
+        var now = getUnixMicroseconds();
         TimeSpan? nextExpiration;
         lock (gate)
-            nextExpiration = lifetimes.GetTimeUntilNextExpiration_NeedsGate(time);
+            nextExpiration = lifetimes.GetTimeUntilNextExpiration_NeedsGate(now);
         var timeout = nextExpiration < MaxWait ? nextExpiration.Value : MaxWait;
         try
         {
@@ -165,10 +165,10 @@ internal sealed class MemoryHistory(
     }
 
     // Returns the retained states. Like every read of entries, it first removes the entries that have expired. Throws if the history is disabled.
-    private RetainedStates RemoveExpiredAndGetStates_NeedsGate(long time)
+    private RetainedStates RemoveExpiredAndGetStates_NeedsGate(long now)
     {
         var states = _states ?? throw HistoryRules.CreateNotEnabledException();
-        lifetimes.RemoveExpired_NeedsGate(this, time);
+        lifetimes.RemoveExpired_NeedsGate(this, now);
         return states;
     }
 }

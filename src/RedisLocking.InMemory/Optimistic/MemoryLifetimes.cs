@@ -15,8 +15,8 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
     private readonly HashSet<ILifetimeOwner> _trackedOwners = [];
 
     /// <summary>Returns the time until the next entry with a TTL expires, or null if there is none. The caller must hold the gate.</summary>
-    public TimeSpan? GetTimeUntilNextExpiration_NeedsGate(long time) =>
-        _byTime.Count > 0 ? TimeSpan.FromMicroseconds(Math.Max(_byTime.Min.Time - time, 1)) : null;
+    public TimeSpan? GetTimeUntilNextExpiration_NeedsGate(long now) =>
+        _byTime.Count > 0 ? TimeSpan.FromMicroseconds(Math.Max(_byTime.Min.Time - now, 1)) : null;
 
     /// <summary>Returns the expiration time of an entry, or null if it has no TTL. The caller must hold the gate.</summary>
     public long? GetExpirationTime_NeedsGate(string key) => _expirations.GetValueOrDefault(key)?.Time;
@@ -44,14 +44,14 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
     }
 
     /// <summary>Removes the expired entries. Every read of the store must do this first.</summary>
-    public void RemoveExpired_NeedsGate(MemoryHistory history, long time)
+    public void RemoveExpired_NeedsGate(MemoryHistory history, long now)
     {
-        var hasExpiredEntries = _byTime.Count > 0 && _byTime.Min.Time <= time;
+        var hasExpiredEntries = _byTime.Count > 0 && _byTime.Min.Time <= now;
         if (!hasExpiredEntries)
             return;
 
-        var expired = _byTime.TakeWhile(expiration => expiration.Time <= time);
-        DeleteEntries_NeedsGate(history, [.. expired.Select(expiration => expiration.Key)], time);
+        var expired = _byTime.TakeWhile(expiration => expiration.Time <= now);
+        DeleteEntries_NeedsGate(history, [.. expired.Select(expiration => expiration.Key)], now);
     }
 
     /// <summary>
@@ -76,13 +76,13 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
 
     private void RemoveOwnedEntries(MemoryHistory history, ILifetimeOwner owner)
     {
-        var time = getUnixMicroseconds();
+        var now = getUnixMicroseconds();
         lock (gate)
         {
             _trackedOwners.Remove(owner);
-            RemoveExpired_NeedsGate(history, time);
+            RemoveExpired_NeedsGate(history, now);
             if (_byOwner.TryGetValue(owner, out var keys))
-                DeleteEntries_NeedsGate(history, [.. keys], time);
+                DeleteEntries_NeedsGate(history, [.. keys], now);
         }
     }
 
@@ -101,11 +101,11 @@ internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<l
     private static int CompareExpirations((long Time, string Key) left, (long Time, string Key) right) =>
         left.Time == right.Time ? string.CompareOrdinal(left.Key, right.Key) : left.Time.CompareTo(right.Time);
 
-    private void DeleteEntries_NeedsGate(MemoryHistory history, IReadOnlyList<string> keys, long time)
+    private void DeleteEntries_NeedsGate(MemoryHistory history, IReadOnlyList<string> keys, long now)
     {
         foreach (var batch in keys.Chunk(StoreLimits.MaxOperations))
         {
-            var transaction = new MemoryTransaction(committed, history, this, new HashSet<InMemoryLease>(), new Dictionary<Lifetime, ILifetimeOwner>(), time);
+            var transaction = new MemoryTransaction(committed, history, this, new HashSet<InMemoryLease>(), new Dictionary<Lifetime, ILifetimeOwner>(), now);
             var reply = transaction.Execute(new TransactionRequest([], [.. batch.Select(Operation.Delete)], []));
             transaction.Commit(reply);
         }

@@ -5,9 +5,9 @@ namespace RedisLocking.Optimistic;
 /// <summary>Represents a sequence of an <see cref="InMemoryVersionedStore"/>.</summary>
 /// <param name="name">The name of the sequence.</param>
 /// <param name="requestedRange">The range that the application specified, or null.</param>
-/// <param name="numbers">The table that stores the next number and the range of every sequence.</param>
+/// <param name="sequences">The table that stores the next number and the range of every sequence.</param>
 /// <param name="gate">The store's gate.</param>
-internal sealed class MemorySequence(string name, SequenceOptions? requestedRange, MemorySequenceTable numbers, Lock gate) : ISequence
+internal sealed class MemorySequence(string name, SequenceOptions? requestedRange, MemorySequenceTable sequences, Lock gate) : ISequence
 {
     public string Name => name;
 
@@ -19,9 +19,9 @@ internal sealed class MemorySequence(string name, SequenceOptions? requestedRang
         SequenceSteps.ThrowIfMoreThanRange(Options, name, count);
         lock (gate)
         {
-            var (first, range) = numbers.Find(name, requestedRange);
+            var (first, range) = sequences.Find(name, requestedRange);
             var next = SequenceSteps.Advance(range, first, count) ?? throw SequenceSteps.CreateExhaustedException(range, name, first, count);
-            numbers.Set(name, next);
+            sequences.Set(name, next);
             return new(new SequenceRange(first, count, range));
         }
     }
@@ -30,7 +30,7 @@ internal sealed class MemorySequence(string name, SequenceOptions? requestedRang
     {
         cancellationToken.ThrowIfCancellationRequested();
         lock (gate)
-            return new(numbers.Find(name, requestedRange).Next);
+            return new(sequences.Find(name, requestedRange).Next);
     }
 
     public ValueTask SetAsync(long number, CancellationToken cancellationToken = default)
@@ -38,8 +38,8 @@ internal sealed class MemorySequence(string name, SequenceOptions? requestedRang
         cancellationToken.ThrowIfCancellationRequested();
         lock (gate)
         {
-            SequenceSteps.ThrowIfOutside(numbers.Find(name, requestedRange).Range, name, number);
-            numbers.Set(name, number);
+            SequenceSteps.ThrowIfOutside(sequences.Find(name, requestedRange).Range, name, number);
+            sequences.Set(name, number);
         }
 
         return ValueTask.CompletedTask;
@@ -50,15 +50,15 @@ internal sealed class MemorySequence(string name, SequenceOptions? requestedRang
         cancellationToken.ThrowIfCancellationRequested();
         lock (gate)
         {
-            var (next, range) = numbers.Find(name, requestedRange);
+            var (next, range) = sequences.Find(name, requestedRange);
 
             // Compare the amount instead of the sum, which could overflow. Maximum + 1 is allowed, because it follows the last number.
             var isOutOfRange = amount < range.Minimum - next || amount > range.Maximum + 1 - next;
             if (isOutOfRange)
                 throw SequenceSteps.CreateOutOfRangeException(range, name, next, amount);
-            var after = SequenceSteps.Wrap(range, next + amount);
-            numbers.Set(name, after);
-            return new(after);
+            var newNext = SequenceSteps.Wrap(range, next + amount);
+            sequences.Set(name, newNext);
+            return new(newNext);
         }
     }
 
@@ -68,10 +68,10 @@ internal sealed class MemorySequence(string name, SequenceOptions? requestedRang
         SequenceSteps.ThrowIfEmpty(returned);
         lock (gate)
         {
-            var (next, range) = numbers.Find(name, requestedRange);
+            var (next, range) = sequences.Find(name, requestedRange);
             if (!SequenceSteps.AreLastAllocated(range, next, returned))
                 return new(false);
-            numbers.Set(name, returned.First);
+            sequences.Set(name, returned.First);
             return new(true);
         }
     }
@@ -81,7 +81,7 @@ internal sealed class MemorySequence(string name, SequenceOptions? requestedRang
         cancellationToken.ThrowIfCancellationRequested();
         ArgumentNullException.ThrowIfNull(range);
         lock (gate)
-            numbers.SetRange(name, range);
+            sequences.SetRange(name, range);
         return ValueTask.CompletedTask;
     }
 }

@@ -13,51 +13,51 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
     // MaxVersions doesn't remove states that are younger than this, because watches might not have read them yet.
     private const long WatchGracePeriodMicroseconds = 60_000_000;
 
-    // Limits the size of _lastTrimmedByKey. Above the limit, its oldest position is removed and then applies to all keys.
-    private const int MaxTrimmedKeys = 1000;
+    // Limits the size of _removedThroughByKey. Above the limit, its oldest position is removed and then applies to all keys.
+    private const int MaxTrackedKeys = 1000;
 
     // Each state is in both logs: the log of all entries, and the log of its key.
     private readonly StateLog _states = new();
     private readonly Dictionary<string, StateLog> _statesByKey = new(StringComparer.Ordinal);
 
     // For each key whose states were removed because of MaxVersions or MaxAgeOfDeleted, the position of the last removed change.
-    private readonly Dictionary<string, ChangePosition> _lastTrimmedByKey = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ChangePosition> _removedThroughByKey = new(StringComparer.Ordinal);
 
     // The position up to which the changes of any key might have been removed.
-    private ChangePosition _lastDroppedChange = ChangePosition.EndOf(firstRevision);
+    private ChangePosition _removedThroughForAllKeys = ChangePosition.EndOf(firstRevision);
 
     // No entry can be read at a revision before this one.
     private long _oldestReadableRevision = firstRevision;
 
     // The revision of the latest deletion whose entry was removed from the history because of MaxAgeOfDeleted.
-    private long _lastDroppedDeletion;
+    private long _lastRemovedDeletionRevision;
 
-    // The revision up to which DropDeleted has examined the changes.
-    private long _deletionsCheckedUntil;
+    // The revision up to which RemoveStatesOfDeletedEntries has examined the changes.
+    private long _deletionsCheckedThrough;
 
     public HistoryLimits Limits { get; set; } = new();
 
     /// <summary>Records the states that a transaction is about to change. Returns false if there are none.</summary>
-    public bool Record(IEnumerable<string> changed, long revision)
+    public bool Record(IEnumerable<string> changedKeys, long revision)
     {
-        var number = 0;
-        foreach (var key in changed)
+        var changeCount = 0;
+        foreach (var key in changedKeys)
         {
             var before = committed.Entries.GetValueOrDefault(key);
-            number++;
-            var position = new ChangePosition(revision, number);
+            changeCount++;
+            var position = new ChangePosition(revision, changeCount);
             var since = before?.ModifyRevision ?? GetLastChangeRevision(key);
             Add(new RetainedState(key, position, since, before, lifetimes.GetExpirationTime_NeedsGate(key)));
             if (Limits.MaxVersions is { } maxVersions)
-                TrimEntry(key, maxVersions, revision - WatchGracePeriodMicroseconds);
+                RemoveOldestStates(key, maxVersions, revision - WatchGracePeriodMicroseconds);
         }
 
-        if (number == 0)
+        if (changeCount == 0)
             return false;
         if (HistoryRules.ToMicroseconds(Limits.MaxAge) is { } maxAgeMicroseconds)
-            DropUntil(revision - maxAgeMicroseconds);
+            RemoveThrough(revision - maxAgeMicroseconds);
         if (HistoryRules.ToMicroseconds(Limits.MaxAgeOfDeleted) is { } maxAgeOfDeletedMicroseconds)
-            DropDeleted(revision - maxAgeOfDeletedMicroseconds);
+            RemoveStatesOfDeletedEntries(revision - maxAgeOfDeletedMicroseconds);
         return true;
     }
 
@@ -73,7 +73,7 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
         // An entry without any recorded change might have been deleted and then removed from the history, so its state is known only
         // since the last such deletion.
         var oldest = states
-            .Select(state => state.Since > 0 ? state.Since : _lastDroppedDeletion)
+            .Select(state => state.Since > 0 ? state.Since : _lastRemovedDeletionRevision)
             .Append(_oldestReadableRevision)
             .Max();
         if (revision < oldest)
@@ -100,38 +100,38 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
             .ToList();
         var page = candidates.Take(limit).ToList();
         var following = candidates.ElementAtOrDefault(limit);
-        var reached = after;
+        var nextCursor = after;
         if (page is [.., { Position: var end }])
         {
             var splitsTransaction = following?.Position.Revision == end.Revision;
-            reached = splitsTransaction ? end : ChangePositions.AfterTransaction(end.Revision);
+            nextCursor = splitsTransaction ? end : ChangePositions.AfterTransaction(end.Revision);
         }
 
         var changes = page
             .Where(state => range.Contains(state.Key))
             .Select(state => new StoredChange(state.Key, state.Position, GetStateAfter(state.Key, state.Position).Entry));
-        return ([.. changes], reached, following is not null);
+        return ([.. changes], nextCursor, following is not null);
     }
 
     /// <summary>Removes the changes of all entries up to and including a revision.</summary>
-    public void DropUntil(long revision)
+    public void RemoveThrough(long revision)
     {
         _oldestReadableRevision = Math.Max(_oldestReadableRevision, revision);
         while (_states.First is { } oldest && oldest.Position.Revision <= revision)
         {
-            MarkDroppedForAllEntries(oldest.Position);
+            AdvanceGlobalRemovalPosition(oldest.Position);
             Remove(oldest);
         }
     }
 
     private void ThrowIfChangesWereRemoved(KeyRange range, ChangePosition after)
     {
-        var mightMissChanges = _lastDroppedChange.IsAfter(after)
-            || _lastTrimmedByKey.Any(trimmed => trimmed.Value.IsAfter(after) && range.Contains(trimmed.Key));
+        var mightMissChanges = _removedThroughForAllKeys.IsAfter(after)
+            || _removedThroughByKey.Any(pair => pair.Value.IsAfter(after) && range.Contains(pair.Key));
         if (!mightMissChanges)
             return;
 
-        var lastRemovedRevision = _lastTrimmedByKey.Values.Append(_lastDroppedChange).Max(position => position.Revision);
+        var lastRemovedRevision = _removedThroughByKey.Values.Append(_removedThroughForAllKeys).Max(position => position.Revision);
         throw new HistoryCompactedException(Math.Max(lastRemovedRevision, _oldestReadableRevision));
     }
 
@@ -169,47 +169,47 @@ internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes li
     private long GetLastChangeRevision(string key) => _statesByKey.GetValueOrDefault(key)?.Last?.Position.Revision ?? 0;
 
     // Removes the states of the entries that were deleted at or before the cutoff revision and haven't been created again.
-    private void DropDeleted(long until)
+    private void RemoveStatesOfDeletedEntries(long cutoffRevision)
     {
-        var changesOfDeletedEntries = _states.GetAfter(ChangePosition.EndOf(_deletionsCheckedUntil))
-            .TakeWhile(state => state.Position.Revision <= until)
+        var changesOfDeletedEntries = _states.GetAfter(ChangePosition.EndOf(_deletionsCheckedThrough))
+            .TakeWhile(state => state.Position.Revision <= cutoffRevision)
             .Where(state => !committed.Entries.ContainsKey(state.Key))
             .ToList();
         foreach (var deletion in changesOfDeletedEntries.Where(state => GetLastChangeRevision(state.Key) == state.Position.Revision))
         {
-            _lastDroppedDeletion = deletion.Position.Revision;
-            TrimEntry(deletion.Key, retainedCount: 0, until);
+            _lastRemovedDeletionRevision = deletion.Position.Revision;
+            RemoveOldestStates(deletion.Key, retainedCount: 0, cutoffRevision);
         }
 
-        _deletionsCheckedUntil = Math.Max(_deletionsCheckedUntil, until);
+        _deletionsCheckedThrough = Math.Max(_deletionsCheckedThrough, cutoffRevision);
     }
 
     // Removes the oldest states of a key until only retainedCount remain. States after the cutoff revision are never removed.
-    private void TrimEntry(string key, int retainedCount, long until)
+    private void RemoveOldestStates(string key, int retainedCount, long cutoffRevision)
     {
         var log = _statesByKey[key];
         ChangePosition? lastRemoved = null;
-        while (log.Count > retainedCount && log.First is { } state && state.Position.Revision <= until)
+        while (log.Count > retainedCount && log.First is { } state && state.Position.Revision <= cutoffRevision)
         {
             lastRemoved = state.Position;
             Remove(state);
         }
 
-        if (lastRemoved is not { } last)
+        if (lastRemoved is not { } lastRemovedPosition)
             return;
-        _lastTrimmedByKey[key] = last;
-        if (_lastTrimmedByKey.Count <= MaxTrimmedKeys)
+        _removedThroughByKey[key] = lastRemovedPosition;
+        if (_removedThroughByKey.Count <= MaxTrackedKeys)
             return;
 
-        var oldest = _lastTrimmedByKey.MinBy(trimmed => trimmed.Value, ChangePositions.Order);
-        _lastTrimmedByKey.Remove(oldest.Key);
-        MarkDroppedForAllEntries(oldest.Value);
+        var oldest = _removedThroughByKey.MinBy(pair => pair.Value, ChangePositions.Order);
+        _removedThroughByKey.Remove(oldest.Key);
+        AdvanceGlobalRemovalPosition(oldest.Value);
     }
 
-    private void MarkDroppedForAllEntries(ChangePosition removed)
+    private void AdvanceGlobalRemovalPosition(ChangePosition removed)
     {
-        if (removed.IsAfter(_lastDroppedChange))
-            _lastDroppedChange = removed;
+        if (removed.IsAfter(_removedThroughForAllKeys))
+            _removedThroughForAllKeys = removed;
     }
 
     /// <summary>Represents the state of an entry at a position in the history.</summary>

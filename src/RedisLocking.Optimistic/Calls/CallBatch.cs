@@ -62,13 +62,13 @@ internal sealed class CallBatch
     public void RemoveCompleted() => _calls.RemoveAll(call => call.IsCompleted);
 
     /// <summary>Builds the arguments of the script. A call that has completed keeps its position, but is not sent again.</summary>
-    /// <param name="number">The number of this script call, or 0 if it isn't deduplicated (see <see cref="CallKind.Writes"/>).</param>
-    /// <param name="recordTtl">The time for which Redis retains the deduplication record, in milliseconds.</param>
-    public RedisValue[] BuildArguments(RedisValue number, RedisValue recordTtl)
+    /// <param name="callNumber">The number of this script call, or 0 if it isn't deduplicated (see <see cref="CallKind.Writes"/>).</param>
+    /// <param name="recordTtlMilliseconds">The time for which Redis retains the deduplication record, in milliseconds.</param>
+    public RedisValue[] BuildArguments(RedisValue callNumber, RedisValue recordTtlMilliseconds)
     {
         var arguments = new RedisValue[HeaderArgumentCount + _calls.Count];
-        arguments[0] = number;
-        arguments[1] = recordTtl;
+        arguments[0] = callNumber;
+        arguments[1] = recordTtlMilliseconds;
         for (var index = 0; index < _calls.Count; index++)
         {
             var call = _calls[index];

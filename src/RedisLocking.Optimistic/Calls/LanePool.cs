@@ -15,14 +15,14 @@ internal sealed class LanePool
     private const int ClientIdLength = 12;
 
     private readonly string _clientId = RandomNumberGenerator.GetString(ClientIdAlphabet, ClientIdLength);
-    private readonly ConcurrentStack<string> _free = new();
+    private readonly ConcurrentStack<string> _freeLanes = new();
     private int _laneCount;
     private long _lastCallNumber;
 
     /// <summary>Rents a lane that no other call is using.</summary>
     public string Rent()
     {
-        if (_free.TryPop(out var lane))
+        if (_freeLanes.TryPop(out var lane))
             return lane;
 
         var laneNumber = Interlocked.Increment(ref _laneCount);
@@ -30,7 +30,7 @@ internal sealed class LanePool
     }
 
     /// <summary>Returns a lane after its call has completed or was abandoned. The next call in the lane supersedes an abandoned call.</summary>
-    public void Return(string lane) => _free.Push(lane);
+    public void Return(string lane) => _freeLanes.Push(lane);
 
     /// <summary>
     /// Returns the number for a call. The caller must rent the lane first, so that the number is greater than the numbers of all previous
