@@ -3,12 +3,13 @@ using RedisLocking.Core.Optimistic;
 namespace RedisLocking.Optimistic.History;
 
 /// <summary>
-/// Chooses the watches for the next read. Reads alternate between watches at the end of the history and watches that are catching up, so
-/// neither group starves. A read happens only if a consumer is waiting, and watches whose consumers are busy are included in it.
+/// Chooses which watches are served by the next read of the change history. A watch is <em>due</em> if it was up to date but might have new
+/// changes, and <em>behind</em> if it's still catching up. Reads alternate between these two groups, so that neither starves.
 /// </summary>
+/// <remarks>A group is read only if one of its consumers is waiting for a page. The read can then also serve watches whose consumers are busy.</remarks>
 internal sealed class WatchScheduler
 {
-    // Redis looks up the witness of each cursor (see ReadCursor), so their number is limited.
+    // A cursor's witness is a known change that Redis looks up to detect lost data (see ReadCursor). This limits the lookups in one catch-up read.
     private const int MaxWitnesses = 100;
 
     // A read from the oldest cursor also serves the watches that are further ahead. One in this many reads starts at the newest cursor

@@ -25,8 +25,8 @@ internal sealed class StoreKeys(string prefix, string? partition, ClusterDetecti
     public StoreKey GetSequenceKey(string name) => UseKeyAsTag(name, $"{prefix}:sequence:");
 
     /// <summary>
-    /// Returns a key that never exists, in the hash slot of a range. Without a partition, only a single key, a group, or a prefix with a
-    /// complete tag maps to one slot. For other ranges, the tag is empty.
+    /// Returns a placeholder key that routes a call to the hash slot of a range. The key is never created. Without a partition, a range maps to
+    /// one slot only if it's a single key, a group, or a prefix that contains a complete hash tag. For other ranges, the tag is empty.
     /// </summary>
     public StoreKey GetRangeKey(KeyRange range)
     {
@@ -47,19 +47,20 @@ internal sealed class StoreKeys(string prefix, string? partition, ClusterDetecti
     /// <summary>Gets the prefix of every key.</summary>
     public string Prefix => prefix;
 
-    /// <summary>Gets the tag of all entries, or null if each has its own.</summary>
+    /// <summary>Gets the hash tag that all entries share, or null if the tag is derived from each entry's key.</summary>
     public string? Partition => partition;
 
-    /// <summary>Returns the key of a lock or a session, as the engine created it.</summary>
+    /// <summary>Wraps the Redis key of a lock or a session, which the lock provider has already built.</summary>
     public static StoreKey GetLockKey(LockName name, string key) => new(name.Value, key, HashSlot.ExtractTag(key));
 
     /// <summary>
-    /// Returns the key of the revision. There is one for each server. In a Cluster there is one for each hash slot, so that it is in the
-    /// same slot as its entries.
+    /// Returns the key that stores the current revision of the store. A standalone server has one such key. A Cluster has one for each hash
+    /// slot, so that a script can access it together with the entries.
     /// </summary>
     /// <param name="slotKey">Any key in the hash slot, or null if the server has no hash slots.</param>
     /// <exception cref="ArgumentException">
-    /// The server would need a revision key for each tag, which would remain after its entries are deleted.
+    /// The server requires equal hash tags, and no partition is configured. Each tag would then need a separate revision key, which would
+    /// remain after its entries are deleted.
     /// </exception>
     public string GetRevisionKey(StoreKey? slotKey)
     {
@@ -69,8 +70,8 @@ internal sealed class StoreKeys(string prefix, string? partition, ClusterDetecti
         if (cluster.NeedsEqualTags && partition is null)
         {
             throw new ArgumentException(
-                "This server has shards, but not the hash slots of Redis Cluster. "
-                + $"Set {nameof(RedisStoreOptions)}.{nameof(RedisStoreOptions.Partition)}, which keeps all entries on one shard.");
+                "The server is sharded, but does not use Redis Cluster hash slots. "
+                + $"Set {nameof(RedisStoreOptions)}.{nameof(RedisStoreOptions.Partition)} to store all entries on one shard.");
         }
 
         return $"{prefix}:revision:{{{GetSharedTag(key)}}}";
@@ -79,7 +80,10 @@ internal sealed class StoreKeys(string prefix, string? partition, ClusterDetecti
     /// <summary>Returns the channel on which the scripts notify watchers of changes (see <c>History/keep.lua</c>).</summary>
     public string GetChangeChannel(StoreKey? slotKey) => GetRevisionKey(slotKey) + ":changed";
 
-    /// <summary>Returns the key of the last call in a client's lane (see <c>Calls/record.lua</c>).</summary>
+    /// <summary>
+    /// Returns the key that records the last write in a lane, so that Redis can detect duplicates. A lane is a series of calls that one client
+    /// sends one at a time (see <c>Calls/record.lua</c>).
+    /// </summary>
     public string GetLaneKey(string clientAndLane, StoreKey? slotKey) =>
         slotKey is { } key ? $"{prefix}:call:{{{GetSharedTag(key)}}}:{clientAndLane}" : $"{prefix}:call:{clientAndLane}";
 

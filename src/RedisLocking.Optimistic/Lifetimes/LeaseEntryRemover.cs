@@ -7,10 +7,10 @@ namespace RedisLocking.Optimistic.Lifetimes;
 /// Removes the entries that are bound to a lease as soon as the lease becomes invalid in this process, so that watches see the deletions
 /// immediately. Otherwise, they would be removed by the next call to the store.
 /// </summary>
-/// <param name="removeAsync">A delegate that makes a call to the store in the hash slot of a key.</param>
+/// <param name="removeAsync">A delegate that calls the store to remove the expired entries in the hash slot of a key.</param>
 internal sealed class LeaseEntryRemover(Func<StoreKey, Task> removeAsync)
 {
-    // The number of invalid leases that are waiting for a call. The lease that increments it from 0 makes the calls for all of them.
+    // The number of invalid leases whose entries are waiting to be removed. The task that increments it from 0 calls removeAsync for all of them.
     private int _pendingCount;
 
     /// <summary>Registers a callback that removes the entries of each lease when the lease becomes invalid.</summary>
@@ -24,14 +24,14 @@ internal sealed class LeaseEntryRemover(Func<StoreKey, Task> removeAsync)
 
     private async Task RemoveAsync(RedisLease lease, bool lost)
     {
-        // Yield, because this can be called on the renewal thread, and a store call runs application code such as metrics listeners and its
-        // Redis client.
+        // Switch to the thread pool. This method can be called on the lease renewal thread, and a store call can run application code, such as
+        // metrics listeners or an application-managed Redis client.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
-            // Redis must release the lock before the entries can be removed. A lost lease isn't released here, because its holder might
-            // still be running. The holder of a lease whose session is closing might also still be running, so the lease is revoked
-            // instead of being released on the holder's behalf.
+            // The entries can be removed only after the lease is gone from Redis. A lost lease is left unchanged, because its holder might still
+            // be running. Any other lease is revoked instead of being released on its holder's behalf, because the holder might also still be
+            // running if the lease became invalid when its session was closed.
             if (!lost)
                 await lease.RevokeAsync().ConfigureAwait(false);
 

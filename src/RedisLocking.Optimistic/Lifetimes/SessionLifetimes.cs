@@ -2,12 +2,15 @@ using RedisLocking.Sessions;
 
 namespace RedisLocking.Optimistic.Lifetimes;
 
-/// <summary>Prepares entries that are bound to a session, on a server with hash slots.</summary>
+/// <summary>
+/// Acquires the leases that are needed to bind entries to a session in Redis Cluster. A script can read only the keys in one hash slot, so the
+/// session needs a lease in the slot of each entry.
+/// </summary>
 internal static class SessionLifetimes
 {
     /// <summary>
-    /// Acquires session leases in the hash slots of the entries. A session that is lost or closed acquires none, and the put is then
-    /// rejected.
+    /// Acquires a lease for each of the specified sessions and hash slots. If a session is lost or closed, no lease is acquired, and Redis later
+    /// rejects the put operation.
     /// </summary>
     /// <exception cref="StoreUnavailableException">Redis did not respond.</exception>
     public static async Task AcquireSlotLeasesAsync(IEnumerable<(SlotLeases Leases, int Slot)> missing, string key, CancellationToken cancellationToken)

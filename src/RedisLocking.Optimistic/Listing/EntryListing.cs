@@ -6,7 +6,7 @@ using RedisLocking.Optimistic.Keys;
 
 namespace RedisLocking.Optimistic.Listing;
 
-/// <summary>Lists entries with the index in Redis, and builds the index if there is none.</summary>
+/// <summary>Lists entries by using a sorted index of their keys in Redis. If the index doesn't exist, it's built first.</summary>
 internal sealed class EntryListing(StoreCallDispatcher calls, KeyScan scan, StoreKeys keys, ClusterDetection cluster)
 {
     // A build restarts after a failover, and after each write by a process that runs the first release of this library, which doesn't
@@ -15,7 +15,7 @@ internal sealed class EntryListing(StoreCallDispatcher calls, KeyScan scan, Stor
 
     private const int AllSlots = -1;
 
-    // The calls of one process share the build of an index. There is one index, or in a Cluster one for each hash slot.
+    // The index builds in progress, which concurrent callers share. The key is the hash slot in a Cluster, and AllSlots otherwise.
     private readonly ConcurrentDictionary<int, Lazy<Task>> _builds = new();
 
     /// <exception cref="StoreUnavailableException">Redis did not respond, or the index was removed repeatedly.</exception>
@@ -70,7 +70,7 @@ internal sealed class EntryListing(StoreCallDispatcher calls, KeyScan scan, Stor
 
     private static StoreUnavailableException CreateInterruptedException(StoreKey rangeKey) => new(
         rangeKey.Name,
-        "building the key index was repeatedly interrupted by processes that run the first release, which does not maintain the index. "
-        + "Update them to list entries",
+        "building the key index was repeatedly interrupted by processes that run the first release of this library, which does not maintain the index. "
+        + "Upgrade those processes before you list entries",
         mayHaveHappened: false);
 }

@@ -5,7 +5,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Optimistic.Listing;
 
-/// <summary>Represents an idempotent call of <c>build.lua</c>.</summary>
+/// <summary>Represents one step of an index build: an idempotent call of <c>build.lua</c> that adds scanned keys to the index.</summary>
 /// <param name="keys">The key of the range, the key of the scan's progress, and the keys that the scan has found.</param>
 /// <param name="step">The one-based number of the step.</param>
 /// <param name="buildId">The build ID that the first step returned, or 0.</param>

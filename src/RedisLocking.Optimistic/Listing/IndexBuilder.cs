@@ -32,9 +32,10 @@ internal sealed class IndexBuilder(StoreCallDispatcher calls, KeyScan scan, Stor
         {
             var (found, next, mayHideShards) = await ScanPageAsync(cursor).ConfigureAwait(false);
 
-            // A failover behind a proxy endpoint can make one scan miss keys, and the index would then lack them permanently, so scan
-            // twice.
-            if (next is null && mayHideShards && !isSecondScan)
+            // If one endpoint hides multiple shards, an undetected failover can make the scan miss keys, which would then never be indexed.
+            // In that case, start a second scan when the first one completes.
+            var needsSecondScan = next is null && mayHideShards && !isSecondScan;
+            if (needsSecondScan)
             {
                 next = firstCursor;
                 isSecondScan = true;

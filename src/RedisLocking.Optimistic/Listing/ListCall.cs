@@ -6,10 +6,10 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Optimistic.Listing;
 
-/// <summary>Represents a call of <c>list.lua</c>.</summary>
+/// <summary>Represents a call of <c>list.lua</c>, which reads one page of the entries in a key range.</summary>
 internal sealed class ListCall(RangeRequest request, StoreKeys keys, StoreKey rangeKey) : StoreCall(ListKind, rangeKey.Name)
 {
-    // A single value can also be this large, so a page has at most twice this many bytes.
+    // The last value of a page can exceed this limit by its own size, so a page contains at most twice this many bytes.
     private const int MaxPageBytes = StoreLimits.MaxValueBytes;
 
     // Redis serves no other client while a script runs. Processing this many entries takes about 2 ms.
@@ -47,9 +47,9 @@ internal sealed class ListCall(RangeRequest request, StoreKeys keys, StoreKey ra
 
     private static byte[] EncodeArguments(RangeRequest request, StoreKeys keys)
     {
-        // The bounds refer to members of the index (see Transactions/index.lua), which are "k" and the key, or "g", the group, "}" and the
-        // key. They use the syntax of ZRANGEBYLEX: "[" includes the bound, and "(" excludes it. The byte 0xff never occurs in UTF-8, so it
-        // sorts after every key that has the prefix. For example, the bounds for the prefix "user:" are "[kuser:" and "(kuser:\xff".
+        // The index is a sorted set (see Transactions/index.lua) whose members have the form "k<key>" or "g<group>}<key>". The bounds use the
+        // syntax of ZRANGEBYLEX: "[" includes the bound, and "(" excludes it. The byte 0xff never occurs in UTF-8, so it sorts after every key
+        // that has the prefix. For example, the bounds for the prefix "user:" are "[kuser:" and "(kuser:\xff".
         var memberPrefix = request.Range.GroupName is { } group ? $"g{group}}}" : "k";
         var lowerBound = Encoding.UTF8.GetBytes($"[{memberPrefix}{request.Range.KeyPrefix}");
         byte[] upperBound = request.Range.IsSingle ? lowerBound : [(byte)'(', .. lowerBound.AsSpan(1), 0xff];

@@ -10,10 +10,12 @@ using RedisLocking.Sessions;
 
 namespace RedisLocking.Optimistic.Transactions;
 
-/// <summary>Encodes a transaction as a part of the arguments of <c>transact.lua</c>. The encoding refers to keys by their position.</summary>
+/// <summary>
+/// Encodes a transaction as arguments for <c>transact.lua</c>. The arguments refer to each key by its one-based position in <see cref="Keys"/>.
+/// </summary>
 internal sealed class EncodedTransaction
 {
-    // No lease has this ID, so the script rejects a put that uses it, but only if the put is executed.
+    // The ID that is sent when no valid lease is available. It matches no lease, so the script rejects the put, but only if its branch is executed.
     private const string NoLease = "-";
 
     // The codes that the header of transact.lua defines.
@@ -35,7 +37,7 @@ internal sealed class EncodedTransaction
     private readonly HashSet<RedisLease> _lifetimeLeases = [];
     private HashSet<(SlotLeases Leases, int Slot)>? _missingSlotLeases;
 
-    /// <exception cref="ArgumentException">The transaction depends on a lease that is not allowed here.</exception>
+    /// <exception cref="ArgumentException">The transaction depends on a lease or session that isn't in the store's Redis database.</exception>
     public EncodedTransaction(TransactionRequest request, StoreKeys keySpace, int database)
     {
         _keySpace = keySpace;
@@ -141,8 +143,8 @@ internal sealed class EncodedTransaction
         AddComparisonArguments(GetTargetCode(comparison.Target) + GetOperatorSymbol(comparison.Operator), position, operand);
     }
 
-    // A lease that is no longer valid is encoded as an empty ID. The lock might still contain its real ID, because the next lease in this
-    // process can share it.
+    // If the lease is no longer valid, send an empty ID so that the comparison fails. Its real ID might still match, because the next lease on
+    // the same lock in this process can reuse that ID.
     private void AddLeaseComparison(ILockLease lease)
     {
         var redisLease = ValidateLease(lease);
@@ -226,7 +228,7 @@ internal sealed class EncodedTransaction
         if (redisLease.Database is null)
         {
             throw new ArgumentException(
-                $"No transaction can depend on the lease on lock '{lease.Name}', because the lock is on a quorum of servers.", nameof(lease));
+                $"A transaction cannot depend on the lease on lock '{lease.Name}', because the lock is held on a quorum of servers.", nameof(lease));
         }
 
         ThrowIfDifferentDatabase(redisLease.Database, "lock", redisLease.Name);
@@ -241,7 +243,7 @@ internal sealed class EncodedTransaction
                 string.Create(
                     CultureInfo.InvariantCulture,
                     $"The {ownerType} '{name}' is in the logical database {database} of its server, and the store is in {_database}. "
-                    + $"A transaction can depend only on locks in the store's own database. Give both the same defaultDatabase."),
+                    + $"A transaction can depend only on locks in the store's own database. Use the same defaultDatabase for both connections."),
                 "lease");
         }
     }

@@ -7,7 +7,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Optimistic.Transactions;
 
-/// <summary>Represents a call of <c>transact.lua</c>.</summary>
+/// <summary>Represents a call of <c>transact.lua</c>, which executes a transaction, and converts the script's errors to exceptions.</summary>
 internal sealed class TransactionCall(TransactionRequest request, EncodedTransaction encoded)
     : StoreCall(request.Writes ? WriteKind : ReadKind, request.FirstKey)
 {
@@ -15,7 +15,8 @@ internal sealed class TransactionCall(TransactionRequest request, EncodedTransac
     private const string LeaseInvalidPrefix = "ENDED ";
     private const string ReadLimitPrefix = "LARGE ";
 
-    // The script accesses undeclared keys only for an index, a history, a lifetime, a sequence, or a lease of a session.
+    // Load the script without the flag that allows access to undeclared keys. It needs such keys only for an index, a history, a lifetime, a
+    // sequence, or a session's lease. If the server rejects the access, the call is resent with the flag.
     private static readonly RedisScript TransactScript = RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Transactions/transact.lua").Unflagged();
 
     private static readonly CallKind WriteKind = new(TransactScript, hasRevision: true, writes: true);

@@ -64,7 +64,8 @@ internal sealed class RecoveringLease : IAsyncDisposable
         return last.DisposeAsync();
     }
 
-    // With TogetherWith, only the RedisLocking lease is watched. If just the old lock is lost, releasing both would let a waiter enter.
+    // If TogetherWith is used, the lease consists of a RedisLocking lease and a RedLock.net lock, and only a loss of the RedisLocking lease starts a
+    // recovery. A recovery first releases both, so after a loss of only the RedLock.net lock, it would let a waiter acquire a lock that's still in use.
     private void RecoverWhenLost(ILockLease lease)
     {
         if (lease.FindProviderLease() is not { } providerLease)

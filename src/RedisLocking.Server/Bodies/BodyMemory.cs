@@ -4,10 +4,10 @@ using RedisLocking.Server.Problems;
 namespace RedisLocking.Server.Bodies;
 
 /// <summary>
-/// Limits the total memory of large request bodies. A request that exceeds the limit is queued, and its body remains in the socket. If the queue is full,
-/// the request is rejected. Values in responses and values in streams each have a separate limit of the same size, so that stream clients can't delay
-/// reads.
+/// Limits the total memory that is used for large request bodies and for the values that are sent to clients. A request whose body would exceed the limit
+/// is queued, and its body isn't read until memory is available. If the queue is full, the request is rejected.
 /// </summary>
+/// <remarks>Request bodies, responses and event streams have separate budgets of the same size, so that slow stream clients can't delay reads.</remarks>
 internal sealed class BodyMemory : IDisposable
 {
     /// <summary>The maximum size of a body that doesn't count toward the limit. An acquire request is smaller than this.</summary>
@@ -17,7 +17,8 @@ internal sealed class BodyMemory : IDisposable
     private const int MaxLimit = 1024 * 1024 * 1024;
     private const int MaxInitialCapacity = int.MaxValue / 2;
 
-    // A budget is only a small fraction of the heap, because a value is in memory multiple times: as received, as validated, and as sent to Redis.
+    // The default budget is the heap limit divided by this number. It's small because a value is in memory multiple times: as received, as
+    // validated, and as sent to Redis.
     private const int HeapDivisor = 16;
 
     // The queue can be larger than the budget, because only a small part of a queued body is in the web server's buffers.
@@ -42,7 +43,7 @@ internal sealed class BodyMemory : IDisposable
         _responses = new MemoryBudget(budget, queueBytes: long.MaxValue, time, slowClients);
         _streams = new MemoryBudget(budget, queueBytes: long.MaxValue, time, slowClients);
 
-        // The values of leaders have a separate budget, so that elections don't depend on the clients of versioned values, or on their Redis server.
+        // Election leaders' values have a separate budget, so that slow clients or a Redis outage of the versioned store can't block elections.
         _leaders = new MemoryBudget(MinLimit, queueBytes: long.MaxValue, time, slowClients);
     }
 

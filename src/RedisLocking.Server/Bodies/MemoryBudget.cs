@@ -6,23 +6,28 @@ using RedisLocking.Server.Problems;
 namespace RedisLocking.Server.Bodies;
 
 /// <summary>
-/// Represents memory that requests reserve in FIFO order. The memory is available again when the reservation is disposed and Redis has replied to the
-/// request's metered calls. A call that has timed out is still in flight, and such calls would otherwise accumulate while Redis stalls. A reservation for
-/// a stream doesn't wait for replies.
+/// Represents a fixed amount of memory from which requests reserve shares in FIFO order.
 /// </summary>
-/// <remarks>While requests are queued, clients that hold memory for a slow transfer are disconnected. Otherwise, a transfer has no time limit.</remarks>
+/// <remarks>
+/// <para>
+/// A request's share is available again after its reservation is disposed and Redis has replied to all calls that its <see cref="CallMeter"/> tracks. A
+/// call that has timed out is still in flight, so such calls would otherwise accumulate while Redis stalls. A stream's share doesn't wait for replies.
+/// </para>
+/// <para>While requests are queued, clients that hold memory for a slow transfer are disconnected. Otherwise, a transfer has no time limit.</para>
+/// </remarks>
 internal sealed class MemoryBudget : IDisposable
 {
     /// <summary>How long a client can take to send or receive the data of one reservation while other requests are queued.</summary>
     public static readonly TimeSpan MaxTransferTime = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a request can be queued. It exceeds <see cref="MaxTransferTime"/>, so the request outlasts the current slow clients.</summary>
+    /// <summary>How long a request can be queued. It exceeds <see cref="MaxTransferTime"/>, so that current slow clients are disconnected first.</summary>
     public static readonly TimeSpan MaxQueueTime = TimeSpan.FromSeconds(10);
 
     // The limiter counts permits as 32-bit integers, so each permit represents a unit of this many bytes.
     private const int BytesPerUnit = 1024;
 
-    // The default deadline of a Redis call. A request that is queued behind pending calls is rejected when its own call would have timed out.
+    // This equals the default deadline of a Redis call. If a request is queued because Redis isn't replying, it's therefore rejected at about the
+    // time at which its own call would have timed out.
     private static readonly TimeSpan RejectionCheckInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan SlowClientCheckInterval = TimeSpan.FromSeconds(1);
 
@@ -64,7 +69,7 @@ internal sealed class MemoryBudget : IDisposable
         if (!lease.IsAcquired)
             throw CreateExhaustedException();
 
-        // Only metered routes have a meter. For large calls, the store sends only one copy at a time to Redis.
+        // The meter is null if the route doesn't track its Redis calls. HasLargeCalls prevents the store from sending copies of a call concurrently.
         var calls = CallMeter.Current;
         calls?.HasLargeCalls = true;
         var reservation = CreateReservation(context, lease, calls);

@@ -4,7 +4,10 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Changes;
 
-/// <summary>Formats and parses the position of a change, such as <c>42-3</c> for change number 3 of revision 42, or <c>42</c> for the end of it.</summary>
+/// <summary>
+/// Formats and parses a position in the change history. For example, <c>42-3</c> is change number 3 of revision 42, and <c>42</c> is the position after
+/// all changes of that revision.
+/// </summary>
 internal static class ChangeId
 {
     public static string Format(ChangePosition position)

@@ -4,10 +4,14 @@ using RedisLocking.Server.Bodies;
 
 namespace RedisLocking.Server.Changes;
 
-/// <summary>Watches changes for one client. A large page counts toward <see cref="BodyMemory"/> until the client requests the next page.</summary>
+/// <summary>
+/// Watches the changes of a key range for one client, within the memory limit of <see cref="BodyMemory"/>. Memory is reserved for each large page until
+/// the caller requests the next page.
+/// </summary>
 internal sealed class MeteredWatch(HttpContext context, IRangeHistory history, KeyRange range, BodyMemory memory, TimeProvider time)
 {
-    // A page that waits for a reservation is already in memory. Clients that receive the same page share it, so a short wait costs little.
+    // How long a page that has already been read is retained while it waits for a reservation. Its memory isn't counted during that time, but clients
+    // that receive the same page share one copy, so a short wait costs little.
     private static readonly TimeSpan MaxWaitWithPage = TimeSpan.FromSeconds(1);
 
     public async IAsyncEnumerable<ChangePage> WatchAsync(ChangePosition after, [EnumeratorCancellation] CancellationToken cancellationToken)

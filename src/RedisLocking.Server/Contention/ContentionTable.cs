@@ -3,8 +3,8 @@ using RedisLocking.Server.Events;
 namespace RedisLocking.Server.Contention;
 
 /// <summary>
-/// Records how long requests waited for each lock in the current and the previous period, across all service instances. That usually covers the last five
-/// to ten minutes. A period is replaced only when the table is used, so the time can be shorter or longer after a pause.
+/// Records how long requests waited for each lock, across all service instances. The statistics cover the current five-minute period and the previous one,
+/// so usually the last five to ten minutes. A new period starts only when the table is accessed, so that range can differ after an idle time.
 /// </summary>
 internal sealed class ContentionTable(TimeProvider time) : ILockObserver
 {
@@ -123,5 +123,5 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
     }
 }
 
-/// <summary>Represents the wait statistics of one lock.</summary>
+/// <summary>Represents the wait statistics of one lock. <c>P50</c> and <c>P99</c> are percentiles of the wait time, in seconds.</summary>
 internal sealed record LockContention(string Name, int Acquisitions, int Rejections, double P50, double P99);

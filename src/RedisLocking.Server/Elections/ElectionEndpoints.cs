@@ -14,8 +14,8 @@ using RedisLocking.Server.Streaming;
 namespace RedisLocking.Server.Elections;
 
 /// <summary>
-/// Maps <c>/v1/elections</c>, which campaigns and returns the leader. A leadership is a lease that is renewed and released through its handle. It also has
-/// a value, which the leader can change.
+/// Maps the endpoints that campaign in an election, return its leader, and change the leader's value. The leader holds a lease, which it renews and
+/// releases through the lease handle like any other lease.
 /// </summary>
 internal static class ElectionEndpoints
 {

@@ -8,8 +8,8 @@ using RedisLocking.Server.Streaming;
 namespace RedisLocking.Server.Elections;
 
 /// <summary>
-/// Streams the current leader and each change to a client. A slow client can miss intermediate states, but always receives the latest one. The clients of
-/// an election share their store reads. Each stream counts toward the <see cref="WaiterLimit"/>.
+/// Streams the current leader of an election, and each subsequent change, to a client. A slow client can miss intermediate states, but always receives the
+/// latest one. Clients that observe the same election share their store reads. Each stream counts toward the <see cref="WaiterLimit"/>.
 /// </summary>
 internal sealed class LeaderStream(ILockProvider locks, WaiterLimit waiterLimit, BodyMemory memory, TimeProvider time, ILogger<LeaderStream> logger)
 {
@@ -53,7 +53,7 @@ internal sealed class LeaderStream(ILockProvider locks, WaiterLimit waiterLimit,
     {
         await foreach (var change in election.ObserveAsync(cancellationToken))
         {
-            // If the new value doesn't fit, the stream closes. The client gets 429 when it reconnects.
+            // If the new value would exceed the memory limit for waiters, close the stream. The client receives 429 when it reconnects.
             var fits = admission.TryResize(GetRetainedBytes(change.Leader));
             if (!fits)
                 yield break;

@@ -22,13 +22,14 @@ internal sealed class KnownLease(string id, LockEvent acquisition)
     public DateTimeOffset? ExpiresAt { get; set; }
 
     /// <summary>
-    /// Gets a value indicating whether the lease was acquired through the service, so that an instance will report its release. This is also assumed for
-    /// every lease that the first poll finds.
+    /// Gets a value indicating whether the lease was acquired through the service, in which case a service instance will report its release. The value is
+    /// also true for every lease that the first poll finds, because their origin is unknown.
     /// </summary>
     public bool IsFromService { get; init; } = acquisition.Token is not null;
 
     /// <summary>
-    /// Determines whether the lease might have expired. <see cref="ExpiresAt"/> is late by the latency of the store's reply, so the check allows a margin.
+    /// Determines whether the lease might have expired. The check allows a margin, because <see cref="ExpiresAt"/> is calculated when the store's reply
+    /// arrives and is therefore slightly later than the actual expiration.
     /// </summary>
     public bool MayHaveExpiredAt(DateTimeOffset now) => ExpiresAt - LeaseEventMerger.MaxMessageDelay <= now;
 }

@@ -3,18 +3,19 @@ using RedisLocking.Core.Locks;
 namespace RedisLocking.Server.Events;
 
 /// <summary>
-/// Merges two sources into one event sequence. Messages from service instances are exact and fast, but can arrive in any order. Polls of the store see all
-/// leases, but later. The start and the end of each lease are reported at most once.
+/// Merges lock events from two sources into one sequence: messages from service instances, and periodic polls of the store. Messages are accurate and
+/// arrive quickly, but in any order. Polls find all leases, but with a delay. The start and the end of each lease are reported at most once.
 /// </summary>
 /// <remarks>
 /// <list type="bullet">
 /// <item>The acquisition of an exclusive lock proves that its previous leases are no longer valid, even if no message reported that.</item>
-/// <item>An ended lease is never started again, because its acquisition message can arrive after its release message.</item>
+/// <item>A lease that has ended is never reported as started again, even if its acquisition message arrives after its release message.</item>
+/// <item>A lease that is missing from a poll is considered ended only if it was known before the poll started.</item>
 /// <item>
-/// A poll proves nothing about a lease that became known after the poll started. A poll skips a lease that is younger than
-/// <see cref="MaxMessageDelay"/>, because the lease's message also contains the fencing token and the wait time.
+/// A poll ignores an untracked lease that was acquired less than <see cref="MaxMessageDelay"/> ago. Its acquisition message might still arrive, and only
+/// the message contains the fencing token and the wait time.
 /// </item>
-/// <item>The first poll tracks all leases that it finds, even young ones, but reports no acquisition for them.</item>
+/// <item>The first poll tracks all leases that it finds, even recently acquired ones, but reports no acquisition for them.</item>
 /// </list>
 /// </remarks>
 internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector lossDetector, Action<LockEvent> publish)
@@ -135,8 +136,8 @@ internal sealed class LeaseEventMerger(KnownLeaseIndex leases, LossDetector loss
         }
         else
         {
-            // The first poll can find leases that service instances acquired before a deployment. Treat every lease that it finds as such a lease,
-            // so that a crash of its holder still counts as a loss.
+            // The first poll can find leases that were acquired through the service before this instance started. Assume that all of them were,
+            // so that a lease still counts as lost if its holder crashes.
             Track(new KnownLease(holder.LeaseId, acquisition) { ExpiresAt = now + holder.ExpiresIn, IsFromService = true });
         }
     }

@@ -2,18 +2,23 @@ using RedisLocking.Diagnostics;
 
 namespace RedisLocking.Server.Events;
 
-/// <summary>Determines which client leases ended without a release. The store shows only that a lease no longer exists.</summary>
+/// <summary>
+/// Determines which leases of the service's clients were lost instead of being released. The store shows only that a lease no longer exists, not why.
+/// </summary>
 /// <remarks>
 /// <para>
-/// A missing lease is a suspect for <see cref="GracePeriod"/>, because its release message might still be in flight from another service instance.
-/// If no message arrives, the lease counts as lost in each of these cases:
+/// A missing lease is first tracked as a <em>suspect</em> for <see cref="GracePeriod"/>, because its release message might still be in flight from
+/// another service instance. If no message arrives, the lease counts as lost in each of these cases:
 /// </para>
 /// <list type="bullet">
 /// <item>Its client used the handle and received 410 Gone.</item>
-/// <item>It has expired, and was acquired through the service or held when this instance started. Its client might never return.</item>
+/// <item>
+/// It has expired, and was either acquired through the service or already held when this instance started. Its client might have crashed, in which
+/// case it never uses the handle again.
+/// </item>
 /// <item>An administrator force-released the lock through the service.</item>
 /// </list>
-/// <para>Any other lease might have been released by an application that has its handle, which sends no message.</para>
+/// <para>Other leases aren't counted, because an application that has the handle can release a lease directly in the store, without a message.</para>
 /// </remarks>
 internal sealed class LossDetector(TimeProvider time)
 {
@@ -89,6 +94,8 @@ internal sealed class LossDetector(TimeProvider time)
             foreach (var (id, suspect) in dueSuspects)
             {
                 _suspects.Remove(id);
+
+                // Accept a forced release from up to one grace period before the lease was found missing, because events can be delayed or reordered.
                 var isForced = _forcedTimesByName.TryFind(suspect.Name, out var forcedAt) && forcedAt >= suspect.Since - GracePeriod;
                 if (isForced || suspect.IsLostUnlessReleased)
                 {

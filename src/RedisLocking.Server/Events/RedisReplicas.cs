@@ -47,7 +47,7 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
 
     public Action<LockEvent>? OnReceived { get; set; }
 
-    // In the first release, the Redis client added its channel prefix. It's still included, so that old and new instances exchange events.
+    // The name includes the Redis client's channel prefix for compatibility with instances that run the first release, whose client adds that prefix.
     private RedisChannel Topic => RedisChannel.Literal($"{_connection.ChannelPrefix}{_connection.KeyPrefix}:service:events");
 
     public void Publish(LockEvent lockEvent) => _unsent.Writer.TryWrite(lockEvent);
@@ -113,7 +113,7 @@ internal sealed class RedisReplicas : BackgroundService, IReplicas
 
     private void OnMessage(ReadOnlySpan<byte> message)
     {
-        // Pub/sub spans all logical databases, and an instance also receives its own messages. Skip both.
+        // Skip messages that are too short, that this instance sent, or that belong to another logical database, because pub/sub spans all databases.
         if (message.Length < ReplicaId.Length || message.StartsWith(_instanceId))
             return;
         if (ReplicaId.GetDatabase(message) is { } database && database != _connection.Database)

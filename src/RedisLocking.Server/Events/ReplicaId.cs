@@ -4,9 +4,12 @@ using System.Security.Cryptography;
 namespace RedisLocking.Server.Events;
 
 /// <summary>
-/// Creates and reads the first 16 bytes of a message, which identify the sending service instance and its logical database. Instances of the first release
-/// send a random version 4 <see cref="Guid"/> and accept any 16 bytes. Later ones send a version 8 GUID, which has a custom layout.
+/// Creates and reads the 16-byte ID at the start of each message between service instances. The ID identifies the sender and its logical Redis database.
 /// </summary>
+/// <remarks>
+/// The ID is marked as a version 8 (custom layout) <see cref="Guid"/>. That distinguishes it from the random version 4 GUID that instances of the first
+/// release send, which contains no database number. Those instances accept any 16 bytes as an ID.
+/// </remarks>
 internal static class ReplicaId
 {
     public const int Length = 16;

@@ -1,9 +1,12 @@
 namespace RedisLocking.Server.Idempotency;
 
-/// <summary>Stores which requests have started, and their outcomes. Callers hash the keys and encrypt the outcomes, so the store can't read them.</summary>
+/// <summary>
+/// Stores a record for each idempotent request, which indicates that the request has started and later contains its outcome. Callers hash the keys and
+/// encrypt the outcomes, so the store can't read them.
+/// </summary>
 /// <remarks>
-/// A mark indicates only that the request with a key is finished or was withdrawn. It uses much less memory than a record. <c>LossCounter</c> also uses
-/// records and marks, so that only one service instance counts a lost lease.
+/// A key can also have a <em>mark</em>: a flag that indicates only that its request has finished or was withdrawn. A mark uses much less memory than a
+/// record. <c>LossCounter</c> also uses records and marks, so that only one service instance counts a lost lease.
 /// </remarks>
 internal interface IIdempotencyRecords
 {
@@ -29,5 +32,6 @@ internal interface IIdempotencyRecords
     /// <summary>Marks the key for the given time, which is at most <see cref="RecordTimes.Retention"/>. An existing mark is never shortened.</summary>
     Task MarkAsync(string key, TimeSpan ttl, CancellationToken cancellationToken);
 
+    /// <summary>Determines whether the key has a mark that hasn't expired.</summary>
     Task<bool> IsMarkedAsync(string key, CancellationToken cancellationToken);
 }

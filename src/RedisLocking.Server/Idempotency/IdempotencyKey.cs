@@ -5,8 +5,8 @@ using RedisLocking.Server.Problems;
 namespace RedisLocking.Server.Idempotency;
 
 /// <summary>
-/// Represents the <c>Idempotency-Key</c> that makes a request safe to retry. The record contains a lease handle, which readers of the store must not see.
-/// It's therefore stored under one hash of the key, and encrypted with another.
+/// Represents the <c>Idempotency-Key</c> that makes a request safe to retry. The stored outcome of a request can contain a lease handle, which must be
+/// hidden from anyone who can read the store. The storage key and the encryption key are therefore two different hashes of the idempotency key.
 /// </summary>
 internal sealed class IdempotencyKey
 {
@@ -17,7 +17,7 @@ internal sealed class IdempotencyKey
 
     private readonly RecordKey _recordKey;
 
-    // Keys are scoped to the caller. The length prefix ensures that two different pairs never produce the same string.
+    // Keys are scoped to the caller. The length prefix ensures that different combinations of caller and key never produce the same string.
     private IdempotencyKey(string caller, string key) => _recordKey = new RecordKey($"{caller.Length}:{caller}{key}");
 
     /// <summary>Gets the key of the record in the store.</summary>

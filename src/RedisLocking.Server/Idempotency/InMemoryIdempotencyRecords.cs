@@ -54,7 +54,7 @@ internal sealed class InMemoryIdempotencyRecords(TimeProvider time) : IIdempoten
         return Task.CompletedTask;
     }
 
-    // This store never fails, so an outcome that was sent has always been written.
+    // Writes to this store can't fail or be delayed, so the outcome has been written if entry.Outcome is set.
     public Task RemoveIfUnfinishedAsync(RecordEntry entry) => entry.Outcome is null ? RemoveAsync(entry) : Task.CompletedTask;
 
     public Task ShortenAsync(StoredOutcome outcome, TimeSpan ttl, CancellationToken cancellationToken)
@@ -98,7 +98,7 @@ internal sealed class InMemoryIdempotencyRecords(TimeProvider time) : IIdempoten
         if (!_records.TryGetValue(entry.Key, out var existing) || existing.ExpiresAt <= time.GetUtcNow())
             return false;
 
-        // A request's records are identified by array instance.
+        // The store retains the arrays that it was given, so reference equality shows whether this request wrote the value.
         return !ReferenceEquals(existing.Value, entry.StartValue) && !ReferenceEquals(existing.Value, entry.Outcome);
     }
 

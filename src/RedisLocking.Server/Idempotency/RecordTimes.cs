@@ -1,17 +1,20 @@
 namespace RedisLocking.Server.Idempotency;
 
-/// <summary>Defines how long idempotency records and marks are retained.</summary>
+/// <summary>
+/// Defines how long idempotency records and marks are retained. A mark is a compact flag that replaces the record of a finished request (see
+/// <see cref="IIdempotencyRecords"/>).
+/// </summary>
 internal static class RecordTimes
 {
     /// <summary>
-    /// The maximum lifetime of a mark, and the TTL of an acquisition's record unless the TTL of its lease is longer. <c>RecordCompactor</c> shortens the
-    /// record when the lease is released or lost.
+    /// The maximum lifetime of a mark. It's also the TTL of the record of an acquire request, unless the lease has a longer TTL. <c>RecordCompactor</c>
+    /// shortens the record's TTL when the lease is released or lost.
     /// </summary>
     public static readonly TimeSpan Retention = TimeSpan.FromMinutes(10);
 
     /// <summary>
-    /// How long a record is retained together with the mark that replaces it. Instances of released versions don't read marks, and the clients retry a
-    /// release for 10 seconds by default.
+    /// How long a record is retained after the mark that replaces it was written. Service instances that run an earlier version read only records, so
+    /// this time must exceed the 10 seconds for which clients retry a release by default.
     /// </summary>
     public static readonly TimeSpan Overlap = TimeSpan.FromSeconds(15);
 }

@@ -20,10 +20,13 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
     private static readonly RedisScript MarkScript = Load("Idempotency/mark.lua");
     private static readonly RedisScript MarkedScript = Load("Idempotency/marked.lua");
 
-    // The number of sets at each level in each of the 16 hash slots. Together, they store about 60 million marks in Redis's compact encoding.
+    // Marks (see IIdempotencyRecords) are stored in sorted sets, which Redis encodes compactly only while they're small. Each key maps to one set at
+    // each level, and its mark is added to the first of those sets that isn't full. These are the numbers of sets per level in each of the 16 hash
+    // slots. Together, the sets can store about 60 million marks in the compact encoding.
     private static readonly int[] SetsPerLevel = [1, 32, 1024, 32768];
 
-    // How long a withdrawal key blocks a late write of the same request. This is longer than a packet of an abandoned call can remain in the network.
+    // A withdrawal key makes Redis ignore delayed writes of a request whose record was removed. Its TTL exceeds the time for which a packet of an
+    // abandoned call can remain in the network.
     private static readonly TimeSpan WithdrawalTtl = TimeSpan.FromMinutes(10);
 
     public async Task<byte[]?> BeginAsync(RecordEntry entry, TimeSpan ttl, CancellationToken cancellationToken)
@@ -37,7 +40,8 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
         }
         finally
         {
-            // If the write arrived late, a retry would see this request as in progress. The response doesn't depend on the removal, so it isn't awaited.
+            // If a write without a reply reaches Redis later, a retry of the request would appear to be in progress, so remove the record.
+            // The response doesn't depend on the removal, so it isn't awaited.
             if (!isRecorded && entry.MayArriveLate)
                 _ = cleanups.RunForRecordAsync("The removal of the record of a failed request", ttl, () => RemoveAsync(entry));
         }
@@ -72,7 +76,8 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
     }
 
     /// <summary>
-    /// Returns the sets and the mark of a key. A mark has 64 bits and is compared with a few hundred others, so about one in 10^16 requests collides.
+    /// Returns the sorted sets that can contain the mark of a key, and the mark's value. The value is a 64-bit hash that's compared with a few hundred
+    /// others, so about one in 10^16 requests has a collision.
     /// </summary>
     /// <remarks>The hash of the key selects a hash slot, and one set at each level. For example, set 0x1f of level 2 is <c>marks1:{a}:2:1f</c>.</remarks>
     private (RedisKey[] Sets, byte[] Mark) GetMark(string key)
