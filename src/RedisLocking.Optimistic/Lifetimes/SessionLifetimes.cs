@@ -13,11 +13,11 @@ internal static class SessionLifetimes
     /// rejects the put operation.
     /// </summary>
     /// <exception cref="StoreUnavailableException">Redis did not respond.</exception>
-    public static async Task AcquireSlotLeasesAsync(IEnumerable<(SlotLeases Leases, int Slot)> missing, string key, CancellationToken cancellationToken)
+    public static async Task AcquireSlotLeasesAsync(IEnumerable<(SlotLeases Leases, int Slot)> missingLeases, string key, CancellationToken cancellationToken)
     {
         try
         {
-            foreach (var (leases, slot) in missing)
+            foreach (var (leases, slot) in missingLeases)
                 await leases.AcquireAsync(slot).WaitAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (LockUnavailableException failure)

@@ -28,19 +28,19 @@ internal sealed class EncodedTransaction
     private const string NestedTransactionCode = "x";
     private const string LeaseEqualsCode = "l=";
 
-    private readonly StoreKeys _keySpace;
+    private readonly StoreKeys _storeKeys;
     private readonly int _database;
     private readonly PartWriter _part = new();
     private readonly List<StoreKey> _keys = [];
     private readonly Dictionary<string, int> _positions = new(StringComparer.Ordinal);
-    private readonly HashSet<int> _orderedAsText = [];
+    private readonly HashSet<int> _textOrderedPositions = [];
     private readonly HashSet<RedisLease> _lifetimeLeases = [];
     private HashSet<(SlotLeases Leases, int Slot)>? _missingSlotLeases;
 
     /// <exception cref="ArgumentException">The transaction depends on a lease or session that isn't in the store's Redis database.</exception>
-    public EncodedTransaction(TransactionRequest request, StoreKeys keySpace, int database)
+    public EncodedTransaction(TransactionRequest request, StoreKeys storeKeys, int database)
     {
-        _keySpace = keySpace;
+        _storeKeys = storeKeys;
         _database = database;
         var keyCountOffset = _part.Reserve();
         _part.Add(CallMeter.Current?.MaxReadBytes ?? 0);
@@ -54,7 +54,7 @@ internal sealed class EncodedTransaction
     public IReadOnlyList<StoreKey> Keys => _keys;
 
     /// <summary>Gets the positions of the entries that are compared with a string by a greater-than or less-than comparison.</summary>
-    public IReadOnlySet<int> TextOrderedPositions => _orderedAsText;
+    public IReadOnlySet<int> TextOrderedPositions => _textOrderedPositions;
 
     /// <summary>Gets the leases that entries are bound to.</summary>
     public IReadOnlyCollection<RedisLease> LifetimeLeases => _lifetimeLeases;
@@ -87,11 +87,11 @@ internal sealed class EncodedTransaction
         {
             case OperationKind.Get:
                 _part.Add(GetCode);
-                _part.Add(GetOrAddKey(_keySpace.GetEntryKey(operation.Key)));
+                _part.Add(GetOrAddKey(_storeKeys.GetEntryKey(operation.Key)));
                 break;
             case OperationKind.Put:
                 _part.Add(operation.Lifetime is null ? PutCode : PutWithLifetimeCode);
-                _part.Add(GetOrAddKey(_keySpace.GetEntryKey(operation.Key)));
+                _part.Add(GetOrAddKey(_storeKeys.GetEntryKey(operation.Key)));
                 _part.Add(GetOrAddGroupKey(operation.Key));
                 _part.Add((operation.ExpectedVersion + 1) ?? 0); // The version is incremented, so that 0 can mean any version.
                 _part.Add(operation.Value.Span);
@@ -100,16 +100,16 @@ internal sealed class EncodedTransaction
                 break;
             case OperationKind.Delete:
                 _part.Add(DeleteCode);
-                _part.Add(GetOrAddKey(_keySpace.GetEntryKey(operation.Key)));
+                _part.Add(GetOrAddKey(_storeKeys.GetEntryKey(operation.Key)));
                 _part.Add(GetOrAddGroupKey(operation.Key));
                 break;
             case OperationKind.GetGroup:
                 _part.Add(GetGroupCode);
-                _part.Add(GetOrAddKey(_keySpace.GetGroupKey(operation.Key)));
+                _part.Add(GetOrAddKey(_storeKeys.GetGroupKey(operation.Key)));
                 break;
             case OperationKind.Next:
                 _part.Add(NextNumberCode);
-                _part.Add(GetOrAddKey(_keySpace.GetSequenceKey(operation.Key)));
+                _part.Add(GetOrAddKey(_storeKeys.GetSequenceKey(operation.Key)));
                 _part.Add(operation.Count);
                 SequenceCall.AddRange(_part, operation.Range);
                 break;
@@ -130,13 +130,13 @@ internal sealed class EncodedTransaction
 
         var key = comparison.Target switch
         {
-            ComparisonTarget.GroupVersion => _keySpace.GetGroupKey(comparison.Key),
-            ComparisonTarget.NextNumber => _keySpace.GetSequenceKey(comparison.Key),
-            _ => _keySpace.GetEntryKey(comparison.Key),
+            ComparisonTarget.GroupVersion => _storeKeys.GetGroupKey(comparison.Key),
+            ComparisonTarget.NextNumber => _storeKeys.GetSequenceKey(comparison.Key),
+            _ => _storeKeys.GetEntryKey(comparison.Key),
         };
         var position = GetOrAddKey(key);
         if (comparison is { Target: ComparisonTarget.Text, Operator: ComparisonOperator.Greater or ComparisonOperator.Less })
-            _orderedAsText.Add(position);
+            _textOrderedPositions.Add(position);
         var operand = comparison.Target == ComparisonTarget.NextNumber
             ? $"{comparison.Operand} {SequenceCall.FormatRange(comparison.Range)}"
             : comparison.Operand;
@@ -208,7 +208,7 @@ internal sealed class EncodedTransaction
         if (redisSession.SlotLeases is not { } leases)
             return ResolveOwner(redisSession.Lease);
 
-        var slot = _keySpace.GetEntryKey(entryKey).Slot;
+        var slot = _storeKeys.GetEntryKey(entryKey).Slot;
         if (leases.Find(slot) is { } lease)
             return ResolveOwner(lease);
         _missingSlotLeases ??= [];
@@ -256,7 +256,7 @@ internal sealed class EncodedTransaction
     }
 
     // Returns the position of the key of the entry's group, or 0 if the entry has no group.
-    private int GetOrAddGroupKey(string key) => EntryNames.FindGroup(key) is { } name ? GetOrAddKey(_keySpace.GetGroupKey(name)) : 0;
+    private int GetOrAddGroupKey(string key) => EntryNames.FindGroup(key) is { } name ? GetOrAddKey(_storeKeys.GetGroupKey(name)) : 0;
 
     // Returns the one-based position of the key.
     private int GetOrAddKey(StoreKey key)

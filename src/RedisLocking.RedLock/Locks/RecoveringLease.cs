@@ -58,10 +58,10 @@ internal sealed class RecoveringLease : IAsyncDisposable
         _disposal.Dispose();
 
         // After the cancellation, TryReplace rejects new leases, so this lease is the last one.
-        ILockLease last;
+        ILockLease lastLease;
         lock (_gate)
-            last = _current;
-        return last.DisposeAsync();
+            lastLease = _current;
+        return lastLease.DisposeAsync();
     }
 
     // If TogetherWith is used, the lease consists of a RedisLocking lease and a RedLock.net lock, and only a loss of the RedisLocking lease starts a

@@ -124,24 +124,24 @@ internal sealed class MemoryBudget : IDisposable
     {
         using var queueCancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var queuedAt = _time.GetTimestamp();
-        var waiting = AcquireAsync(bytes, queueCancellation.Token);
+        var acquisition = AcquireAsync(bytes, queueCancellation.Token);
         ProblemException? rejection = null;
-        while (!waiting.IsCompleted && rejection is null)
+        while (!acquisition.IsCompleted && rejection is null)
         {
-            Task completionOrTimeout = waiting.WaitAsync(RejectionCheckInterval, _time, CancellationToken.None);
+            Task completionOrTimeout = acquisition.WaitAsync(RejectionCheckInterval, _time, CancellationToken.None);
             await completionOrTimeout.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            rejection = waiting.IsCompleted ? null : FindRejection(queuedAt);
+            rejection = acquisition.IsCompleted ? null : FindRejection(queuedAt);
         }
 
         if (rejection is null)
-            return await waiting;
+            return await acquisition;
 
         // The memory can become available before the cancellation takes effect. The request then proceeds.
         await queueCancellation.CancelAsync();
-        await ((Task)waiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (waiting.IsCanceled && !cancellationToken.IsCancellationRequested)
+        await ((Task)acquisition).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (acquisition.IsCanceled && !cancellationToken.IsCancellationRequested)
             throw rejection;
-        return await waiting;
+        return await acquisition;
     }
 
     private ProblemException? FindRejection(long queuedAt)

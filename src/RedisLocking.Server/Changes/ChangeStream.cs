@@ -63,7 +63,7 @@ internal sealed class ChangeStream(IVersionedStore store, BodyMemory memory, Wai
             }
 
             // Advance the client's position. If its values rarely change, it would otherwise reconnect with a position that was compacted.
-            var isLastChangeSent = page.Changes is [.., var last] && isAllowed(last.Key);
+            var isLastChangeSent = page.Changes is [.., var lastChange] && isAllowed(lastChange.Key);
             if (!isLastChangeSent)
                 yield return ServerSentEvents.FormatId(ChangeId.Format(page.Position!.Value));
         }

@@ -23,7 +23,7 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
     {
         var isAcquired = lockEvent.Type is LockEventType.Granted or LockEventType.HandedOff;
         var isAcquireResult = isAcquired || lockEvent.Type is LockEventType.Refused;
-        if (lockEvent.Waited is not { } waited || !isAcquireResult)
+        if (lockEvent.Waited is not { } waitSeconds || !isAcquireResult)
             return;
         lock (_gate)
         {
@@ -36,7 +36,7 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
                 _current.Add(lockEvent.Name, counts);
             }
 
-            counts.Add(isAcquired, waited);
+            counts.Add(isAcquired, waitSeconds);
         }
     }
 
@@ -101,14 +101,14 @@ internal sealed class ContentionTable(TimeProvider time) : ILockObserver
 
         public WaitHistogram Waits { get; } = new();
 
-        public void Add(bool isAcquired, double waited)
+        public void Add(bool isAcquired, double waitSeconds)
         {
             if (isAcquired)
                 Acquisitions++;
             else
                 Rejections++;
-            TotalWaitSeconds += waited;
-            Waits.Add(waited);
+            TotalWaitSeconds += waitSeconds;
+            Waits.Add(waitSeconds);
         }
 
         public void Add(Counts other)

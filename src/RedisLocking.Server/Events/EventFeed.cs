@@ -13,37 +13,37 @@ internal sealed class EventFeed : ILockObserver
     public const int MaxListeners = 1_000;
 
     // The dictionary is used as a concurrent set, so its values have no meaning.
-    private readonly ConcurrentDictionary<Channel<LockEvent>, byte> _listeners = new();
-    private int _listenerCount;
+    private readonly ConcurrentDictionary<Channel<LockEvent>, byte> _subscribers = new();
+    private int _subscriberCount;
 
-    public bool HasListeners => !_listeners.IsEmpty;
+    public bool HasListeners => !_subscribers.IsEmpty;
 
     public void Observe(LockEvent lockEvent)
     {
-        foreach (var (listener, _) in _listeners)
+        foreach (var (subscriber, _) in _subscribers)
         {
-            var isQueued = listener.Writer.TryWrite(lockEvent);
+            var isQueued = subscriber.Writer.TryWrite(lockEvent);
             if (!isQueued)
-                listener.Writer.TryComplete();
+                subscriber.Writer.TryComplete();
         }
     }
 
     /// <summary>Adds a subscriber until the result is disposed. Returns null if the limit is reached.</summary>
     public Subscription? TrySubscribe()
     {
-        var count = Interlocked.Increment(ref _listenerCount);
+        var count = Interlocked.Increment(ref _subscriberCount);
         if (count > MaxListeners)
         {
-            Interlocked.Decrement(ref _listenerCount);
+            Interlocked.Decrement(ref _subscriberCount);
             return null;
         }
 
         var events = Channel.CreateBounded<LockEvent>(new BoundedChannelOptions(MaxUnreadEvents) { SingleReader = true });
-        _listeners.TryAdd(events, 0);
+        _subscribers.TryAdd(events, 0);
         return new Subscription(events.Reader, () =>
         {
-            if (_listeners.TryRemove(events, out _))
-                Interlocked.Decrement(ref _listenerCount);
+            if (_subscribers.TryRemove(events, out _))
+                Interlocked.Decrement(ref _subscriberCount);
         });
     }
 
