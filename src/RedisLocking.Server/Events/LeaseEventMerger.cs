@@ -9,7 +9,7 @@ namespace RedisLocking.Server.Events;
 /// <remarks>
 /// <list type="bullet">
 /// <item>The acquisition of an exclusive lock proves that its previous leases are no longer valid, even if no message reported that.</item>
-/// <item>A lease that has ended is never reported as started again, even if its acquisition message arrives after its release message.</item>
+/// <item>An ended lease is never reported as started again, even if its acquisition message arrives after its release message.</item>
 /// <item>A lease that is missing from a poll is considered ended only if it was known before the poll started.</item>
 /// <item>
 /// A poll ignores an untracked lease that was acquired less than <see cref="MaxMessageDelay"/> ago. Its acquisition message might still arrive, and only
