@@ -28,7 +28,7 @@ internal static class ServiceSettings
             [.. SettingDefinition.FromProperties(typeof(ServiceOptions)), .. AccessOptions.Settings]);
         service.Read(configuration.GetSection(MetricsPort.Section), MetricsPort.Settings, isShared: true);
 
-        // The library logs the warnings for these sections when it binds them.
+        // Use a separate reader for these sections and ignore its warnings, because the library logs the same warnings when it binds the sections.
         var library = new SettingsReader();
         library.Read(configuration.GetSection("Redis"), RedisLockSection.Definitions, isShared: true);
         library.Read(configuration.GetSection("Store"), [.. RedisStoreSection.Definitions, MemoryLimit.Setting], isShared: true);

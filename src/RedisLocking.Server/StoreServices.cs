@@ -18,8 +18,8 @@ internal static class StoreServices
     private const string StoreSection = "Store";
     private const string ConnectionStringKey = $"{Section}:{nameof(RedisLockOptions.ConnectionString)}";
 
-    // The number of operation deadlines for which a write can wait for the memory limit to admit it: one for a memory check that is in progress, one
-    // for its own check, and one for the preceding writes.
+    // The time that a write can wait for LockReserve to admit it, as a multiple of the operation deadline. It allows one deadline for a memory check that
+    // is already in progress, one for the write's own check, and one for the preceding writes.
     private const int DeadlinesForAdmission = 3;
 
     public static void AddStore(this IHostApplicationBuilder builder)
@@ -30,7 +30,7 @@ internal static class StoreServices
         if (passwordFile is not null && !isRedis)
         {
             var passwordFileKey = $"{redis.Path}:{nameof(RedisLockOptions.PasswordFile)}";
-            var error = $"{passwordFileKey} is set, but {ConnectionStringKey} is not. Without it, the locks would be in this process.";
+            var error = $"{passwordFileKey} is set, but {ConnectionStringKey} is not. Without a connection string, locks are stored only in this process.";
             throw ServiceSettings.CreateException([error]);
         }
 
@@ -94,7 +94,7 @@ internal static class StoreServices
         var limit = MemoryLimit.Parse(limitText)
             ?? throw ServiceSettings.CreateException([$"{MemoryLimit.Name} must be {MemoryLimit.ExpectedFormat}; it is '{limitText}'."]);
         if (!isRedis)
-            throw ServiceSettings.CreateException([$"{MemoryLimit.Name} is set, but {ConnectionStringKey} is not. It limits only the memory of Redis."]);
+            throw ServiceSettings.CreateException([$"{MemoryLimit.Name} is set, but {ConnectionStringKey} is not. The limit applies only to Redis."]);
         services.AddSingleton(limit);
         services.AddSingleton(provider => new LockReserve(
             limit,

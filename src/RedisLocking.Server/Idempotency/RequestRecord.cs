@@ -6,12 +6,16 @@ using RedisLocking.Server.Stores;
 namespace RedisLocking.Server.Idempotency;
 
 /// <summary>
-/// Represents the encrypted idempotency record of one lock request. If the store is unavailable, the <c>Try</c> methods return the exception. Methods with
-/// an <c>ifUnavailable</c> parameter throw a <see cref="LockUnavailableException"/> with that message.
+/// Reads and writes the encrypted idempotency record of one lock request. A request can also have a <em>mark</em>, which is a separate, much smaller entry
+/// that indicates only that the request is finished or was withdrawn.
 /// </summary>
-/// <param name="records">The store.</param>
-/// <param name="key">The key of the request.</param>
-/// <param name="name">The lock.</param>
+/// <remarks>
+/// If the store is unavailable, the <c>Try</c> methods return the exception instead of throwing it, and they return null on success. Methods with an
+/// <c>unavailableMessage</c> parameter throw a <see cref="LockUnavailableException"/> with that message.
+/// </remarks>
+/// <param name="records">The store of the idempotency records.</param>
+/// <param name="key">The idempotency key of the request.</param>
+/// <param name="name">The name of the lock, for exceptions and log messages.</param>
 /// <param name="startValue">The content of the record until the request has an outcome.</param>
 internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey key, LockName name, byte[] startValue)
 {
@@ -42,7 +46,7 @@ internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey 
     public Task<bool> IsMarkedAsync(string ifUnavailable, CancellationToken cancellationToken) =>
         ThrowIfUnavailableAsync(records.IsMarkedAsync(key.StorageKey, cancellationToken), ifUnavailable);
 
-    /// <summary>Marks the request as finished. Returns the exception if the store is unavailable.</summary>
+    /// <summary>Writes the mark of the request. Returns the exception if the store is unavailable.</summary>
     public Task<Exception?> TryMarkAsync(CancellationToken cancellationToken) =>
         CatchUnavailableAsync(records.MarkAsync(key.StorageKey, RecordTimes.Retention, cancellationToken));
 

@@ -12,10 +12,15 @@ using RedisLocking.Server.Reserve;
 
 namespace RedisLocking.Server.Jobs;
 
-/// <summary>Maps <c>/v1/jobs</c> and <c>/v1/leases/{lease}/job</c>, which run each occurrence of a job once, under the mutex with the job's name.</summary>
+/// <summary>
+/// Maps <c>/v1/jobs</c> and <c>/v1/leases/{lease}/job</c>. Clients use these endpoints to run each occurrence (scheduled run) of a job only once, while
+/// they hold the mutex that has the job's name.
+/// </summary>
 internal static class JobEndpoints
 {
-    /// <summary>The policy for reading a job. It accepts the lock scope, because a host reads the job before it waits for the lock.</summary>
+    /// <summary>
+    /// The authorization policy for reading a job. It also accepts the lock scope, because a client that runs a job reads it before waiting for the lock.
+    /// </summary>
     public const string LockOrReadPolicy = $"{Scopes.Lock} or {Scopes.Read}";
 
     public static void MapJobs(this IEndpointRouteBuilder api)
@@ -48,7 +53,7 @@ internal static class JobEndpoints
         return TypedResults.Ok(JobAnswer.From(requested.Name, status));
     }
 
-    // The scheduler is in the query, because an instance of an earlier version would reject a body with additional properties.
+    // The application and the schedule are query parameters, because a service instance that runs an older version rejects unknown properties in the body.
     private static async Task<IResult> BeginAsync(
         HttpContext context, string lease, string? application, string? schedule, ILockProvider locks, LockEvents events)
     {
@@ -94,8 +99,8 @@ internal static class JobEndpoints
     }
 
     /// <summary>
-    /// Writes to the record of a job. A new record is retained for over a year, so it's subject to the memory limit like a value. An existing record is
-    /// exempt, like a lock.
+    /// Writes to the record of a job. A new record is retained for over a year, so creating one is subject to <c>Store:MemoryLimit</c>, like storing a
+    /// value. Updating an existing record is exempt from that limit, like acquiring a lock.
     /// </summary>
     private static async Task<T> WriteAsync<T>(HttpContext context, ILockProvider locks, LockName name, Func<IJobRecords, ValueTask<T>> write)
     {

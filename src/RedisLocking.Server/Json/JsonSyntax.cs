@@ -80,11 +80,11 @@ internal static class JsonSyntax
             CultureInfo.InvariantCulture, $"not UTF-8 at line {line}, character {column}. JSON must be UTF-8, and not Latin-1 or Windows-1252");
     }
 
-    /// <summary>Describes the error that is located between the text <paramref name="before"/> it and the <paramref name="rest"/>.</summary>
+    /// <summary>Describes a syntax error. <paramref name="rest"/> starts at the error, and <paramref name="before"/> is the text that precedes it.</summary>
     private static string Explain(ReadOnlySpan<byte> rest, ReadOnlySpan<byte> before, bool allowsComments)
     {
         if (Rune.DecodeFromUtf8(rest, out var found, out _) != System.Buffers.OperationStatus.Done)
-            return "it ends too early";
+            return "the document ends unexpectedly";
         return found.Value switch
         {
             '}' or ']' when before.TrimEnd(" \t\r\n"u8).EndsWith(","u8) => "there is a comma before the closing bracket",

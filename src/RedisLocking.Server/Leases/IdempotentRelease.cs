@@ -8,6 +8,10 @@ namespace RedisLocking.Server.Leases;
 /// Releases leases idempotently. If a response is lost and a proxy retries the request, the lease has already been released. The retry must still succeed
 /// if the first request found the lease held, so that fact is recorded under the <c>Idempotency-Key</c> before the release.
 /// </summary>
+/// <remarks>
+/// That fact is stored as a <em>mark</em>, which is a small entry without content. A short-lived idempotency record is also written, because service
+/// instances that run an older version don't read marks.
+/// </remarks>
 internal sealed class IdempotentRelease(IIdempotencyRecords records, Cleanups cleanups, LockEvents events, TimeProvider time)
 {
     /// <summary>Releases the lease, even if the client disconnects.</summary>
@@ -51,7 +55,7 @@ internal sealed class IdempotentRelease(IIdempotencyRecords records, Cleanups cl
         if (remaining is null)
             return false;
 
-        // Ignore failures, because the release is more important than the mark. The record is for older instances that don't read marks.
+        // Write the mark and the record before the release. Ignore an unavailable store here, because the release is more important than either of them.
         await Task.WhenAll(record.TryMarkAsync(CancellationToken.None), record.TryBeginAsync(RecordTimes.Overlap, CancellationToken.None));
 
         // The lease was held when the request arrived, so the request succeeds even if the lease has expired since the check.

@@ -46,8 +46,8 @@ internal sealed class LossCounter(
         var key = $"lost:{Convert.ToHexStringLower(hash, 0, KeyHashSizeInBytes)}";
         try
         {
-            // A short-lived idempotency record arbitrates between instances that detect the loss concurrently. A mark, which is smaller and is
-            // retained longer, stops instances that detect it later.
+            // The loss is recorded twice. A short-lived idempotency record, which only one instance can create, handles instances that detect the loss
+            // concurrently. A mark, which is a much smaller entry and is retained longer, handles instances that detect it later.
             var entry = new RecordEntry(key, startValue: Guid.NewGuid().ToByteArray());
             var existing = await records.BeginAsync(entry, RecordTimes.Overlap, cancellationToken);
             if (existing is not null)

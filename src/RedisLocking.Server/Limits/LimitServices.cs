@@ -14,7 +14,7 @@ internal static class LimitServices
     /// <summary>The default maximum body size. 16 KB is about twenty times the size of an acquire request.</summary>
     public const long MaxBodySize = BodyMemory.SmallBodySize;
 
-    /// <summary>The maximum size that Kestrel reads ahead. It's small so that the body of a queued request remains in the socket.</summary>
+    /// <summary>The maximum number of bytes that Kestrel reads ahead. It's small so that the body of a queued request remains in the socket.</summary>
     public const long MaxBufferSize = 64 * 1024;
 
     /// <summary>
@@ -69,7 +69,7 @@ internal static class LimitServices
     /// <summary>Creates the options of a token bucket that sustains the specified rate, and allows a burst of one second.</summary>
     internal static TokenBucketRateLimiterOptions CreateBucketOptions(int perSecond)
     {
-        // The number of tokens is rounded, so the period is derived from it.
+        // The integer division rounds the number of tokens, so compute the period from the rounded number to preserve the requested rate.
         var tokensPerPeriod = Math.Max(1, perSecond / ReplenishmentsPerSecond);
         return new TokenBucketRateLimiterOptions
         {

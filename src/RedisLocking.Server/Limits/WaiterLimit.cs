@@ -4,15 +4,19 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Limits;
 
-/// <summary>Limits the number and the memory of long-running requests, which are waiters and streams. Cancels them when the service stops.</summary>
-/// <param name="maxCount">The maximum number of requests.</param>
-/// <param name="maxBytes">The maximum memory that they can retain.</param>
+/// <summary>
+/// Limits the number and the total memory of long-running requests, which are event streams and requests that wait for a lock. It also cancels these
+/// requests when the service stops.
+/// </summary>
+/// <param name="maxCount">The maximum number of concurrent long-running requests.</param>
+/// <param name="maxBytes">The maximum number of bytes that these requests can retain in total.</param>
 internal sealed class WaiterLimit(int maxCount, long maxBytes) : IDisposable
 {
     /// <summary>The heap that a request retains for its connection, its pipeline and its queue entry. A waiter for a mutex was measured at 19 KB.</summary>
     public const int BytesPerRequest = 20 * 1024;
 
-    // With the Helm chart's default heap of 384 MB, this admits the default of 10,000 waiters and leaves room for the budgets of BodyMemory.
+    // The fraction of the heap that these requests can use. With the Helm chart's default heap of 384 MB, it admits the default maximum of 10,000 waiters
+    // and leaves room for the bodies that BodyMemory accounts for.
     private const double HeapFraction = 0.6;
 
     private readonly CancellationTokenSource _closing = new();

@@ -9,7 +9,7 @@ using RedisLocking.Server.Problems;
 
 namespace RedisLocking.Server.Locks;
 
-/// <summary>Handles acquire and campaign requests, and returns the lease handle to the client.</summary>
+/// <summary>Handles requests to acquire a lock or to campaign for leadership of an election, and returns the lease handle to the client.</summary>
 internal sealed class AcquireHandler(
     ILockProvider locks, IdempotentAcquireHandler idempotentHandler, UnusedLeaseReleaser unusedLeases, WaiterLimit waiterLimit, WaitingRequests waitingRequests,
     LockEvents events, NameNotices nameNotices, TimeProvider time)
@@ -38,12 +38,12 @@ internal sealed class AcquireHandler(
             if (key is null)
                 return waiterLimit.Reject(context);
 
-            // A retry needs no wait, and must not get 429 if the first request has acquired the lock.
+            // If this is a retry and the first request acquired the lock, replay that response instead of returning 429. A replay doesn't have to wait.
             var replay = await idempotentHandler.TryReplayAsync(key, name, parameters, context);
             return replay ?? waiterLimit.Reject(context);
         }
 
-        // The waiter limit now counts the strings of the body, so the request doesn't need its body reservation during the wait.
+        // The waiter limit now accounts for the strings that were parsed from the body, so release the memory reservation for the body before the wait.
         BodyMemory.ReleaseBody(context);
         return await ServeAdmittedAsync(context, name, parameters, key);
     }

@@ -17,7 +17,7 @@ internal sealed record AcquireParameters(LockForm Form, int Permits, TimeSpan Wa
     /// <summary>Gets a value indicating whether the request waits if another caller holds the lock.</summary>
     public bool HasWait => Wait != TimeSpan.Zero;
 
-    /// <summary>Gets the memory that the strings of the body retain during the wait.</summary>
+    /// <summary>Gets the number of bytes that the strings from the request body occupy while the request waits.</summary>
     public long RetainedBytes => sizeof(char) * ((long)(Value?.Length ?? 0) + (Options.Owner?.Length ?? 0));
 
     public static AcquireParameters From(AcquireRequest request, TimeSpan maxWait)
@@ -27,7 +27,7 @@ internal sealed record AcquireParameters(LockForm Form, int Permits, TimeSpan Wa
         if (request.Permits is < 1 or > ILockProvider.MaxPermits)
             throw ProblemException.BadRequest($"permits must be from 1 to 1000000; it is {request.Permits}.");
         if (request is { Permits: not null, Mode: not null })
-            throw ProblemException.BadRequest("A semaphore (permits) has no mode. Remove one of them.");
+            throw ProblemException.BadRequest("permits and mode cannot be combined, because a semaphore has no mode. Remove one of them.");
 
         var form = GetForm(request);
         var options = new LeaseOptions { Ttl = ttl, MinHold = ParseMinHold(request.MinHold), Owner = ValidateOwner(request.Owner) };
@@ -50,8 +50,11 @@ internal sealed record AcquireParameters(LockForm Form, int Permits, TimeSpan Wa
         return await requestedLock.TryAcquireDetachedAsync(Wait, cancellationToken);
     }
 
-    /// <summary>Returns a string that identifies the request. The owner can contain any character except a line break, so it's last on its line.</summary>
-    /// <remarks>Without a MinHold, the string is the same as in released versions, because a retry can reach an instance of such a version.</remarks>
+    /// <summary>Returns a string that identifies these parameters, which is used to verify that a retry matches the first request.</summary>
+    /// <remarks>
+    /// The owner can contain any character except a line break, so it's the last field on its line to keep the format unambiguous. The format for a request
+    /// without a MinHold must not change, because a retry can reach a service instance that runs an older version.
+    /// </remarks>
     public string GetFingerprintText()
     {
         var minHoldSuffix = Options.MinHold is { } minHold ? $"+{minHold.Ticks}" : "";
@@ -93,7 +96,10 @@ internal sealed record AcquireParameters(LockForm Form, int Permits, TimeSpan Wa
         return minHold > TimeSpan.Zero ? minHold : null;
     }
 
-    /// <summary>Parses the wait. If it's too long, the problem includes the limit as a number, so that a client can split its wait.</summary>
+    /// <summary>
+    /// Parses the wait time. If it exceeds the maximum, the error response includes the maximum in seconds, so that the client can split its wait into
+    /// multiple requests.
+    /// </summary>
     private static TimeSpan ParseWait(string text, TimeSpan maxWait)
     {
         var wait = ParseDuration("wait", text);

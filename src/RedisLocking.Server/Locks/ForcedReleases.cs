@@ -7,8 +7,8 @@ using RedisLocking.Server.Stores;
 namespace RedisLocking.Server.Locks;
 
 /// <summary>
-/// Force-releases locks. A proxy that has lost the response retries the request, and the next holder might have the lock by then. For a short time, the
-/// same request from the same caller therefore receives the first response and releases nothing. Only a successful release is replayed.
+/// Force-releases locks, and guards against retries. If a response is lost, a proxy might retry the request after the next holder has acquired the lock.
+/// For a short time after a successful release, an identical request from the same caller therefore receives the first response and releases nothing.
 /// </summary>
 internal sealed class ForcedReleases(
     ILockAdministration administration, IIdempotencyRecords records, Cleanups cleanups, LockEvents events, TimeProvider time, ILogger<ForcedReleases> logger)
@@ -55,7 +55,8 @@ internal sealed class ForcedReleases(
         }
         finally
         {
-            // A failure to record the response is ignored, because the lock is already released and the start record still rejects a retry.
+            // If nothing was released, remove the record so that a retry runs again. Otherwise, store the response. A failure to store it is ignored,
+            // because the lock is already released, and the record that BeginAsync wrote still causes a retry to be rejected.
             if (response is null)
                 await record.RemoveAsync(cleanups, ReplayWindow);
             else

@@ -9,16 +9,22 @@ using RedisLocking.Server.Stores;
 
 namespace RedisLocking.Server.Locks;
 
-/// <summary>
-/// Processes an acquire request once, no matter how often it's sent with the same idempotency key. The start is recorded if no record exists. If the lock
-/// is acquired, the response replaces that record. After any other outcome, the record is removed, and a retry is treated as a new request. A <em>mark</em>
-/// is a small entry that indicates that a key's lease is no longer valid, or that its request was withdrawn. A key with a mark never acquires a lock.
-/// </summary>
+/// <summary>Processes an acquire request only once, no matter how often it's sent with the same idempotency key.</summary>
 /// <remarks>
-/// If the service instance crashes during the request, the start record remains for as long as the request could have taken, and the unused lease expires.
-/// If recording the response for an acquired lock fails, the handler checks whether the record was written, as soon as the store responds. If it was, the
+/// <para>
+/// The first request with a key writes a <em>start record</em>. If the request acquires the lock, its response replaces the start record and is replayed
+/// for retries. After any other outcome, the record is removed, so a retry is treated as a new request. If the service instance crashes, the start record
+/// remains for as long as the request could have taken, and the unused lease expires.
+/// </para>
+/// <para>
+/// A key can also have a <em>mark</em>, which is a small, separate entry. It indicates that the key's lease is no longer valid, or that the client withdrew
+/// (canceled) the request. A request whose key has a mark never acquires a lock.
+/// </para>
+/// <para>
+/// If the call that stores the response fails, the handler checks whether the response was stored anyway, as soon as the store responds. If it was, the
 /// lease remains held. If it wasn't, the lease is released, because a retry would otherwise wait for its own lock. The request fails unless the first
-/// check confirms the record.
+/// check finds the stored response.
+/// </para>
 /// </remarks>
 internal sealed class IdempotentAcquireHandler(
     IIdempotencyRecords records, RecordCompactor compactor, ILockProvider locks, UnusedLeaseReleaser unusedLeases, Cleanups cleanups)
@@ -26,7 +32,7 @@ internal sealed class IdempotentAcquireHandler(
     /// <summary>The maximum time that a request takes in addition to its wait.</summary>
     private static readonly TimeSpan ProcessingAllowance = TimeSpan.FromSeconds(30);
 
-    /// <summary>The lock name for the exceptions of a withdrawal, which doesn't specify a lock.</summary>
+    /// <summary>A placeholder lock name for the exceptions that are thrown during a withdrawal, because a withdrawal doesn't specify a lock.</summary>
     private static readonly LockName AnyLock = new("*");
 
     /// <summary>Processes the request, or replays the response to the first request with the same key.</summary>
@@ -148,7 +154,9 @@ internal sealed class IdempotentAcquireHandler(
         return true;
     }
 
-    /// <summary>Determines whether the request was withdrawn during its wait, which continues if a proxy keeps the connection open.</summary>
+    /// <summary>
+    /// Determines whether the request was withdrawn while it waited for the lock. The wait can outlast the client if a proxy keeps the connection open.
+    /// </summary>
     private static async Task<bool> WasWithdrawnAsync(RequestRecord record)
     {
         try

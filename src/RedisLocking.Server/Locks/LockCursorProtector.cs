@@ -9,8 +9,8 @@ using RedisLocking.Server.Stores;
 namespace RedisLocking.Server.Locks;
 
 /// <summary>
-/// Encrypts the cursors of an in-memory lock listing for API keys with prefixes. Such a cursor contains the last name of the unfiltered
-/// page, which can be outside the key's prefixes. A Redis cursor contains no name.
+/// Encrypts the paging cursors of the in-memory lock listing for callers whose API key is restricted to name prefixes. Such a cursor contains the last lock
+/// name of the unfiltered page, which the caller might not be allowed to see. Redis cursors contain no names, so they aren't encrypted.
 /// </summary>
 internal sealed class LockCursorProtector(StoreKind store)
 {

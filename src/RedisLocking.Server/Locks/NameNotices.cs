@@ -11,7 +11,10 @@ namespace RedisLocking.Server.Locks;
 /// </summary>
 internal sealed class NameNotices(ILogger<NameNotices> logger)
 {
-    /// <summary>The number of names at which the current generation replaces the previous one. This bounds the memory for recent names.</summary>
+    /// <summary>
+    /// The maximum number of names in <c>_current</c>. When it's full, it replaces <c>_previous</c> and a new dictionary is started, which bounds the memory
+    /// that recent names use.
+    /// </summary>
     private const int GenerationSize = 10_000;
 
     private const int MaxTrackedLength = 200;

@@ -7,11 +7,11 @@ namespace RedisLocking.Server.Locks;
 
 /// <summary>
 /// Replaces the idempotency record of an acquisition with a mark when its lease is released or lost. A mark is a much smaller entry that indicates only that
-/// the request is finished, which is all that a duplicate request then needs. The number of records therefore follows the number of held locks.
+/// the request is finished, which is all that a duplicate request then needs. This keeps the number of records close to the number of held locks.
 /// </summary>
 /// <remarks>
-/// The service instance that acquired a lease watches it. It's notified of a release at any instance immediately, and detects a lost lease with a check
-/// each time the age of the lease doubles. If the instance stops, its records remain for their full TTL, which only costs memory.
+/// The service instance that acquired a lease watches it. That instance is notified immediately when any instance releases the lease. To detect a lost
+/// lease, it checks the store each time the age of the lease doubles. If the instance stops, its records remain for their full TTL, which only costs memory.
 /// </remarks>
 internal sealed class RecordCompactor(IIdempotencyRecords records, ILockProvider locks, TimeProvider time) : BackgroundService, ILockObserver
 {

@@ -3,10 +3,10 @@ using RedisLocking.Server.Problems;
 namespace RedisLocking.Server.Names;
 
 /// <summary>
-/// Reads the header in which a client also sends the name from the path. A proxy that removes a path prefix can decode the path, merge slashes and resolve
-/// dot segments, which would change the name.
+/// Reads the <c>RedisLocking-Name</c> header, in which a client can send a copy of the name that's in the request path. The copy is needed because a proxy
+/// that removes a path prefix can also decode the path, merge slashes and resolve dot segments, which would change the name.
 /// </summary>
-/// <remarks>The header can differ from the path only in these ways. Otherwise, a caller could bypass a proxy's path-based rules.</remarks>
+/// <remarks>Any other difference between the header and the path is rejected. Otherwise, a caller could bypass a proxy's path-based rules.</remarks>
 internal static class NameHeader
 {
     public const string Name = "RedisLocking-Name";
@@ -40,7 +40,9 @@ internal static class NameHeader
         }
     }
 
-    /// <summary>Returns the segments that remain after slashes are merged and dot segments are resolved. <c>a//b/../c</c> has <c>a</c> and <c>c</c>.</summary>
+    /// <summary>
+    /// Returns the segments that remain after slashes are merged and dot segments are resolved. For example, <c>a//b/../c</c> yields <c>a</c> and <c>c</c>.
+    /// </summary>
     private static Stack<string> GetNormalizedSegments(string name)
     {
         var segments = new Stack<string>();

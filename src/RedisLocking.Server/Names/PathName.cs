@@ -5,7 +5,7 @@ namespace RedisLocking.Server.Names;
 
 /// <summary>
 /// Reads the name that follows the first two segments of the path, such as <c>order/7</c> in <c>/v1/locks/order%2F7</c>. The name is decoded once from the
-/// raw path, because routing leaves <c>%2F</c> encoded, so it can't be distinguished from <c>%252F</c>.
+/// raw path. The route value can't be used, because routing leaves <c>%2F</c> encoded, which makes it indistinguishable from a decoded <c>%252F</c>.
 /// </summary>
 internal static class PathName
 {

@@ -3,7 +3,10 @@ using RedisLocking.Server.Events;
 
 namespace RedisLocking.Server.Overview;
 
-/// <summary>Polls the store on behalf of all clients, to update the index and to detect events that no service instance reported.</summary>
+/// <summary>
+/// Polls the locks in the store, and shares each poll among all clients. The results update the <see cref="LockIndex"/>, and reveal changes that no service
+/// instance reported as an event, such as an expired lease.
+/// </summary>
 internal sealed class LockSurvey : IDisposable
 {
     /// <summary>The maximum number of locks for which the differences between two polls are reported as events.</summary>
@@ -44,8 +47,8 @@ internal sealed class LockSurvey : IDisposable
     public Task PollAsync() => _fullPoll.EnsureFreshAsync();
 
     /// <summary>
-    /// Refreshes the index. It waits for the locks with waiters, which are fast to read. The other locks are polled at a rate that limits the load on the
-    /// store.
+    /// Refreshes the index. This method waits until the locks that have waiters are up to date, because they're fast to read. The poll of all locks is
+    /// rate-limited to reduce the load on the store, and this method waits at most <see cref="MaxPollWait"/> for it.
     /// </summary>
     /// <exception cref="LockUnavailableException">The store didn't respond.</exception>
     public async Task RefreshAsync(CancellationToken cancellationToken)
@@ -73,7 +76,8 @@ internal sealed class LockSurvey : IDisposable
     {
         var startedAt = _time.GetUtcNow();
 
-        // Events are derived from a complete list, so the locks are buffered. Those beyond MaxLocksForEvents go directly to the index.
+        // Events are derived by comparing complete lists of locks, so buffer the locks. If there are more than MaxLocksForEvents, this poll reports no
+        // events, and the remaining locks are written directly to the index.
         var firstLocks = new List<LockInfo>();
         var count = 0;
         await foreach (var info in ReadPagesAsync(_administration.ListAsync))

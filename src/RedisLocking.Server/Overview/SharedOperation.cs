@@ -1,8 +1,8 @@
 namespace RedisLocking.Server.Overview;
 
 /// <summary>
-/// Runs an expensive store operation once for all concurrent callers. The result is then reused for at least ten times the duration of the operation, so
-/// the operation uses at most a tenth of the store's time. An urgent call, or a call after a failure, doesn't wait for that time.
+/// Runs an expensive store operation once for all concurrent callers. After a successful run, the result is reused during a cooldown of at least ten times
+/// the duration of the run, so the operation uses at most a tenth of the store's time. An urgent call ignores the cooldown, and a failed run has none.
 /// </summary>
 internal sealed class SharedOperation(Func<Task> work, TimeSpan minCooldown, TimeProvider time)
 {

@@ -1,7 +1,8 @@
 namespace RedisLocking.Server.Overview;
 
 /// <summary>
-/// Caches the list of callers that wait for a lock while they hold others. All clients share one read, because it reads up to a thousand locks.
+/// Caches the list of callers that wait for a lock while they hold other locks. All clients share the list, because building it can require reading a
+/// thousand locks from the store.
 /// </summary>
 internal sealed class WaitCache
 {

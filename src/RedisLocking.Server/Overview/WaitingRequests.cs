@@ -5,12 +5,12 @@ using RedisLocking.Server.Stores;
 namespace RedisLocking.Server.Overview;
 
 /// <summary>
-/// Counts the requests of this service instance that wait for each lock. Only the first waiters of a process have a queue entry in Redis,
-/// so an operator would otherwise see one waiter instead of fifty requests.
+/// Counts the requests in this service instance that are waiting for each lock. Only the first waiters of a process have a queue entry in Redis. Without
+/// this count, an operator could see a single waiter when fifty requests are waiting.
 /// </summary>
 internal sealed class WaitingRequests(StoreKind store)
 {
-    // The engine's limit of queue entries for the readers of one process.
+    // The maximum number of queue entries that the lock provider creates for the waiting readers of one process.
     private const int MaxReaderEntries = 64;
 
     private readonly ConcurrentDictionary<(string Name, LockForm Form), int> _counts = [];

@@ -4,8 +4,8 @@ namespace RedisLocking.Server.Problems;
 internal sealed class ProblemException(int status, string code, string message, (string Name, object? Value)? extension = null) : Exception(message)
 {
     /// <summary>
-    /// The advice for a Redis server that is out of memory. The service can't determine what uses the memory. A deleted value remains in the history, if
-    /// that's enabled.
+    /// The advice for a Redis server that is out of memory. It lists all possible causes, because the service can't determine what uses the memory. It
+    /// mentions the history because a deleted value remains there if history is enabled.
     /// </summary>
     public const string OutOfMemoryAdvice =
         "Give Redis more memory, or find out what uses it: held locks, the service's idempotency records, values, or other programs. " +

@@ -4,25 +4,30 @@ using RedisLocking.Server.Stores;
 
 namespace RedisLocking.Server.Reserve;
 
-/// <summary>Reserves Redis memory for locks. A write that grows the store is admitted only if it fits below the <see cref="MemoryLimit"/>.</summary>
+/// <summary>Reserves Redis memory for locks by rejecting other writes that would raise the memory usage above the <see cref="MemoryLimit"/>.</summary>
 /// <remarks>
-/// A memory reading doesn't include later writes from this or other service instances. Each reading therefore admits only a small share of the available
-/// memory, or a single write, before the memory is read again. An instance thus exceeds the limit by at most one share or one write. A write is rejected
-/// only by a reading that started after the write arrived, so a delete takes effect immediately. In Redis Cluster, the primary with the least available
-/// memory determines the result.
+/// <para>
+/// Decisions are based on a <em>reading</em>, which is a snapshot of the memory usage of Redis. A reading doesn't include later writes from this or other
+/// service instances. After each reading, an instance therefore admits either a single write or writes that total a small share of the available memory,
+/// and then reads the usage again. As a result, an instance exceeds the limit by at most one share or one write.
+/// </para>
+/// <para>
+/// A write is rejected only on the basis of a reading that started after the write arrived, so memory that a deletion frees can be used immediately. In
+/// Redis Cluster, the primary with the least available memory determines the result.
+/// </para>
 /// </remarks>
-/// <param name="limit">The limit.</param>
-/// <param name="readMemory">Reads the memory, as <see cref="RedisMemory"/> does.</param>
+/// <param name="limit">The memory limit.</param>
+/// <param name="readMemory">Reads the memory usage of each primary, as <see cref="RedisMemory"/> does.</param>
 /// <param name="maxWait">The maximum time that a write waits for readings and for other writes.</param>
 /// <param name="time">The clock.</param>
 internal sealed class LockReserve(
     MemoryLimit limit, Func<CancellationToken, Task<IReadOnlyList<ServerMemory>>> readMemory, TimeSpan maxWait, TimeProvider time) : IDisposable
 {
-    // The number of service instances that can use their shares of the available memory concurrently.
+    // One share is the available memory divided by this number, so that this many service instances can use their shares concurrently.
     private const int ShareCount = 16;
     private const long MaxShareBytes = 4 * 1024 * 1024;
 
-    // The index of the keys can exceed the limit by one eighth, because an operator must list the values to find the ones to delete.
+    // Writes to the index that lists the stored values can exceed the limit by one eighth, because an operator must list the values to find ones to delete.
     private const int IndexHeadroomDivisor = 8;
 
     private static readonly TimeSpan MaxReadingAge = TimeSpan.FromSeconds(1);

@@ -53,7 +53,7 @@ internal sealed partial class MemoryLimit
     public string? FindWarning(ServerMemory server)
     {
         if (server.Used is null)
-            return $"{Name} has no effect, because Redis at {server.Server} does not report its memory usage. Allow its user +info.";
+            return $"{Name} has no effect, because Redis at {server.Server} does not report its memory usage. Grant the Redis user the +info permission.";
         if (GetBytes(server) is not { } limit)
             return $"{Name} has no effect, because Redis at {server.Server} reports no maxmemory. Set one, or specify the limit as a size such as 150mb.";
         if (limit >= server.Max)

@@ -2,10 +2,16 @@ using RedisLocking.Optimistic.Calls;
 
 namespace RedisLocking.Server.Reserve;
 
-/// <summary>Meters the calls that routes make to the versioned store, for <see cref="LockReserve"/> and <see cref="Bodies.BodyMemory"/>.</summary>
+/// <summary>
+/// Tracks the calls that endpoints make to the versioned store, so that <see cref="LockReserve"/> and <see cref="Bodies.BodyMemory"/> can limit the memory
+/// that those calls use.
+/// </summary>
 internal static class MeteredRoutes
 {
-    /// <summary>The maximum size that a transaction can read if memory is reserved for locks. Redis buffers the whole reply, even above maxmemory.</summary>
+    /// <summary>
+    /// The maximum number of bytes that a transaction can read if memory is reserved for locks. Reads are limited because Redis buffers the whole reply,
+    /// even if that exceeds maxmemory.
+    /// </summary>
     public const int MaxReadBytes = 8 * 1024 * 1024;
 
     /// <summary>Creates a route group whose store calls are metered.</summary>

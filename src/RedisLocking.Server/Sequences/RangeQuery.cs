@@ -32,7 +32,7 @@ internal readonly record struct RangeQuery(
         }
         catch (ArgumentOutOfRangeException)
         {
-            throw ProblemException.BadRequest("minimum must be 0 or more, and maximum from minimum to 9007199254740991 (2^53 - 1).");
+            throw ProblemException.BadRequest("minimum must be 0 or more, and maximum must be between minimum and 9007199254740991 (2^53 - 1).");
         }
     }
 }

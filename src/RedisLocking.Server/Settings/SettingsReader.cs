@@ -2,7 +2,10 @@ using RedisLocking.Settings;
 
 namespace RedisLocking.Server.Settings;
 
-/// <summary>Classifies the results of <see cref="SectionReader"/> for the service, which fails to start on most problems that the library only logs.</summary>
+/// <summary>
+/// Reads configuration sections with a <see cref="SectionReader"/>, and divides the problems into errors, warnings and unknown names. The service is
+/// stricter than the library: most problems that the library only logs are errors that prevent the service from starting.
+/// </summary>
 internal sealed class SettingsReader
 {
     private readonly SectionReader _reader = new();

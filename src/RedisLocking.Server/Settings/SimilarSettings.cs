@@ -18,7 +18,10 @@ internal static class SimilarSettings
         .Where(IsSimilarToConnectionString)
         .Order(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Returns a warning if the service has an application's key prefix in its environment but uses the default prefix, or else null.</summary>
+    /// <summary>
+    /// Returns a warning if a custom key prefix is set under the configuration key that applications read, but the service's own key prefix isn't set.
+    /// Otherwise, returns null.
+    /// </summary>
     public static string? GetPrefixWarning(IConfiguration configuration)
     {
         var defaultPrefix = new RedisLockOptions().KeyPrefix;

@@ -67,7 +67,7 @@ internal sealed class Draining(WaiterLimit waiting, IOptions<ServiceOptions> opt
     {
         var response = (HttpResponse)state;
 
-        // An event stream always gets the header, because it sends its headers long before shutdown, which is when the service closes it.
+        // An event stream sends its headers long before shutdown starts, so the header can't be added at that point. Always add it to event streams.
         var isEventStream = response.ContentType is ServerSentEvents.ContentType;
         if (IsDraining || isEventStream)
             response.Headers.Connection = "close";

@@ -4,8 +4,8 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Server.Status;
 
 /// <summary>
-/// Checks whether the store can renew a lease. The check doesn't acquire a lock, because holders must still be able to reach a Redis server that rejects
-/// acquisitions, such as a full one. One check runs at a time, and its result is cached for a second.
+/// Checks whether the store can renew a lease. The check doesn't acquire a lock, because a Redis server that is out of memory rejects acquisitions but still
+/// renews leases, so the service must remain ready for lock holders. One check runs at a time, and its result is cached for a second.
 /// </summary>
 internal sealed class StoreHealth(ILockProvider locks, TimeProvider time) : IHealthCheck
 {
@@ -54,7 +54,7 @@ internal sealed class StoreHealth(ILockProvider locks, TimeProvider time) : IHea
         }
     }
 
-    // The probe uses the lock provider's connection, so that the connection follows a failover before a holder needs it.
+    // The probe uses the lock provider's connection. After a failover, that connection therefore switches to the new primary before a holder needs it.
     private async Task<string?> ProbeAsync()
     {
         if (locks is not RedisLockProvider { Scripts: var scripts })

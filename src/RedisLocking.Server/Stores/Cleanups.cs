@@ -3,7 +3,8 @@ using RedisLocking.Server.Diagnostics;
 namespace RedisLocking.Server.Stores;
 
 /// <summary>
-/// Retries a release or a record removal that failed during an outage. The lease or record would otherwise block other callers until it expires.
+/// Runs cleanup steps, which release a lease or remove an idempotency record, and retries them in the background if the store is unavailable. The lease or
+/// record would otherwise block other callers until it expires.
 /// </summary>
 internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IHostedLifecycleService, IDisposable
 {

@@ -4,7 +4,10 @@ using System.Numerics;
 
 namespace RedisLocking.Server.Telemetry;
 
-/// <summary>Collects the measurements of the given meters, if the application's meter factory created them or they belong to the runtime.</summary>
+/// <summary>
+/// Collects the measurements of the meters that have the given names. Except for the .NET runtime's meter, a meter is included only if the application's
+/// meter factory created it.
+/// </summary>
 internal sealed class MetricListener : IDisposable
 {
     private readonly Lock _gate = new();

@@ -35,7 +35,7 @@ internal static class PrometheusName
 
     private static string EnsureSuffix(string name, string suffix) => name.EndsWith(suffix, StringComparison.Ordinal) ? name : name + suffix;
 
-    // An annotation in braces, such as {request}, describes what is counted and isn't a unit.
+    // Other units get no suffix. In particular, an annotation in braces, such as {request}, describes what is counted and isn't a unit.
     private static string? GetUnitSuffix(string? unit) => unit switch
     {
         "s" => "seconds",
