@@ -27,32 +27,32 @@ internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey 
     /// <summary>Records the start of the request, unless a request with the same key has already started.</summary>
     /// <returns>Whether the request is a duplicate, and the existing record, which is null if it's empty or unreadable.</returns>
     public async Task<(bool IsDuplicate, T? Previous)> BeginAsync<T>(
-        JsonTypeInfo<T> json, TimeSpan ttl, string ifUnavailable, CancellationToken cancellationToken)
+        JsonTypeInfo<T> json, TimeSpan ttl, string unavailableMessage, CancellationToken cancellationToken)
         where T : class
     {
-        var stored = await ThrowIfUnavailableAsync(records.BeginAsync(_entry, ttl, cancellationToken), ifUnavailable);
+        var stored = await ThrowIfUnavailableAsync(records.BeginAsync(_entry, ttl, cancellationToken), unavailableMessage);
         return stored is null ? (false, null) : (true, DecodeOrNull(stored, json));
     }
 
     /// <summary>Reads the record.</summary>
     /// <returns>The record, or null if it doesn't exist or is unreadable.</returns>
-    public async Task<T?> FindAsync<T>(JsonTypeInfo<T> json, string ifUnavailable, CancellationToken cancellationToken)
+    public async Task<T?> FindAsync<T>(JsonTypeInfo<T> json, string unavailableMessage, CancellationToken cancellationToken)
         where T : class
     {
-        var stored = await ThrowIfUnavailableAsync(records.FindAsync(key.StorageKey, cancellationToken), ifUnavailable);
+        var stored = await ThrowIfUnavailableAsync(records.FindAsync(key.StorageKey, cancellationToken), unavailableMessage);
         return stored is null ? null : DecodeOrNull(stored, json);
     }
 
-    public Task<bool> IsMarkedAsync(string ifUnavailable, CancellationToken cancellationToken) =>
-        ThrowIfUnavailableAsync(records.IsMarkedAsync(key.StorageKey, cancellationToken), ifUnavailable);
+    public Task<bool> IsMarkedAsync(string unavailableMessage, CancellationToken cancellationToken) =>
+        ThrowIfUnavailableAsync(records.IsMarkedAsync(key.StorageKey, cancellationToken), unavailableMessage);
 
     /// <summary>Writes the mark of the request. Returns the exception if the store is unavailable.</summary>
     public Task<Exception?> TryMarkAsync(CancellationToken cancellationToken) =>
         CatchUnavailableAsync(records.MarkAsync(key.StorageKey, RecordTimes.Retention, cancellationToken));
 
-    public async Task<bool> ExistsAsync(string ifUnavailable, CancellationToken cancellationToken)
+    public async Task<bool> ExistsAsync(string unavailableMessage, CancellationToken cancellationToken)
     {
-        var stored = await ThrowIfUnavailableAsync(records.FindAsync(key.StorageKey, cancellationToken), ifUnavailable);
+        var stored = await ThrowIfUnavailableAsync(records.FindAsync(key.StorageKey, cancellationToken), unavailableMessage);
         return stored is not null;
     }
 
@@ -95,11 +95,11 @@ internal sealed class RequestRecord(IIdempotencyRecords records, IdempotencyKey 
         }
     }
 
-    private async Task<T> ThrowIfUnavailableAsync<T>(Task<T> call, string ifUnavailable)
+    private async Task<T> ThrowIfUnavailableAsync<T>(Task<T> call, string unavailableMessage)
     {
         var failure = await CatchUnavailableAsync(call);
         if (failure is not null)
-            throw new LockUnavailableException(name, ifUnavailable, failure);
+            throw new LockUnavailableException(name, unavailableMessage, failure);
         return await call;
     }
 

@@ -28,11 +28,11 @@ internal sealed class IdempotentRelease(IIdempotencyRecords records, Cleanups cl
                 return wasHeld;
 
             // The lease isn't held. If the key has a mark or a record, a previous request with that key found the lease held and released it.
-            var ifUnavailable = $"The lease of lock '{lease.Name}' is no longer valid, and it's unknown whether a previous request released it.";
-            var isMarked = await record.IsMarkedAsync(ifUnavailable, context.RequestAborted);
+            var unavailableMessage = $"The lease of lock '{lease.Name}' is no longer valid, and it's unknown whether a previous request released it.";
+            var isMarked = await record.IsMarkedAsync(unavailableMessage, context.RequestAborted);
             if (isMarked)
                 return true;
-            return await record.ExistsAsync(ifUnavailable, context.RequestAborted);
+            return await record.ExistsAsync(unavailableMessage, context.RequestAborted);
         }
         catch (LockUnavailableException)
         {

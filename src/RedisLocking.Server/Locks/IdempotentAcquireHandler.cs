@@ -49,10 +49,10 @@ internal sealed class IdempotentAcquireHandler(
         var json = IdempotencyJson.Default.Record;
         var startValue = JsonSerializer.SerializeToUtf8Bytes(new Record(fingerprint, Granted: null), json);
         var record = new RequestRecord(records, key, name, startValue);
-        var ifUnavailable = $"Lock '{name}' was not requested, because the {IdempotencyKey.Header} could not be recorded.";
-        var (isDuplicate, previous) = await record.BeginAsync(json, maxRequestDuration, ifUnavailable, context.RequestAborted);
+        var unavailableMessage = $"Lock '{name}' was not requested, because the {IdempotencyKey.Header} could not be recorded.";
+        var (isDuplicate, previous) = await record.BeginAsync(json, maxRequestDuration, unavailableMessage, context.RequestAborted);
         if (previous is not null)
-            return await ReplayAsync(record, previous, fingerprint, ifUnavailable, context);
+            return await ReplayAsync(record, previous, fingerprint, unavailableMessage, context);
         if (isDuplicate)
         {
             var message = $"The record of this {IdempotencyKey.Header} cannot be read. Retry with a new key.";
@@ -63,7 +63,7 @@ internal sealed class IdempotentAcquireHandler(
         try
         {
             // Read the mark after the record, because the mark is written before the record expires.
-            var isMarked = await record.IsMarkedAsync(ifUnavailable, context.RequestAborted);
+            var isMarked = await record.IsMarkedAsync(unavailableMessage, context.RequestAborted);
             if (isMarked)
                 return ServiceProblems.RequestFinished();
 
@@ -87,13 +87,13 @@ internal sealed class IdempotentAcquireHandler(
     public async Task<IResult?> TryReplayAsync(IdempotencyKey key, LockName name, AcquireParameters parameters, HttpContext context)
     {
         var record = new RequestRecord(records, key, name, startValue: []);
-        var ifUnavailable = $"Lock '{name}' was not requested, because the record of the {IdempotencyKey.Header} could not be read.";
+        var unavailableMessage = $"Lock '{name}' was not requested, because the record of the {IdempotencyKey.Header} could not be read.";
         try
         {
-            var previous = await record.FindAsync(IdempotencyJson.Default.Record, ifUnavailable, context.RequestAborted);
+            var previous = await record.FindAsync(IdempotencyJson.Default.Record, unavailableMessage, context.RequestAborted);
             if (previous is null)
                 return null;
-            return await ReplayAsync(record, previous, GetFingerprint(name, parameters.GetFingerprintText()), ifUnavailable, context);
+            return await ReplayAsync(record, previous, GetFingerprint(name, parameters.GetFingerprintText()), unavailableMessage, context);
         }
         catch (LockUnavailableException)
         {
@@ -106,15 +106,15 @@ internal sealed class IdempotentAcquireHandler(
     /// <remarks>The withdrawal writes the mark and then reads the record, and the request does the opposite, so at least one of them sees the other.</remarks>
     public async Task<IResult> WithdrawAsync(IdempotencyKey key, HttpContext context)
     {
-        const string ifUnavailable = "It's unknown whether the lock request was withdrawn.";
+        const string unavailableMessage = "It's unknown whether the lock request was withdrawn.";
         var record = new RequestRecord(records, key, AnyLock, startValue: []);
 
         // A withdrawal can release a lease, so it continues if the client disconnects.
         var failure = await record.TryMarkAsync(CancellationToken.None);
         if (failure is not null)
-            throw new LockUnavailableException(AnyLock, ifUnavailable, failure);
+            throw new LockUnavailableException(AnyLock, unavailableMessage, failure);
 
-        var found = await record.FindAsync(IdempotencyJson.Default.Record, ifUnavailable, CancellationToken.None);
+        var found = await record.FindAsync(IdempotencyJson.Default.Record, unavailableMessage, CancellationToken.None);
         if (found is null)
             return TypedResults.NoContent();
         if (found.Granted is not { } acquired)
@@ -169,7 +169,7 @@ internal sealed class IdempotentAcquireHandler(
         }
     }
 
-    private async Task<IResult> ReplayAsync(RequestRecord record, Record previous, string fingerprint, string ifUnavailable, HttpContext context)
+    private async Task<IResult> ReplayAsync(RequestRecord record, Record previous, string fingerprint, string unavailableMessage, HttpContext context)
     {
         if (previous.Asked != fingerprint)
         {
@@ -181,7 +181,7 @@ internal sealed class IdempotentAcquireHandler(
             return ServiceProblems.InProgress(context);
 
         // The lease of a withdrawn request might still exist, but it's about to be released, so it must not be replayed.
-        var isMarked = await record.IsMarkedAsync(ifUnavailable, context.RequestAborted);
+        var isMarked = await record.IsMarkedAsync(unavailableMessage, context.RequestAborted);
         if (isMarked)
             return ServiceProblems.RequestFinished();
         if (acquired.Lease is not { } handle)

@@ -15,9 +15,9 @@ internal sealed class NameNotices(ILogger<NameNotices> logger)
     /// The maximum number of names in <c>_current</c>. When it's full, it replaces <c>_previous</c> and a new dictionary is started, which bounds the memory
     /// that recent names use.
     /// </summary>
-    private const int GenerationSize = 10_000;
+    private const int MaxNamesPerDictionary = 10_000;
 
-    private const int MaxTrackedLength = 200;
+    private const int MaxTrackedNameLength = 200;
 
     private readonly Lock _gate = new();
     private Dictionary<string, Spellings> _previous = [];
@@ -63,7 +63,7 @@ internal sealed class NameNotices(ILogger<NameNotices> logger)
     /// <summary>Records a name. Returns a similar name that was requested recently, if any, and whether this spelling is new.</summary>
     private (string? SimilarName, bool IsNewSpelling) Track(string name)
     {
-        if (name.Length > MaxTrackedLength)
+        if (name.Length > MaxTrackedNameLength)
             return (SimilarName: null, IsNewSpelling: false);
         var normalized = Normalize(name);
         lock (_gate)
@@ -75,7 +75,7 @@ internal sealed class NameNotices(ILogger<NameNotices> logger)
             if (spellings?.Latest != name)
                 spellings = new Spellings(Latest: name, Previous: spellings?.Latest);
 
-            if (_current.Count >= GenerationSize)
+            if (_current.Count >= MaxNamesPerDictionary)
             {
                 _previous = _current;
                 _current = new(StringComparer.Ordinal);

@@ -44,14 +44,14 @@ internal sealed class UnreadInput(TimeProvider time, ILogger<UnreadInput> logger
     /// <param name="loggedAt">The field with the timestamp of the last message of this kind. It's updated if the result is true.</param>
     private bool TryStartLogInterval(ref long loggedAt)
     {
-        var last = Interlocked.Read(ref loggedAt);
-        var isDue = last == 0 || time.GetElapsedTime(last) >= LogInterval;
+        var lastLoggedAt = Interlocked.Read(ref loggedAt);
+        var isDue = lastLoggedAt == 0 || time.GetElapsedTime(lastLoggedAt) >= LogInterval;
         if (!isDue)
             return false;
 
         var now = Math.Max(time.GetTimestamp(), 1); // 0 means that no message was logged.
-        var replaced = Interlocked.CompareExchange(ref loggedAt, now, last);
-        return replaced == last;
+        var replaced = Interlocked.CompareExchange(ref loggedAt, now, lastLoggedAt);
+        return replaced == lastLoggedAt;
     }
 
     private void ReportUnreadBody(HttpContext context)

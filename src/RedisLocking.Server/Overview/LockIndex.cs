@@ -16,7 +16,7 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(1);
 
     private readonly ConcurrentDictionary<string, IndexedLock> _locks = new(StringComparer.Ordinal);
-    private long _inUseUntil;
+    private long _inUseUntilTicks;
 
     /// <summary>Gets the start time of the last finished poll, or null if no poll has finished.</summary>
     public DateTimeOffset? ReadAt { get; private set; }
@@ -25,13 +25,13 @@ internal sealed class LockIndex(TimeProvider time) : ILockObserver
     public bool IsComplete { get; private set; }
 
     /// <summary>Gets a value indicating whether a client has used the index recently.</summary>
-    public bool IsInUse => time.GetUtcNow().Ticks < Volatile.Read(ref _inUseUntil);
+    public bool IsInUse => time.GetUtcNow().Ticks < Volatile.Read(ref _inUseUntilTicks);
 
     /// <summary>Gets the number of waiters for each lock that has any.</summary>
     public IReadOnlyDictionary<string, int> WaiterCounts { get; private set; } = new Dictionary<string, int>(StringComparer.Ordinal);
 
     /// <summary>Records that a client is using the index.</summary>
-    public void MarkInUse() => Volatile.Write(ref _inUseUntil, (time.GetUtcNow() + IdleTimeout).Ticks);
+    public void MarkInUse() => Volatile.Write(ref _inUseUntilTicks, (time.GetUtcNow() + IdleTimeout).Ticks);
 
     public void Observe(LockEvent lockEvent)
     {

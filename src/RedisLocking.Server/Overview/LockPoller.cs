@@ -9,7 +9,7 @@ internal sealed class LockPoller(LockSurvey survey, EventFeed feed, TimeProvider
     private static readonly TimeSpan ActiveInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(15);
 
-    private bool _hasFailed;
+    private bool _hasLastPollFailed;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -31,13 +31,13 @@ internal sealed class LockPoller(LockSurvey survey, EventFeed feed, TimeProvider
         try
         {
             await survey.PollAsync().WaitAsync(stoppingToken);
-            _hasFailed = false;
+            _hasLastPollFailed = false;
         }
         catch (LockUnavailableException failure)
         {
-            if (!_hasFailed)
+            if (!_hasLastPollFailed)
                 logger.PollFailed(failure.Message);
-            _hasFailed = true;
+            _hasLastPollFailed = true;
         }
     }
 }

@@ -96,8 +96,8 @@ internal sealed class LockSurvey : IDisposable
                 UpdateIndex(firstLocks);
             }
 
-            var doesIndexNeedMore = _index.IsInUse && count <= LockIndex.MaxLocks;
-            if (!doesIndexNeedMore)
+            var indexNeedsMoreLocks = _index.IsInUse && count <= LockIndex.MaxLocks;
+            if (!indexNeedsMoreLocks)
                 break;
             _index.Update(info);
         }

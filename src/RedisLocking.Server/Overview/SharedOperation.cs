@@ -9,7 +9,7 @@ internal sealed class SharedOperation(Func<Task> work, TimeSpan minCooldown, Tim
     private const int CooldownFactor = 10;
 
     private readonly Lock _gate = new();
-    private Task? _last;
+    private Task? _lastRun;
     private long _completedAt;
     private TimeSpan _cooldown;
 
@@ -19,11 +19,11 @@ internal sealed class SharedOperation(Func<Task> work, TimeSpan minCooldown, Tim
     {
         lock (_gate)
         {
-            var isRunning = _last is { IsCompleted: false };
-            var isFresh = !isUrgent && _last is { IsCompletedSuccessfully: true } && time.GetElapsedTime(_completedAt) < _cooldown;
+            var isRunning = _lastRun is { IsCompleted: false };
+            var isFresh = !isUrgent && _lastRun is { IsCompletedSuccessfully: true } && time.GetElapsedTime(_completedAt) < _cooldown;
             if (!isRunning && !isFresh)
-                _last = Task.Run(RunAsync);
-            return _last!;
+                _lastRun = Task.Run(RunAsync);
+            return _lastRun!;
         }
     }
 

@@ -80,7 +80,7 @@ internal sealed class LockReserve(
     {
         for (var hasRead = false; ; hasRead = true)
         {
-            var isReadAfterArrival = _lastReading?.Number > readingCountAtArrival;
+            var isReadAfterArrival = _lastReading?.SequenceNumber > readingCountAtArrival;
             if (FindUsableReading(isReadAfterArrival) is { } reading)
             {
                 var minAvailable = reading.Servers.Min(server => GetAvailableBytes(server, growth.IsIndex));
@@ -125,13 +125,13 @@ internal sealed class LockReserve(
 
     private async Task RefreshReadingAsync(CancellationToken cancellationToken)
     {
-        var number = Interlocked.Increment(ref _readingCount);
+        var sequenceNumber = Interlocked.Increment(ref _readingCount);
         var startedAt = time.GetTimestamp();
 
         // The reading might not include the writes that are in flight, so they remain unmeasured.
         var pendingBytes = Interlocked.Read(ref _pendingBytes);
         var servers = await readMemory(cancellationToken);
-        _lastReading = new Reading(number, startedAt, servers);
+        _lastReading = new Reading(sequenceNumber, startedAt, servers);
         _unmeasuredBytes = pendingBytes;
     }
 
@@ -157,7 +157,7 @@ internal sealed class LockReserve(
         return ProblemException.StoreFull($"Redis has reached {MemoryLimit.Name}, which reserves the rest of its memory for locks.");
     }
 
-    private sealed record Reading(long Number, long StartedAt, IReadOnlyList<ServerMemory> Servers);
+    private sealed record Reading(long SequenceNumber, long StartedAt, IReadOnlyList<ServerMemory> Servers);
 
     private sealed class Admission(LockReserve reserve, long bytes) : IDisposable
     {

@@ -17,12 +17,12 @@ internal sealed partial class MemoryLimit
     private const decimal MinBytes = 1_000_000;
 
     // A percentage if _isPercent is true, and otherwise a number of bytes.
-    private readonly decimal _number;
+    private readonly decimal _percentOrBytes;
     private readonly bool _isPercent;
 
     private MemoryLimit(decimal number, bool isPercent)
     {
-        _number = number;
+        _percentOrBytes = number;
         _isPercent = isPercent;
     }
 
@@ -47,7 +47,7 @@ internal sealed partial class MemoryLimit
     }
 
     /// <summary>Returns the limit in bytes, or null if it's a percentage of an unknown <c>maxmemory</c>.</summary>
-    public long? GetBytes(ServerMemory server) => (long?)(_isPercent ? server.Max * _number / 100 : _number);
+    public long? GetBytes(ServerMemory server) => (long?)(_isPercent ? server.Max * _percentOrBytes / 100 : _percentOrBytes);
 
     /// <summary>Returns a warning with advice if the limit reserves no memory for locks on a server, and otherwise null.</summary>
     public string? FindWarning(ServerMemory server)

@@ -11,7 +11,7 @@ namespace RedisLocking.Server.Shutdown;
 /// Shuts the service down gracefully. First, the service reports that it isn't ready, and continues to serve requests while it closes client connections.
 /// Then it cancels all waits, and the web server completes the remaining requests. Leases remain valid, because they're in the store.
 /// </summary>
-internal sealed class Draining(WaiterLimit waiting, IOptions<ServiceOptions> options, TimeProvider time, ILogger<Draining> logger)
+internal sealed class Draining(WaiterLimit waiterLimit, IOptions<ServiceOptions> options, TimeProvider time, ILogger<Draining> logger)
     : IHostedLifecycleService, IDisposable
 {
     private readonly CancellationTokenSource _draining = new();
@@ -46,7 +46,7 @@ internal sealed class Draining(WaiterLimit waiting, IOptions<ServiceOptions> opt
         await _draining.CancelAsync();
         logger.Draining(options.Value.DrainDelay);
         await Task.Delay(options.Value.DrainDelay, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await waiting.CloseAsync();
+        await waiterLimit.CloseAsync();
     }
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -16,7 +16,7 @@ internal sealed class StoreHealth(ILockProvider locks, TimeProvider time) : IHea
     // Each service instance probes a random hash slot, so that the loss of one cluster shard doesn't make all instances unready.
     private readonly LockName _name = $"probe:{Guid.NewGuid():N}";
     private readonly Lock _gate = new();
-    private Task<string?>? _last;
+    private Task<string?>? _lastCheck;
     private long _startedAt;
 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
@@ -44,13 +44,13 @@ internal sealed class StoreHealth(ILockProvider locks, TimeProvider time) : IHea
     {
         lock (_gate)
         {
-            var isRunning = _last is { IsCompleted: false };
-            var isFresh = _last is not null && time.GetElapsedTime(_startedAt) < CacheDuration;
+            var isRunning = _lastCheck is { IsCompleted: false };
+            var isFresh = _lastCheck is not null && time.GetElapsedTime(_startedAt) < CacheDuration;
             if (isRunning || isFresh)
-                return _last!;
+                return _lastCheck!;
             _startedAt = time.GetTimestamp();
-            _last = Task.Run(ProbeAsync);
-            return _last;
+            _lastCheck = Task.Run(ProbeAsync);
+            return _lastCheck;
         }
     }
 

@@ -14,15 +14,15 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
     // A failover takes seconds, so retry quickly at first. During a longer outage, retry less often.
     private static readonly TimeSpan ShortRetryDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LongRetryDelay = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan ShortOutage = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ShortOutageDuration = TimeSpan.FromMinutes(2);
 
     // How long shutdown waits for pending cleanups. It's measured with the system clock, because an injected clock might be frozen.
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ThrottledLogger _logger = new(logger, time);
     private readonly Lock _gate = new();
-    private readonly Dictionary<object, Task> _leases = [];
-    private readonly Dictionary<object, Task> _records = [];
+    private readonly Dictionary<object, Task> _leaseCleanups = [];
+    private readonly Dictionary<object, Task> _recordCleanups = [];
     private readonly CancellationTokenSource _stopped = new();
 
     /// <summary>Removes an idempotency record. If the store is unavailable, the step is retried in the background.</summary>
@@ -34,7 +34,7 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
         // Removals of records aren't deduplicated, so each one gets a unique key.
         var succeeded = await TryAsync(step);
         if (!succeeded)
-            Schedule(_records, key: new object(), description, ttl, step);
+            Schedule(_recordCleanups, key: new object(), description, ttl, step);
     }
 
     /// <summary>Runs a step that can release a lease. If the store is unavailable, the step is retried in the background.</summary>
@@ -54,7 +54,7 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
     /// <param name="description">The step, as the subject of a sentence in the log.</param>
     /// <param name="ttl">The time after which the lease has expired.</param>
     /// <param name="step">The step, which must be idempotent.</param>
-    public void RetryForLease(object key, string description, TimeSpan ttl, Func<Task> step) => Schedule(_leases, key, description, ttl, step);
+    public void RetryForLease(object key, string description, TimeSpan ttl, Func<Task> step) => Schedule(_leaseCleanups, key, description, ttl, step);
 
     // All requests have completed by now, and the connections are still open.
     public async Task StoppedAsync(CancellationToken cancellationToken)
@@ -95,7 +95,7 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
     private Task[] GetPending()
     {
         lock (_gate)
-            return [.. _leases.Values, .. _records.Values];
+            return [.. _leaseCleanups.Values, .. _recordCleanups.Values];
     }
 
     private void Schedule(Dictionary<object, Task> pending, object key, string description, TimeSpan ttl, Func<Task> step)
@@ -136,7 +136,7 @@ internal sealed class Cleanups(TimeProvider time, ILogger<Cleanups> logger) : IH
         var stopped = _stopped.Token;
         for (var elapsed = time.GetElapsedTime(startedAt); elapsed < ttl; elapsed = time.GetElapsedTime(startedAt))
         {
-            var delay = elapsed < ShortOutage ? ShortRetryDelay : LongRetryDelay;
+            var delay = elapsed < ShortOutageDuration ? ShortRetryDelay : LongRetryDelay;
             await Task.Delay(delay, time, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (stopped.IsCancellationRequested)
                 return;

@@ -10,18 +10,18 @@ internal sealed class ServiceMetrics
 {
     public const string MeterName = "RedisLocking.Server";
 
-    private long _unavailable;
+    private long _unavailableCount;
 
-    public ServiceMetrics(IMeterFactory factory, WaiterLimit waiting, ApiKeyRing keys, TimeProvider time)
+    public ServiceMetrics(IMeterFactory factory, WaiterLimit waiterLimit, ApiKeyRing keys, TimeProvider time)
     {
         var started = time.GetTimestamp();
         var meter = factory.Create(MeterName);
-        meter.CreateObservableGauge("redislocking.service.waiting", () => waiting.Count, "{request}", "Requests that currently wait for locks.");
+        meter.CreateObservableGauge("redislocking.service.waiting", () => waiterLimit.Count, "{request}", "Requests that currently wait for locks.");
         meter.CreateObservableCounter(
-            "redislocking.service.waiting.refused", () => waiting.RejectedCount, "{request}", "Requests that were rejected because too many were waiting.");
+            "redislocking.service.waiting.refused", () => waiterLimit.RejectedCount, "{request}", "Requests that were rejected because too many were waiting.");
         meter.CreateObservableCounter(
             "redislocking.service.unavailable",
-            () => Volatile.Read(ref _unavailable),
+            () => Volatile.Read(ref _unavailableCount),
             "{request}",
             "Requests that failed with 503 because Redis did not respond or rejected a command.");
         meter.CreateObservableGauge(
@@ -44,6 +44,6 @@ internal sealed class ServiceMetrics
     {
         await next(context);
         if (context.Response.StatusCode == StatusCodes.Status503ServiceUnavailable && context.Features.Get<IExceptionHandlerFeature>() is not null)
-            Interlocked.Increment(ref _unavailable);
+            Interlocked.Increment(ref _unavailableCount);
     }
 }
