@@ -115,8 +115,8 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
 
     /// <inheritdoc/>
     /// <remarks>
-    /// If <see cref="Hold(LockName)"/> holds the lock, that holder leads and proclaims <c>somebody else</c>. During an
-    /// outage, observers get no changes.
+    /// If <see cref="Hold(LockName)"/> simulates another holder of the lock, that holder is the leader, and its value is <c>somebody else</c>.
+    /// During a simulated outage, observers aren't notified of changes.
     /// </remarks>
     public IElection Election(LockName name, LeaseOptions? options = null)
     {
@@ -187,7 +187,8 @@ public sealed partial class TestLocks : ILockProvider, IServiceProvider, IDispos
     private TestDetachedLease CreateDetachedLease(DetachedGrant grant) =>
         grant.IsLeadership ? new TestDetachedLeadership(grant, _store) : new TestDetachedLease(grant, _store);
 
-    // A simulated holder acquires conflictingLock. It's null if that holder can acquire the same lock as the code under test.
+    // conflictingLock is the lock that a simulated holder acquires to block the code under test, such as the write lock for a read lock. If it's
+    // null, the simulated holder acquires the same lock as the code under test.
     private TestLock CreateLock(IDistributedLock inner, IDistributedLock? conflictingLock, LeaseOptions? options, bool isSemaphore = false) =>
         new(inner, conflictingLock ?? inner, options?.MaxHold, isSemaphore, _store) { SharesHeld = options is { ShareHeld: true } };
 

@@ -4,8 +4,8 @@ using System.Text.Json.Serialization;
 namespace RedisLocking.Server.Transactions;
 
 /// <summary>
-/// The JSON types for transactions. The maximum depth allows 16 nested transactions, with 64 levels in a value of the innermost one. Duplicate properties
-/// in a request are rejected.
+/// Provides the JSON serialization metadata for transactions. The maximum depth allows 16 nested transactions, where the innermost one contains a
+/// value that is 64 levels deep. Duplicate properties in a request are rejected.
 /// </summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, AllowDuplicateProperties = false, NumberHandling = JsonNumberHandling.Strict, MaxDepth = 128)]
 [JsonSerializable(typeof(TransactionBody))]

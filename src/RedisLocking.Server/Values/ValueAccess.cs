@@ -6,8 +6,8 @@ using RedisLocking.Server.ApiKeys;
 namespace RedisLocking.Server.Values;
 
 /// <summary>
-/// Checks whether an API key with prefixes can access a value. For a value in a group, the group name is checked instead of the key, because changing a
-/// member changes the group.
+/// Checks whether a caller can access a value if the caller's API key is restricted to certain name prefixes. For a value that is a member of a
+/// group, the group's name is checked instead of the value's key, because changing a member also changes the group.
 /// </summary>
 internal static class ValueAccess
 {

@@ -128,8 +128,8 @@ internal static class ValueEndpoints
     /// <summary>Creates the 412 response for a failed condition, with the current version of the value.</summary>
     private static async Task<ProblemHttpResult> CreateStaleResponseAsync(HttpContext context, IVersionedStore store, BodyMemory memory, string key)
     {
-        // Read the version in a separate call, because it comes with the whole value. As part of the write, that reply would bypass the memory budget, and
-        // Redis would store it in the record of the call.
+        // Read the version in a separate call, because the reply also contains the entire value. If the read were part of the write transaction, the
+        // value would bypass the memory budget, and Redis would store it in its record of that transaction's result.
         using var reservation = await memory.ReserveResponseAsync(context, StoreLimits.MaxValueBytes);
         var current = await ReadAsync(store, key, context.RequestAborted);
         var version = current?.Version ?? 0;

@@ -9,7 +9,7 @@ namespace RedisLocking.Server.Values;
 /// <summary>Maps <c>GET /v1/kv</c>, which lists values.</summary>
 internal static class ValueListing
 {
-    // A page is closed after about 1 MB, and its last value can add another 1 MB.
+    // The store stops adding values to a page after about 1 MB, so the last value can increase the size by up to another 1 MB.
     private const int MaxPageBytes = 2 * StoreLimits.MaxValueBytes;
 
     public static void MapValueListing(this IEndpointRouteBuilder api) =>
@@ -42,7 +42,7 @@ internal static class ValueListing
                 continue;
             }
 
-            // The total would also count the values that an API key with prefixes can't access.
+            // Omit the total if the API key is restricted to certain prefixes, because it would include values that the caller can't access.
             long? count = context.User.IsRestricted() ? null : page.Count;
             var next = page.HasMore ? visible[^1].Key : null;
             return TypedResults.Ok(new ValuePageAnswer(visible, count, next, page.Revision));
@@ -57,7 +57,7 @@ internal static class ValueListing
         }
         catch (ArgumentException exception)
         {
-            // The position belongs to another range, or the values are in multiple hash slots of a Redis Cluster.
+            // The "after" key is outside the requested range, or the values are in multiple hash slots of a Redis Cluster.
             throw ProblemException.BadRequest(exception);
         }
     }

@@ -16,7 +16,7 @@ namespace RedisLocking.Testing.Elections;
 internal sealed class TestElection(LockName name, Func<IElection> createInner, TimeSpan? maxHold, TestStore store, Action<TestLease>? onSessionLease = null)
     : Election(name)
 {
-    /// <summary>The value that the leader proclaims if the test holds the lock.</summary>
+    /// <summary>The value that the simulated leader proclaims if the test simulates another holder of the election's lock.</summary>
     private const string OtherLeader = "somebody else";
 
     public override async ValueTask<LeaderInfo?> GetLeaderAsync(CancellationToken cancellationToken = default)
@@ -60,7 +60,8 @@ internal sealed class TestElection(LockName name, Func<IElection> createInner, T
 
     private bool HasOutage() => store.Faults.Find<OutageFault>(Name) is not null;
 
-    // If the test holds the lock, the simulated holder becomes the leader. This candidate doesn't campaign, so its value is unused.
+    // If the test simulates another holder of the lock, make that holder the leader. The candidate that is created here never campaigns, so its
+    // value is unused.
     private ValueTask ElectSimulatedHolderAsync() => CreateCandidate(value: "").AcquireForSimulatedHolderAsync();
 
     private TestLock CreateCandidate(string value)

@@ -13,10 +13,10 @@ internal sealed class HoldFault(LockName? name, FaultTable faults) : Fault(name,
     private readonly List<ILockLease> _leases = [];
     private bool _isRemoved;
 
-    /// <summary>Gets a value indicating whether the simulated holder waits for the code under test, which is the victim.</summary>
+    /// <summary>Gets a value indicating whether the fault simulates a deadlock, in which the request of the code under test is aborted.</summary>
     public bool IsDeadlock { get; init; }
 
-    /// <summary>Creates the exception for a cycle of two waits, between the specified lock and a fictitious one.</summary>
+    /// <summary>Creates the exception for a simulated deadlock between the specified lock and a fictitious second lock.</summary>
     public static LockDeadlockException CreateDeadlockException(LockName name)
     {
         return new([CreateWait(name, "another lock"), CreateWait("another lock", name)]);
@@ -66,12 +66,12 @@ internal sealed class HoldFault(LockName? name, FaultTable faults) : Fault(name,
             _leases.Clear();
         }
 
-        // Ignore the MinHold of the code under test. In memory, the release completes synchronously.
+        // Release the leases as unused, so that a MinHold option doesn't delay the release. The in-memory provider releases them synchronously.
         foreach (var lease in leases)
             _ = LockLease.ReleaseUnusedAsync(lease).AsTask();
     }
 
-    /// <summary>Adds a lease to those of the simulated holder. Returns false if the fault has been removed.</summary>
+    /// <summary>Records a lease of the simulated holder. Returns false if the fault has been removed.</summary>
     private bool TryAdd(ILockLease lease)
     {
         lock (_gate)

@@ -6,7 +6,7 @@ using RedisLocking.Core.Threads;
 namespace RedisLocking.Testing.Leases;
 
 /// <summary>Wraps a lease of the in-memory provider, so that a test can revoke it, or delay or fail its release.</summary>
-/// <remarks>The inner lease has no MaxHold. This class enforces it instead, so that a lease can be lost in only one place.</remarks>
+/// <remarks>The inner lease has no <c>MaxHold</c>. This class enforces that limit instead, so that it handles every loss of the lease itself.</remarks>
 internal class TestLease : LockLease, IHeldLease
 {
     private readonly ILockLease _inner;
@@ -131,12 +131,12 @@ internal class TestLease : LockLease, IHeldLease
 
     private async Task<bool> ReleaseCoreAsync()
     {
-        // After any other loss than the provider's disposal, OnEnded has already released the lock.
+        // If the lease was lost, OnEnded has already released the lock, unless the cause was the disposal of the provider.
         var isLockStillHeld = _isReleased || _isLostWithProvider;
         if (!isLockStillHeld)
             return false;
 
-        // The alarm can be late, so check the clock to determine whether the lease has already expired.
+        // The MaxHold timer can fire late, so check the clock to determine whether the lease has already expired.
         var expired = IsExpired();
         var keepsMinHold = !expired && !IsUnused;
         var callResult = await _store.SimulateCallAsync([Name], CancellationToken.None).ConfigureAwait(false);

@@ -63,7 +63,7 @@ internal sealed class TestReadWriteLease(IReadWriteLease granted, TimeSpan? maxH
         {
             // This lease was lost or released while its replacement was being acquired.
             await next.DisposeAsync().ConfigureAwait(false);
-            throw new LockLostException(Name, $"The lease on lock '{Name}' was released, lost or detached meanwhile.");
+            throw new LockLostException(Name, $"The lease on lock '{Name}' was released, lost or detached during the upgrade or downgrade.");
         }
 
         CompleteReplacement();

@@ -37,7 +37,10 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
         }
     }
 
-    /// <summary>Makes the leases of the current async flow visible to the in-memory provider until the calling <c>async</c> method returns.</summary>
+    /// <summary>
+    /// Adds the inner lease of each lease that the current async flow holds to that flow, so that the in-memory provider's deadlock detection knows
+    /// which locks a waiter holds. The effect lasts until the calling <c>async</c> method returns.
+    /// </summary>
     public void AddInnerLeasesToFlow() => FlowLeases.AddInnerToFlow<TestLease>(Rules, static lease => lease.Inner);
 
     /// <summary>Simulates a call to the store, with the delay that the test has set.</summary>
@@ -146,14 +149,15 @@ internal sealed class TestStore(TimeProvider time, DeadlockOptions deadlocks, IL
     {
         var anyLost = false;
 
-        // Process an attached lease before its handle, so that the loss is recorded for the attached lease.
+        // An attached lease and its detached lease are both tracked. Revoke the attached lease first, so that the loss is recorded for it.
         var attachedFirst = Held.Where(matches).OrderBy(heldLease => heldLease is HeldDetachedLease);
         foreach (var heldLease in attachedFirst)
             anyLost |= heldLease.Revoke(reason);
         return anyLost;
     }
 
-    // Only the detection options are passed on. Rules applies the prevention options, so that they don't affect simulated holders.
+    // The in-memory provider gets only the deadlock detection options. The prevention options are enforced through the Rules property instead, so
+    // that they don't affect simulated holders.
     private static InMemoryLockProvider CreateInner(TimeProvider time, DeadlockOptions deadlocks, ILoggerFactory loggers) =>
         new(
             options: new() { Deadlocks = { Detect = deadlocks.Detect, SearchAfter = deadlocks.SearchAfter, QuickVictim = deadlocks.QuickVictim } },

@@ -5,9 +5,12 @@ using RedisLocking.Waiting;
 
 namespace RedisLocking.Administration;
 
-/// <summary>Marks this process's lock entries as lost when an administrator has force-released their lock.</summary>
-/// <param name="host">The host of the leases.</param>
-/// <param name="getStore">Returns the store that can check a lock entry.</param>
+/// <summary>
+/// Handles the pub/sub message that is published when an administrator force-releases a lock. If this process held that lock, the handler marks
+/// its local records of the lock (<see cref="LockEntry"/>) as lost.
+/// </summary>
+/// <param name="host">The object that tracks the locks that this process holds.</param>
+/// <param name="getStore">Returns the store that can check whether Redis still has the lease of an entry.</param>
 internal sealed class ForcedReleaseHandler(LeaseHost host, Func<LockEntry, LockStore> getStore)
 {
     public void OnForcedRelease(ForcedReleaseMessage message)
@@ -19,8 +22,9 @@ internal sealed class ForcedReleaseHandler(LeaseHost host, Func<LockEntry, LockS
     }
 
     /// <summary>
-    /// Handles a message that doesn't specify its logical database, and so might refer to another lock with the same name. The entries are renewed
-    /// only if a read-only check confirms the loss, because a successful renewal would modify the key and abort a transaction that watches it.
+    /// Handles a message that doesn't specify its logical database, and so might refer to a lock with the same name in another database. If a
+    /// read-only check confirms that the lease is gone, this method triggers renewals, which fail and mark the entries as lost. The check comes
+    /// first, because a successful renewal would modify the key and abort any transaction that watches it.
     /// </summary>
     private async Task RenewIfRevokedAsync(ForcedReleaseMessage message)
     {

@@ -12,12 +12,12 @@ namespace RedisLocking.Administration;
 /// </summary>
 internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
 {
-    /// <summary>The maximum number of keys per step, which takes Redis a few tenths of a millisecond.</summary>
+    /// <summary>The maximum number of keys that one step examines. Redis needs a few tenths of a millisecond for this many keys.</summary>
     private const int MaxKeysPerStep = 1000;
 
     /// <summary>
-    /// The maximum number of steps per page. If few keys match the pattern, a page would otherwise scan all keys. Instead, it
-    /// returns the keys that were found so far.
+    /// The maximum number of steps per page. When it's reached, the page contains the keys that were found so far. Without this limit, a request for
+    /// one page would scan the entire database if few keys match the pattern.
     /// </summary>
     private const int MaxStepsPerPage = 20;
 
@@ -27,12 +27,13 @@ internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
 
     private readonly Lock _gate = new();
 
-    // Connection change counts are comparable only within this instance, so they're tagged with a random ID (see IdentifyByConnection).
+    // If a server doesn't report its run ID, IdentifyByConnection uses the number of connection changes instead. A cursor can be passed to another
+    // instance, whose count is unrelated, so each count is tagged with this random ID.
     private readonly string _sourceId = RandomNumberGenerator.GetHexString(SourceIdDigits, lowercase: true);
     private Task _nextConnectionChange = Task.CompletedTask;
     private long _connectionChangeCount;
 
-    /// <summary>Returns a page with approximately the requested number of matching keys, or fewer.</summary>
+    /// <summary>Returns the next page of matching keys. The page can contain fewer or more keys than <paramref name="size"/>.</summary>
     /// <exception cref="StoreFailure">Redis didn't respond, a slot migration took too long, or the servers changed too often.</exception>
     public Task<ScanPage> GetPageAsync(string pattern, ScanCursor from, int size)
     {
@@ -61,7 +62,7 @@ internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
             }
             while (position != ScanCursor.Start && !IsPageFull());
 
-            // Read the state again, because the steps count only for the slots that the same server process owned throughout.
+            // Read the state again, because the results are complete only for the slots that the same server process owned during all steps.
             var stateAfter = await server.ReadStateAsync(IdentifyByConnection).ConfigureAwait(false);
             cursor = cursor.EndSteps(position, stateAfter);
             hasAllSlots = SlotSet.All.Except(stateAfter.Slots).IsEmpty;
@@ -83,7 +84,7 @@ internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
         return serverCursor;
     }
 
-    // Later steps scan more keys, because a page needs many steps only if few keys match.
+    // Each step examines more keys than the previous one, up to the maximum, because needing another step indicates that few keys match.
     private static int GetKeysPerStep(int missingKeyCount, int stepCount)
     {
         var baseCount = Math.Max(missingKeyCount, MinKeysPerStep);

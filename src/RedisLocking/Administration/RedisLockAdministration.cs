@@ -10,8 +10,8 @@ namespace RedisLocking.Administration;
 
 /// <summary>Inspects, lists and force-releases the locks on a Redis server.</summary>
 /// <param name="runner">Sends the scripts.</param>
-/// <param name="stores">The stores of the two lock families: mutexes and permits.</param>
-/// <param name="background">The background releases, which must complete before their locks are read.</param>
+/// <param name="stores">The two stores that can force-release a lock: one for mutexes, and one for locks that have permits, such as semaphores.</param>
+/// <param name="background">Tracks the releases that are still in flight. A lock is read only after its pending release has completed.</param>
 /// <param name="operationDeadline">The timeout of a call.</param>
 internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList<LockStore> stores, BackgroundReleases background, TimeSpan operationDeadline)
     : ILockAdministration
@@ -20,7 +20,7 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
     private const string AllNames = "*";
     private const string AnyLease = "";
 
-    // A force-release script replies with [token, now, holderCount, id, expiresAt, ...], or with a single status instead of the token.
+    // A force-release script replies with [fencingToken, now, holderCount, id, expiresAt, ...] if it succeeds, and otherwise with only a status code.
     private const long NotHeldStatus = 0;
     private const long DeadlinePassedStatus = -2;
 
@@ -99,8 +99,8 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         var keys = runner.Keys.ForLock(name);
         try
         {
-            // A store returns a negative status for a lock of the other family, so try both. If both do, the lock type changed between the two
-            // calls, so start again.
+            // The type of the lock is unknown, so try each store. A store returns a negative status if the lock belongs to the other store. If both
+            // return a negative status, the lock type changed between the two calls, so start again.
             while (true)
             {
                 foreach (var store in stores)
@@ -190,7 +190,9 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         }
     }
 
-    /// <summary>Reads the locks that match the filter. A key with foreign data is skipped, so that it doesn't fail the entire listing.</summary>
+    /// <summary>
+    /// Reads the locks that match the filter. A key with data that this version didn't write is skipped, so that it doesn't fail the entire listing.
+    /// </summary>
     private async Task<List<LockInfo>> ReadLocksAsync(LockKeys[] keys, Func<LockInfo, bool> filter, bool isCluster)
     {
         var locks = new List<LockInfo>(keys.Length);
@@ -232,7 +234,8 @@ internal sealed class RedisLockAdministration(ScriptRunner runner, IReadOnlyList
         RedisKey[] scriptKeys = [.. locks.Select(keys => (RedisKey)keys.LockBytes), .. locks.Select(keys => keys.QueueBytes)];
         if (!isCluster)
             return scriptKeys;
-        // The script doesn't read the counter. Its key indicates that the server has hash slots (see is_stranded in Scripting/session.lua).
+        // The script doesn't read the fencing token counter. It uses the presence of that key in its arguments to detect that the server has hash
+        // slots (see is_stranded in Scripting/session.lua).
         return [.. scriptKeys, .. locks.Select(keys => runner.GetCounterKey(keys.Name, isCluster))];
     }
 

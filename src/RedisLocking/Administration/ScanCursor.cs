@@ -5,12 +5,13 @@ using System.Text.RegularExpressions;
 namespace RedisLocking.Administration;
 
 /// <summary>
-/// Represents the position of a scan across all servers. A hash slot is complete when a single server process has scanned all of its keys while it
-/// owned the entire slot. A slot that was migrated, or whose server was replaced, is therefore scanned again on its current server.
+/// Represents the position of a key scan across all servers. The servers are scanned one at a time, and progress is tracked by hash slot. A slot is
+/// complete only if one server process owned it from the start to the end of that server's scan. If a slot is migrated or its server is replaced
+/// before then, the slot is scanned again on its current server.
 /// </summary>
 /// <param name="Pending">The slots that aren't complete yet.</param>
 /// <param name="Server">
-/// The server that is being scanned, with the pending slots that it has owned since its scan started. Null between two servers.
+/// The server that is being scanned, with the pending slots that it has owned since its scan started. Null if no server's scan is in progress.
 /// </param>
 /// <param name="Position">The SCAN cursor on that server.</param>
 /// <param name="Restarts">The number of consecutive server scans that had to be discarded.</param>
@@ -19,8 +20,8 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
     /// <summary>The SCAN cursor that indicates both the start and the end of a scan.</summary>
     public const string Start = "0";
 
-    // The legacy format can't store the server's run ID. If a caller passes back the same string instance, this table provides the full cursor,
-    // so that the scan can still detect that the server was replaced.
+    // Maps each string that ToLegacyString returned to its full cursor, because that format can't identify the server process. If a caller passes
+    // back the same string instance, the scan can therefore still detect that the server was replaced.
     private static readonly ConditionalWeakTable<string, ScanCursor> LegacyCursors = [];
 
     public static ScanCursor First { get; } = new(SlotSet.All);
@@ -39,13 +40,15 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
         if (parsed is null)
         {
             throw new ArgumentException(
-                "This cursor does not come from a page of locks. Pass the Next of the previous page without changes.", nameof(cursor));
+                "The cursor is not valid. Pass the unmodified value of the Next property from the previous page of locks.", nameof(cursor));
         }
 
         return parsed;
     }
 
-    /// <summary>Returns the cursor for scanning the specified server, or null if that server has none of the pending slots.</summary>
+    /// <summary>
+    /// Returns the cursor to use for the next series of SCAN commands (steps) on a server, or null if that server has none of the pending slots.
+    /// </summary>
     public ScanCursor? BeginSteps(ServerState current)
     {
         if (TryContinueOn(current) is { } continued)
@@ -54,12 +57,15 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
         if (slots.IsEmpty)
             return null;
 
-        // If a server's scan was in progress, it can't be continued, which counts as a restart.
+        // Start at the beginning of this server. If a scan was in progress, its position is no longer valid, which counts as a restart.
         var restarts = Server is null ? Restarts : Restarts + 1;
         return new ScanCursor(Pending, current with { Slots = slots }, Start, restarts);
     }
 
-    /// <summary>Returns the cursor after a scan has reached <paramref name="position"/>. The server's state must be read after the last step.</summary>
+    /// <summary>
+    /// Returns the cursor after a series of SCAN commands has reached <paramref name="position"/>. The caller must read <paramref name="current"/>
+    /// after the last command, so that this method can detect a migration or a replaced server.
+    /// </summary>
     public ScanCursor EndSteps(string position, ServerState current)
     {
         if (TryContinueOn(current) is not { } continued)
@@ -72,8 +78,8 @@ internal sealed partial record ScanCursor(SlotSet Pending, ServerState? Server =
     }
 
     /// <summary>
-    /// Formats the cursor in the legacy format, for a server without hash slots. Previous versions can parse it, which matters because a load
-    /// balancer can route the next page request to them.
+    /// Formats the cursor in the legacy format, <c>-.position</c>, which is used for a server without hash slots. Previous versions of this library
+    /// can parse only that format, and a load balancer might route the request for the next page to one of them.
     /// </summary>
     public string ToLegacyString()
     {

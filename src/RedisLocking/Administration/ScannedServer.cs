@@ -5,8 +5,8 @@ using StackExchange.Redis;
 namespace RedisLocking.Administration;
 
 /// <summary>
-/// Represents a server whose keys are scanned, which is either a Cluster node or the only endpoint. SCAN is never sent from a script, because a
-/// script can access only one of the shards behind an endpoint.
+/// Represents a server whose keys are scanned: either one Cluster node, or the client's only endpoint. That endpoint might be a proxy for multiple
+/// shards. SCAN is therefore never called from a Lua script, because a script can access only one of those shards.
 /// </summary>
 internal sealed partial class ScannedServer
 {

@@ -5,10 +5,10 @@ namespace RedisLocking.Administration;
 /// <summary>Contains the server state that determines which keys can be scanned and whether a scan position is still valid.</summary>
 /// <param name="Node">The ID of the Cluster node, or <see cref="OnlyNode"/>.</param>
 /// <param name="Slots">The hash slots for which the server has all keys. A slot that is being migrated isn't in any server's set.</param>
-/// <param name="Run">Identifies the server process. Each process returns its keys in a different order.</param>
+/// <param name="Run">Identifies the server process. A scan position is valid only for one process, because each orders its keys differently.</param>
 internal sealed record ServerState(string Node, SlotSet Slots, ServerRun Run)
 {
-    /// <summary>The node ID for an endpoint that scans all keys, even if it has shards behind it.</summary>
+    /// <summary>The placeholder node ID for an endpoint that is scanned as a single server, such as a standalone server or a proxy.</summary>
     public const string OnlyNode = "-";
 
     // The indexes of the fields in a line of CLUSTER NODES, such as "07c3… 10.0.0.1:6379@16379 myself,master - 0 0 1 connected 0-5460 7000".
@@ -74,11 +74,12 @@ internal sealed record ServerState(string Node, SlotSet Slots, ServerRun Run)
     private static int ParseSlot(string digits) => int.Parse(digits, CultureInfo.InvariantCulture);
 }
 
-/// <summary>Identifies a server process.</summary>
+/// <summary>Identifies a server process, so that a scan can detect that the server was restarted or replaced.</summary>
 /// <param name="Source">
-/// The source of the ID: <see cref="RunIdSource"/> for the server's run ID, or a random string for a client that counts its connection changes.
+/// Specifies where the ID comes from. It's <see cref="RunIdSource"/> if the server reported the ID. Otherwise, it's a random string that identifies
+/// the <see cref="KeyScan"/> instance that generated the ID.
 /// </param>
-/// <param name="Id">The ID.</param>
+/// <param name="Id">The server's <c>run_id</c> or, if the server doesn't report one, the number of connection changes that the scan has counted.</param>
 internal readonly record struct ServerRun(string Source, string Id)
 {
     public const string RunIdSource = "run";
@@ -86,6 +87,8 @@ internal readonly record struct ServerRun(string Source, string Id)
     /// <summary>Gets a value without a source, which <see cref="MayBeSameAs"/> matches with any process.</summary>
     public static ServerRun Unknown { get; } = new("", "");
 
-    /// <summary>Determines whether both values might identify the same process. IDs from different sources are assumed to match.</summary>
+    /// <summary>
+    /// Determines whether both values might identify the same process. IDs from different sources can't be compared, so they're assumed to match.
+    /// </summary>
     public bool MayBeSameAs(ServerRun other) => Source != other.Source || Id == other.Id;
 }

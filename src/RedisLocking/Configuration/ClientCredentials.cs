@@ -3,11 +3,14 @@ using StackExchange.Redis;
 namespace RedisLocking.Configuration;
 
 /// <summary>
-/// Represents the settings of library-managed clients that can change while the process runs. They're read again for each new client.
+/// Represents the sources of credentials that can change while the process runs. They're read again each time the library creates a Redis client.
 /// </summary>
 /// <param name="PasswordFile">The file with the password, if there is one.</param>
-/// <param name="ConfigureClient">The application's callback, if there is one.</param>
-/// <param name="FindReloadedLogin">A delegate that returns the reloaded login for a connection string, if the configuration is monitored.</param>
+/// <param name="ConfigureClient">The application's callback that configures each new client, if there is one.</param>
+/// <param name="FindReloadedLogin">
+/// A delegate that returns the new login (user name and password) for a connection string if a configuration reload has changed it. Null if the
+/// configuration isn't monitored.
+/// </param>
 internal readonly record struct ClientCredentials(
     string? PasswordFile, Func<ConfigurationOptions, CancellationToken, Task>? ConfigureClient, Func<string, RedisLogin?>? FindReloadedLogin = null)
 {
@@ -27,7 +30,9 @@ internal readonly record struct ClientCredentials(
 
     private string? OriginalConnectionString { get; init; }
 
-    /// <summary>Selects the connection string whose reloaded login applies. Each server in a quorum has its own.</summary>
+    /// <summary>
+    /// Returns a copy that looks up reloaded logins by the specified connection string. Each server in a quorum has a separate connection string.
+    /// </summary>
     public ClientCredentials ForServer(string connectionString) => this with { OriginalConnectionString = connectionString };
 
     /// <summary>Returns the login that replaces the one in the connection string, or null if a reload has never changed it.</summary>

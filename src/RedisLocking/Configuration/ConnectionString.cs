@@ -39,7 +39,8 @@ internal static partial class ConnectionString
         }
         catch (FormatException) when (IsAcceptedWithQuotes(text, unquoted))
         {
-            // The client accepts the quoted string as a host name. For compatibility, the application starts, and each call fails.
+            // StackExchange.Redis accepts the string with its quotes, and treats them as part of a host name. For compatibility with applications
+            // that start with such a string, return options without a server instead of throwing. Each call to Redis then fails.
             return new ParsedConnectionString(new ConfigurationOptions(), IsMalformed: true);
         }
     }
@@ -94,8 +95,8 @@ internal static partial class ConnectionString
     };
 
     /// <summary>
-    /// Parses the StackExchange.Redis format, but also accepts commas in the password. The client would treat the text after such
-    /// a comma as a server, and connect to it.
+    /// Parses the StackExchange.Redis format, but also accepts commas in the password. The StackExchange.Redis parser would treat the text after
+    /// such a comma as a server address, and the client would connect to it.
     /// </summary>
     private static ParsedConnectionString ParseList(string text)
     {
@@ -150,7 +151,7 @@ internal static partial class ConnectionString
 
     private static string GetPasswordValue(string option) => option.Trim()[PasswordOption.Length..];
 
-    /// <summary>Lets the client parse all parts except for those of the password, and then sets the password.</summary>
+    /// <summary>Parses all parts except for the password with the StackExchange.Redis parser, and then sets the password.</summary>
     private static ParsedConnectionString ParseWithPassword(string[] parts, Range passwordParts, string password)
     {
         string[] otherParts = [.. parts[..passwordParts.Start], .. parts[passwordParts.End..]];

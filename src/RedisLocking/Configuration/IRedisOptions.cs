@@ -14,8 +14,8 @@ internal interface IRedisOptions
     IReadOnlyList<string> SettingWarnings { get; }
 
     /// <summary>
-    /// Gets or sets the delegate that finds the reloaded login for a connection string (see <see cref="ReloadedLogins.Find"/>). The value is
-    /// null if the options aren't registered for dependency injection.
+    /// Gets or sets the delegate that returns the new user name and password for a connection string if a configuration reload has changed them
+    /// (see <see cref="ReloadedLogins.Find"/>). The value is null if the options aren't registered for dependency injection.
     /// </summary>
     Func<string, RedisLogin?>? FindReloadedLogin { get; set; }
 }

@@ -21,7 +21,8 @@ internal static class MalformedServers
         var hasUserInfo = entries.Any(HasUserInfo);
         var foundMalformedEntry = false;
 
-        // In "host,password=a,b", "b" might belong to the password. In "password=a,host", no server precedes the password, so "host" is kept.
+        // Tracks whether the current entry might be the rest of a password, like "b" in "host,password=a,b". This applies only if a server precedes
+        // the password. In "password=a,host", "host" is treated as a server.
         var followsPassword = false;
         List<EndPoint> servers = [];
         foreach (var entry in entries)

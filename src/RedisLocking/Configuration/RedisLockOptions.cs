@@ -205,11 +205,12 @@ public sealed class RedisLockOptions : IRedisOptions
     internal TimeSpan ReplicaTimeout { get; set; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// Gets or sets a value indicating whether the application set <see cref="LocalPassBudget"/>, and so might rely on it as the length of a turn.
+    /// Gets or sets a value indicating whether the application set <see cref="LocalPassBudget"/>. Such an application might rely on that value to
+    /// limit how long this process keeps a lock while another process waits, so <see cref="DefaultMaxTurn"/> isn't applied.
     /// </summary>
     internal bool IsLocalPassBudgetSet { get; set; }
 
-    /// <summary>Gets or sets the turn length that applies if neither <see cref="MaxTurn"/> nor <see cref="LocalPassBudget"/> is set.</summary>
+    /// <summary>Gets or sets the value that is used for <see cref="MaxTurn"/> if neither it nor <see cref="LocalPassBudget"/> is set.</summary>
     internal TimeSpan DefaultMaxTurn { get; set; }
 
     /// <summary>Gets <see cref="MaxTurn"/> with its default applied, or zero if locks aren't passed within the process.</summary>

@@ -8,7 +8,8 @@ internal static class RedisLockOptionsRules
     private const int MaxPrefixLength = 128;
     private const int MaxReplicas = 8;
 
-    // A lock that was handed off is reserved for the handoff window of one second, regardless of its TTL, so the hold-off must cover that window.
+    // When a lock is handed off to a waiter, Redis reserves it for that waiter for one second, regardless of the lock's TTL. RestartHoldOff must
+    // cover that time as well.
     private static readonly TimeSpan MinHoldOff = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MinDeadline = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan MaxPassBudget = TimeSpan.FromSeconds(10);
@@ -91,17 +92,17 @@ internal static class RedisLockOptionsRules
     private static void AddQuorumErrors(RedisLockOptions options, List<string> errors)
     {
         if (options is { ReplicaAcks: not 0, Quorum.Count: > 0 })
-            errors.Add($"{nameof(options.ReplicaAcks)} is set with {nameof(options.Quorum)}, whose servers have no replicas.");
+            errors.Add($"{nameof(options.ReplicaAcks)} cannot be combined with {nameof(options.Quorum)}, because quorum servers have no replicas.");
         if (options.Quorum?.Count is not (0 or 3 or 5 or 7 or 9))
             errors.Add($"{nameof(options.Quorum)} has {options.Quorum?.Count ?? 0} servers; it must have 3, 5, 7 or 9, or none.");
         foreach (var server in options.Quorum ?? [])
         {
             if (ValidateConnectionString(server) is { } serverError)
-                errors.Add($"{nameof(options.Quorum)} cannot be used. For one server, {serverError}");
+                errors.Add($"{nameof(options.Quorum)} has an invalid connection string: {serverError}");
         }
 
         if (options is { Quorum.Count: > 0, ConnectionString: not null })
-            errors.Add($"{nameof(options.Quorum)} and {nameof(options.ConnectionString)} are both set; set one.");
+            errors.Add($"{nameof(options.Quorum)} and {nameof(options.ConnectionString)} are both set; set only one of them.");
     }
 
     private static void AddHoldOffErrors(RedisLockOptions options, List<string> errors)
@@ -113,7 +114,7 @@ internal static class RedisLockOptionsRules
         if (!hasQuorum && options.RestartHoldOff < MinHoldOff)
         {
             errors.Add($"{nameof(options.RestartHoldOff)} is {options.RestartHoldOff}; without {nameof(options.Quorum)} it must be at least 1 s, "
-                + "because a lock that is handed off is reserved for its next holder that long.");
+                + "because a lock that is handed off to a waiter is reserved for that waiter for 1 s.");
         }
 
         if (options.UsesHoldOff && options.Ttl > options.EffectiveHoldOff)

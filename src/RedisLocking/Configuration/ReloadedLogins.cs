@@ -20,7 +20,9 @@ internal sealed class RedisLogin(ConfigurationOptions source)
     }
 }
 
-/// <summary>Tracks the logins that changed when the configuration was reloaded, by the connection string that was used at startup.</summary>
+/// <summary>
+/// Stores the user names and passwords that changed when the configuration was reloaded. The key is the connection string that was used at startup.
+/// </summary>
 internal sealed class ReloadedLogins
 {
     private readonly ConcurrentDictionary<string, RedisLogin> _logins = new(StringComparer.Ordinal);

@@ -1,6 +1,9 @@
 namespace RedisLocking.Connections;
 
-/// <summary>Runs a check on the thread pool on request, one at a time. Any number of requests during a check cause one additional check.</summary>
+/// <summary>
+/// Runs a check on the thread pool whenever it's requested. Checks never overlap: all requests that arrive while a check is running are combined
+/// into one additional check.
+/// </summary>
 /// <param name="check">The check. Its cancellation token is canceled when this object is disposed. If it throws, later checks still run.</param>
 internal sealed class BackgroundCheck(Func<CancellationToken, Task> check) : IAsyncDisposable
 {

@@ -7,7 +7,8 @@ namespace RedisLocking.Connections;
 /// <summary>Creates library-managed clients for one set of servers, each with the current credentials.</summary>
 internal sealed class ClientFactory(ConfigurationOptions options, ClientCredentials credentials, MonotonicClock clock)
 {
-    // Callers retry many times per second. The application's callback might request an access token from a service, so it must not run that often.
+    // How long the result of ClientSetup, which reads the password file and runs the application's callback, is reused. Callers retry many times
+    // per second, and the callback must not run that often, because it might request an access token from a service.
     private static readonly TimeSpan SetupCacheDuration = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();

@@ -34,7 +34,10 @@ internal sealed class ClientHealth
 
     private bool HasStaleTopology => HasMissedCluster || HasMissedPromotion;
 
-    /// <summary>Determines whether this client should replace the other one.</summary>
+    /// <summary>
+    /// Determines whether the client with this result should replace the client with the other result. It must reach a primary, and it must solve
+    /// at least one problem of the other client: a missing primary, an unresponsive connection, or outdated information about the servers.
+    /// </summary>
     public bool IsBetterThan(ClientHealth other)
     {
         var hasAdditionalConnections = !_responsiveConnections.IsSubsetOf(other._responsiveConnections);
@@ -85,7 +88,8 @@ internal sealed class ClientHealth
         return new ServerProbe(server, ping, roleQuery);
     }
 
-    // An error reply also proves that the connection works. If the client itself rejects the command, a new client would reject it too.
+    // An error reply from the server counts as a response, because it proves that the connection works. So does a RedisCommandException, which means
+    // that the client doesn't allow the command, because replacing the client wouldn't change that.
     private static async Task<bool> IsResponsiveAsync(Func<Task<TimeSpan>> ping, MonotonicClock clock, CancellationToken cancellationToken)
     {
         var (_, failure) = await ServerQuery.SendAsync(ping, clock, cancellationToken).ConfigureAwait(false);

@@ -18,22 +18,23 @@ namespace RedisLocking.Connections;
 /// </list>
 /// </summary>
 /// <remarks>
-/// The client is in one of three states.
+/// Monitoring has three phases.
 /// <list type="bullet">
-/// <item><b>Trusted</b>: nothing is checked. A failed connection, or a call that finds no primary or gets no reply, makes the client suspected.</item>
-/// <item><b>Suspected</b>: the client gets one second to recover, unless it clearly can't. Then each of its connections is probed. If all of them
-/// respond, and one server is a primary, the client is trusted again. Otherwise, it's compared with new clients.</item>
-/// <item><b>Compared</b>: in each round, the client is probed again, and a new candidate client connects. A candidate that reaches a primary and
-/// works better replaces the client for new calls and subscriptions. The previous client is closed after <see cref="DrainTimeout"/>, so that its
-/// calls can complete. A call that fails at that point might have run. If both reach a primary and the candidate is no better, the missing servers
-/// are down, and the client is trusted. Otherwise, another round follows with a new candidate, because the DNS record or the password might have
+/// <item><b>Idle</b>: nothing is checked until a connection fails, or a call finds no primary or gets no reply (see <see cref="RequestCheck"/>).</item>
+/// <item><b>Waiting</b>: the client gets one second to recover, unless it clearly can't. Then each of its connections is probed. If the client is
+/// healthy, the monitor is idle again. Otherwise, the client is compared with new clients, which are called candidates.</item>
+/// <item><b>Comparing</b>: in each round, the client is probed again, and a new candidate connects. A candidate that reaches a primary and works
+/// better replaces the client for new calls and subscriptions. The previous client is closed after <see cref="DrainTimeout"/>, so that its calls
+/// can complete. A call that fails at that point might have run. If a candidate reaches a primary but is no better, the unresponsive servers are
+/// down, and the monitor is idle again. Otherwise, another round follows with a new candidate, because the DNS record or the password might have
 /// changed.</item>
 /// </list>
 /// With Sentinels, <see cref="PrimaryFollower"/> has this responsibility instead. An application-managed client is never replaced.
 /// </remarks>
 internal sealed class ClientMonitor : IAsyncDisposable
 {
-    // A candidate whose packets are dropped waits for its connectTimeout. Later ones must not wait for it, because the DNS record might have changed.
+    // The maximum number of candidates that can be connecting concurrently. If a candidate's packets are dropped, it fails only after its
+    // connectTimeout. The next candidate must start sooner, because the DNS record might have changed.
     private const int MaxCandidates = 8;
 
     private static readonly TimeSpan RoundDuration = ServerQuery.ReplyTimeout;
@@ -69,7 +70,8 @@ internal sealed class ClientMonitor : IAsyncDisposable
     public void RequestCheck() => _check.Request();
 
     /// <summary>
-    /// Checks a newly opened client. If its first connection attempts failed, it raises no event, and a pub/sub client makes no call that could fail.
+    /// Requests a check if a newly opened client is disconnected or doesn't recognize a Cluster. Nothing else might report the problem, because a client
+    /// raises no event if its first connection attempts fail, and a client that is used only for pub/sub makes no calls that could fail.
     /// </summary>
     public void OnOpened(IConnectionMultiplexer client)
     {
@@ -155,7 +157,7 @@ internal sealed class ClientMonitor : IAsyncDisposable
 
             _ = ClientShutdown.AbortAsync(candidate);
 
-            // A candidate that reaches a primary but isn't better shows that the missing servers are down, so further rounds wouldn't help.
+            // If a candidate reaches a primary but isn't better, the unresponsive servers are down, so further rounds wouldn't help.
             if (candidateHealth.HasPrimary)
                 return true;
         }
@@ -165,7 +167,7 @@ internal sealed class ClientMonitor : IAsyncDisposable
     {
         using var critical = TimeCritical.Enter();
 
-        // An expected reason for a replacement is logged as information. Without one, the client was stuck, which is logged as a warning.
+        // A replacement for a known reason, such as a failover, is logged as information. Otherwise, the client was stuck, so log a warning.
         var reason = FindExpectedReason(health);
         if (!_trySwitchTo(candidate))
             return false;

@@ -12,10 +12,10 @@ internal static class ClientOptions
 {
     private const int SentinelPort = 26379;
 
-    // A restarted server is used again within half a second. By default, the client waits 2.5 s or more between attempts.
+    // With this interval, the client reconnects within half a second after a server restarts. By default, it waits 2.5 s or more between attempts.
     private const int ReconnectMilliseconds = 500;
 
-    // This exceeds the maximum OperationDeadline, because the engine enforces the deadline of a call itself.
+    // The client's timeout exceeds the maximum OperationDeadline, because this library enforces the deadline of each call itself.
     private const int ClientTimeoutMilliseconds = 90_000;
 
     // A client that isn't allowed to subscribe doesn't open a pub/sub connection.
@@ -23,7 +23,7 @@ internal static class ClientOptions
 
     public static ConfigurationOptions Parse(string connectionString) => ApplyRequiredSettings(ConnectionString.ParseOptions(connectionString));
 
-    /// <summary>Sets the options that the engine depends on, overriding the application's values.</summary>
+    /// <summary>Sets the options that this library depends on, overriding the application's values.</summary>
     public static ConfigurationOptions ApplyRequiredSettings(ConfigurationOptions options)
     {
         options.AbortOnConnectFail = false;
@@ -32,12 +32,13 @@ internal static class ClientOptions
         options.ChannelPrefix = default;
         options.ClientName ??= "RedisLocking";
 
-        // A queued call might run after its caller has timed out. A call that fails immediately can be retried, even on another primary.
+        // Don't queue calls while disconnected, because a queued call might run after its caller has timed out. A call that fails immediately can be
+        // retried, even on another primary.
         options.BacklogPolicy = BacklogPolicy.FailFast;
         options.ReconnectRetryPolicy = new LinearRetry(ReconnectMilliseconds);
         options.AsyncTimeout = Math.Max(options.AsyncTimeout, ClientTimeoutMilliseconds);
 
-        // The search for the primary needs INFO. Client 3.x sends INFO only with AllowAdmin. The permissions of the Redis user still apply.
+        // Finding the primary requires INFO, which StackExchange.Redis 3.x sends only with AllowAdmin. The permissions of the Redis user still apply.
         options.AllowAdmin = true;
         return options;
     }

@@ -3,10 +3,11 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Connections;
 
-/// <summary>Closes library-managed clients in a way that an unresponsive server can't block the caller.</summary>
+/// <summary>Closes library-managed clients without letting an unresponsive server block the caller.</summary>
 internal static class ClientShutdown
 {
-    // The client would otherwise wait for its AsyncTimeout, which the library sets to more time than a process gets to shut down.
+    // Without this limit, closing would wait for the client's AsyncTimeout, which the library sets to at least 90 s. That's longer than a process
+    // typically has to shut down.
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Closes the client when its pending calls complete, or after <see cref="DrainTimeout"/>.</summary>

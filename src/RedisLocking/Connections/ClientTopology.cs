@@ -18,7 +18,8 @@ internal static class ClientTopology
 
     /// <summary>
     /// Determines whether a server has listed its Cluster nodes, but the client treats it as a standalone server and therefore ignores hash slots.
-    /// Before version 2.12.27, the client relies on an <c>INFO</c> field that some servers lack. With RESP3, it uses the reply to <c>HELLO</c>.
+    /// Before version 2.12.27, StackExchange.Redis detects a Cluster from an <c>INFO</c> field that some servers lack. Only RESP2 connections are
+    /// affected, because RESP3 connections use the reply to <c>HELLO</c> instead.
     /// </summary>
     public static bool HasMissedCluster(IConnectionMultiplexer client) =>
         client.GetServers().Any(static server =>
@@ -45,8 +46,9 @@ internal static class ClientTopology
     {
         if (HasOnlyReplicas(client))
         {
-            return "the application's Redis client reaches only a replica, which rejects writes. After a failover behind one DNS name it stays there: "
-                + "set ConnectionString, so that RedisLocking has a client that it can replace";
+            return "the application's Redis client reaches only a replica, which rejects writes. "
+                + "If a failover moves a DNS name to a new primary, the client remains connected to the previous server. "
+                + "To fix this, set ConnectionString so that RedisLocking creates a separate client that it can replace";
         }
 
         return HasMissedCluster(client)

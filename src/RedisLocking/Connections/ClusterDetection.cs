@@ -1,8 +1,8 @@
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// Tracks whether all keys of a call must be in one hash slot, which determines the key layout. Redis Cluster requires this, and so does a
-/// sharded service that appears to be a single server. The engine refers to both as a Cluster.
+/// Stores whether the server requires all keys of a call to be in one hash slot, which determines the key layout. Redis Cluster requires this, and
+/// so does a sharded service that appears to be a single server. This library refers to both as a Cluster.
 /// </summary>
 internal sealed class ClusterDetection
 {
@@ -17,7 +17,7 @@ internal sealed class ClusterDetection
         ClusterWithEqualTags,
     }
 
-    /// <summary>Gets or sets the callback for when a server that had no hash slots is found to have them.</summary>
+    /// <summary>Gets or sets the callback that runs when a server that was detected as standalone is later detected as a Cluster.</summary>
     public Action? OnGainedSlots { get; set; }
 
     /// <summary>Gets a value indicating whether the detection has completed at least once.</summary>
@@ -29,7 +29,8 @@ internal sealed class ClusterDetection
     public bool IsKnownToBeCluster => _mode is Mode.Cluster or Mode.ClusterWithEqualTags;
 
     /// <summary>
-    /// Gets a value indicating whether the server uses its own hash function, so that only keys with equal hash tags are guaranteed to be together.
+    /// Gets a value indicating whether the server uses a different hash function than Redis Cluster. Keys are then guaranteed to be in the same
+    /// slot only if they have identical hash tags.
     /// </summary>
     public bool NeedsEqualTags => _mode is Mode.ClusterWithEqualTags;
 

@@ -6,13 +6,13 @@ using StackExchange.Redis.Configuration;
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// Makes a client read and write on dedicated threads. By default, a client depends on the thread pool, so it receives no replies while all
-/// pool threads are blocked, not even for renewals.
+/// Makes a client read and write on dedicated threads. By default, a client depends on the thread pool, so it can't receive replies while all
+/// pool threads are blocked, and leases can't be renewed.
 /// </summary>
 /// <remarks>
 /// StackExchange.Redis 2.x writes on dedicated threads, and reads from the stream that this class returns. Version 3.x uses dedicated threads for
-/// both if a process-wide feature flag is set when it receives the stream. The flag is set only from then until the first write, so that the
-/// application's other clients aren't affected.
+/// both if a process-wide feature flag is set when it receives the stream. This class sets the flag just before it returns the stream, and restores
+/// it on the first write, so that the application's other clients aren't affected.
 /// </remarks>
 internal sealed class DedicatedThreadTunnel : Tunnel
 {

@@ -101,7 +101,7 @@ internal sealed class EvictionCheck : IAsyncDisposable
         var timeout = Timeout.InfiniteTimeSpan;
         var (info, failure) = await ServerQuery.SendAsync(() => server.InfoRawAsync("memory"), timeout, _clock, closing).ConfigureAwait(false);
 
-        // An application-managed client of version 3.x sends INFO only with AllowAdmin, which few applications set, so call it from a script.
+        // StackExchange.Redis 3.x sends INFO only with AllowAdmin, which few applications set on their clients, so call INFO from a script instead.
         if (failure is RedisCommandException)
         {
             var (reply, _) = await ServerQuery.SendAsync(() => server.ExecuteAsync("EVAL", InfoScript, 0), timeout, _clock, closing).ConfigureAwait(false);

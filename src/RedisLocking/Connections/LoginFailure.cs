@@ -5,8 +5,9 @@ using StackExchange.Redis;
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// Determines whether Redis rejected the login of a new client. A client records only its first failure after it was last connected. If the
-/// server closes a connection and then rejects the next login, only a new client reveals the rejection.
+/// Determines whether Redis rejected the login of a new client. An existing client can't provide this information, because it records only the first
+/// failure after it was last connected. If the server closes a connection and then rejects the next login, that client reports only the closed
+/// connection.
 /// </summary>
 internal static class LoginFailure
 {

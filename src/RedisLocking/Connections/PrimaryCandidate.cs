@@ -23,7 +23,7 @@ internal sealed class PrimaryCandidate(ClientFactory factory) : IAsyncDisposable
     /// </summary>
     public bool IsDisconnected => _connecting.IsCompleted && _connecting is not { IsCompletedSuccessfully: true, Result.IsConnected: true };
 
-    /// <summary>Gets the message for a role query that the Redis user lacks the permission for, or null. Other failures aren't recorded.</summary>
+    /// <summary>Gets an error message if Redis denied permission to query the server's role; otherwise, null. Other failures aren't recorded.</summary>
     public string? RejectionReason { get; private set; }
 
     /// <summary>Queries whether the server is a primary. Returns false while it isn't connected. Concurrent callers share one query.</summary>

@@ -8,16 +8,18 @@ using StackExchange.Redis;
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// Connects only to the server that the Sentinels report as the primary. A previous primary that comes back accepts writes until it's reconfigured,
-/// and those writes are lost. A newly reported server is connected immediately, and is used as soon as it confirms that it's a primary. A client
-/// of the same primary that is stuck or can't authenticate is replaced in the same way (compare <see cref="ClientMonitor"/>).
+/// Keeps the library connected only to the server that the Sentinels report as the primary. This matters because a previous primary that comes back
+/// accepts writes until it's reconfigured, and those writes are lost. When the Sentinels report a new server, this class connects to it immediately,
+/// and switches to it as soon as the server confirms that it's a primary. If the current client is stuck or can't authenticate, it's replaced in the
+/// same way, even if the primary hasn't changed. Without Sentinels, <see cref="ClientMonitor"/> replaces faulty clients instead.
 /// </summary>
 internal sealed class PrimaryFollower : IAsyncDisposable
 {
     // While there is a problem, this is the minimum interval between checks, and the timeout for a server's reply to the role query.
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
 
-    // Polling covers missed events. A primary that is cut off from its Sentinels, but not from this process, is used for up to this long.
+    // The Sentinels are also polled, in case one of their events is missed. A primary that is cut off from its Sentinels, but not from this process,
+    // can therefore remain in use for up to this long.
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
     // The timeout of the first role query, which includes connecting.

@@ -4,8 +4,8 @@ using StackExchange.Redis;
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// Makes the client rediscover which server is the primary or owns a slot. Otherwise, the client does so only once a minute and when a
-/// connection fails, which is before another server is promoted.
+/// Makes the client rediscover which server is the primary or owns a slot. Otherwise, the client does so only once a minute and when a connection
+/// fails. The latter is too early during a failover, because no other server has been promoted yet.
 /// </summary>
 internal sealed class PrimarySearch(MonotonicClock clock)
 {

@@ -29,8 +29,8 @@ internal sealed partial class RedisConnection
     }
 
     /// <summary>
-    /// Gets the client that doesn't depend on the thread pool, or null for an application-managed client. It sends synchronous calls, and resends
-    /// renewals whose replies are delayed.
+    /// Gets an additional client that doesn't depend on the thread pool, or null if the main client is application-managed. The spare client sends
+    /// synchronous calls, and resends renewals whose replies are delayed.
     /// </summary>
     public SpareClient? Spare { get; private init; }
 
@@ -67,8 +67,8 @@ internal sealed partial class RedisConnection
     }
 
     /// <summary>
-    /// Returns the client for a call from the current thread. A <see cref="BlockedThread"/> gets the spare client if it's usable, because that
-    /// client receives replies without the thread pool.
+    /// Returns the client for a call from the current thread. If the thread is blocked in a synchronous call (see <see cref="BlockedThread"/>), the
+    /// spare client is returned if it's usable, because that client receives replies without the thread pool.
     /// </summary>
     /// <param name="client">The result of <see cref="OpenAsync"/>.</param>
     public IConnectionMultiplexer SelectClient(IConnectionMultiplexer client)
