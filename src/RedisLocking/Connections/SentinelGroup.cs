@@ -106,7 +106,7 @@ internal sealed class SentinelGroup : IAsyncDisposable
         if (rejection is null)
             return FailureReason ?? $"no Sentinel responds at {_addresses}";
         return rejection.Contains("No such master", StringComparison.Ordinal)
-            ? $"the Sentinels at {_addresses} monitor no service '{_service}', which is the serviceName of the connection string"
+            ? $"the Sentinels at {_addresses} do not monitor the service '{_service}' (the serviceName in the connection string)"
             : $"the Sentinels at {_addresses} rejected the query for the primary: '{rejection}'";
     }
 }

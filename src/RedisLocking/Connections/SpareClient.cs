@@ -5,8 +5,9 @@ using StackExchange.Redis;
 namespace RedisLocking.Connections;
 
 /// <summary>
-/// Manages a second client in addition to the main library-managed client. It sends the calls of a <see cref="BlockedThread"/>, and renewals
-/// while all thread pool threads are blocked. It uses <see cref="DedicatedThreadTunnel"/>. The main client doesn't, because calls are faster on the pool.
+/// Manages a second Redis client that keeps working when the thread pool is exhausted, because it uses dedicated threads (see
+/// <see cref="DedicatedThreadTunnel"/>). It sends the calls of a <see cref="BlockedThread"/>, and lease renewals while all thread pool threads are
+/// blocked. The main library-managed client uses the thread pool instead, because calls are faster there.
 /// </summary>
 /// <remarks>
 /// The spare client might rarely be used, so no failed call would reveal that it's stuck, can't authenticate, or is connected to a previous primary.
@@ -52,8 +53,8 @@ internal sealed class SpareClient : IAsyncDisposable
 
     /// <summary>
     /// Called when the main client loses a connection, and when it restores one. The DNS name might now resolve to a different server, while the
-    /// spare client stays connected to one that still grants locks. The spare client therefore isn't used as a substitute until it has been replaced.
-    /// It can still send renewals, for which that is harmless.
+    /// spare client stays connected to the previous server, which might still grant locks. The spare client therefore isn't used in place of the main
+    /// client until it has been replaced. It can still send renewals, because sending a renewal to the previous server is harmless.
     /// </summary>
     public void OnMainInterrupted(bool isRestored)
     {
@@ -85,7 +86,10 @@ internal sealed class SpareClient : IAsyncDisposable
         }
     }
 
-    /// <summary>Schedules a comparison with the main client, which might have reconnected to a different server behind the same DNS name.</summary>
+    /// <summary>
+    /// Schedules a health check, which replaces the spare client if the main client is in a better state. For example, the main client might have
+    /// reconnected to a different server behind the same DNS name.
+    /// </summary>
     public void RequestCheck() => _check.Request();
 
     public async ValueTask DisposeAsync()

@@ -2,7 +2,9 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>Sends a coordinator's first acquire attempt with a script that does additional work.</summary>
+/// <summary>
+/// Sends the first acquire attempt of a <see cref="LockCoordinator"/> in place of the store, so that additional work can run in the same script call.
+/// </summary>
 internal interface IFirstAttempt
 {
     /// <inheritdoc cref="ICallQueue.Send"/>

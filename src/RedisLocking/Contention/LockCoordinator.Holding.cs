@@ -89,8 +89,9 @@ internal partial class LockCoordinator : ILockEntryOwner
     }
 
     /// <summary>
-    /// Returns whether the result of a release must wait for the token request of the pass. For a mutex, it waits whenever the pass does. For other
-    /// lock types, it waits only if the <see cref="Turn"/>'s budget has expired, because then only Redis can confirm that the lease held the lock.
+    /// Returns whether the previous holder must wait for a pending request for fencing tokens before it receives the result of its release. For a
+    /// mutex, it waits whenever the next waiter has to wait for that request. For other lock types, it waits only if the last confirmation from Redis
+    /// is too old (see <see cref="Turn"/>), because only a new reply can then show that the lease still held the lock.
     /// </summary>
     private bool MustDeferReleaseResult_NeedsGate() => _stage == Stage.FetchingTokens && (IsShared || !_turn.IsReleaseConfirmed);
 

@@ -1,8 +1,9 @@
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// Contains the transitions that keep the queue entry in Redis alive. A keep-alive (<c>stay.lua</c>) is cheaper than a poll, and it's sent
-/// infrequently because a message announces the next handoff. <see cref="QueueEntry"/> decides when to send it.
+/// Contains the transitions that prevent this process's entry in the Redis queue from expiring. A keep-alive (<c>stay.lua</c>) is cheaper than a poll,
+/// which can also acquire the lock. Keep-alives can be infrequent, because Redis publishes a message when it hands off the lock.
+/// <see cref="QueueEntry"/> decides when to send them.
 /// </summary>
 internal partial class LockCoordinator
 {

@@ -1,13 +1,13 @@
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// Contains the transitions for leaving the queue after the last local waiter is gone. A request that is still pending might acquire the lock. That
-/// acquisition must not cause a conflict for a later caller in this process, and a provider that is being disposed must release it, so both can wait
-/// until the request is cleaned up.
+/// Contains the transitions that remove this process from the Redis queue after its last local waiter is gone. A pending request might still acquire
+/// the lock, so it's tracked as abandoned until it's cleaned up. Later callers in this process can wait for the cleanup to avoid a false conflict, and
+/// the provider's disposal waits for it so that the lock is released.
 /// </summary>
 internal partial class LockCoordinator
 {
-    /// <summary>The number of pending calls that join the queue. A leave call can overtake them.</summary>
+    /// <summary>The number of in-flight calls that add this process to the queue. Redis might run a later leave call before them.</summary>
     private byte _pendingJoinCount;
 
     private AbandonedRequest? _abandonedRequest;
@@ -22,7 +22,8 @@ internal partial class LockCoordinator
     /// <summary>Leaves the queue because no local caller is waiting. A pending attempt or a held lock is left to complete normally.</summary>
     protected Step LeaveQueue_NeedsGate()
     {
-        // An upgrade is rejected while a previous upgrade is still in the queue, so later callers must wait for its removal too.
+        // Track the request as abandoned if an in-flight call might still join the queue or acquire the lock. Also track a queued upgrade to a write
+        // lock (the only lock type for which LeavesIfUnused is true), because Redis rejects a new upgrade until the previous one has left the queue.
         var needsCleanup = _stage switch
         {
             Stage.Waiting => _pendingJoinCount > 0 || _kind.LeavesIfUnused,
@@ -52,14 +53,17 @@ internal partial class LockCoordinator
 
     /// <summary>Completes an abandoned request if nothing remains to clean up. Called after each of its steps.</summary>
     /// <param name="abandonedRequest">The abandoned request.</param>
-    /// <param name="leave">The leave call that the step sent, if any.</param>
+    /// <param name="leave">The task of the leave call that the step sent, or null if it sent none.</param>
     private async Task CompleteIfCleanedUpAsync(AbandonedRequest abandonedRequest, Task? leave)
     {
         lock (_stripe.Gate)
         {
+            // Store this step's leave call, or use the stored one if this step sent none. The step that completes the request awaits it below.
             leave ??= abandonedRequest.LastLeave;
             abandonedRequest.LastLeave = leave;
             var isCleanedUp = _stage == Stage.Removed && _pendingJoinCount == 0;
+
+            // A request that a new caller has taken over needs no cleanup. Any other request stays abandoned until it's cleaned up.
             if (!abandonedRequest.HasNewCaller && !isCleanedUp)
                 return;
             if (_abandonedRequest == abandonedRequest)

@@ -4,7 +4,7 @@ using RedisLocking.Waiting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>Contains the members that receive the result of a single call for multiple locks.</summary>
+/// <summary>Contains the members that handle the result of a Redis call that tries to acquire this lock together with other locks.</summary>
 internal partial class LockCoordinator
 {
     /// <summary>Called when this lock was acquired together with others, by a call that was sent at <paramref name="sentAt"/>.</summary>
@@ -16,7 +16,9 @@ internal partial class LockCoordinator
         Execute(step);
     }
 
-    /// <summary>Withdraws a waiter whose locks weren't acquired together. This doesn't indicate whether this particular lock is held.</summary>
+    /// <summary>
+    /// Completes a waiter with a conflict because the locks couldn't all be acquired. This particular lock might be free, so no holder TTL is reported.
+    /// </summary>
     public void Withdraw(Waiter waiter)
     {
         Step step;

@@ -33,7 +33,8 @@ internal partial class LockCoordinator
 
             var joinMayBeLate = joinsQueue && failure.MayHaveRun;
 
-            // A join that Redis rejected during a restart hold-off has still added its queue entry, and the leave call might have overtaken it.
+            // A join that fails with a permanent error might still have added its queue entry, as happens during RestartHoldOff. Redis might have run
+            // the leave call before that join, so the ID must be removed again.
             var wasJoinRejected = joinsQueue && failure.IsPermanent;
             if (IsWaitingWithId_NeedsGate(id))
                 step = RetryPoll_NeedsGate(failure, joinMayBeLate, deadline);
@@ -86,7 +87,10 @@ internal partial class LockCoordinator
         return FailAttempt_NeedsGate(new StoreFailure(reason, mayHaveRun: true, innerException: null));
     }
 
-    /// <summary>Fails the overdue waiters and schedules another poll, or leaves the queue if callers can't wait for Redis to recover.</summary>
+    /// <summary>
+    /// Fails the waiters that have no time left and schedules another poll. If callers can't wait for Redis to recover, leaves the queue and fails all
+    /// of them instead.
+    /// </summary>
     private Step HandleOutage_NeedsGate(StoreFailure failure)
     {
         if (!CanWaitOut_NeedsGate(failure))

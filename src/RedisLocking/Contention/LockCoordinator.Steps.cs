@@ -7,7 +7,10 @@ using RedisLocking.Waiting;
 
 namespace RedisLocking.Contention;
 
-/// <summary>Contains the members that run steps outside the gate. They send calls, handle the replies, and complete waits.</summary>
+/// <summary>
+/// Contains the members that run the <see cref="Step"/> that a state transition returns, after the gate is released. They send calls to Redis, handle
+/// the replies, and complete the waiters.
+/// </summary>
 internal partial class LockCoordinator
 {
     private void FailAttempt(StoreFailure failure)
@@ -97,7 +100,7 @@ internal partial class LockCoordinator
     {
         AssertGate(isHeld: false);
 
-        // A caller that blocks its thread must make progress even if the thread pool has no thread available to continue these calls.
+        // If a caller blocks its thread while it waits, let that thread run the continuations of these calls, because the thread pool might be exhausted.
         using var standIn = BlockedThread.StandInIf(HadBlockedCaller);
         if (step.TokenCount > 0)
             _ = FetchTokensAsync(step.Entry!, step.TokenCount, step.OtherIds);

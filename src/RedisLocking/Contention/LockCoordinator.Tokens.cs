@@ -6,11 +6,12 @@ namespace RedisLocking.Contention;
 
 /// <summary>
 /// Contains the transitions that reserve a block of consecutive fencing tokens for local waiters. The same call confirms that Redis still has the lock
-/// entry, which renews the budget for passing it (see <see cref="Turn"/>).
+/// entry. For a limited time after that, called the <em>budget</em>, the entry can pass between local waiters without another call (see <see cref="Turn"/>).
 /// </summary>
 internal partial class LockCoordinator
 {
-    // This is only an estimate, so an attempt can read it without the gate. A PermitQueue fetches its own tokens.
+    // The result is only an estimate, so it's safe to call this method without the gate. An unshared coordinator reserves only one token, because a
+    // PermitQueue fetches the tokens for its waiters separately.
     private ushort EstimateTokenCount()
     {
         if (!IsShared)

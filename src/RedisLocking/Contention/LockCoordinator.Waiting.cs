@@ -41,7 +41,8 @@ internal partial class LockCoordinator : IWakeable
             return true;
         }
 
-        // The poll sets the full TTL. A holder that started with only the handoff window would lose the lock if it paused for a second.
+        // A handoff reserves the lock only for the short handoff window, so poll to set the full TTL before a caller receives the lease. Otherwise,
+        // the caller would lose the lock if it paused for a second.
         Execute(Step.Poll(handoff.LeaseId, joinsQueue: false));
         return true;
     }

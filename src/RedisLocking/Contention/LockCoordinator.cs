@@ -170,8 +170,8 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
             firstAttempt.Send(this);
     }
 
-    // Opening the connection can take longer than a short TTL, so the lease is measured from the time at which the call is actually sent. Only an
-    // unshared coordinator also joins the queue with this call (see SendJoin), so only its queue entry needs that time.
+    // Opening the connection can take longer than a short TTL, so the lease is measured from the time at which the call is actually sent. An unshared
+    // coordinator also uses this call to join the queue (see SendJoin), so it records the time in its queue entry too.
     public override void OnSending(TimeSpan now)
     {
         _sentAt = now;

@@ -66,8 +66,8 @@ internal sealed class LockStore : ILockStore
 
     public bool WasConnected => _runner.Connection.WasConnected;
 
-    // If the client has to read the server's identity, it must do so again after the script, so an acquisition whose reply was lost can't be
-    // verified.
+    // If scripts aren't allowed to run INFO, the client verifies the server's identity itself after each acquisition. That check is missing for an
+    // acquisition whose reply was lost, so such an acquisition must not be used.
     public bool CanRecoverLostReplies => !_runner.Identity.IsReadByClient;
 
     /// <summary>Gets the prefix of all wake channel names.</summary>

@@ -12,10 +12,10 @@ internal sealed partial class LockTable
 
         public Lock Gate { get; } = new();
 
-        /// <summary>Gets the coordinators that represent all callers in the process.</summary>
+        /// <summary>Gets the coordinators of mutexes, by lock name. All callers of a mutex in this process share one coordinator.</summary>
         public Dictionary<LockName, LockCoordinator> Shared { get; } = [];
 
-        /// <summary>Gets the coordinators that each represent a single queue entry or lock entry.</summary>
+        /// <summary>Gets all other coordinators, such as the ones for semaphores. Each one manages a single queue entry or lock entry.</summary>
         public HashSet<LockCoordinator> Unshared { get; } = [];
 
         public Dictionary<PermitQueue.Key, PermitQueue> Queues { get; } = [];

@@ -45,7 +45,10 @@ internal sealed class PermitCoordinator : LockCoordinator
 
     public LinkedListNode<PermitCoordinator> Node { get; }
 
-    /// <summary>Gets the arrival number of the latest waiter that can receive the fencing token of its acquisition.</summary>
+    /// <summary>
+    /// Gets the arrival number of the last waiter that had arrived when this coordinator was created. Later waiters must not receive
+    /// <see cref="FirstToken"/>, because Redis might have issued it before they arrived.
+    /// </summary>
     public long LatestArrival { get; init; }
 
     /// <summary>Gets whether the coordinator joined at the front of the queue, to enter together with a reader that just acquired the lock.</summary>
@@ -82,14 +85,15 @@ internal sealed class PermitCoordinator : LockCoordinator
     public bool HasTimeLeftAt(TimeSpan now) => GetEntry_NeedsGate() is { } entry && !entry.IsOverAt(now) && !entry.NeedsExtensionAt(now);
 
     /// <summary>
-    /// Returns whether a request that is sent now should also confirm the lock entry. A confirmation is valid only for the budget, so a lease that
-    /// has already run for longer probably wouldn't use it. Omitting such leases keeps the request small for a semaphore with many permits.
+    /// Returns whether a token request that is sent now should also confirm that Redis still has the lock entry. A confirmation is valid only for
+    /// <see cref="LockKind.LocalPassBudget"/>, so it would probably expire before the release of a lease that has already been held for longer than
+    /// that. Omitting such leases keeps the request small for a semaphore with many permits.
     /// </summary>
     public bool NeedsConfirmationAt(TimeSpan now) => IsIdle || now - _leaseStartedAt < LockKind.LocalPassBudget;
 
     /// <summary>
-    /// Returns whether a request should be sent concurrently with the lease that starts now, because a later request would delay the next caller.
-    /// Always false for a reader, whose entry never passes to another waiter.
+    /// Returns whether a token request should be sent while the lease that starts now is held, because sending it after the release would delay the
+    /// next caller. Always false for a reader, whose entry never passes to another waiter.
     /// </summary>
     public bool NeedsReplyAt(TimeSpan now) => !LockKind.IsReader && Turn.NeedsReplyAt(now);
 

@@ -4,8 +4,8 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// Contains the transitions that complete waits without a lease. A waiter that times out while a call is in progress is overdue
-/// (<see cref="Waiter.IsLastAttempt"/>), and the next reply determines its outcome.
+/// Contains the transitions for waits that time out, are canceled or fail. A waiter that times out while the state of the lock is unknown doesn't fail
+/// immediately. It becomes <em>overdue</em> (<see cref="Waiter.IsLastAttempt"/>), and the next reply from Redis determines its outcome.
 /// </summary>
 internal sealed partial class PermitQueue
 {
@@ -97,7 +97,9 @@ internal sealed partial class PermitQueue
     /// Removes and returns the overdue waiters after a call has completed. If the call succeeded, waiters that another pending call
     /// might still serve remain in the queue.
     /// </summary>
-    /// <param name="replied">The coordinator whose call found its queue entry still waiting or failed, or null if the call had another outcome.</param>
+    /// <param name="replied">
+    /// The coordinator whose call has just failed or has reported that its entry is still in the Redis queue. Null for any other outcome.
+    /// </param>
     /// <param name="failure">The failure of the call, or null if it succeeded.</param>
     public List<Waiter>? TakeOverdue_NeedsGate(PermitCoordinator? replied, StoreFailure? failure)
     {

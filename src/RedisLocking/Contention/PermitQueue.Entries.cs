@@ -1,13 +1,14 @@
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// Contains the transitions that maintain queue entries in Redis for the first waiters, up to <see cref="LockKind.MaxQueueEntries"/>.
-/// The entries exist even while this process holds every permit, so that only Redis decides whether a permit is available, and each
-/// waiter's outcome is based on a reply. Each coordinator that isn't idle manages one queue entry.
+/// Contains the transitions that add and remove entries in the Redis queue for the first local waiters, up to <see cref="LockKind.MaxQueueEntries"/>.
+/// The entries exist even while this process holds every permit, so that only Redis decides whether a permit is available, and each waiter's outcome
+/// is based on a reply. Each entry is managed by one <see cref="PermitCoordinator"/>. An idle coordinator has already acquired the lock, so it isn't
+/// counted as a queue entry.
 /// </summary>
 internal sealed partial class PermitQueue
 {
-    /// <summary>The first group that has fewer coordinators than waiters.</summary>
+    /// <summary>The first group that is <em>uncovered</em>, which means that it has fewer coordinators than waiters.</summary>
     private LinkedListNode<WaiterGroup>? _firstUncovered;
 
     private int _writerQueueEntryCount;
@@ -48,11 +49,11 @@ internal sealed partial class PermitQueue
     }
 
     /// <summary>
-    /// Adds queue entries for all local readers ahead of the next local writer, without a limit, so that they enter with a reader
-    /// that just acquired the lock.
+    /// Adds queue entries for all local readers ahead of the next local writer, so that they acquire the lock together with a reader that has just
+    /// acquired it. The limit on queue entries doesn't apply.
     /// </summary>
     /// <param name="inFront">
-    /// Whether that reader waited in Redis. If so, the others waited with it, and they join at the front to keep its position.
+    /// Whether that reader had to wait in the Redis queue. If so, the other readers have waited behind it locally, so they join at the front.
     /// </param>
     private void AddCoordinatorsForReaders_NeedsGate(bool inFront)
     {

@@ -5,14 +5,15 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// Contains the transitions that give lock entries to waiters, both entries that Redis has granted and entries that a local holder has released. If
-/// there's no fencing token for the waiter yet, the entry is idle until a single call has fetched tokens for all waiters. That call confirms only the
-/// entries whose IDs it includes, because a failover can lose some permits and keep the rest.
+/// Contains the transitions that give lock entries to waiters. An entry is either newly granted by Redis or was released by a local holder. If no
+/// fencing token is available for the waiter yet, the entry is <em>idle</em> until a token request has fetched tokens for the waiters. That request also
+/// confirms that Redis still has the entries. It checks each entry by its ID, because a failover can lose some permits and keep the rest.
 /// </summary>
 internal sealed partial class PermitQueue
 {
     /// <summary>
-    /// The coordinators that needed a reply during their turn. The oldest one fetches the tokens, so that all of them can use those tokens.
+    /// The coordinators whose lock entries have needed a token request in order to pass to a local waiter. The oldest one sends the request, so that
+    /// the reserved tokens are valid for all of them (see <see cref="PermitTokens"/>).
     /// </summary>
     private HashSet<PermitCoordinator>? _passingCoordinators;
 
@@ -35,7 +36,8 @@ internal sealed partial class PermitQueue
         RemoveFromGroup_NeedsGate(coordinator);
         var step = GiveWithFirstToken_NeedsGate(coordinator, group, now);
 
-        // A follower doesn't admit more followers, because a continuous stream of readers would starve a writer in another process.
+        // When a reader acquires the lock, the local readers behind it acquire the lock too, as its followers. A follower doesn't admit further
+        // followers, because a continuous stream of readers would starve a writer in another process.
         if (group.Kind.IsReader && !coordinator.IsFollower)
             AddCoordinatorsForReaders_NeedsGate(inFront: hasWaited);
 

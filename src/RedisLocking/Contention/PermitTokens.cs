@@ -2,14 +2,20 @@ namespace RedisLocking.Contention;
 
 /// <summary>Manages the fencing tokens that the lock entries of a <see cref="PermitQueue"/> share. Guarded by the queue's gate.</summary>
 /// <remarks>
-/// Other processes acquire permits concurrently. A waiter therefore receives only a token that was reserved after it arrived, which is greater than
-/// the token of every acquisition before its request. Within the queue, each token is greater than the previous one. An entry uses only tokens that
-/// were reserved after its own acquisition, by an entry that is at least as old, which implies that Redis still had both entries at that time.
+/// <para>Other processes acquire permits concurrently, so the following rules determine whether a reserved token can be used:</para>
+/// <list type="bullet">
+/// <item>The token was reserved after the waiter arrived. It's then greater than the token of every acquisition that preceded the waiter's request.</item>
+/// <item>The token is greater than the previous token that this queue gave to a waiter.</item>
+/// <item>
+/// The token was reserved after the lock entry was acquired, either by that entry or by an older one. This implies that Redis still had both entries
+/// at that time.
+/// </item>
+/// </list>
 /// </remarks>
 internal struct PermitTokens
 {
-    // The counter can be only a limited number of tokens ahead of the clock, and all locks share that allowance. Beyond an initial block, a request
-    // therefore reserves at most twice as many tokens as were used from the previous block.
+    // The token counter in Redis must stay close to the server's clock (see Scripting/token.lua), which limits how many tokens all locks together can
+    // reserve in advance. Beyond an initial block, a request therefore reserves at most twice as many tokens as were used from the previous block.
     private const int InitialTokens = 64;
     private const int MaxTokens = 2048;
 
@@ -73,7 +79,7 @@ internal struct PermitTokens
     {
         var hasReservedTokens = first != 0;
 
-        // If Redis has lost its counter and its clock is behind, no new token would be greater than the last one, so start over.
+        // If Redis has lost its counter and its clock is behind, no new token would be greater than the last used one, so forget that token.
         var hasCounterRegressed = hasReservedTokens && first <= _requestedBlock.First;
         if (hasCounterRegressed)
             _lastUsedToken = 0;

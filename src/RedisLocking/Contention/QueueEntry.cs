@@ -4,6 +4,11 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Contention;
 
 /// <summary>Represents a coordinator's entry in the queue in Redis, and schedules its next poll or keep-alive. Guarded by the coordinator's gate.</summary>
+/// <remarks>
+/// Redis hands a released lock to the first entry in the queue and publishes a <em>handoff message</em>. The waiter must then accept the lock with a poll
+/// within the <em>handoff window</em>. A keep-alive is cheaper than a poll, but can't accept the lock. The <em>base interval</em> between calls is
+/// <see cref="WaitTimes.PollInterval"/>.
+/// </remarks>
 /// <param name="coordinator">The waiting coordinator.</param>
 /// <param name="joinSent">The time at which the call that joins the queue was sent.</param>
 internal sealed class QueueEntry(LockCoordinator coordinator, TimeSpan joinSent) : IScheduled
@@ -51,8 +56,8 @@ internal sealed class QueueEntry(LockCoordinator coordinator, TimeSpan joinSent)
 
     /// <summary>
     /// Returns the fencing token to use for a lock with multiple holders, given the token that a poll returned. The token from the handoff message is
-    /// preferred, because it preserves the queue order among the holders. Tokens follow the clock, so a token that is older by a handoff window or
-    /// more might be from a previous primary and isn't used.
+    /// preferred, because it preserves the queue order among the holders. Tokens are based on the server's clock in microseconds, so a handoff token
+    /// that is older than the polled one by a handoff window or more might be from a previous primary, and isn't used.
     /// </summary>
     public long GetTokenInQueueOrder(long polledToken)
     {
@@ -67,8 +72,8 @@ internal sealed class QueueEntry(LockCoordinator coordinator, TimeSpan joinSent)
     public bool IsOutdatedAt(TimeSpan now) => _interval > WaitTimes.PollInterval && now - _repliedAt > WaitTimes.PollInterval;
 
     /// <summary>
-    /// Returns whether a keep-alive is sufficient. If messages don't arrive and the network is slow, a poll that follows a
-    /// keep-alive would miss the handoff window.
+    /// Returns whether the next call can be a keep-alive instead of a poll. It can't if handoff messages don't arrive and the network is slow, because
+    /// a keep-alive that detects a handoff must be followed by a poll, and the two round trips would exceed the handoff window.
     /// </summary>
     /// <param name="maxInterval">The <see cref="IWakeChannel.MaxPollInterval"/>, which exceeds the base interval only if messages arrive.</param>
     public bool CanUseKeepAlive(TimeSpan maxInterval)
@@ -89,7 +94,8 @@ internal sealed class QueueEntry(LockCoordinator coordinator, TimeSpan joinSent)
     }
 
     /// <summary>
-    /// Records that a poll found the entry in the queue. Only a keep-alive requests messages about handoffs to other waiters, so one follows soon.
+    /// Records that a poll found the entry in the queue, and schedules the next call within the base interval. That call is needed soon because only a
+    /// keep-alive requests notifications about handoffs to other waiters.
     /// </summary>
     /// <param name="sentAt">The time at which the poll was sent.</param>
     /// <param name="now">The current time.</param>
@@ -103,7 +109,8 @@ internal sealed class QueueEntry(LockCoordinator coordinator, TimeSpan joinSent)
     }
 
     /// <summary>
-    /// Records that a keep-alive found the entry still waiting. The interval doubles each time, so a lost message adds little to a short wait.
+    /// Records that a keep-alive found the entry still waiting, and doubles the interval up to a limit. The interval thus stays short early in a wait,
+    /// so a lost handoff message delays a short wait only slightly.
     /// </summary>
     public void OnKeptAlive(TimeSpan sentAt, TimeSpan now, KeepAliveReply reply, TimeSpan maxInterval)
     {
@@ -152,7 +159,8 @@ internal sealed class QueueEntry(LockCoordinator coordinator, TimeSpan joinSent)
         _repliedAt = now;
         _wasLastReplySlow = now - sentAt > WaitTimes.PollInterval;
 
-        // A message that arrived after the call was sent might be newer than the reply, so the earlier call that it requested still applies.
+        // If the time that PollWithin requested is later than the time at which this call was sent, this call doesn't satisfy that request. The message
+        // that caused the request might be newer than the reply, so the next call must still be sent by that time.
         Schedule(_pollBy > sentAt ? Min(_pollBy, next) : next);
     }
 

@@ -9,8 +9,8 @@ namespace RedisLocking.Contention;
 /// </summary>
 internal sealed class ReleaseCall(LockCoordinator coordinator, LockEntry entry, TaskCompletionSource<bool>? result) : BatchedCall
 {
-    // A lock that has no waiter and isn't pinned is unmarked, and can be released slightly faster. That's assumed only after a short hold: the
-    // longer a lock is held, the more likely it has a waiter, and the less a few microseconds matter.
+    // A waiter or a pin appends a mark to the lock's value in Redis. A lock without a mark can be released slightly faster, so that is tried first, but
+    // only after a short hold time: the longer a lock is held, the more likely it has a waiter, and the less a few microseconds matter.
     private static readonly TimeSpan ShortHoldTime = TimeSpan.FromMilliseconds(10);
 
     public override LockKeys Keys => entry.Keys;

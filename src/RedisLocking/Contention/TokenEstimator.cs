@@ -1,14 +1,15 @@
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// Estimates how many fencing tokens to reserve, based on the number of leases in the current and the previous turn. Guarded by its owner's gate.
+/// Estimates how many fencing tokens to reserve, based on the number of leases in the current and the previous turn. A <see cref="Turn"/> is the period in
+/// which this process keeps a lock in Redis and passes it between local callers. Guarded by its owner's gate.
 /// </summary>
 internal struct TokenEstimator
 {
-    // Reserving too few tokens costs an extra round trip during the turn, which also separates callers that acquire the same locks in sequence.
-    // Reserving too many is costly too: the counter can be only a limited number of tokens ahead of the clock, and all locks share that allowance
-    // (Scripting/token.lua). The estimate is therefore the previous turn's count, and it grows only slowly if that was too few. MaxTokens is more
-    // than a turn of 2 ms uses.
+    // Reserving too few tokens costs an extra round trip during the turn, and that delay also separates callers that acquire the same locks in sequence.
+    // Reserving too many is costly too: the token counter must stay close to the server's clock (see Scripting/token.lua), which limits how many tokens
+    // all locks together can reserve in advance. The estimate is therefore the previous turn's lease count, and it grows only slowly if that was too low.
+    // MaxTokens exceeds the number of leases in a turn of 2 ms.
     private const int MaxTokens = 2048;
     private const int MaxExtraTokens = 256;
 

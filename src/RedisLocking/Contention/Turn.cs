@@ -2,14 +2,20 @@ namespace RedisLocking.Contention;
 
 /// <summary>Determines how long a lock entry can pass between callers in this process before it's released in Redis. Guarded by its owner's gate.</summary>
 /// <remarks>
-/// An entry passes to the next caller only if it was released within the budget (<see cref="LockKind.LocalPassBudget"/>). The budget is measured from
-/// the time at which the last request that confirmed the entry was sent, because Redis can lose the entry while the reply is in flight. If another
-/// process is waiting, a reply renews the budget only while the turn lasts: until the callers that were waiting at its start are served, and for a
-/// limited number of round trips.
+/// <para>
+/// The <em>budget</em> (<see cref="LockKind.LocalPassBudget"/>) is how long a confirmation from Redis remains valid. An entry passes to the next caller
+/// only if it was released within the budget. The budget is measured from the time at which the confirming request was sent, because Redis can lose
+/// the entry while the reply is in flight.
+/// </para>
+/// <para>
+/// The <em>turn</em> keeps the lock fair to other processes. If another process is waiting, a reply renews the budget only during the turn. The turn is
+/// over when the callers that were waiting at its start have been served, or after a limited number of round trips, whichever comes first.
+/// </para>
 /// </remarks>
 internal struct Turn
 {
-    // The maximum length of a turn. A handoff to another process takes two round trips, so with enough local callers, handoffs take 2 of every 18.
+    // The maximum length of a turn. A handoff to another process takes two round trips, so with enough local callers, handoffs account for only 2 of
+    // every 18 round trips.
     private const int MaxRoundTrips = 16;
 
     private TimeSpan _budgetEndsAt;
@@ -30,7 +36,8 @@ internal struct Turn
     public readonly bool MayPassAt(TimeSpan now) => HasBudgetAt(now) || IsActiveAt(now);
 
     /// <summary>
-    /// Returns whether a request should be sent concurrently with the lease that starts now, because a later request would delay the next caller.
+    /// Returns whether a request to renew the budget should be sent while the lease that starts now is held, because sending it after the release
+    /// would delay the next caller.
     /// </summary>
     public readonly bool NeedsReplyAt(TimeSpan now)
     {

@@ -41,7 +41,8 @@ internal sealed class WaiterGroup : ILocalQueue
     public bool IsCovered => Coordinators.Count == _waiters.Count;
 
     /// <summary>
-    /// Gets whether a waiter is known to need a lock entry. If not, Redis might be granting one to each waiter, and a pass would add one too many.
+    /// Gets whether a waiter is known to need a lock entry, because it has no coordinator or the newest coordinator is queued in Redis. Otherwise, Redis
+    /// might be about to grant an entry to every waiter, so passing a released entry to this group could leave it with one too many.
     /// </summary>
     public bool NeedsEntry => !IsCovered || Coordinators.Last!.Value.IsQueued;
 

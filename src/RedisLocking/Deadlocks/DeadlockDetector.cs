@@ -21,13 +21,15 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
     /// <summary>Limits the size of a report, measured in the locks that its waiters hold. The oldest waits are included first.</summary>
     private const int MaxHeldLocksPerReport = 10_000;
 
-    /// <summary>Limits the combined traffic of all providers, so that a buildup of waits slows down the detection instead of Redis.</summary>
+    /// <summary>
+    /// Limits the combined traffic of all providers. When many waits accumulate, reports are sent less often, so that they don't overload Redis.
+    /// </summary>
     private const double MaxBytesPerSecond = 8_000_000;
 
     // Waits that start or complete within this interval share a call.
     private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(25);
 
-    // How often a provider that has no report reads the other reports while it watches for deadlocks.
+    // How often a provider that has no waits to report reads the reports of other providers (see WatchUntil).
     private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(500);
 
     // How long a report remains in Redis after the next one is due.
@@ -56,8 +58,8 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
     public RecentDeadlocks Recent { get; } = new();
 
     /// <summary>
-    /// Gets the interval between reports. It's short enough that the other providers have confirmed their reports by the time a new wait is first
-    /// checked.
+    /// Gets the interval between reports. It's at most a quarter of the time after which a wait is first checked for a deadlock, so that the other
+    /// providers have refreshed their reports by then.
     /// </summary>
     private TimeSpan RefreshInterval
     {

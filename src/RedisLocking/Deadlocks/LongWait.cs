@@ -65,8 +65,8 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
     }
 
     /// <summary>
-    /// Makes the wait from the last call of <see cref="CreateRecord"/> the victim of a cycle. The wait is aborted now if the cycle is due, and
-    /// otherwise instead of timing out.
+    /// Marks the wait that <see cref="CreateRecord"/> last described as the victim of a deadlock cycle. If the time to break the cycle has been reached,
+    /// the wait is aborted immediately. Otherwise, it fails with a deadlock exception when it would have timed out, unless a later call aborts it sooner.
     /// </summary>
     /// <param name="cycle">The cycle.</param>
     /// <param name="now">The current time on the Redis clock.</param>

@@ -12,8 +12,9 @@ namespace RedisLocking.DependencyInjection;
 internal sealed class ConnectionStringCheck(IServiceProvider services, IOptionsMonitor<RedisLockOptions> options) : IHostedService
 {
     public static InvalidOperationException CreateMissingException(string name) => new(
-        $"RedisLocking has no Redis: the configuration has no ConnectionStrings:{name}. Set it in appsettings.json, or as the environment variable "
-        + $"ConnectionStrings__{name}, to a value such as localhost:6379. In a test, call services.AddTestLocking() of the package RedisLocking.Testing.");
+        $"RedisLocking has no Redis connection configured: ConnectionStrings:{name} is missing. Set it to a value such as localhost:6379, "
+        + $"either in appsettings.json or with the environment variable ConnectionStrings__{name}. "
+        + "In a test, call services.AddTestLocking() from the RedisLocking.Testing package.");
 
     public Task StartAsync(CancellationToken cancellationToken)
     {

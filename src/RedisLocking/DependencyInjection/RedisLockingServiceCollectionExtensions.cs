@@ -221,7 +221,7 @@ public static class RedisLockingServiceCollectionExtensions
 
         options.ConnectionString = services.GetService<IConfiguration>()?[ConnectionString.ConfigurationKey]
             ?? throw new InvalidOperationException(
-                $"RedisLocking has no Redis: set {nameof(RedisLockOptions)}.{nameof(RedisLockOptions.ConnectionString)} or "
+                $"RedisLocking has no Redis connection configured. Set {nameof(RedisLockOptions)}.{nameof(RedisLockOptions.ConnectionString)} or "
                 + $"{ConnectionString.ConfigurationKey}, or register an {nameof(IConnectionMultiplexer)}.");
         return new RedisLockProvider(options, time, loggers, meters);
     }
