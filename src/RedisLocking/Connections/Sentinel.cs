@@ -80,8 +80,8 @@ internal sealed class Sentinel(ClientFactory factory, Action onEvent, MonotonicC
 
     private static EndPoint ParseEndPoint(string host, string port)
     {
-        var number = int.Parse(port, CultureInfo.InvariantCulture);
-        return IPAddress.TryParse(host, out var address) ? new IPEndPoint(address, number) : new DnsEndPoint(host, number);
+        var portNumber = int.Parse(port, CultureInfo.InvariantCulture);
+        return IPAddress.TryParse(host, out var address) ? new IPEndPoint(address, portNumber) : new DnsEndPoint(host, portNumber);
     }
 
     private Task<IConnectionMultiplexer> ConnectAsync()

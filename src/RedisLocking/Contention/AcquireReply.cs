@@ -67,10 +67,10 @@ internal readonly record struct AcquireReply(AcquireStatus Status, long Number, 
         var parts = (RedisResult[])reply!;
         var hasOtherPermitCount = parts.Length > 3 && (int)parts[3] != 0;
         var status = (AcquireStatus)(int)parts[0];
-        var number = (long)parts[1];
+        var tokenOrTtl = (long)parts[1];
         if (status == AcquireStatus.Granted)
-            return new AcquireReply(status, number, WaitersAhead: 0, hasOtherPermitCount) { TokenCount = (int)parts[2] };
-        return new AcquireReply(status, number, WaitersAhead: (int)parts[2], hasOtherPermitCount);
+            return new AcquireReply(status, tokenOrTtl, WaitersAhead: 0, hasOtherPermitCount) { TokenCount = (int)parts[2] };
+        return new AcquireReply(status, tokenOrTtl, WaitersAhead: (int)parts[2], hasOtherPermitCount);
     }
 }
 

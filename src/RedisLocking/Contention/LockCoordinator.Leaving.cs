@@ -12,7 +12,7 @@ internal partial class LockCoordinator
 
     private AbandonedRequest? _abandonedRequest;
 
-    private Step LeaveIfUnused_NeedsGate()
+    private Step LeaveIfNoWaiters_NeedsGate()
     {
         if (Waiters.Count != 0)
             return Step.None;
@@ -53,14 +53,14 @@ internal partial class LockCoordinator
 
     /// <summary>Completes an abandoned request if nothing remains to clean up. Called after each of its steps.</summary>
     /// <param name="abandonedRequest">The abandoned request.</param>
-    /// <param name="leave">The task of the leave call that the step sent, or null if it sent none.</param>
-    private async Task CompleteIfCleanedUpAsync(AbandonedRequest abandonedRequest, Task? leave)
+    /// <param name="leaveTask">The task of the leave call that the step sent, or null if it sent none.</param>
+    private async Task CompleteIfCleanedUpAsync(AbandonedRequest abandonedRequest, Task? leaveTask)
     {
         lock (_stripe.Gate)
         {
             // Store this step's leave call, or use the stored one if this step sent none. The step that completes the request awaits it below.
-            leave ??= abandonedRequest.LastLeave;
-            abandonedRequest.LastLeave = leave;
+            leaveTask ??= abandonedRequest.LastLeave;
+            abandonedRequest.LastLeave = leaveTask;
             var isCleanedUp = _stage == Stage.Removed && _pendingJoinCount == 0;
 
             // A request that a new caller has taken over needs no cleanup. Any other request stays abandoned until it's cleaned up.
@@ -70,7 +70,7 @@ internal partial class LockCoordinator
                 _abandonedRequest = null;
         }
 
-        await leave.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await leaveTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         abandonedRequest.TrySetResult();
     }
 

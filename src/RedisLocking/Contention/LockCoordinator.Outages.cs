@@ -95,14 +95,14 @@ internal partial class LockCoordinator
     {
         if (!CanWaitOut_NeedsGate(failure))
         {
-            var leave = LeaveQueue_NeedsGate();
-            return FailWaiters_NeedsGate(failure, leave);
+            var leaveStep = LeaveQueue_NeedsGate();
+            return FailWaiters_NeedsGate(failure, leaveStep);
         }
 
         _outage = new Outage(_outage?.Since ?? Now, failure);
         _queueEntry!.ScheduleRetry(Now);
         var failed = TakeOverdue_NeedsGate(failure);
-        var step = LeaveIfUnused_NeedsGate();
+        var step = LeaveIfNoWaiters_NeedsGate();
         return step with { RejectedWaiters = failed, Failure = failure };
     }
 

@@ -105,7 +105,7 @@ internal partial class LockCoordinator
         if (step.TokenCount > 0)
             _ = FetchTokensAsync(step.Entry!, step.TokenCount, step.OtherIds);
 
-        Task? leave = null;
+        Task? leaveTask = null;
         switch (step.Action)
         {
             case Step.StepAction.RecordWaiterMetric:
@@ -125,7 +125,7 @@ internal partial class LockCoordinator
                 SendJoin(step.LeaseId!);
                 break;
             case Step.StepAction.Leave:
-                leave = _kind.LeaveAsync(Keys, step.LeaseId!);
+                leaveTask = _kind.LeaveAsync(Keys, step.LeaseId!);
                 break;
             case Step.StepAction.LeaveWithRetries:
                 _kind.Wake.Remove(step.LeaseId!);
@@ -144,7 +144,7 @@ internal partial class LockCoordinator
         }
 
         if (_abandonedRequest is { } abandonedRequest)
-            _ = CompleteIfCleanedUpAsync(abandonedRequest, leave);
+            _ = CompleteIfCleanedUpAsync(abandonedRequest, leaveTask);
 
         // Complete the waits last. If a caller disposes the provider as soon as its wait completes, the provider then waits for the
         // calls that were sent above.

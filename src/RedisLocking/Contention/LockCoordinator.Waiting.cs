@@ -196,7 +196,7 @@ internal partial class LockCoordinator : IWakeable
         _holderExpiresAt = Now + holderTtl;
         _outage = null;
         var rejected = TakeOverdue_NeedsGate(failure: null);
-        var step = LeaveIfUnused_NeedsGate();
+        var step = LeaveIfNoWaiters_NeedsGate();
         return AddRejections_NeedsGate(step, rejected, failure: null);
     }
 

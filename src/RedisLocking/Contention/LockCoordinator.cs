@@ -237,8 +237,8 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
             else
             {
                 Waiters.Remove(waiter);
-                var leave = LeaveIfUnused_NeedsGate();
-                step = AddRejections_NeedsGate(leave, [waiter], OutageFailure);
+                var leaveStep = LeaveIfNoWaiters_NeedsGate();
+                step = AddRejections_NeedsGate(leaveStep, [waiter], OutageFailure);
             }
         }
 
@@ -282,8 +282,8 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         Step step;
         lock (_stripe.Gate)
         {
-            var leave = LeaveQueue_NeedsGate();
-            step = FailWaiters_NeedsGate(failure, leave);
+            var leaveStep = LeaveQueue_NeedsGate();
+            step = FailWaiters_NeedsGate(failure, leaveStep);
         }
 
         Execute(step);
@@ -298,7 +298,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
             if (!waiter.IsIn_NeedsGate(this))
                 return false;
             Waiters.Remove(waiter);
-            step = LeaveIfUnused_NeedsGate();
+            step = LeaveIfNoWaiters_NeedsGate();
         }
 
         Execute(step);
