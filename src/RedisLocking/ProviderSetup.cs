@@ -13,10 +13,13 @@ using RedisLocking.Timing;
 
 namespace RedisLocking;
 
-/// <summary>Contains the objects that both providers create from their options and services before they connect to a server.</summary>
+/// <summary>
+/// Contains the objects that <see cref="RedisLockProvider"/> and <see cref="RedisQuorumLockProvider"/> create from their options and services before
+/// they connect to a server.
+/// </summary>
 internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? timeProvider, ILoggerFactory? loggerFactory, IMeterFactory? meterFactory)
 {
-    /// <summary>Describes what a server with an unsafe eviction policy can evict, for the warning message.</summary>
+    /// <summary>The text that completes the warning about an unsafe eviction policy. It describes what the server can evict, and the consequence.</summary>
     public const string EvictionRisk = "a lock that is held, and grant it to a second holder";
 
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
@@ -32,8 +35,8 @@ internal sealed class ProviderSetup(RedisLockOptions options, TimeProvider? time
     public KeySpace Keys { get; } = new(options.KeyPrefix);
 
     /// <summary>
-    /// Gets the source of lease IDs. The simulation tests set this property, <see cref="Random"/> and <see cref="StripeCount"/>, so that a seed
-    /// reproduces its run.
+    /// Gets the source of lease IDs. The simulation tests set this property, <see cref="Random"/> and <see cref="StripeCount"/>, so that a run can be
+    /// reproduced from its random seed.
     /// </summary>
     public LeaseIds Ids { get; init; } = new(timeProvider ?? TimeProvider.System);
 

@@ -44,13 +44,12 @@ namespace RedisLocking;
 /// <c>TaskScheduler.UnobservedTaskException</c>.
 /// </para>
 /// <para>
-/// While 64 callbacks of <c>Lost</c> are running, further ones use the thread pool. The <c>Post</c> method of a <c>SynchronizationContext</c>
-/// must only queue its work.
+/// If 64 callbacks that are registered on <c>Lost</c> are already running, further callbacks run on the thread pool. If a callback uses a
+/// <c>SynchronizationContext</c>, the context's <c>Post</c> method must only queue the work, and not run it inline.
 /// </para>
 /// <para>
-/// If a test's <c>TimeProvider</c> overrides only <c>GetUtcNow</c>, you can change its date without aging any lease. If it also supplies
-/// timestamps, advance both together, because the provider treats a date that jumps ahead of the timestamps as time for which the machine was
-/// suspended.
+/// If a test's <c>TimeProvider</c> overrides only <c>GetUtcNow</c>, you can change its date without affecting when leases expire. If it also supplies
+/// timestamps, advance both together. When the date jumps ahead of the timestamps, the provider assumes that the machine was suspended for that time.
 /// </para>
 /// <para>
 /// During disposal, a release within the operation deadline still returns <c>true</c>, although <c>Lost</c> was canceled. A later release throws
@@ -448,10 +447,10 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
             return $"{nameof(options.ConnectionString)} is not set.";
         if (options is { ReplicaAcks: > 0, ConnectionString: null })
         {
-            return $"{nameof(options.ReplicaAcks)} needs {nameof(options.ConnectionString)}: the wait for replicas needs its own connection, "
-                + "because it would block the one that was passed in.";
+            return $"{nameof(options.ReplicaAcks)} needs {nameof(options.ConnectionString)} to be set. Waiting for replicas requires a dedicated "
+                + "connection, because it would block the connection that was passed in.";
         }
 
-        return options.Quorum.Count > 0 ? $"{nameof(options.Quorum)} is for a {nameof(RedisQuorumLockProvider)}." : null;
+        return options.Quorum.Count > 0 ? $"{nameof(options.Quorum)} is supported only by {nameof(RedisQuorumLockProvider)}." : null;
     }
 }

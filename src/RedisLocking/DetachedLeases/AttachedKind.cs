@@ -6,8 +6,8 @@ using StackExchange.Redis;
 namespace RedisLocking.DetachedLeases;
 
 /// <summary>
-/// Represents the lock type of a detached lease that this process is holding. It behaves like the underlying lock type, except that multiple callers
-/// can attach to the same lease, so each has a separate coordinator.
+/// Represents the lock type of a detached lease that this process renews after a call to <see cref="RedisDetachedLease.HoldAsync"/>. It behaves like
+/// the underlying lock type, except that callers don't share a coordinator, because multiple callers can hold the same detached lease concurrently.
 /// </summary>
 internal sealed class AttachedKind(ScriptedKind inner, RedisDetachedLease detached, ContentionServices services)
     : ScriptedKind(inner.Name, inner.DetachedSuffix, inner.ScriptStore, services)

@@ -124,5 +124,5 @@ internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKe
     }
 
     private LockUnavailableException CreateUnavailableException(string operation, StoreFailure failure) =>
-        new(Name, $"The detached lease of lock '{Name}' could not be {operation}, and it is unknown whether it still exists: {failure.Message}.", failure);
+        new(Name, $"The detached lease on lock '{Name}' could not be {operation}, and it is unknown whether it still exists: {failure.Message}.", failure);
 }

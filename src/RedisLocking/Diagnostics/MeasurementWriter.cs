@@ -4,8 +4,9 @@ using RedisLocking.Core.Threads;
 namespace RedisLocking.Diagnostics;
 
 /// <summary>
-/// Passes measurements to the application's listeners, which might be slow, block or throw. Measurements from <see cref="TimeCritical"/>
-/// threads are queued. Queued counts are summed, so a full queue drops only histogram samples.
+/// Passes measurements to the application's listeners, which might be slow, block or throw. A <see cref="TimeCritical"/> thread therefore queues its
+/// measurements instead of calling the listeners. If the queue is full, histogram samples are dropped. Counter increments are never dropped, because
+/// they're summed for each series while they wait.
 /// </summary>
 internal sealed class MeasurementWriter
 {

@@ -5,13 +5,13 @@ using StackExchange.Redis;
 namespace RedisLocking.Elections;
 
 /// <summary>
-/// Signals a reader, such as a <see cref="LeaderReader"/>, to read its data again: after a message on the channel, after a connection
-/// change, or after an interval. The messages are only an optimization. If the subscription is missing without the client detecting
-/// it, a change is reported at most one interval late.
+/// Signals a reader, such as a <see cref="LeaderReader"/>, to read its data again when a message arrives on a Redis pub/sub channel, when the state
+/// of the connection changes, or when the polling interval elapses. The messages are only an optimization. If the subscription is lost and the client
+/// doesn't detect that, polling still reports a change at most one interval late.
 /// </summary>
 internal sealed class ChangeSignal(RedisConnection connection, TimingWheel wheel, MonotonicClock clock, string channel) : IScheduled, IAsyncDisposable
 {
-    /// <summary>The maximum delay after a lost message.</summary>
+    /// <summary>The polling interval, which is the maximum delay after a lost message. It's also the timeout for connecting and for subscribing.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly RedisChannel _channel = new(channel, RedisChannel.PatternMode.Literal);
@@ -68,7 +68,7 @@ internal sealed class ChangeSignal(RedisConnection connection, TimingWheel wheel
             await multiplexer.UnsubscribeAsync(_channel, OnMessage, CommandFlags.FireAndForget).ConfigureAwait(false);
     }
 
-    // The connection has one task per change, which completes at the next change. Add only one continuation to each task.
+    // NextChangeAsync returns the same task until the connection changes, so add a continuation only if the task is a new one.
     private void WatchConnection()
     {
         var change = connection.NextChangeAsync();

@@ -12,8 +12,9 @@ using StackExchange.Redis;
 namespace RedisLocking.Elections;
 
 /// <summary>
-/// Represents the lock type of an election, which is a mutex whose leases are leaderships. Each leadership has a unique ID in Redis, which also
-/// identifies its proclaimed value, so a leadership never passes to another caller inside the process.
+/// Represents the lock type of an election, which is a mutex whose holder is the leader. The leader publishes a value for observers, which is called
+/// proclaiming. Redis associates that value with the lease ID, so each leadership needs its own ID. Unlike a regular mutex, the lock is therefore
+/// never passed directly to another caller in the same process.
 /// </summary>
 internal class ElectionKind(LockStore store, ContentionServices services) : MutexKind(store, services, KindSuffix.Election, name: LockKinds.Election)
 {
@@ -41,7 +42,10 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
     public Task<bool> ProclaimAsync(LockEntry entry, FencingToken token, long revision, string value) =>
         ProclaimAsync(entry.Keys, entry.Id, token, entry.Ttl, revision, value);
 
-    /// <summary>Proclaims a value for a lease ID. A detached lease passes the revision that <see cref="ReserveRevisionAsync"/> returned.</summary>
+    /// <summary>
+    /// Proclaims a value for a lease ID. Returns false if Redis no longer has the lease. Redis retains the value with the highest
+    /// <paramref name="revision"/>, regardless of the order in which calls arrive.
+    /// </summary>
     /// <exception cref="StoreFailure">Redis didn't respond.</exception>
     public async Task<bool> ProclaimAsync(LockKeys keys, string leaseId, FencingToken token, TimeSpan ttl, long revision, string value)
     {
@@ -51,7 +55,8 @@ internal class ElectionKind(LockStore store, ContentionServices services) : Mute
     }
 
     /// <summary>
-    /// Reserves the revision for a proclamation by a detached lease, which any process can make. Returns 0 if Redis no longer has the lease.
+    /// Reserves the next revision for a detached lease. Redis assigns it, because multiple processes can have the lease's handle and proclaim values.
+    /// Returns 0 if Redis no longer has the lease.
     /// </summary>
     /// <exception cref="StoreFailure">Redis didn't respond.</exception>
     public async Task<long> ReserveRevisionAsync(LockKeys keys, string leaseId, TimeSpan ttl)

@@ -101,8 +101,8 @@ internal sealed class LeaderReader(ElectionKind kind, LockKeys keys, RedisConnec
         }
     }
 
-    // The factory lets each observer receive a separate exception, because throwing an exception modifies its stack trace. Only an unexpected exception
-    // is shared.
+    // This method takes a factory so that each observer can receive a separate exception instance, because throwing an exception modifies its stack
+    // trace. Only for an unexpected exception do all observers receive the same instance.
     private void FailObservers(ElectionObserver[] observers, Func<Exception> createFailure)
     {
         foreach (var observer in observers)

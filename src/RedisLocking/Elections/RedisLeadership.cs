@@ -8,7 +8,8 @@ namespace RedisLocking.Elections;
 /// <summary>Represents a leader's lease in Redis, together with its proclaimed value.</summary>
 internal class RedisLeadership : RedisLease, ILeadership, IScheduled
 {
-    // A leader acts on behalf of all candidates, so it checks its key this often instead of detecting a deleted key only at its next renewal.
+    // How often the leader checks that its key still exists in Redis. A leader acts on behalf of all candidates, so it shouldn't take until the next
+    // renewal to detect that the key was deleted.
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     private readonly ElectionKind _kind;

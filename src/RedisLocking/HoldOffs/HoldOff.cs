@@ -4,13 +4,15 @@ using StackExchange.Redis;
 namespace RedisLocking.HoldOffs;
 
 /// <summary>
-/// Writes the markers for <see cref="RedisLockOptions.RestartHoldOff"/> in all hash slots. In a Cluster, each slot has separate markers, because a
-/// script can't access other slots. Without this class, each slot would start its hold-off when it's first used, possibly days after the failover.
+/// Starts or skips the restart hold-off in all hash slots. The hold-off (<see cref="RedisLockOptions.RestartHoldOff"/>) is the time during which a
+/// server grants no locks after it was started, flushed or promoted. In a Cluster, each slot tracks its hold-off in separate keys, because a script
+/// can't access other slots. Without this class, each slot would start its hold-off when it's first used, possibly days after the failover.
 /// </summary>
 /// <remarks>
-/// The first rejection starts the hold-off in all slots that need it. This is only an optimization: a slot that is missed starts its hold-off on
-/// first use. To share the work between processes, the slots are divided into blocks. Each process tries the first and last slot of a block, and only
-/// a process that starts the hold-off in one of them processes the rest of that block.
+/// When one slot rejects an acquisition because of its hold-off, this class makes a pass over all slots and starts the hold-off in those that need
+/// it. This is only an optimization: a slot that is missed starts its hold-off on first use. To share the work between processes, the slots are
+/// divided into blocks. Each process tries the first and last slot of a block, and only a process that starts the hold-off in one of them continues
+/// with the rest of that block.
 /// </remarks>
 internal sealed class HoldOff(TimeSpan duration, ScriptRunner runner, TimeSpan operationDeadline)
 {
@@ -19,7 +21,7 @@ internal sealed class HoldOff(TimeSpan duration, ScriptRunner runner, TimeSpan o
     // The calls for this many blocks keep a server busy for about 10 ms, which delays other calls.
     private const int MaxConcurrentBlocks = 4;
 
-    // The minimum time between two passes over the slots, because resharding starts one new hold-off after another.
+    // The minimum time between two passes over the slots. Without it, resharding would cause continuous passes, because it keeps starting new hold-offs.
     private static readonly TimeSpan MinPassInterval = TimeSpan.FromSeconds(1);
 
     private readonly RedisScript _firstUseScript = RedisScript.LoadGranting(duration, "HoldOffs/firstuse.lua");
@@ -46,7 +48,10 @@ internal sealed class HoldOff(TimeSpan duration, ScriptRunner runner, TimeSpan o
             await MarkFirstUseAsync(slot).WaitAsync(loopCancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Called when a Cluster slot has rejected an acquisition because <paramref name="remaining"/> of its hold-off remains.</summary>
+    /// <summary>
+    /// Called when a Cluster slot has rejected an acquisition because its hold-off lasts for another <paramref name="remaining"/>. Starts a pass over
+    /// all slots, unless one is running, has just finished, or has finished since that hold-off started.
+    /// </summary>
     public void OnRejected(TimeSpan remaining)
     {
         var now = runner.Clock.Now;

@@ -72,8 +72,8 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
     public async ValueTask CancelAsync(JobLease lease, int attempt, CancellationToken cancellationToken) =>
         await RunAsync(CancelScript, lease.Name, [GetEntryId(lease), lease.FencingToken.Value, attempt], cancellationToken).ConfigureAwait(false);
 
-    // Returns the ID that Redis stores. After a local pass, a lease ID has the form "<entry ID>.<pass number>", so that suffix is removed. A dot
-    // before the last slash belongs to the entry ID.
+    // Returns the lease ID as Redis stores it. If the lock was passed from one caller to another within this process, the lease ID has the form
+    // "<entry ID>.<pass number>", and Redis has only the entry ID. A dot before the last slash belongs to the entry ID.
     private static string GetEntryId(JobLease lease)
     {
         var dotIndex = lease.LeaseId.LastIndexOf('.');
@@ -90,7 +90,7 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
         var result = await RunAsync(ReadScript, name, arguments, cancellationToken).ConfigureAwait(false);
         var fields = (RedisValue[])result!;
 
-        // The starter is the scheduler that started an attempt. It's valid only if it was written with the fencing token of the latest attempt.
+        // The Starter field identifies the scheduler that started an attempt. It refers to the latest attempt only if their fencing tokens match.
         var hasStarter = fields[StatusField.Token] == fields[StatusField.StarterToken];
         return new JobStatus(
             FromMilliseconds(fields[StatusField.Now])!.Value,

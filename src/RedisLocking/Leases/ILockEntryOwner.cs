@@ -23,8 +23,8 @@ internal interface ILockEntryOwner
     ICallQueue Renewals { get; }
 
     /// <summary>
-    /// Sets the TTL, and makes the condition from <see cref="GetPinCondition"/> true for the rest of the entry's lifetime. Returns false
-    /// if the entry no longer holds the lock.
+    /// Pins the entry so that a Redis transaction can depend on it: sets its TTL, and makes the condition from <see cref="GetPinCondition"/> true for
+    /// the rest of the entry's lifetime. Returns false if the entry no longer holds the lock.
     /// </summary>
     /// <exception cref="StoreFailure">Redis didn't respond.</exception>
     Task<bool> PinAsync(LockEntry entry, TimeSpan ttl);

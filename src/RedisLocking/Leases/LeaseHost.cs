@@ -41,7 +41,9 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     /// <summary>Gets the callbacks that run when a lease is released or lost.</summary>
     public LeaseEndCallbacks EndCallbacks { get; } = new();
 
-    /// <summary>Gets the provider's default, which applies to leases that don't specify the option, such as leases in a session.</summary>
+    /// <summary>
+    /// Gets whether leases are released in the background by default. This applies to leases that don't specify the option, such as those in a session.
+    /// </summary>
     public bool ReleasesInBackground { get; init; }
 
     public BackgroundReleases Background { get; } = new(logger);
@@ -64,15 +66,15 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
     }
 
     /// <summary>
-    /// Counts a new lease. The caller must hold the gate of the lock's stripe in the lock table. The table takes the same gate when it closes, so
-    /// the provider also waits for a lease that is passed on concurrently with the shutdown.
+    /// Counts a new lease as unreleased. The caller must hold the gate that guards this lock in the lock table. The table enters the same gate when
+    /// it closes, so disposal also waits for a lease that is passed to another caller concurrently with the shutdown.
     /// </summary>
     public void IncrementUnreleased() => Interlocked.Increment(ref _unreleasedCount);
 
     public void OnGranted(RedisLease lease)
     {
         metrics.ChangeHeldCount(lease.Kind);
-        if (logger.IsEnabled(LogLevel.Debug)) // After a local pass, reading LeaseId allocates a string.
+        if (logger.IsEnabled(LogLevel.Debug)) // Reading LeaseId allocates a string unless this is the first lease of its lock entry.
             logger.LockAcquired(lease.Name, lease.LeaseId, lease.FencingToken);
     }
 

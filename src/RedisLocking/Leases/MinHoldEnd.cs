@@ -2,12 +2,14 @@ using System.Runtime.InteropServices;
 
 namespace RedisLocking.Leases;
 
-/// <summary>Represents the time at which the <see cref="LeaseOptions.MinHold"/> of a lease elapses.</summary>
+/// <summary>Represents the time at which the minimum hold time (<see cref="LeaseOptions.MinHold"/>) of a lease elapses.</summary>
 /// <param name="Time">
-/// If <paramref name="Token"/> is 0, the end time on this process's clock. Otherwise, the duration from the token's timestamp to the end.
+/// For a regular lease, the end time on this process's clock. For a detached lease, which other processes can release, a duration that is measured
+/// from the timestamp in <paramref name="Token"/>.
 /// </param>
 /// <param name="Token">
-/// The fencing token of a detached lease, which is no earlier than the time of its acquisition on the Redis clock. 0 for other leases.
+/// For a regular lease, 0. For a detached lease, its fencing token, which is also a timestamp in microseconds on the Redis clock. That timestamp is
+/// no earlier than the acquisition.
 /// </param>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct MinHoldEnd(TimeSpan Time, long Token = 0)

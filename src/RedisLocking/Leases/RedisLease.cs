@@ -38,8 +38,8 @@ internal class RedisLease : LockLease, IBackgroundReleasable
     /// <summary>Gets whether releasing the lease must leave the lock held for the rest of <see cref="MinHold"/>.</summary>
     public bool KeepsMinHold => MinHold is not null && !IsUnused && !_entry.WasLost;
 
-    // Transactions and versioned store entries that depend on the lease can't wait for a background release, so such a lease is
-    // released in the foreground.
+    // A lease that guards data (a Redis transaction or entries in the versioned store) is never released in the background, because those
+    // operations don't wait for pending releases and would still find the lease in Redis.
     public virtual bool ReleasesInBackground => (_entry.LeaseTerms.ReleaseInBackground ?? Host.ReleasesInBackground) && !_guardsData;
 
     /// <summary>Gets or sets the time of the acquisition. The coordinator sets it before any other code receives the lease.</summary>
@@ -171,8 +171,8 @@ internal class RedisLease : LockLease, IBackgroundReleasable
         if (!isWithinLimit)
             return false;
 
-        // Let the next acquire attempt follow the release immediately. A quorum must wait for the reply, which indicates whether
-        // other processes go first.
+        // Notify the owner now, so that it sends the next acquire attempt without waiting for the reply to the release. With a quorum, the owner
+        // must wait, because the reply indicates whether other processes are waiting and should try first.
         var isQuorum = Host.Connection is null;
         if (_entry.HasEnded && !isQuorum)
             _entry.Owner.OnReleased(_entry);

@@ -49,7 +49,7 @@ public static class RedisLeaseExtensions
         var message = string.Create(
             CultureInfo.InvariantCulture,
             $"The lock '{mismatch.Name}' is in the logical database {mismatch.Database} of its server, and the transaction is in {database}. "
-            + $"Create it with GetDatabase({mismatch.Database}).");
+            + $"Create the transaction on GetDatabase({mismatch.Database}).");
         throw new ArgumentException(message, nameof(transaction));
     }
 
@@ -70,9 +70,9 @@ public static class RedisLeaseExtensions
     {
         RedisLease { PinCondition: not null } redisLease => [redisLease],
         RedisLease redisLease => throw new ArgumentException(
-            $"No transaction can depend on the lease of lock '{redisLease.Name}', because it is a {redisLease.Kind} "
-            + "that multiple callers can hold concurrently or that is stored on a quorum. "
-            + "A transaction of this client can depend on a mutex, a leader or a writer, and only without a quorum.",
+            $"No transaction can depend on the lease on lock '{redisLease.Name}' (lock type: {redisLease.Kind}), "
+            + "because multiple callers can hold the lock concurrently or because it is stored on a quorum. "
+            + "Use a mutex, an election, or a write lock from a provider without a quorum.",
             nameof(lease)),
         { Parts.Count: > 0 } => lease.Parts.SelectMany(GetGuardableLeasesOrThrow),
         _ => throw new ArgumentException(

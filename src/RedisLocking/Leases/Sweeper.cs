@@ -56,8 +56,8 @@ internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
     }
 
     /// <summary>
-    /// Retries all IDs immediately because the connection was restored. A caller that waited during the outage might be blocked by
-    /// its own previous ID.
+    /// Immediately retries the deletion of all IDs after the connection was restored. Otherwise, a caller that waited during the outage might be
+    /// blocked by the lease ID of its own previous attempt.
     /// </summary>
     public void RetryNow()
     {

@@ -27,8 +27,9 @@ internal sealed class MultiLockAcquirer(
     public LockTable Table => table;
 
     /// <summary>
-    /// Acquires all of the locks or none of them. Returns null if a single call can't decide, because the locks aren't known to be in the same hash
-    /// slot or because this process already has a shared coordinator for one of them that doesn't know it to be held.
+    /// Acquires all of the locks or none of them. Returns null if the locks must be acquired one at a time instead. That's the case if they aren't
+    /// known to be in the same hash slot, or if this process is already using one of them (it has a coordinator for that lock) but doesn't know
+    /// whether it's held. If the lock is known to be held, the result is a conflict.
     /// </summary>
     public async ValueTask<MultiLockAttempt?> AcquireAllAsync(IReadOnlyList<RedisLock> locks)
     {
@@ -105,8 +106,8 @@ internal sealed class MultiLockAcquirer(
         var result = await runner.RunAsync(acquireScript, isCluster => CreateKeys(participants, isCluster), arguments, deadline).ConfigureAwait(false);
         var reply = (RedisResult[])result!;
 
-        // The reply starts with 0 and the first fencing token, or with the one-based position of the lock that failed and its remaining TTL.
-        // A negative second value indicates an error, and the third value is then its message.
+        // On success, the reply contains 0 and the first fencing token. Otherwise, it contains the one-based position of the lock that failed and
+        // that lock's remaining TTL in milliseconds. A negative second value indicates an error, and the third value is then its message.
         var failedPosition = (int)reply[0];
         var tokenOrTtl = (long)reply[1];
         if (failedPosition == 0)

@@ -8,10 +8,13 @@ using RedisLocking.Waiting;
 namespace RedisLocking.MultiLocks;
 
 /// <summary>
-/// Waits for multiple locks, one at a time. It requests the next lock on the thread that delivered the previous one. When a holder releases the locks
-/// in acquisition order, the waiter that receives the first lock is therefore already waiting for the second, and all locks pass to the same local
-/// waiter without a round trip.
+/// Waits for multiple locks and acquires them one at a time, in the order that is specified by the indexes in <c>order</c>.
 /// </summary>
+/// <remarks>
+/// The waiter requests the next lock synchronously, on the thread that delivered the previous one. If a holder in this process releases its locks in
+/// the same order, the waiter that receives the first lock is therefore already waiting when the second is released. All locks then pass to the same
+/// waiter without a round trip to Redis.
+/// </remarks>
 internal sealed class MultiLockWaiter(RedisLock[] locks, int[] order, LockTable table, TimeSpan wait, OnConflict onConflict, CancellationToken cancellation)
     : Waiter(wait, onConflict, cancellation), IValueTaskSource<ILockLease?>
 {
@@ -19,7 +22,7 @@ internal sealed class MultiLockWaiter(RedisLock[] locks, int[] order, LockTable 
     private ManualResetValueTaskSourceCore<MultiLockAttempt> _completion = new() { RunContinuationsAsynchronously = true };
     private int _acquiredCount;
 
-    // Each fencing token that remains for the previous lock represents a waiter that will request this lock next.
+    // Each time the previous lock passes to another waiter in this process, that waiter is expected to request the same next lock as this one.
     public override int ExpectedFollowers => LastAcquired is RedisLease previous ? previous.RemainingPasses : 0;
 
     protected override bool MayHoldLocks => true;

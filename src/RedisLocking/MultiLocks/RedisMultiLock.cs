@@ -8,14 +8,15 @@ namespace RedisLocking.MultiLocks;
 /// <summary>Acquires multiple locks in Redis as a single lock: in one script call if possible, and otherwise one at a time.</summary>
 internal class RedisMultiLock(RedisLock[] locks, MultiLockAcquirer acquirer) : MultiLock(locks, acquirer.Time)
 {
-    // If metrics or traces are collected, a caller that has to wait goes through each RedisLock, which records them. MultiLockWaiter would bypass
-    // that.
+    // Metrics and traces are recorded by RedisLock, which MultiLockWaiter bypasses. If they're collected, MultiLockWaiter therefore isn't used.
     private bool HasTelemetryListeners => locks[0].IsObserved;
 
     private bool HasPendingCleanup => Array.Exists(locks, static redisLock => !redisLock.PendingCleanup.IsCompleted);
 
     protected override ValueTask<ILockLease?> AcquireInFlowAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
+        // The fast path bypasses AcquireCoreAsync, so it can't be used if that method has work to do: making a single attempt without waiting,
+        // recording telemetry, checking that the session is still open, or waiting for pending releases.
         var canWaitDirectly = wait != TimeSpan.Zero && !HasTelemetryListeners && !locks[0].BelongsToSession && !HasPendingCleanup;
         if (!canWaitDirectly)
             return base.AcquireInFlowAsync(wait, onConflict, cancellationToken);
@@ -43,7 +44,7 @@ internal class RedisMultiLock(RedisLock[] locks, MultiLockAcquirer acquirer) : M
         return WaitAsync(wait, onConflict, entry: null, cancellationToken);
     }
 
-    // Wait for the pending releases first. The call for all locks isn't batched, so it would overtake them.
+    // Wait for the pending releases first. The script that acquires all locks doesn't go through the batching queue, so it would overtake them.
     private async ValueTask<ILockLease?> AcquireAfterCleanupAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
         await Task.WhenAll(locks.Select(static redisLock => redisLock.PendingCleanup)).WaitAsync(cancellationToken).ConfigureAwait(false);

@@ -14,8 +14,9 @@ internal class MutexKind(LockStore store, ContentionServices services, string id
     private const string Mark = "+";
 
     /// <summary>
-    /// Gets whether the lock type has no ID suffix, so that its detached IDs end with the fencing token. The value is false with
-    /// <see cref="RedisLockOptions.ReplicaAcks"/>, because waiting for replicas is a second step after the acquisition.
+    /// Gets whether a free lock can be acquired as a detached lease in a single call. The script appends the fencing token to the end of the lease
+    /// ID, so the lock type must not have an ID suffix. The value is also false with <see cref="RedisLockOptions.ReplicaAcks"/>, because waiting
+    /// for replicas requires a second call.
     /// </summary>
     public override bool CanAcquireDetached => Acks is null && DetachedSuffix.Length == 0;
 

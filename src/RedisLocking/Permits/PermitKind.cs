@@ -10,8 +10,8 @@ internal class PermitKind(string name, string idSuffix, LockStore store, Content
     public override bool IsSharedInProcess => false;
 
     /// <summary>
-    /// Gets whether local passing is enabled. Without it, each caller has its own queue entry in Redis, so callers are served in
-    /// arrival order across all processes.
+    /// Gets whether the waiters in this process share a local queue, so that a holder can pass its permit directly to the next one. Otherwise, each
+    /// caller has its own queue entry in Redis, and callers are served in arrival order across all processes.
     /// </summary>
     public override bool HasPermitQueue => LocalPassBudget > TimeSpan.Zero;
 

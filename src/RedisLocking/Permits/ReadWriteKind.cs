@@ -13,8 +13,8 @@ internal class ReadWriteKind(LockMode mode, string idSuffix, ReadWriteLocks lock
     private const int MaxReaderQueueEntries = 64;
 
     /// <summary>
-    /// Returns the condition for a writer, or null for a reader. Pinning converts the lock to a sorted set, which it remains while it's held, and a
-    /// writer's set has no other holders.
+    /// Returns a transaction condition that is true while the writer holds the lock, or null for a reader. Pinning converts the lock's key to a
+    /// sorted set of holders, and the key remains a sorted set while the lock is held. If the set contains a writer, it contains no other holder.
     /// </summary>
     public override Condition? GetPinCondition(LockKeys keys, string leaseId) =>
         mode == LockMode.Write ? Condition.SortedSetContains(keys.LockBytes, leaseId) : null;
@@ -24,8 +24,8 @@ internal class ReadWriteKind(LockMode mode, string idSuffix, ReadWriteLocks lock
     public override bool AllowsMultipleHolders => mode == LockMode.Read;
 
     /// <summary>
-    /// Gets the maximum number of queue entries. Readers share one turn, so they get a full batch, and readers of a free lock
-    /// rarely wait for another reader's reply.
+    /// Gets the maximum number of waiters in this process that have a queue entry in Redis. Readers can hold the lock together, so the limit for them
+    /// is the size of a full batch. As a result, a reader of a free lock rarely has to wait for the reply to another reader's request.
     /// </summary>
     public override int MaxQueueEntries => mode == LockMode.Read ? MaxReaderQueueEntries : 1;
 

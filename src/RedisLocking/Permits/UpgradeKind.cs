@@ -5,13 +5,13 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Permits;
 
 /// <summary>
-/// Represents the write lock that a reader upgrades to. The read lease remains valid until the caller receives the write lease, or
-/// if the upgrade fails.
+/// Represents the write lock that a reader upgrades to. The read lease remains valid until the caller receives the write lease. If the upgrade fails,
+/// the caller still has the read lease.
 /// </summary>
 internal sealed class UpgradeKind(string readerId, ReadWriteLocks locks, LockStore store, ContentionServices services)
     : ReadWriteKind(LockMode.Write, GetIdSuffix(readerId), locks, store, services)
 {
-    /// <summary>Gets false, because an upgrade goes ahead of all waiters, which are blocked by its reader.</summary>
+    /// <summary>Gets false, because an upgrade must not queue behind other waiters, which are themselves waiting for its read lease.</summary>
     public override bool HasPermitQueue => false;
 
     public override bool LeavesIfUnused => true;
@@ -20,7 +20,7 @@ internal sealed class UpgradeKind(string readerId, ReadWriteLocks locks, LockSto
 
     public override string DetachedSuffix => KindSuffix.Writer;
 
-    // Removing the upgrade's ID restores the reader's ID, which no longer has a holder either.
+    // Deleting the upgrade's ID from Redis restores the reader's ID. That ID no longer has a holder either, so it must also be deleted.
     public override void SweepReleased(LockKeys keys, string leaseId)
     {
         Sweep(keys, leaseId);

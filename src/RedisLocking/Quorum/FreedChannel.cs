@@ -12,7 +12,8 @@ namespace RedisLocking.Quorum;
 /// </summary>
 internal sealed class FreedChannel(string channel, MonotonicClock clock, Random random) : IWakeChannel
 {
-    // This is about one or two round trips between servers, because processes that try within one round trip of each other split the votes.
+    // This is about one or two network round trips. Processes that try within one round trip of each other can each acquire the lock on only some of
+    // the servers, so that none has a majority (a split vote).
     private static readonly TimeSpan MaxJitter = TimeSpan.FromMilliseconds(3);
 
     private readonly RedisChannel _channel = new(channel, RedisChannel.PatternMode.Literal);
@@ -28,8 +29,8 @@ internal sealed class FreedChannel(string channel, MonotonicClock clock, Random 
         connection.WhenOpened(multiplexer => _ = multiplexer.TrySubscribeAsync(_channel, (_, lockKey) => Notify(lockKey!)));
     }
 
-    // A server announces a release only if a waiting process has tried to acquire the lock within the last handoff window. A waiter must therefore
-    // keep polling at the short interval, even while subscribed.
+    // A server announces a release only if a waiting process has tried to acquire the lock recently (within WaitTimes.HandoffWindow). A waiter must
+    // therefore keep polling at the short interval, even while subscribed.
     public TimeSpan MaxPollInterval => WaitTimes.PollInterval;
 
     // The poll interval doesn't depend on whether messages arrive, so there's no need to probe or track the subscription.

@@ -14,8 +14,8 @@ internal readonly record struct GrantOutcome
         Held,
 
         /// <summary>
-        /// No caller has a majority, because multiple callers tried concurrently or because a server failed between its vote and the write-back. The
-        /// request should be retried.
+        /// The vote is split: no caller has a majority, because multiple callers tried concurrently or because a server failed after it granted the
+        /// lock but before it stored the fencing token. The request should be retried.
         /// </summary>
         Split,
 

@@ -44,7 +44,7 @@ internal sealed class MajorityVote(BatchedCall call, int serverCount, Action<boo
         lock (_gate)
         {
             _failureCount++;
-            var message = $"no {_majority} of the {serverCount} servers returned the same result; {vote.Server.Name}: {failure.Message}";
+            var message = $"fewer than {_majority} of the {serverCount} servers returned the same result; {vote.Server.Name}: {failure.Message}";
             _failure = new StoreFailure(message, mayHaveRun: true, failure);
         }
 

@@ -4,10 +4,13 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Quorum;
 
-/// <summary>Requests a lock from all servers of a quorum, and writes its fencing token back to a majority of them.</summary>
+/// <summary>
+/// Requests a lock from all servers of a quorum, and writes its fencing token back to a majority of them. This class also runs extensions, which
+/// renew an existing lease and reserve new fencing tokens for it.
+/// </summary>
 /// <remarks>
 /// <list type="number">
-/// <item>Each server that grants the lock reports its last fencing token.</item>
+/// <item>Each server votes by granting or rejecting the lock. A server that grants it reports its last fencing token.</item>
 /// <item>
 /// When a majority has granted the lock, the new token is one more than the greatest of their tokens, and at least the current time in
 /// microseconds. It's written back to those servers, and each one verifies that it still has the lease. A server that replies later is
@@ -127,7 +130,7 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
         {
             requests = transition();
 
-            // Report a split vote only after its votes are released.
+            // Report a split vote only after the lock has been released on the servers that granted it.
             var isReleasingSplit = _pendingReleases != 0 && _outcome is { Status: GrantOutcome.GrantStatus.Split };
             result = isReleasingSplit ? null : _outcome;
         }

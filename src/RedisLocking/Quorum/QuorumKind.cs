@@ -10,8 +10,9 @@ namespace RedisLocking.Quorum;
 internal sealed class QuorumKind(QuorumStore store, ContentionServices services) : LockKind(LockKinds.Mutex, idSuffix: "", store, services)
 {
     public override Task<bool> PinAsync(LockKeys keys, string leaseId, TimeSpan ttl) =>
-        throw new NotSupportedException("A transaction on one Redis server cannot depend on a lease of a quorum. Check its fencing token at the resource.");
+        throw new NotSupportedException(
+            "A Redis transaction cannot depend on a lease from a quorum. Instead, check the lease's fencing token in the resource that the lock protects.");
 
     public override Task<Detachment> DetachAsync(LockEntry entry, TimeSpan ttl) =>
-        throw new NotSupportedException("A lease of a quorum cannot be detached. Use a provider on one Redis server for detached leases.");
+        throw new NotSupportedException("A lease from a quorum cannot be detached. For detached leases, use a provider without a quorum.");
 }

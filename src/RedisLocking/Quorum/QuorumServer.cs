@@ -62,7 +62,10 @@ internal sealed class QuorumServer
 
     public ReleaseRetryQueue ReleaseRetries { get; }
 
-    /// <summary>Waits until the votes of this process are released on this server, which might lag behind the majority.</summary>
+    /// <summary>
+    /// Waits until this server has processed the pending acquire requests (votes) of this process and their releases. A server can lag behind,
+    /// because callers wait only for a majority.
+    /// </summary>
     public async Task DrainAsync()
     {
         if (!Connection.WasConnected)
@@ -84,7 +87,7 @@ internal sealed class QuorumServer
     /// <param name="holdOff">How long the server must wait before it can become a member, if its hold-off starts with this call.</param>
     /// <param name="mark">The hold-off marker from a previous call, or an empty string to only read the membership and start the hold-off.</param>
     /// <param name="lastTokenOfOthers">The greatest fencing token of the other servers, which this server adopts.</param>
-    /// <param name="isUnused">Whether no server has ever voted, in which case the hold-off doesn't need to have elapsed.</param>
+    /// <param name="isUnused"><see langword="true"/> if no server has ever voted, in which case the hold-off doesn't need to have elapsed.</param>
     /// <exception cref="StoreFailure">The server didn't respond.</exception>
     public async Task<Membership> ReadOrAdmitAsync(TimeSpan holdOff, string mark = "", long lastTokenOfOthers = 0, bool isUnused = false)
     {

@@ -18,7 +18,8 @@ internal sealed class QuorumStore : ILockStore
 {
     private const int MaxAttempts = 10;
 
-    // After a split vote, a waiter retries within twice the normal random delay, so that another collision is less likely.
+    // In a split vote, concurrent callers each acquire the lock on some servers, but none has a majority. A waiter then retries within twice the
+    // normal random delay, so that another collision is less likely.
     private const int SplitVoteDelayFactor = 2;
 
     // The suffix of a lease ID that makes acquire.lua record that a process is waiting for the lock.
@@ -56,7 +57,7 @@ internal sealed class QuorumStore : ILockStore
 
     public bool WasConnected => _servers.Count(server => server.Connection.WasConnected) > _servers.Count / 2;
 
-    // A failed attempt releases its votes, so after a lost reply, there's no acquisition to recover.
+    // A failed attempt releases the lock on every server that might have granted it, so after a lost reply, there's no acquisition to recover.
     public bool CanRecoverLostReplies => false;
 
     public ICallQueue Acquires { get; }
@@ -125,7 +126,7 @@ internal sealed class QuorumStore : ILockStore
         return reply != 0;
     }
 
-    // Runs a coordinator's attempt, which doesn't register the process as waiting. A split vote is retried, up to MaxAttempts in total, because the
+    // Tries to acquire the lock without registering this process as a waiter. A split vote is retried, up to MaxAttempts in total, because the
     // lock is free and one of the concurrent callers should acquire it.
     private async Task AcquireAsync(BatchedCall call)
     {

@@ -4,12 +4,14 @@ using RedisLocking.Timing;
 namespace RedisLocking.Quorum;
 
 /// <summary>
-/// Retries the releases that one server didn't confirm. The majority decides without them, but each vote that is left behind reduces the fault
-/// tolerance by one server. Only one batch is sent at a time, because a server that is down fails every release.
+/// Retries the releases that one server of a quorum didn't confirm. A release succeeds as soon as a majority confirms it, but a server that still has
+/// the old lease can't grant the lock again, which reduces the fault tolerance by one server. Only one batch is sent at a time, because a server that
+/// is down fails every release.
 /// </summary>
 internal sealed class ReleaseRetryQueue(ICallQueue releases, TimingWheel wheel) : IScheduled
 {
-    // When the limit is reached, the oldest releases are retained, because a server that has been unavailable for a long time has no newer votes.
+    // When the limit is reached, new releases are dropped rather than old ones, because a server that has been unavailable for a long time never
+    // received the newer leases.
     private const int MaxPending = 65_536;
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);

@@ -5,9 +5,10 @@ using RedisLocking.Timing;
 namespace RedisLocking.Quorum;
 
 /// <summary>
-/// Readmits servers that were restarted, with or without their data. Such a server doesn't vote until all of its previous votes have expired, which
-/// takes the maximum TTL. It then adopts the last fencing token of a majority of the other servers. Without the first rule, a lock could have two
-/// holders, and without the second, tokens could decrease.
+/// Readmits servers to the quorum after they were restarted, with or without their data. Two rules apply. First, such a server doesn't vote (grant
+/// locks) until all leases that it previously granted have expired. This waiting period, the hold-off, lasts for the maximum TTL. Second, the server
+/// then adopts the last fencing token of a majority of the other servers. Without the first rule, a lock could have two holders, and without the
+/// second, tokens could decrease.
 /// </summary>
 /// <remarks>
 /// The other servers' tokens are read after the hold-off, not before it. By then, any acquisition that was in progress during the restart is over,

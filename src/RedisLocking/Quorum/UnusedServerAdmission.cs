@@ -8,19 +8,20 @@ using RedisLocking.Timing;
 namespace RedisLocking.Quorum;
 
 /// <summary>
-/// Lets servers that have only been used by another lock library vote immediately. Otherwise, an application that migrates to this library couldn't
-/// acquire any lock during the restart hold-off.
+/// Lets the servers of a quorum vote (grant locks) immediately if they've only been used by another lock library. Otherwise, they would be treated as
+/// restarted, and an application that migrates to this library couldn't acquire any lock until the waiting period after a restart (the hold-off) is over.
 /// </summary>
 /// <remarks>
 /// <para>
 /// A server without a fencing token counter is either unused or has lost its data. All servers must therefore lack the counter, and <c>INFO</c> must
 /// show for each one that it wasn't started within the hold-off, and that it was never flushed or promoted and never evicted a key. This check can't
 /// distinguish unused servers from servers whose keys were all deleted, or from addresses that now all point to different servers. For that reason,
-/// only the adapters request it, and a warning is logged.
+/// only the migration adapters for other lock libraries request it, and a warning is logged.
 /// </para>
 /// <para>
-/// Each server is admitted for the hold-off marker that it had before its <c>INFO</c> was read. A later restart or flush changes the marker, so a
-/// delayed call admits nothing. If another process admits the same servers concurrently, a server that still has the marker has never voted.
+/// A marker identifies a server's current hold-off. It's read before <c>INFO</c>, and the server is admitted only if it still has the same marker. A
+/// later restart or flush changes the marker, so a delayed call admits nothing. Another process can safely admit the same servers concurrently,
+/// because a server that still has the marker has never voted.
 /// </para>
 /// </remarks>
 internal sealed class UnusedServerAdmission(IReadOnlyList<QuorumServer> servers, MonotonicClock clock, TimeSpan holdOff, ILogger logger)
