@@ -12,11 +12,11 @@ namespace RedisLocking.Elections;
 internal sealed class ChangeSignal(RedisConnection connection, TimingWheel wheel, MonotonicClock clock, string channel) : IScheduled, IAsyncDisposable
 {
     /// <summary>The polling interval, which is the maximum delay after a lost message. It's also the timeout for connecting and for subscribing.</summary>
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     private readonly RedisChannel _channel = new(channel, RedisChannel.PatternMode.Literal);
     private readonly CancellationTokenSource _disposalSource = new();
-    private TaskCompletionSource _woken = CreateSignal();
+    private TaskCompletionSource _nextSignal = CreateSignal();
     private IConnectionMultiplexer? _subscribedClient;
     private IConnectionMultiplexer? _attemptedClient;
     private Task? _watchedChange;
@@ -29,31 +29,31 @@ internal sealed class ChangeSignal(RedisConnection connection, TimingWheel wheel
     /// </summary>
     public async Task<Task> NextAsync()
     {
-        var woken = Volatile.Read(ref _woken);
-        if (woken.Task.IsCompleted)
+        var nextSignal = Volatile.Read(ref _nextSignal);
+        if (nextSignal.Task.IsCompleted)
         {
-            woken = CreateSignal();
-            Volatile.Write(ref _woken, woken);
+            nextSignal = CreateSignal();
+            Volatile.Write(ref _nextSignal, nextSignal);
         }
 
         WatchConnection();
         await SubscribeAsync().ConfigureAwait(false);
-        var isScheduled = wheel.Schedule(this, clock.Now + Interval);
+        var isScheduled = wheel.Schedule(this, clock.Now + PollInterval);
         if (!isScheduled)
             Wake();
-        return woken.Task;
+        return nextSignal.Task;
     }
 
     /// <summary>Completes the task from <see cref="NextAsync"/> after <paramref name="delay"/>, if that's shorter than the interval.</summary>
     public void WakeIn(TimeSpan delay)
     {
-        if (delay < Interval)
+        if (delay < PollInterval)
             wheel.Schedule(this, clock.Now + delay);
     }
 
     public void OnDue() => Wake();
 
-    public void Wake() => Volatile.Read(ref _woken).TrySetResult();
+    public void Wake() => Volatile.Read(ref _nextSignal).TrySetResult();
 
     public async ValueTask DisposeAsync()
     {
@@ -83,7 +83,7 @@ internal sealed class ChangeSignal(RedisConnection connection, TimingWheel wheel
     {
         try
         {
-            var multiplexer = await connection.OpenAsync().WaitAsync(Interval, clock.Provider).ConfigureAwait(false);
+            var multiplexer = await connection.OpenAsync().WaitAsync(PollInterval, clock.Provider).ConfigureAwait(false);
             if (multiplexer == _subscribedClient)
                 return;
 
@@ -91,7 +91,7 @@ internal sealed class ChangeSignal(RedisConnection connection, TimingWheel wheel
             if (_attemptedClient is { } previousClient)
                 await previousClient.UnsubscribeAsync(_channel, OnMessage, CommandFlags.FireAndForget).ConfigureAwait(false);
             _attemptedClient = multiplexer;
-            var isSubscribed = await multiplexer.TrySubscribeAsync(_channel, OnMessage).WaitAsync(Interval, clock.Provider).ConfigureAwait(false);
+            var isSubscribed = await multiplexer.TrySubscribeAsync(_channel, OnMessage).WaitAsync(PollInterval, clock.Provider).ConfigureAwait(false);
             if (!isSubscribed)
                 return;
             _subscribedClient = multiplexer;

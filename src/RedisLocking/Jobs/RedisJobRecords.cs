@@ -14,19 +14,20 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
     private static readonly RedisScript BeginScript = RedisScript.Load("Jobs/begin.lua");
     private static readonly RedisScript CompleteScript = RedisScript.Load("Jobs/complete.lua");
     private static readonly RedisScript CancelScript = RedisScript.Load("Jobs/cancel.lua");
-    private static readonly RedisValue MaxAhead = LeaseClock.ToMilliseconds(Occurrences.MaxAhead);
-    private static readonly RedisValue Lifetime = LeaseClock.ToMilliseconds(JobRecords.Lifetime);
+    private static readonly RedisValue MaxAheadMilliseconds = LeaseClock.ToMilliseconds(Occurrences.MaxAhead);
+    private static readonly RedisValue LifetimeMilliseconds = LeaseClock.ToMilliseconds(JobRecords.Lifetime);
 
     private readonly ScriptResender _resender = new(runner, operationDeadline);
 
     public ValueTask<JobStatus> ReadAsync(LockName name, CancellationToken cancellationToken) => ReadAsync(name, [], cancellationToken);
 
     // If it receives a lifetime, the script creates the record if it doesn't exist.
-    public ValueTask<JobStatus> RegisterAsync(LockName name, CancellationToken cancellationToken) => ReadAsync(name, [Lifetime], cancellationToken);
+    public ValueTask<JobStatus> RegisterAsync(LockName name, CancellationToken cancellationToken) =>
+        ReadAsync(name, [LifetimeMilliseconds], cancellationToken);
 
     public async ValueTask RecordSchedulerAsync(LockName name, JobScheduler scheduler, DateTimeOffset since, CancellationToken cancellationToken)
     {
-        RedisValue[] arguments = [JobSchedulers.Format(scheduler), since.ToUnixTimeMilliseconds(), Lifetime];
+        RedisValue[] arguments = [JobSchedulers.Format(scheduler), since.ToUnixTimeMilliseconds(), LifetimeMilliseconds];
         await RunAsync(ScheduleScript, name, arguments, cancellationToken).ConfigureAwait(false);
     }
 
@@ -110,7 +111,8 @@ internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, Ti
         RedisScript script, JobLease lease, DateTimeOffset occurrence, RedisValue[] extraArguments, CancellationToken cancellationToken)
     {
         Occurrences.ThrowIfInvalid(occurrence, lease.Name);
-        RedisValue[] arguments = [GetEntryId(lease), lease.FencingToken.Value, occurrence.ToUnixTimeSeconds(), MaxAhead, Lifetime, .. extraArguments];
+        RedisValue[] arguments =
+            [GetEntryId(lease), lease.FencingToken.Value, occurrence.ToUnixTimeSeconds(), MaxAheadMilliseconds, LifetimeMilliseconds, .. extraArguments];
         var result = await RunAsync(script, lease.Name, arguments, cancellationToken).ConfigureAwait(false);
         var reply = (RedisValue[])result!;
         if (reply[0] == "ahead")

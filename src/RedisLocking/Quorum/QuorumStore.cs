@@ -117,10 +117,10 @@ internal sealed class QuorumStore : ILockStore
             return await LeaveAsync(keys, leaseId).ConfigureAwait(false);
 
         var call = new AwaitableCall(keys, leaseId);
-        var ballot = new MajorityVote(call, _servers.Count);
+        var voteCounter = new MajorityVote(call, _servers.Count);
         var argument = string.Create(CultureInfo.InvariantCulture, $"{leaseId} {LeaseIdText.ToReleasedId(leaseId)} {remaining}");
         foreach (var server in _servers)
-            server.MinHolds.Send(new QuorumRequest(call, server, ballot, QuorumRequestKind.Release, argument) { NotBefore = end.Time });
+            server.MinHolds.Send(new QuorumRequest(call, server, voteCounter, QuorumRequestKind.Release, argument) { NotBefore = end.Time });
 
         var reply = await call.Reply.ConfigureAwait(false);
         return reply != 0;
@@ -186,8 +186,8 @@ internal sealed class QuorumStore : ILockStore
 
     private async Task<GrantOutcome> RequestVotesAsync(BatchedCall call, bool isExtension, TimeSpan deadline)
     {
-        var ballot = new QuorumAcquisition(call, _servers, _clock, isExtension, _rejoin);
-        var completion = BlockedThread.Relay(ballot.RunAsync());
+        var voteCounter = new QuorumAcquisition(call, _servers, _clock, isExtension, _rejoin);
+        var completion = BlockedThread.Relay(voteCounter.RunAsync());
         try
         {
             var remaining = deadline - _clock.Now;
@@ -199,7 +199,7 @@ internal sealed class QuorumStore : ILockStore
         }
         catch (TimeoutException)
         {
-            ballot.TimeOut();
+            voteCounter.TimeOut();
             return await completion.ConfigureAwait(false);
         }
     }
@@ -208,16 +208,16 @@ internal sealed class QuorumStore : ILockStore
 
     private void SendRelease(BatchedCall call)
     {
-        var ballot = new MajorityVote(call, _servers.Count, othersWait => YieldIfOthersWait(call.Keys.Lock, othersWait));
-        SendToAll(call, QuorumRequestKind.Release, ballot);
+        var voteCounter = new MajorityVote(call, _servers.Count, othersWait => YieldIfOthersWait(call.Keys.Lock, othersWait));
+        SendToAll(call, QuorumRequestKind.Release, voteCounter);
     }
 
-    private void SendToAll(BatchedCall call, QuorumRequestKind kind, MajorityVote ballot)
+    private void SendToAll(BatchedCall call, QuorumRequestKind kind, MajorityVote voteCounter)
     {
         foreach (var server in _servers)
         {
             var queue = kind == QuorumRequestKind.Renew ? server.Renewals : server.Releases;
-            queue.Send(new QuorumRequest(call, server, ballot, kind, call.Id));
+            queue.Send(new QuorumRequest(call, server, voteCounter, kind, call.Id));
         }
     }
 

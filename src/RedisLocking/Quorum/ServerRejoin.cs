@@ -100,9 +100,9 @@ internal sealed class ServerRejoin : IDisposable
                 return membership.HeldOffFor;
 
             var lastTokenOfOthers = await GetLastTokenOfOthersAsync(server).ConfigureAwait(false);
-            if (lastTokenOfOthers is not { } last)
+            if (lastTokenOfOthers is not { } lastToken)
                 return RetryInterval;
-            var admitted = await server.ReadOrAdmitAsync(_holdOff, membership.Mark, last).ConfigureAwait(false);
+            var admitted = await server.ReadOrAdmitAsync(_holdOff, membership.Mark, lastToken).ConfigureAwait(false);
             return admitted.IsMember ? null : RetryInterval;
         }
         catch (StoreFailure)

@@ -30,17 +30,17 @@ internal sealed class UnusedServerAdmission(IReadOnlyList<QuorumServer> servers,
 
     private readonly Lock _gate = new();
     private volatile bool _isRequested;
-    private volatile bool _areUsed;
+    private volatile bool _areServersUsed;
     private Task _admitting = Task.CompletedTask;
 
     /// <summary>Gets a value indicating whether an adapter has requested the admission and the servers might still be unused.</summary>
-    public bool IsExpected => _isRequested && !_areUsed;
+    public bool IsExpected => _isRequested && !_areServersUsed;
 
     /// <summary>Requests that the servers are admitted when they reject an acquisition, provided that all of them are unused.</summary>
     public void Expect() => _isRequested = true;
 
     /// <summary>Records that the servers have voted. From now on, a missing counter indicates data loss.</summary>
-    public void MarkUsed() => _areUsed = true;
+    public void MarkUsed() => _areServersUsed = true;
 
     /// <summary>
     /// Admits the servers if all of them are unused. Returns false if the check doesn't complete in time for another attempt before the deadline.
@@ -66,7 +66,7 @@ internal sealed class UnusedServerAdmission(IReadOnlyList<QuorumServer> servers,
         try
         {
             var marks = await Task.WhenAll(servers.Select(CheckUnusedAsync)).ConfigureAwait(false);
-            if (_areUsed)
+            if (_areServersUsed)
                 return;
 
             var admissions = servers.Zip(marks, (server, mark) => server.ReadOrAdmitAsync(holdOff, mark, isUnused: true));
@@ -88,7 +88,7 @@ internal sealed class UnusedServerAdmission(IReadOnlyList<QuorumServer> servers,
         if (isUnused)
         {
             var info = await server.ReadInfoAsync().ConfigureAwait(false);
-            isUnused = HasLostNothing(info);
+            isUnused = ShowsNoDataLoss(info);
         }
 
         if (!isUnused)
@@ -96,7 +96,7 @@ internal sealed class UnusedServerAdmission(IReadOnlyList<QuorumServer> servers,
         return state.Mark;
     }
 
-    private bool HasLostNothing(string info)
+    private bool ShowsNoDataLoss(string info)
     {
         // The uptime is a difference of whole seconds, so it can be up to a second too high.
         var hasUptime = long.TryParse(GetField("uptime_in_seconds"), CultureInfo.InvariantCulture, out var uptime);
