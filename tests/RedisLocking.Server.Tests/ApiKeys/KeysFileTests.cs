@@ -45,7 +45,7 @@ public sealed class KeysFileTests
     [InlineData("""{"ApiKeys":[{"Name":"a","name":"b"}]}""", "ApiKeys:0:Name")]
     [InlineData("{}", "The file has no ApiKeys")]
     [InlineData("[]", "Top-level JSON element must be an object. Instead, 'Array' was found.")]
-    [InlineData("", "The file is not valid JSON at line 1, character 1: it ends too early.")]
+    [InlineData("", "The file is not valid JSON at line 1, character 1: the document ends unexpectedly.")]
     [InlineData("{\n  \"ApiKeys\": [}", "The file is not valid JSON at line 2, character 15: '}' is not expected there.")]
     [InlineData("{'ApiKeys': []}", "strings and names need straight double quotes")]
     public void Invalid_keys_file_is_rejected_with_a_specific_error(string text, string expected) =>

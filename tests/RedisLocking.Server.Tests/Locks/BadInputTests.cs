@@ -33,7 +33,7 @@ public sealed class BadInputTests(RedisServerFixture redis)
     [InlineData("""{"tll":"5s"}""", "error is at $.tll")]
     [InlineData("""{"ttl":"5s","ttl":"6s"}""", "The body must be a JSON object")]
     [InlineData("""[1]""", "The body must be a JSON object")]
-    [InlineData("""{"ttl":"5s" """, "The body is not valid JSON at line 1, character 13: it ends too early.")]
+    [InlineData("""{"ttl":"5s" """, "The body is not valid JSON at line 1, character 13: the document ends unexpectedly.")]
     [InlineData("{\n  \"ttl\": \"5s\",\n}", "The body is not valid JSON at line 3, character 1: there is a comma before the closing bracket.")]
     [InlineData("{\"ttl\": \"5s\" // short\n}", "comments are not allowed")]
     [InlineData("{'ttl': '5s'}", "at line 1, character 2: strings and names need straight double quotes")]

@@ -127,7 +127,7 @@ public sealed class FullRedisTests
 
     [Theory]
     [InlineData("+info", "75%", "reports no maxmemory")]
-    [InlineData("-info", "1mb", "Allow its user +info")]
+    [InlineData("-info", "1mb", "Grant the Redis user the +info permission")]
     public async Task Ineffective_memory_limit_is_reported_and_rejects_nothing(string permission, string limit, string expected)
     {
         await using var redis = await RestrictedRedis.StartAsync();

@@ -146,7 +146,7 @@ public sealed class AddRedisLocksSetupTests
     [Fact]
     public Task Startup_fails_when_Inner_does_not_refer_to_a_request() =>
         (WithRequest with { Types = WithRequest.Types.Replace("\"order:{Id}\"", "Inner = \"Id\"", StringComparison.Ordinal) })
-            .ShouldNotStartAsync("names a collection or a single value");
+            .ShouldNotStartAsync("sets Inner to a collection or a scalar value");
 
     [Fact]
     public async Task Analyzer_warns_if_no_setup_method_is_called() => (await (Shop with { Builder = "" }).GetWarningsAsync()).ShouldBe(["RL0010"]);

@@ -67,7 +67,7 @@ public sealed class RedisLockOptionsTests
 
         var failure = Should.Throw<ArgumentException>(() => new RedisQuorumLockProvider(options));
 
-        failure.Message.ShouldContain("ReplicaAcks is set with Quorum");
+        failure.Message.ShouldContain("ReplicaAcks cannot be combined with Quorum");
     }
 
     [Fact]

@@ -15,7 +15,7 @@ public sealed class SentinelDiscoveryTests(RedisWithSentinelsFixture fixture) : 
         var message = await GetFailureMessageAsync(
             Redis.SentinelConnectionString.Replace($"serviceName={RedisWithSentinels.ServiceName}", "serviceName=payments", StringComparison.Ordinal));
 
-        message.ShouldContain("monitor no service 'payments'");
+        message.ShouldContain("do not monitor the service 'payments'");
         message.ShouldContain(Redis.Sentinels[0].Endpoint);
     }
 

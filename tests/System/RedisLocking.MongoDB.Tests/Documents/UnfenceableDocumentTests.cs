@@ -35,7 +35,7 @@ public sealed class UnfenceableDocumentTests(MongoFixture mongo)
     public async Task Class_that_cannot_deserialize_the_fence_field_is_rejected()
     {
         (await Should.ThrowAsync<InvalidOperationException>(() => UpsertAsync<Strict>()))
-            .Message.ShouldContain("as Strict. Give that class [BsonIgnoreExtraElements]");
+            .Message.ShouldContain("as Strict. Apply [BsonIgnoreExtraElements] to that class");
         (await Should.ThrowAsync<InvalidOperationException>(() => UpsertAsync<LenientBase>())).Message.ShouldContain("as StrictChild");
 
         (await _database.GetCollection<BsonDocument>("documents").CountDocumentsAsync("{}")).ShouldBe(0);
