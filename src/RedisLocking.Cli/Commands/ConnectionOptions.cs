@@ -148,6 +148,14 @@ internal sealed class ConnectionOptions
         if (SettingValue.GetPrefixWarning("--prefix (or REDISLOCK_PREFIX)", options.KeyPrefix) is { } prefixWarning)
             yield return prefixWarning;
 
+        // A caller with an API key probably intends to use a lock service, whose locks might be on another Redis server or have another prefix.
+        var hasApiKey = GetValue(parsed, _apiKey, "REDISLOCK_API_KEY") is not null;
+        if (hasApiKey && SelectStore(parsed).Redis is null)
+        {
+            yield return "--api-key (or REDISLOCK_API_KEY) is ignored because no lock service is specified, and redislock connects directly to Redis. "
+                + "To use a lock service, set --server or REDISLOCK_SERVER.";
+        }
+
         // .NET applications read environment variables case-insensitively, so check the uppercase spelling too.
         var applicationPrefix = GetVariable(ApplicationPrefixVariable) ?? GetVariable(ApplicationPrefixVariable.ToUpperInvariant());
         var usesDefaultPrefix = GetValue(parsed, _prefix, "REDISLOCK_PREFIX") is null;

@@ -77,6 +77,21 @@ public sealed class SettingSpellingTests(SpellingServerFixture redis) : IClassFi
         result.Error.Contains("RedisLocking__KeyPrefix is 'shop'", StringComparison.Ordinal).ShouldBe(isReported);
     }
 
+    [Theory]
+    [InlineData("ConnectionStrings__Redis", true)]
+    [InlineData("REDISLOCK_REDIS", false)]
+    public async Task Unused_API_key_is_reported_unless_Redis_is_selected_explicitly(string redisVariable, bool isReported)
+    {
+        var environment = new Dictionary<string, string?> { [redisVariable] = redis.Server.ConnectionString, ["REDISLOCK_API_KEY"] = "rlk_secret" };
+        await using var list = Redislock.StartWith(environment, "list");
+
+        var result = await list.WaitForExitAsync();
+
+        result.ExitCode.ShouldBe(0, result.Error);
+        result.Error.Contains("no lock service is specified", StringComparison.Ordinal).ShouldBe(isReported);
+        result.Error.ShouldNotContain("rlk_secret");
+    }
+
     [Fact]
     public async Task Connection_string_that_is_passed_to_the_server_option_is_not_shown()
     {
