@@ -52,7 +52,7 @@ internal sealed class Bench(ILockBackend firstBackend, ILockBackend secondBacken
             return await RepeatAsync(duration, async () =>
             {
                 var waiting = AcquireAsync(waiter, cancellationToken);
-                await WaitUntilQueuedAsync(holder, cancellationToken).ConfigureAwait(false);
+                await WaitUntilQueuedAsync(holder, waiting, cancellationToken).ConfigureAwait(false);
 
                 var releasedAt = clock.GetTimestamp();
                 await holder.ReleaseAsync(held.Handle, CancellationToken.None).ConfigureAwait(false);
@@ -83,10 +83,10 @@ internal sealed class Bench(ILockBackend firstBackend, ILockBackend secondBacken
         return times;
     }
 
-    /// <summary>Polls the lock until it has a waiter.</summary>
-    private async Task WaitUntilQueuedAsync(ILockBackend backend, CancellationToken cancellationToken)
+    /// <summary>Polls the lock until it has a waiter, or until the acquisition has completed, which usually means that it has failed.</summary>
+    private async Task WaitUntilQueuedAsync(ILockBackend backend, Task acquisition, CancellationToken cancellationToken)
     {
-        while (true)
+        while (!acquisition.IsCompleted)
         {
             var lockView = await backend.FindLockAsync(_name, cancellationToken).ConfigureAwait(false);
             if (lockView is { Waiters: > 0 })

@@ -22,6 +22,30 @@ public sealed class BenchTests(RedisServerFixture redis) : IClassFixture<RedisSe
     }
 
     [Fact]
+    public async Task Bench_reports_the_error_of_a_waiter_that_never_joins_the_queue()
+    {
+        // The first acquisition is for the round trips, the second is the holder of the first handoff, and the third is its waiter.
+        var acquisitionCount = 0;
+        await using var service = new ScriptedService(request =>
+        {
+            if (request.Method == "POST")
+                acquisitionCount++;
+
+            return request.Method switch
+            {
+                "POST" when acquisitionCount == 3 => ScriptedService.Problem(403, "forbidden"),
+                "GET" => ScriptedService.Problem(404, "not-found"),
+                _ => ScriptedService.Acquired,
+            };
+        });
+        await using var bench = Redislock.StartWith([], "bench", "--for", "200ms", "--server", service.Address);
+
+        var result = await bench.WaitForExitAsync();
+
+        result.ExitCode.ShouldBe(ExitStatus.AccessDenied, result.Error);
+    }
+
+    [Fact]
     public async Task Bench_text_output_recommends_a_TTL() =>
         (await Redislock.RunAsync(redis.Server, "bench", "--for", "200ms")).Output.ShouldContain("or longer: thirty slow round trips fit into it");
 }
