@@ -136,11 +136,11 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
 
     /// <summary>Not supported on a quorum.</summary>
     /// <exception cref="NotSupportedException">In all cases.</exception>
-    public IDistributedLock ReadLock(LockName name, LeaseOptions? options = null) => throw CreateUnsupportedException("Readers-writer locks");
+    public IDistributedLock ReadLock(LockName name, LeaseOptions? options = null) => throw CreateUnsupportedException("Reader-writer locks");
 
     /// <summary>Not supported on a quorum.</summary>
     /// <exception cref="NotSupportedException">In all cases.</exception>
-    public IDistributedLock WriteLock(LockName name, LeaseOptions? options = null) => throw CreateUnsupportedException("Readers-writer locks");
+    public IDistributedLock WriteLock(LockName name, LeaseOptions? options = null) => throw CreateUnsupportedException("Reader-writer locks");
 
     /// <summary>Not supported on a quorum.</summary>
     /// <exception cref="NotSupportedException">In all cases.</exception>
@@ -221,13 +221,13 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
 
     private static RedisLockOptions Validate(RedisLockOptions options) => RedisLockOptionsRules.ValidateAndClone(
         options,
-        static candidate => candidate.Quorum.Count == 0 ? $"{nameof(candidate.Quorum)} names no servers." : null);
+        static candidate => candidate.Quorum.Count == 0 ? $"{nameof(candidate.Quorum)} must specify the Redis servers, but it is empty." : null);
 
     private static RedisConnection Connect(ProviderSetup setup, string server) =>
         RedisConnection.Create(server, setup.Clock, setup.Logger, setup.Options.Credentials);
 
     private static NotSupportedException CreateUnsupportedException(string feature) =>
-        new($"{feature} are not offered on a quorum of Redis servers, only mutexes: use a provider on one Redis (or Sentinel or Cluster) for them.");
+        new($"{feature} are not available, because a quorum of Redis servers supports only mutexes. Use a single Redis server, Sentinel or Cluster instead.");
 
     // Use only the endpoints, because the connection string can contain a password.
     private static string GetServerName(string connectionString) => string.Join(',', ConnectionString.ParseOptions(connectionString).EndPoints);

@@ -7,7 +7,8 @@ namespace RedisLocking.Replicas;
 
 /// <summary>
 /// Waits until enough replicas have acknowledged an acquisition. <c>WAIT</c> blocks its connection, so this class uses a dedicated client.
-/// <c>WAIT</c> applies to the connection's last write, so each round makes a small write first. Each primary has separate rounds.
+/// Acquisitions are confirmed in rounds. A round is a batch of acquisitions on one primary that share one <c>WAIT</c> command. <c>WAIT</c> applies
+/// to the connection's last write, so each round makes a small write first.
 /// </summary>
 internal sealed class ReplicaAcks : IAsyncDisposable, IDisposable
 {

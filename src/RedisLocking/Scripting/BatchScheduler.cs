@@ -5,8 +5,8 @@ using RedisLocking.Timing;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Decides when queued calls are sent. Calls to different scripts are sent together in one dispatch, so that they share the costs that exceed the
-/// cost of the scripts themselves: network packets, and waking the threads and the server.
+/// Decides when queued calls are sent. Calls to the same script form batches, and the batches that are sent together form a dispatch. Sending them
+/// together shares the overhead of network packets and of waking the threads and the server, which costs more than running the scripts.
 /// </summary>
 /// <remarks>
 /// <para>No call is delayed by a timer. Whenever a call is added or a reply arrives, the queued calls are sent if fewer than <c>maxInFlight</c>
@@ -22,7 +22,7 @@ namespace RedisLocking.Scripting;
 /// because a script can access only one hash slot.
 /// </para>
 /// <para>A call that a <see cref="BlockedThread"/> waits for is never delayed, because previous replies and the flush might depend on a starved thread
-/// pool. This doesn't apply to background calls.</para>
+/// pool. Background calls can be delayed even if a blocked thread adds them.</para>
 /// <para>The scheduler's gate also guards the <see cref="PendingCalls"/> of all of its queues.</para>
 /// </remarks>
 /// <param name="cluster">Indicates whether the server is a Cluster.</param>
@@ -30,16 +30,21 @@ namespace RedisLocking.Scripting;
 /// <param name="maxInFlight">The maximum number of dispatches in flight.</param>
 internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock clock, int maxInFlight)
 {
-    /// <summary>The limit for calls that callers wait for. It allows one dispatch per <see cref="MaxDelay"/> during a round trip of 2 ms.</summary>
+    /// <summary>
+    /// The maximum number of dispatches in flight for calls that callers wait for. It allows one dispatch per <see cref="MaxDelay"/> during a round
+    /// trip of 2 ms.
+    /// </summary>
     public const int MaxDispatchesInFlight = 8;
 
-    /// <summary>The limit for background calls. One dispatch keeps Redis busy while the reply to the other is processed.</summary>
+    /// <summary>
+    /// The maximum number of dispatches in flight for background calls. One dispatch keeps Redis busy while the reply to the other is processed.
+    /// </summary>
     public const int MaxInFlightInBackground = 2;
 
     // Until it's known whether the server is a Cluster, for example while it's down, each dispatch is likely to fail.
     private const int MaxInFlightUntilProbed = 2;
 
-    // Fewer calls than this keep neither side busy, so waiting for more would only add latency.
+    // With fewer calls in flight, neither Redis nor this process is kept busy, so waiting for more calls would only add latency.
     private const int MinCallsInFlight = 4;
 
     // The number of calls that is enough to amortize the cost of a dispatch.
@@ -48,7 +53,8 @@ internal sealed class BatchScheduler(ClusterDetection cluster, MonotonicClock cl
     // The number of consecutive slow replies that indicates network latency rather than a temporary load spike.
     private const int SlowReplyThreshold = 32;
 
-    // Longer than a dispatch takes over loopback, and about the best case between two machines.
+    // The time since the last dispatch after which queued calls no longer wait for more calls. It's longer than a dispatch takes over loopback, and
+    // about the shortest round trip between two machines.
     private static readonly TimeSpan MaxDelay = TimeSpan.FromMicroseconds(250);
 
     private readonly Lock _gate = new();

@@ -4,7 +4,10 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
 
-/// <summary>Sends the batches for one script to Redis.</summary>
+/// <summary>
+/// Sends the batches for one script to Redis. A batch is normally passed directly to the client. It goes through the <see cref="ScriptRunner"/> only
+/// if it needs a retry or special handling for the check of the server's identity.
+/// </summary>
 internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
 {
     // The release script's reply for a released lock: 1, as an 8-byte big-endian integer.
@@ -38,7 +41,8 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         var isCluster = runner.IsCluster();
         batch.Fill(runner, isCluster, now);
 
-        // If this thread was paused since the deadline check, the calls might have failed and now contain the IDs of their next attempts.
+        // If this thread was paused since the deadline check, the batch might have timed out. Its calls might then already have new lease IDs for
+        // their next attempts, so it must not be sent.
         if (batch.IsAbandoned)
             throw runner.CreateTimeoutFailure(mayHaveRun: false);
         batch.IsSent = true;
@@ -79,8 +83,8 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
     }
 
     /// <summary>
-    /// Returns the call for which the native command is worth trying, or null. For multiple locks, one script call is cheaper than one command per
-    /// lock, and the command can't delete a lock whose value has a mark.
+    /// Returns the call for which the server's compare-and-delete command is worth trying, or null. For multiple locks, one script call is cheaper
+    /// than one command per lock. The command also can't delete a lock whose value has a mark appended to the lease ID, for example by a waiter.
     /// </summary>
     private static BatchedCall? FindCallForNativeDelete(ScriptBatch batch) => batch.OnlyCall is { IsProbablyUnmarked: true } call ? call : null;
 
@@ -105,8 +109,8 @@ internal sealed class BatchSender(BatchedScript script, ScriptRunner runner)
         database.ScriptEvaluateAsync(script.Script.Hash, keys, arguments, ScriptRunner.OnPrimary);
 
     /// <summary>
-    /// Sends a background call and awaits its reply, even if all thread pool threads are blocked. In that case, only the spare
-    /// client can receive a reply.
+    /// Sends a background call and awaits its reply without a thread pool thread. If the reply is delayed, the call is also sent through the spare
+    /// client, if there is one, because only that client can receive a reply while all thread pool threads are blocked.
     /// </summary>
     private ReaderAwaitable SendWithoutThreadPool(IDatabase database, ScriptBatch batch)
     {

@@ -19,13 +19,18 @@ internal abstract class BatchedCall
     /// <summary>Gets the script argument for this lock, which is the lease ID with an optional suffix.</summary>
     public virtual string Argument => Id;
 
-    /// <summary>Gets the common arguments, such as the TTL. Except for renewals, only calls with the same terms can share a batch.</summary>
+    /// <summary>
+    /// Gets the arguments that apply to the whole batch, such as the TTL. Except for renewals, calls can share a batch only if these are equal.
+    /// </summary>
     public virtual BatchedTerms Terms => default;
 
     /// <summary>Gets a value indicating whether the call still needs to be sent. If not, it's dropped without a callback.</summary>
     public virtual bool IsNeeded => true;
 
-    /// <summary>Gets a value indicating whether the lock's value is probably just the ID, without the mark that a waiter or a pin appends.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the lock's value in Redis is probably just the lease ID. Scripts append a mark to the ID in some cases, for
+    /// example when another process waits for the lock.
+    /// </summary>
     public virtual bool IsProbablyUnmarked => false;
 
     /// <summary>Called immediately before the call is sent. Any TTL that the call sets starts at <paramref name="now"/> or later.</summary>

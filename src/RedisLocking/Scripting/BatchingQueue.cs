@@ -11,8 +11,8 @@ namespace RedisLocking.Scripting;
 /// </summary>
 /// <remarks>
 /// Each call fails at its deadline, whether or not it was sent. All calls have the same timeout, so their deadlines are in arrival order and one
-/// timer is enough. A batch that times out is abandoned, which makes room for the next one. If its reply still arrives, it's ignored, because the
-/// owner of each lease ID removes that ID from Redis.
+/// timer is enough. A batch that times out is abandoned, which makes room for the next one. A late reply to such a batch can safely be ignored,
+/// because the code that created each lease ID is responsible for removing it from Redis.
 /// </remarks>
 internal sealed class BatchingQueue : ICallQueue, IScheduled, IThreadPoolWorkItem
 {

@@ -5,12 +5,12 @@ using StackExchange.Redis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Represents a hedged call. If the reply is delayed, the call is also sent through a spare client, and the first reply is used.
+/// Represents a hedged call. If the reply is delayed, a copy of the call is sent through a second Redis client, and the first reply is used.
 /// The script must be idempotent.
 /// </summary>
 internal sealed class HedgedCall : TaskCompletionSource<RedisResult>
 {
-    // Half of the minimum TTL, and longer than most round trips.
+    // The time to wait for a reply before the copy is sent. It's half of the minimum lease TTL, and longer than most round trips.
     private static readonly TimeSpan HedgeDelay = TimeSpan.FromMilliseconds(50);
 
     private readonly Func<Task<RedisResult>?> _sendCopy;

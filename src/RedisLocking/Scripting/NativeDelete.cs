@@ -15,8 +15,9 @@ namespace RedisLocking.Scripting;
 internal sealed class NativeDelete(KeySpace keys)
 {
     /// <summary>
-    /// The number of calls that skip the command after it has deleted nothing. That usually means that a waiter had marked the lock and received it
-    /// one round trip late. Under contention, this limits such delays to fewer than one release in twenty.
+    /// The number of releases that skip the command after it has deleted nothing. Such a miss usually means that a waiter had appended a mark to the
+    /// lock's value. The script must then run too, so the waiter receives the lock one round trip late. Under contention, skipping the command limits
+    /// this delay to fewer than one release in twenty.
     /// </summary>
     public const int SkipCountAfterMiss = 20;
 
@@ -31,7 +32,8 @@ internal sealed class NativeDelete(KeySpace keys)
     // True while a probe runs. It stays true after a probe that might have broken the connection, which prevents further probes.
     private bool _isProbing;
 
-    // The commands that are known to receive a reply, and the command that the probe sent last.
+    // The commands to which a probe has received a reply, or is assumed to (EVAL), and the command that the probe sent last. Together, they show
+    // whether an unsupported command might have caused a broken connection.
     private readonly HashSet<string> _commandsWithReply = ["EVAL"];
     private string _lastCommand = "";
 

@@ -3,15 +3,20 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Scripting;
 
-/// <summary>Contains the queued calls to one script and its batches in flight. Guarded by the gate of the <see cref="BatchScheduler"/>.</summary>
+/// <summary>
+/// Tracks the calls to one script that are waiting to be sent, and its batches that are in flight. The lock of the <see cref="BatchScheduler"/>
+/// guards all mutable state.
+/// </summary>
 internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, ClusterDetection cluster, TimingWheel wheel)
 {
     private const int MaxPooledBatches = 8;
 
-    // A call that is waiting for a connection fails at its deadline with a specific reason. The timer is only for calls that hang, so it fires later.
+    // How long after a deadline the timer fires. A call that is waiting for a connection fails at its deadline with a more specific error. The timer
+    // is only a fallback for calls that hang, so it must fire later.
     private static readonly TimeSpan GracePeriod = TimeSpan.FromMilliseconds(20);
 
-    // A call without a connection is failed on the thread pool, which can be slower than the timer.
+    // The grace period for a batch that hasn't been sent, for example because there's no connection. It's longer because the more specific error is
+    // reported on the thread pool, which can be slower than the timer.
     private static readonly TimeSpan UnsentGracePeriod = TimeSpan.FromSeconds(1);
 
     private readonly WaitingCalls _waiting = new();
@@ -87,7 +92,8 @@ internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, Cl
         var nextCheck = _waiting.OldestDeadline + GracePeriod;
         foreach (var batch in _inFlight)
         {
-            // Check at the normal time first, because an unsent batch might still be sent. After that, wait for its abandon time.
+            // A batch that hasn't been sent yet might still be sent, so check each batch after the short grace period first. If that time has passed,
+            // check it when it's due to be abandoned.
             var graceEnd = batch.Deadline + GracePeriod;
             var batchCheck = graceEnd > now ? graceEnd : GetAbandonTime(batch);
             if (nextCheck is null || batchCheck < nextCheck)

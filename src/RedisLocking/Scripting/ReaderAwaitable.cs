@@ -26,8 +26,8 @@ internal readonly struct ReaderAwaitable(Task<RedisResult> call) : ICriticalNoti
     }
 
     /// <summary>
-    /// Runs posted continuations inline. The client completes its tasks so that continuations run on other threads, but a continuation that has
-    /// captured a context is posted to that context instead.
+    /// Runs posted continuations inline. The client's tasks normally queue their continuations to the thread pool. A continuation that has captured
+    /// this context is posted to it instead, and therefore runs on the thread that completes the task.
     /// </summary>
     private sealed class InlineContext : SynchronizationContext
     {

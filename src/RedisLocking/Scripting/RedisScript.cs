@@ -15,13 +15,13 @@ internal sealed class RedisScript
     // Each provider loads its scripts. Without this cache, assembling them would take most of the time needed to create a provider.
     private static readonly ConcurrentDictionary<(TimeSpan? HoldOff, string Files), RedisScript> Loaded = new();
 
-    // Dragonfly rejects undeclared keys unless a script starts with this line, and then runs nothing concurrently with that script. Other servers
-    // treat the line as a comment.
+    // Dragonfly rejects access to undeclared keys (keys that aren't in KEYS) unless the script starts with this line. It runs such a flagged script
+    // exclusively, blocking all other commands. Other servers treat the line as a comment.
     private static readonly ScriptFile UndeclaredKeysFlag = new("FLAG", "--!df flags=allow-undeclared-keys");
 
     private readonly List<ScriptFile> _files;
 
-    // Cached for the same reason as the loaded scripts.
+    // Variants of this script, which are cached because assembling a script is expensive.
     private RedisScript? _unflagged;
     private RedisScript? _asDeleteIfEqual;
 
@@ -51,8 +51,8 @@ internal sealed class RedisScript
     public bool IsRelease => Operation == "release";
 
     /// <summary>
-    /// Gets a value indicating whether the script removes an ID from both a lock and its queue. This includes the release of a lease with a minimum hold
-    /// time, which is a variant of that script.
+    /// Gets a value indicating whether this is a leave script, which removes a lease ID from both a lock and its queue. The script that releases a
+    /// lease with a minimum hold time is a variant of the leave script, so it's included.
     /// </summary>
     public bool IsLeave => Operation == "leave";
 
@@ -109,7 +109,8 @@ internal sealed class RedisScript
     public bool NeedsUndeclaredKeysFlag(string error) => Flagged is not null && ServerErrors.IsUndeclaredKey(error);
 
     /// <summary>
-    /// Loads a script from this assembly. The variants are files that are placed before it, to override a function or to run an additional step.
+    /// Loads a script from this assembly. <paramref name="variants"/> lists files that are inserted before <paramref name="file"/>, to override one
+    /// of the functions that it calls or to run an additional step.
     /// </summary>
     public static RedisScript Load(string file, params ReadOnlySpan<string> variants) => LoadGranting(holdOff: null, file, variants);
 
@@ -117,7 +118,8 @@ internal sealed class RedisScript
     public static RedisScript LoadFrom(Assembly assembly, string file) => new(Resolve(assembly, [file]));
 
     /// <summary>
-    /// Loads a script that grants locks. With a hold-off, a server that was started, flushed or promoted grants no locks for that duration.
+    /// Loads a script that grants locks. If <paramref name="holdOff"/> isn't null, the script grants no locks for that long after the server was
+    /// started, flushed or promoted.
     /// </summary>
     public static RedisScript LoadGranting(TimeSpan? holdOff, string file, params ReadOnlySpan<string> variants)
     {
@@ -127,8 +129,8 @@ internal sealed class RedisScript
 
     /// <summary>Loads a frequently used script, preceded by a fast path for a single lock.</summary>
     /// <remarks>
-    /// With a hold-off, every script first checks whether the server can grant locks, so the fast path would save nothing. Without a hold-off, the
-    /// script accesses an undeclared key only for a lease in a session or for a waiter.
+    /// With a restart hold-off, the fast path is omitted: the script must first check whether the server can grant locks, so nothing would be saved.
+    /// Without a hold-off, the flag for undeclared keys is omitted, because the script accesses such a key only for a lease in a session or for a waiter.
     /// </remarks>
     public static RedisScript LoadWithFastPath(TimeSpan? holdOff, string file, string fastPathFile) =>
         holdOff is null ? Load(file, fastPathFile).Unflagged() : LoadGranting(holdOff, file);

@@ -4,8 +4,8 @@ using StackExchange.Redis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Combines concurrent requests to one server into a shared call. Each server runs one round at a time, which serves requests that were queued before
-/// it started. A reply is therefore always newer than its request.
+/// Combines concurrent requests to one server into a shared call, which is called a round. Only one round runs per server at a time, and it includes
+/// only requests that were queued before it started. A reply therefore never reflects the state of the server before the request was made.
 /// </summary>
 /// <param name="maxRequests">The maximum number of requests in a round.</param>
 /// <param name="send">Sends a round, and returns one task per request, in the same order. Every task must complete by a deadline.</param>
@@ -13,7 +13,8 @@ internal sealed class RequestCoalescer<TRequest, TReply>(int maxRequests, Func<I
 {
     private readonly Lock _gate = new();
 
-    // A server has an entry while its rounds are running. A client that replaces a stuck client has separate rounds.
+    // A server has an entry while its rounds are running. The key includes the client, so that a new client doesn't wait for a round of the
+    // unresponsive client that it has replaced.
     private readonly Dictionary<(IConnectionMultiplexer, EndPoint), Queue<PendingRequest>> _queues = [];
 
     /// <summary>Adds a request to the server's next round, and returns its reply. If no round is running, one starts immediately.</summary>

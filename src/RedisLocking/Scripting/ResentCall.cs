@@ -5,8 +5,9 @@ using StackExchange.Redis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Represents a script call that is resent until it receives a reply, because a reply can be lost without an error. The network might also just be
-/// slow, so the reply to any copy is accepted. Attempts must not overlap.
+/// Represents a script call that is resent until it receives a reply, because a reply can be lost without an error. Each transmission is called a
+/// copy. An attempt sends a copy if one is due, and waits for a limited time. The network might just be slow, so the reply to any copy is accepted.
+/// The caller must not start an attempt while another is running.
 /// </summary>
 /// <param name="resender">Provides the connection and the timeouts.</param>
 /// <param name="script">The script.</param>
@@ -25,8 +26,8 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
     private bool _hasReachedClient;
 
     /// <summary>
-    /// Gets a value indicating whether the call is so large that a client sends no further copy while one is in flight, because each copy would use a
-    /// lot of memory in Redis.
+    /// Gets a value indicating whether the call is large. A large call isn't sent again through the same client while a copy is in flight, because
+    /// each copy would use a lot of memory in Redis.
     /// </summary>
     public bool IsLarge { get; init; }
 
@@ -95,7 +96,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
             var isReplyLostAgain = MayHaveRun && isReplyLost;
             MayHaveRun |= isReplyLost;
 
-            // The runner retries transient errors until the time is up, so an earlier failure without a lost reply is a rejection.
+            // The runner retries transient errors until the time is up. If it fails sooner and no reply was lost, the call must have been rejected.
             IsRejected = failure.IsPermanent || (!isReplyLost && hasTimeLeft);
 
             // Pause, so that a client that fails every call immediately doesn't cause a busy loop.
@@ -112,7 +113,8 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
 
     private async Task<RedisResult> SendAndWaitAsync(IConnectionMultiplexer client, RedisValue[] arguments, TimeSpan until)
     {
-        // A new client might be connected to a new primary. A rejection by the previous primary doesn't apply to the copy that the new one receives.
+        // Discard failed copies and copies that were sent through a previous client. The new client might be connected to a new primary, and a
+        // rejection by the previous primary must not fail the call.
         _copies.RemoveAll(copy => client != _client || copy.IsFaulted || copy.IsCanceled);
         _client = client;
         _hasReachedClient = true;
@@ -150,7 +152,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         var database = client.GetDatabase();
         _runner.ThrowIfLate(Now, until);
 
-        // Send a copy on every second attempt, even if a timer fires slightly early.
+        // Send a copy on every second attempt. The factor is 1.5 instead of 2, so that this also works if a timer fires slightly early.
         _nextCopyAt = Now + (1.5 * resender.AttemptTimeout);
         var needsScriptText = isScriptUnknown;
         if (!needsScriptText)
@@ -163,7 +165,7 @@ internal sealed class ResentCall(ScriptResender resender, RedisScript script, Fu
         OnSent?.Invoke(copy);
     }
 
-    // Store the ArgumentException, because the runner would treat the caller's error as a client failure.
+    // The runner would report an ArgumentException as a failure of the Redis client, so store the exception for AttemptAsync to rethrow.
     private RedisKey[] GetKeys()
     {
         var isCluster = _runner.IsCluster();

@@ -140,8 +140,8 @@ internal sealed class ScriptBatch
     }
 
     /// <summary>
-    /// Delivers the replies to the calls. The reply doesn't include the error of a failed call, so <paramref name="sendSeparately"/>
-    /// resends that call separately.
+    /// Delivers the replies to the calls. The reply to a batch indicates that a call failed but doesn't include its error, so such a call is passed
+    /// to <paramref name="sendSeparately"/>, which resends it alone to obtain the error.
     /// </summary>
     public void DeliverReplies(ReadOnlySpan<byte> replies, Action<BatchedCall> sendSeparately)
     {
@@ -156,8 +156,8 @@ internal sealed class ScriptBatch
             if (hasFewerTokens)
                 _calls[index].OnFewerTokens(tokensPerLock);
 
-            // A single number applies to all calls. If it's a fencing token, it belongs to the first call, and the tokens of the
-            // other calls follow it.
+            // If the script returned a single number, that number applies to all calls. If it's a fencing token, it's the token of the first call,
+            // and each following call receives a token that is greater by tokensPerLock.
             var reply = isSharedReply
                 ? BinaryPrimitives.ReadInt64BigEndian(replies) + (index * tokensPerLock)
                 : BinaryPrimitives.ReadInt64BigEndian(replies[(index * sizeof(long))..]);

@@ -35,7 +35,8 @@ internal sealed partial record ScriptFile(string Name, string Text)
             foreach (var needed in overridden.Concat(added.GetListedFiles("Needs")))
                 Add(needed, path);
 
-            // A Lua function keeps calling the local that was visible where it was defined.
+            // A Lua function keeps calling the local function that was in scope where it was defined. A file that was added before this one and
+            // needs an overridden file would therefore keep using the original function.
             var dependent = files.Find(file => overridden.Any(file.DependsOn));
             if (dependent is not null)
                 throw CreateException(path, $"comes after {dependent.Name}, which would not see its override");

@@ -6,19 +6,22 @@ namespace RedisLocking.Scripting;
 /// <summary>Runs scripts that can be resent after a lost reply, because a duplicate or delayed call is harmless.</summary>
 internal sealed class ScriptResender(ScriptRunner runner, TimeSpan operationDeadline)
 {
-    // For each script, a task that completes at the first connection change after the script's text was sent.
+    // For each script whose text was sent, a task that completes at the next connection change. Until then, the server is assumed to have the script.
     private readonly ConcurrentDictionary<RedisScript, Task> _knownUntil = new();
 
     public ScriptRunner Runner => runner;
 
     public TimeSpan OperationDeadline => operationDeadline;
 
-    /// <summary>Gets how long one attempt waits. It's short enough that a call that is queued behind an attempt still has most of its time left.</summary>
+    /// <summary>
+    /// Gets how long one attempt waits for a reply. It's a small part of the operation deadline, so that a call that has to wait for another call's
+    /// attempt still has most of its time left.
+    /// </summary>
     public TimeSpan AttemptTimeout => operationDeadline / 8;
 
     /// <summary>
-    /// Records that the script's text is about to be sent, unless it was already sent since the last connection change. Returns true if the call must
-    /// include the text, because the server might be a new one. On a slow network, there's no time for NOSCRIPT and a second round trip.
+    /// Determines whether this is the first use of the script since the last connection change, and records the use. If it is, the call must include
+    /// the script's text, because the server might not have the script. On a slow network, a NOSCRIPT error and a second round trip would take too long.
     /// </summary>
     public bool TryMarkFirstUse(RedisScript script)
     {

@@ -7,8 +7,8 @@ namespace RedisLocking.Scripting;
 
 /// <summary>
 /// Runs a script on Redis at most once, within a deadline. A call that definitely didn't run is retried while there's time left, but a call that might
-/// have run is never retried. Only the idempotent leave script can run twice, because it's also sent through the spare client. Every client exception is
-/// converted to a <see cref="StoreFailure"/>.
+/// have run is never retried. Every client exception is converted to a <see cref="StoreFailure"/>. The only script that can run twice is the idempotent
+/// leave script, which removes a lease ID from a lock and its queue. It can be sent through both of the connection's clients, the main one and the spare.
 /// </summary>
 internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace keys, MonotonicClock clock)
 {
@@ -38,7 +38,9 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     /// <summary>Gets the server's native compare-and-delete command, or null if no script of this runner can use it.</summary>
     public NativeDelete? NativeDelete { get; init; }
 
-    /// <summary>Gets or sets a callback that receives the remaining time when a Cluster slot is in its restart hold-off.</summary>
+    /// <summary>
+    /// Gets or sets a callback that receives the remaining time when a Cluster slot grants no locks because of <see cref="RedisLockOptions.RestartHoldOff"/>.
+    /// </summary>
     public Action<TimeSpan>? OnSlotHeldOff { get; set; }
 
     /// <summary>Gets the reason why a Cluster isn't supported, or null if it's supported.</summary>
@@ -181,7 +183,10 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
     /// <summary>Called when a script has returned a reply.</summary>
     public void OnReplyReceived() => LastTransientError = null;
 
-    /// <summary>Sends a script through the client that suits the current thread, which is the spare client for a blocked thread.</summary>
+    /// <summary>
+    /// Sends a script through the main client, or through the spare client if the current thread is blocked in a synchronous call and that client is
+    /// available. The spare client doesn't depend on the thread pool.
+    /// </summary>
     private Task<RedisResult> SendFromThisThreadAsync(
         IConnectionMultiplexer mainClient, RedisScript script, RedisKey[] keys, RedisValue[] arguments, TimeSpan deadline)
     {
@@ -201,8 +206,8 @@ internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace 
         return CombineLeavesAsync(reply, copy);
     }
 
-    // A reply of 1 means that the ID held the lock. Only the leave that runs first can return it, so the copy's reply is used if the original call
-    // returned 0.
+    // A reply of 1 means that the lease ID held the lock. Only the call that Redis runs first can return 1, so the copy's reply is used if the
+    // original call returned 0.
     private static async Task<RedisResult> CombineLeavesAsync(Task<RedisResult> call, Task<RedisResult> copy)
     {
         copy.IgnoreFailure();

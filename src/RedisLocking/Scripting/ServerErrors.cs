@@ -12,8 +12,8 @@ namespace RedisLocking.Scripting;
 /// </summary>
 internal static partial class ServerErrors
 {
-    // The error prefixes of the library's scripts. After a LOCK prefix, the message completes a sentence that starts with the lock's name.
-    // After LAYOUT, which reports an unexpected value in any other key, the message is a whole sentence.
+    // The prefixes of the errors that the library's scripts return. The text after "LOCK " is the rest of a sentence whose subject is the lock.
+    // "LAYOUT " reports an unexpected value in any other key, and the text after it is a complete sentence.
     private const string LockPrefix = "LOCK ";
     private const string OtherKindPrefix = "LOCK KIND ";
     private const string HoldOffPrefix = "HELDOFF ";
@@ -31,7 +31,8 @@ internal static partial class ServerErrors
     // The client's own messages for a MOVED or an ASK that it could not follow.
     private static readonly string[] UnfollowedRedirectPrefixes = ["Endpoint ", "Key has MOVED ", "The server redirected "];
 
-    // These phrases occur in the reply to a command, in a script error on Redis 6.0 to 7.0, and in a script error from Redis 7.2 on.
+    // The phrases that indicate a missing ACL permission: in the reply to a command, in a script error on Redis 6.0 to 7.0, and in a script error on
+    // Redis 7.2 and later.
     private static readonly string[] MissingPermissionPhrases = ["NOPERM", "The user executing the script can't", "ACL failure in script"];
 
     // The error for a command that scripts must not use. Redis itself allows all commands that the library's scripts use.
@@ -53,8 +54,9 @@ internal static partial class ServerErrors
     public static bool IsUnknownScript(Exception error) => error is RedisServerException && HasPrefix(error, "NOSCRIPT");
 
     /// <summary>
-    /// Determines whether the server rejected a call because its keys are in multiple hash slots. The client's own check is ignored, because it
-    /// also fails for Twemproxy, which uses a different hash and would put a lock and its counter on different servers.
+    /// Determines whether the server rejected a call because its keys are in multiple hash slots. The client's own cross-slot error is ignored, because
+    /// the client also throws it for Twemproxy. That proxy uses a different hash function, and would put a lock and its fencing token counter on
+    /// different servers.
     /// </summary>
     public static bool IsCrossSlot(Exception error) => error is RedisServerException && error.Message.Contains("CROSSSLOT", StringComparison.Ordinal);
 
@@ -67,7 +69,10 @@ internal static partial class ServerErrors
     /// <summary>Determines whether the server rejected a key because it isn't in the script's KEYS.</summary>
     public static bool IsUndeclaredKey(string error) => error.Contains("accessing undeclared key", StringComparison.Ordinal);
 
-    /// <summary>Determines whether a script isn't allowed to call <c>INFO</c> and needs the result from its caller. It has changed nothing.</summary>
+    /// <summary>
+    /// Determines whether a script failed because it isn't allowed to call <c>INFO</c>, so that the caller must pass it the server's identity. In that
+    /// case, the script has changed nothing.
+    /// </summary>
     public static bool NeedsServerIdentity(Exception error) => error is RedisServerException && HasPrefix(error, IdentifyPrefix);
 
     /// <summary>Returns the remaining restart hold-off of the server, or null if the error has a different cause.</summary>
@@ -101,8 +106,9 @@ internal static partial class ServerErrors
     };
 
     /// <summary>
-    /// Converts any exception of a call to a failure. Only a rejection by the server or the client proves that the call didn't run. When client
-    /// 2.x is closed, it cancels the calls that it has sent, or fails them with the exceptions of its pipes and sockets.
+    /// Converts any exception of a call to a <see cref="StoreFailure"/>. Only a rejection by the server or the client proves that the call didn't run.
+    /// Other exceptions don't: when StackExchange.Redis 2.x is closed, it cancels the calls that it has already sent, or fails them with pipe and socket
+    /// exceptions.
     /// </summary>
     public static StoreFailure ToFailure(Exception error, RedisScript? script = null) => error switch
     {

@@ -31,8 +31,8 @@ internal sealed class ServerIdentity
     }
 
     /// <summary>
-    /// Gets a value indicating whether a script was denied <c>INFO</c>, so that the client reads it instead. An acquisition whose reply was lost then
-    /// can't be verified and must not be used.
+    /// Gets a value indicating whether the client reads <c>INFO</c>, because a script wasn't allowed to. In that case, an acquisition whose reply was
+    /// lost can't be verified and must not be used.
     /// </summary>
     public bool IsReadByClient => _isReadByClient;
 

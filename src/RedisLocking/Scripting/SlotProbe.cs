@@ -5,9 +5,9 @@ using StackExchange.Redis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Probes whether a script can use keys from two hash slots, or with two hash tags. The client's own detection isn't sufficient: it
-/// treats a sharded endpoint as a single server, and before version 2.12.27, a Valkey Cluster too. All processes must use the same
-/// key layout, regardless of their client version.
+/// Detects whether the server has hash slots, by testing whether a script can use keys from two slots. If it can't, a second probe tests whether
+/// keys in the same slot can have different hash tags. The client's own detection isn't sufficient: it treats a sharded endpoint as a single server,
+/// and versions before 2.12.27 do the same for a Valkey Cluster. All processes must use the same key layout, regardless of their client version.
 /// </summary>
 internal sealed class SlotProbe(ClusterDetection cluster, KeySpace keys)
 {

@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Contains the calls that are waiting to be sent, in arrival order. Calls that failed in a batch come first, and each of them is sent separately,
-/// because only then does it receive its own error. Guarded by its owner's gate.
+/// Contains the calls that are waiting to be sent, in arrival order. Calls that failed as part of a batch take precedence. Each of them is resent
+/// alone, because a script returns the actual error only if it's called for a single lock. The lock of the <see cref="BatchScheduler"/> guards this class.
 /// </summary>
 internal sealed class WaitingCalls
 {

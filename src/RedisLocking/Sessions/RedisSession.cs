@@ -10,16 +10,17 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Sessions;
 
 /// <summary>
-/// Represents a session in Redis. It holds a lease on a dedicated key, and has a separate lock table, so that none of its locks
-/// passes to a waiter outside the session.
+/// Represents a session in Redis. The session holds a lease on a dedicated key. It has a separate in-process lock table, so that a lock that it
+/// releases is never passed directly to a local waiter outside the session.
 /// </summary>
 /// <remarks>
-/// When a session is closed or lost, its lock entry and all leases in its table become invalid, and the table is closed. This also covers a lock that
-/// is acquired concurrently: either it has no waiter and is released, or its new lease detects that the session is over, or it's found in the table.
+/// When a session is closed or lost, its own lease and all leases in its table become invalid, and the table is closed. A lock that is being acquired
+/// at that moment is handled in one of three ways: it's released because no caller waits for it anymore, its new lease detects that the session is
+/// over, or the lease is already in the table and is invalidated with the others.
 /// </remarks>
 internal sealed class RedisSession : ILockSession
 {
-    // Redis completes this many releases well within the operation deadline.
+    // Leases are released in chunks of this size, which Redis completes well within the operation deadline.
     private const int MaxConcurrentReleases = 4096;
 
     private const string ClosedReason = "its session is over";
@@ -49,7 +50,10 @@ internal sealed class RedisSession : ILockSession
     /// <summary>Set when <see cref="CloseAsync"/> is called. New calls are then rejected.</summary>
     private volatile bool _isClosed;
 
-    /// <summary>Set when the close starts to release <see cref="_invalidatedLeases"/>. A lease that is queued later must be released separately.</summary>
+    /// <summary>
+    /// Set when <see cref="ReleaseLeasesAsync"/> starts to release <see cref="_invalidatedLeases"/>. A lease that is queued later must be released
+    /// separately.
+    /// </summary>
     private volatile bool _isReleasing;
 
     /// <summary>Initializes a new instance of the <see cref="RedisSession"/> class.</summary>
@@ -126,20 +130,20 @@ internal sealed class RedisSession : ILockSession
     public RedisLock CreateLock(LockKind kind, LockName name) => new SessionLock(this, kind, _keys.ForLock(name), new LeaseTerms(Ttl, MaxHold: null), _table);
 
     /// <summary>
-    /// Called when a lease in the session is lost. If it was lost with the session or the provider, Redis might still have it, and
-    /// closing the session releases it.
+    /// Called when a lease in the session is lost. If the cause is the loss of the session or the disposal of the provider, the lease might still
+    /// exist in Redis, so it's queued to be released when the session is closed.
     /// </summary>
     public void OnLeaseLost(RedisLease lease)
     {
-        // Redis can soon grant an expired lock to another caller, so mark the session as lost now to cancel its Lost token first.
+        // Redis can soon grant an expired lock to another caller. Mark the session as lost now, so that its Lost token is canceled before that happens.
         if (lease.Entry.Loss == LossCause.Expired)
             Entry.Expire();
         if (lease.Entry.Loss != LossCause.Session && lease.Entry.Loss != LossCause.Shutdown)
             return;
         _invalidatedLeases.Enqueue(lease);
 
-        // The holder might have closed the session as soon as it detected the loss, before the lease was added to the queue. The close can then
-        // miss the lease, so release it here.
+        // The holder might have closed the session as soon as it detected the loss, before the lease was added to the queue. ReleaseLeasesAsync
+        // can then miss the lease, so release it here.
         if (_isReleasing)
             _ = RevokeInBackgroundAsync(lease);
     }
@@ -167,7 +171,8 @@ internal sealed class RedisSession : ILockSession
     /// <param name="innerException">The exception that revealed the loss, if any.</param>
     public void ThrowIfOver(LockName name, Exception? innerException = null)
     {
-        // Read this first, because closing the session also releases its entry. A close between the two checks would otherwise look like a loss.
+        // Read IsOver first, because it also becomes true when the session is closed. In the opposite order, a session that is closed between the two
+        // checks would be reported as lost.
         var isOver = Entry.IsOver;
         ThrowIfClosed();
         if (isOver)

@@ -5,8 +5,8 @@ using RedisLocking.Leases;
 namespace RedisLocking.Sessions;
 
 /// <summary>
-/// Represents the lock type of a session's own key. It's a mutex that no other process uses, and it's acquired, renewed, lost and
-/// released like any other.
+/// Represents the lock type of the key that keeps a session alive. That key is a mutex that no other process uses, and it's acquired, renewed, lost
+/// and released like any other mutex.
 /// </summary>
 /// <param name="store">The store for regular mutexes.</param>
 /// <param name="services">The services that all lock types share.</param>
@@ -20,8 +20,8 @@ internal sealed class SessionKind(LockStore store, ContentionServices services, 
 
     private sealed class SessionLease(LockEntry entry, FencingToken token, Action<RedisLease> onLost) : RedisLease(entry, token, leaseIndex: 0)
     {
-        // About twice the time that it takes to cancel one of 100,000 Lost tokens. All leases of the provider are counted, because other sessions can
-        // be lost at the same time.
+        // The time that is allowed for notifying the holder of one lease, which is about twice what it takes to cancel a Lost token when there are
+        // 100,000 of them. It's multiplied by the number of all leases of the provider, because other sessions can be lost at the same time.
         private const long TicksPerLease = 5 * TimeSpan.TicksPerMicrosecond;
 
         public override TimeSpan LossSignalDuration

@@ -11,17 +11,21 @@ namespace RedisLocking.Sessions;
 /// <param name="HasSlots">Whether the server has hash slots.</param>
 internal sealed record SessionLayout(string Id, LockKeys Keys, LeaseTerms LeaseTerms, bool HasSlots)
 {
-    // This TTL matters only if the session's process has crashed and no other process requests the lock. A running process renews each lock after a
-    // third of the TTL, to detect a single missing lock. For 100,000 leases, that takes one call every three seconds.
+    // The minimum TTL of a lock in a session, on a server without hash slots. The lock expires this way only if the session's process has crashed and
+    // no other process requests the lock. A running process renews each lock after a third of the TTL, which also detects a lock that is missing in
+    // Redis. For 100,000 leases, that takes one call every three seconds.
     private static readonly TimeSpan MinLockTtl = TimeSpan.FromHours(1);
 
     /// <summary>Gets the suffix of the lease IDs.</summary>
     public string IdSuffix => HasSlots ? "" : SessionText.GetLeaseIdSuffix(Id);
 
-    /// <summary>Gets the key that scripts check before they grant a lock, or null if they can't access it.</summary>
+    /// <summary>Gets the session key that scripts check before they grant a lock, or null if the server has hash slots and they can't access it.</summary>
     public RedisKey? KeyToCheck => HasSlots ? default(RedisKey?) : Keys.Lock;
 
-    /// <summary>Creates a layout in which the lease IDs refer to the session, and the leases are valid as long as its key exists.</summary>
+    /// <summary>
+    /// Creates the layout for a server without hash slots. Each lease ID includes the session ID, and the leases are valid as long as the session's
+    /// key exists.
+    /// </summary>
     /// <remarks>
     /// When a lease is renewed, two thirds of its TTL remain. That must still cover the full TTL of the session, which is the reason for the factor 1.5.
     /// </remarks>
@@ -29,8 +33,9 @@ internal sealed record SessionLayout(string Id, LockKeys Keys, LeaseTerms LeaseT
         new(id, keys.ForSession(id), new LeaseTerms(MinLockTtl + (1.5 * ttl), MaxHold: null, Session: id), HasSlots: false);
 
     /// <summary>
-    /// Creates a layout in which the leases are regular leases with the session's TTL, and only their process ties them together. Their IDs must not
-    /// refer to the session, because the scripts of every version would then read its key, which is in another slot.
+    /// Creates the layout for a server with hash slots. The leases are regular leases with the session's TTL, and only the owning process knows that
+    /// they belong to the session. Their IDs must not include the session ID, because the scripts of every library version would then try to read the
+    /// session's key, which is in another slot.
     /// </summary>
     public static SessionLayout WithSlots(string id, TimeSpan ttl, KeySpace keys) =>
         new(id, keys.ForSessionInSlot("session:" + id), new LeaseTerms(ttl, MaxHold: null), HasSlots: true);

@@ -18,7 +18,7 @@ internal sealed class SessionMutexKind(string name, string idSuffix, LockEntry s
 {
     public override LockEntry? Session => session;
 
-    /// <summary>Gets false, because a handle would outlive the session.</summary>
+    /// <summary>Gets <see langword="false"/>, because a detached lease would outlive the session.</summary>
     public override bool CanAcquireDetached => false;
 
     public override RedisLease CreateLease(LockEntry entry, FencingToken token, int pass) => new SessionMutexLease(entry, token, pass, onLost);

@@ -8,9 +8,9 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Sessions;
 
 /// <summary>
-/// Manages the leases that represent a session in other hash slots. A script can read only keys in its own slot, so a versioned
-/// store entry that expires with the session is tied to the lease in that entry's slot. Each lease is acquired on first use, and is
-/// held for the lifetime of the session.
+/// Manages the leases that represent a session in other hash slots. An entry of the versioned store can expire together with a session, but a script
+/// can't read the session's key from the entry's slot. The session therefore holds an additional lease in that slot, and the entry is tied to that
+/// lease. Each lease is acquired on first use, and is held for the lifetime of the session.
 /// </summary>
 internal sealed class SlotLeases
 {
@@ -58,7 +58,7 @@ internal sealed class SlotLeases
         var keys = GetKeys(slot);
         try
         {
-            // Wait for the lock, because a failed attempt can hold the key until it's swept.
+            // Allow a wait, because a previous attempt that failed might still hold the key until the background cleanup removes it.
             var terms = new LeaseTerms(_session.Ttl, MaxHold: null);
             var wait = _kind.Store.OperationDeadline;
             var lease = await _table.AcquireAsync(_kind, keys, terms, wait, OnConflict.ReturnNull, CancellationToken.None).ConfigureAwait(false);

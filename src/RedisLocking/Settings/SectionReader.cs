@@ -10,8 +10,8 @@ namespace RedisLocking.Settings;
 /// </summary>
 internal sealed class SectionReader
 {
-    // Shorter names, such as Host and Port, resemble each other by chance, so they aren't suggested for the keys of a shared section. A shorter key also
-    // isn't treated as an abbreviation.
+    // The minimum length for two kinds of suggestion. In a shared section, a shorter setting name isn't suggested as a spelling correction, because
+    // short names such as Host and Port resemble each other by chance. In any section, a shorter key isn't treated as an abbreviation of a name.
     private const int MinDistinctiveNameLength = 5;
 
     private readonly List<SettingProblem> _problems = [];
@@ -50,13 +50,13 @@ internal sealed class SectionReader
         var isMisspelled = similarName is not null && (!isShared || similarName.Length >= MinDistinctiveNameLength);
         if (isMisspelled)
         {
-            Report(SettingProblemKind.Ignored, setting, $"is unknown. Do you mean {similarName}?");
+            Report(SettingProblemKind.Ignored, setting, $"is unknown. Did you mean {similarName}?");
         }
         else if (FindFullName(setting.Key, names) is { } fullName)
         {
             // In a shared section, the key might belong to another component.
             var kind = isShared ? SettingProblemKind.Suspicious : SettingProblemKind.Ignored;
-            Report(kind, setting, $"is unknown. Do you mean {fullName}?");
+            Report(kind, setting, $"is unknown. Did you mean {fullName}?");
         }
         else if (isShared)
         {
@@ -65,7 +65,7 @@ internal sealed class SectionReader
         else
         {
             var kind = HasChildren(setting) ? SettingProblemKind.UnknownSection : SettingProblemKind.Ignored;
-            Report(kind, setting, $"is unknown. Allowed are {string.Join(", ", names)}.");
+            Report(kind, setting, $"is unknown. The valid settings are {string.Join(", ", names)}.");
         }
     }
 
@@ -89,7 +89,7 @@ internal sealed class SectionReader
         if (list.Value is { Length: > 0 })
             Report(SettingProblemKind.Ignored, list, $"must be a list. The name of its first element is {list.Path}:0.");
         else if (list.Value is null && !HasChildren(list))
-            Report(SettingProblemKind.NullList, list, "is null. Write a list, or remove it.");
+            Report(SettingProblemKind.NullList, list, "is null. Specify a list, or remove the setting.");
 
         foreach (var element in list.GetChildren())
         {

@@ -8,16 +8,17 @@ namespace RedisLocking.Timing;
 /// clock that is set back has no effect.
 /// </para>
 /// <para>
-/// The timestamps are compared with the wall clock of their own source. A <see cref="TimeProvider"/> that returns the machine's timestamps can report
-/// any date, as test providers do, so the machine's wall clock is used instead.
+/// The wall clock must come from the same source as the timestamps. A test <see cref="TimeProvider"/> can return the machine's timestamps together
+/// with an arbitrary date. If a provider returns the machine's timestamps, this class therefore compares them with the machine's wall clock.
 /// </para>
 /// </remarks>
 internal sealed class MonotonicClock
 {
-    // Timestamps advance by more than this while a machine suspends and resumes, so most reads can skip the wall clock.
+    // The minimum time between two comparisons with the wall clock, in ticks, which lets most reads skip the comparison. No suspension is missed,
+    // because timestamps advance by more than this while a machine suspends and resumes.
     private const long ComparisonInterval = TimeSpan.TicksPerMillisecond;
 
-    // The smallest difference that is treated as a jump. It's larger than the resolution of wall clocks.
+    // The smallest difference that is treated as a jump, in ticks. It's larger than the resolution of wall clocks.
     private const long MinJump = 50 * TimeSpan.TicksPerMillisecond;
 
     private readonly Lock _gate = new();
@@ -28,7 +29,7 @@ internal sealed class MonotonicClock
     // The sum of all detected jumps, which is added to the elapsed time.
     private long _suspendedTicks;
 
-    // The wall clock minus the elapsed time at the last comparison. It can be overestimated, but never underestimated.
+    // The wall clock minus the elapsed time at the last comparison, in ticks. It can be overestimated, but never underestimated.
     private long _wallClockOffset;
 
     public MonotonicClock(TimeProvider time)

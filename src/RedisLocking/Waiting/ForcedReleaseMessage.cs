@@ -3,9 +3,9 @@ using System.Globalization;
 namespace RedisLocking.Waiting;
 
 /// <summary>
-/// Represents a message about a forced release. The format of version 2 is <c>v2 database token key</c>, separated by spaces. The
-/// key is last because it can contain spaces. Version 1, <c>v1 token key</c>, doesn't specify the logical database. If its token
-/// starts with a zero, it's a copy of a version 2 message.
+/// Represents the pub/sub message that reports a forced release. The format of version 2 is <c>v2 database token key</c>, separated by spaces. The
+/// key is last because it can contain spaces. Version 1, <c>v1 token key</c>, doesn't specify the logical database. A version 1 message whose fencing
+/// token has a leading zero is a copy of a version 2 message, published for processes that can parse only version 1.
 /// </summary>
 /// <param name="Database">The logical database, or null if the message doesn't specify it.</param>
 /// <param name="Token">The fencing token of the forced release. All leases on the lock that have a smaller token are revoked.</param>
@@ -16,7 +16,8 @@ internal readonly record struct ForcedReleaseMessage(int? Database, FencingToken
     private const int Version2FieldCount = 4;
 
     /// <summary>
-    /// Parses a message. Returns false for a copy and for an unknown version, in which case holders detect the loss at their next renewal.
+    /// Parses a message. Returns false for a version 1 copy, which is redundant, and for a message that is malformed or has an unknown version. A
+    /// holder that misses a forced release this way detects the loss at its next renewal.
     /// </summary>
     public static bool TryParse(string? message, out ForcedReleaseMessage forced)
     {

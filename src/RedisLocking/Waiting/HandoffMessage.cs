@@ -3,9 +3,13 @@ using System.Globalization;
 namespace RedisLocking.Waiting;
 
 /// <summary>
-/// Represents a handoff message. The format of version 1 is <c>v1 token window id key</c>, separated by spaces. The key is last
-/// because it can contain spaces.
+/// Represents the pub/sub message that notifies a waiting process that Redis has handed a lock to it. The format of version 1 is
+/// <c>v1 token window id key</c>, separated by spaces, with the window in milliseconds. The key is last because it can contain spaces.
 /// </summary>
+/// <param name="Token">The fencing token of the new lease.</param>
+/// <param name="HandoffWindow">How long the lock is reserved for the waiter.</param>
+/// <param name="LeaseId">The lease ID with which the waiter joined the queue.</param>
+/// <param name="LockKey">The key of the lock.</param>
 internal readonly record struct HandoffMessage(FencingToken Token, TimeSpan HandoffWindow, string LeaseId, string LockKey)
 {
     private const int FieldCount = 5;

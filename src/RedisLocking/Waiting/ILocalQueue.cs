@@ -26,12 +26,12 @@ internal interface ILocalQueue
     void Cancel(Waiter waiter, CancellationToken cancellation);
 
     /// <summary>
-    /// Called at most once, when a waiter that might hold other locks has waited long enough for deadlock detection to start. A preferred victim is
-    /// reported immediately.
+    /// Called at most once, when a waiter that might hold other locks has waited long enough for deadlock detection to start. If
+    /// <see cref="Waiter.IsPreferredVictim"/> is true, this method is called without that delay.
     /// </summary>
     void OnLongWait(Waiter waiter, ExecutionContext flow);
 
-    /// <summary>Describes the wait, or returns null unless the waiter is in this queue and is known to be blocked by other holders.</summary>
+    /// <summary>Describes the wait if the waiter is in this queue and is known to be blocked by other holders. Otherwise, returns null.</summary>
     BlockedWait? DescribeWait(Waiter waiter);
 
     /// <summary>Records the metric for a deadlock whose victim waits in this queue.</summary>

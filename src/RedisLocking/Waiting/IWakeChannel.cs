@@ -1,15 +1,17 @@
 namespace RedisLocking.Waiting;
 
 /// <summary>
-/// Notifies waiting processes that a lock was handed off or freed. A lost message only causes a delay, because the waiter's next
-/// call returns the same information.
+/// Notifies the waiters in this process that a lock was handed to them or might be free. A lost message only causes a delay, because a waiter also
+/// polls Redis, and the next reply contains the same information.
 /// </summary>
 internal interface IWakeChannel
 {
-    /// <summary>Gets the maximum interval between a waiter's calls. It's short unless messages are known to arrive.</summary>
+    /// <summary>Gets the maximum interval between a waiter's calls to Redis. It's short unless pub/sub messages are known to arrive.</summary>
     TimeSpan MaxPollInterval { get; }
 
-    /// <summary>Returns whether the keep-alive that is about to be sent must publish a probe (<see cref="PubSubProbe"/>).</summary>
+    /// <summary>
+    /// Returns whether the call that a waiter is about to send to stay in the queue must also publish a test message (see <see cref="PubSubProbe"/>).
+    /// </summary>
     bool TryBeginProbe(TimeSpan now);
 
     /// <summary>Registers a waiter. Call this method before the ID is sent to Redis, because a message can arrive before the reply.</summary>

@@ -2,20 +2,20 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Waiting;
 
-/// <summary>Represents an object that waits in the queue of a lock with a lease ID.</summary>
+/// <summary>Represents a waiter that has joined a lock's queue in Redis under a lease ID, and receives the pub/sub messages for that ID.</summary>
 internal interface IWakeable
 {
     /// <summary>Gets the keys of the lock.</summary>
     LockKeys Keys { get; }
 
     /// <summary>
-    /// Handles a handoff message. Returns false if the object neither waits nor holds the lock with that ID, in which case the lock must be released.
-    /// Runs on the client's reader thread, so it must return quickly.
+    /// Handles the message that Redis has handed the lock to a lease ID. Returns false if this waiter is neither waiting for nor holding the lock with
+    /// that ID, in which case the caller must release the lock. Runs on the client's reader thread, so it must return quickly.
     /// </summary>
     bool OnHandoffMessage(in HandoffMessage handoff);
 
     /// <summary>
-    /// Ensures that the object checks the lock within <paramref name="delay"/> if it's still waiting, because the lock might be free by then. Runs on
+    /// Ensures that the waiter checks the lock within <paramref name="delay"/> if it's still waiting, because the lock might be free by then. Runs on
     /// the client's reader thread, so it must return quickly.
     /// </summary>
     void PollWithin(TimeSpan delay);

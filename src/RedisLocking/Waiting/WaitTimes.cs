@@ -3,11 +3,12 @@ namespace RedisLocking.Waiting;
 /// <summary>Defines the timing constants of the queue protocol. They must be the same in all processes that share a Redis server.</summary>
 internal static class WaitTimes
 {
-    // The maximum interval between keep-alives is this base plus one millisecond for each waiter, up to the limit.
+    // A keep-alive is a call that keeps a waiter in its queue. The maximum interval between keep-alives is the base value plus one millisecond for
+    // each waiter in the process, up to the maximum extra time.
     private const int BaseKeepAliveMilliseconds = 5000;
     private const int MaxExtraKeepAliveMilliseconds = 10_000;
 
-    /// <summary>The handoff window: how long a lock is reserved for a waiter after a handoff, until that waiter sets the full TTL.</summary>
+    /// <summary>How long a lock stays reserved after Redis hands it to a waiter. The waiter must accept it within this time by setting the full TTL.</summary>
     public static readonly TimeSpan HandoffWindow = TimeSpan.FromSeconds(1);
 
     /// <summary>

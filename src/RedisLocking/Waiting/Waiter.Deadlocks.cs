@@ -3,10 +3,15 @@ using RedisLocking.Core.Locks.Flows;
 
 namespace RedisLocking.Waiting;
 
-/// <summary>Contains the members for deadlock detection. The timing wheel calls the waiter for up to two detection steps before its timeout.</summary>
+/// <summary>
+/// Contains the members for deadlock detection. Before a wait times out, the timing wheel calls the waiter for up to two steps. The first step reports
+/// the wait, if the caller might hold other locks. The second step starts watching for a deadlock that blocks the wait, so that a timeout can be
+/// reported as a deadlock instead of a conflict.
+/// </summary>
 internal abstract partial class Waiter
 {
-    // If this wait started a cycle, the victim is aborted up to a second before the timeout, and the cycle must be observed before that.
+    // How long before the timeout the second step runs. If this wait started a cycle, the victim is aborted up to a second before the timeout, and
+    // the cycle must be observed before that.
     private static readonly TimeSpan WatchBeforeTimeout = TimeSpan.FromSeconds(2);
 
     // The shortest delay that is scheduled. A delay of zero means that the waiter needs no timer.
@@ -19,8 +24,8 @@ internal abstract partial class Waiter
     private bool _mustWatch;
 
     /// <summary>
-    /// Gets whether this wait must be the victim if it forms a cycle, because its async flow holds a lock that a victim has just released for the
-    /// other callers in its cycle (see <see cref="Core.Locks.Deadlocks.RecentDeadlocks.MustYield"/>).
+    /// Gets whether this wait must be the victim if it forms a cycle. That's the case if its async flow has acquired a lock that the victim of a
+    /// previous deadlock just released for the other callers in that deadlock (see <see cref="Core.Locks.Deadlocks.RecentDeadlocks.MustYield"/>).
     /// </summary>
     public bool IsPreferredVictim { get; private set; }
 
@@ -63,7 +68,9 @@ internal abstract partial class Waiter
             Complete(LockAttempt.Conflict(holderExpiresIn: null));
     }
 
-    /// <summary>Returns the exception to throw instead of a conflict if the caller waited in or behind a deadlock, and otherwise null.</summary>
+    /// <summary>
+    /// Returns the exception to throw instead of reporting a conflict if the caller was part of a deadlock or was blocked by one. Otherwise, returns null.
+    /// </summary>
     /// <param name="name">The lock that couldn't be acquired, or null for the lock of the current queue.</param>
     /// <param name="conflict">The conflict.</param>
     protected LockDeadlockException? FindDeadlock(LockName? name, LockAttempt conflict)

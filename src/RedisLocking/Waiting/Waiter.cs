@@ -6,8 +6,8 @@ using RedisLocking.Timing;
 namespace RedisLocking.Waiting;
 
 /// <summary>
-/// Represents a caller that waits in the local queue of a lock, or in multiple queues one after another. The code that removes a waiter from a queue
-/// also completes its wait in that queue, exactly once, with a lease, a conflict or a failure.
+/// Represents a caller that waits in the in-process queue of a lock, or in multiple queues one after another. The code that removes a waiter from a
+/// queue also completes its wait in that queue, exactly once, with a lease, a conflict or a failure.
 /// </summary>
 /// <remarks>
 /// A waiter that is moving between queues isn't in any of them. A timeout or cancellation therefore sets a flag before it reads the current queue,
@@ -37,7 +37,9 @@ internal abstract partial class Waiter : IScheduled
     /// <summary>Gets the time at which the wait started.</summary>
     public TimeSpan StartedAt { get; private set; }
 
-    /// <summary>Gets or sets the entry in the caller's async flow that receives the lease. Null if other code completes that entry.</summary>
+    /// <summary>
+    /// Gets or sets the record that tracks the lease in the caller's async flow. Null if this waiter isn't responsible for completing that record.
+    /// </summary>
     public FlowEntry? FlowEntry { get; set; }
 
     public bool IsCompleted => _isCompleted;
@@ -46,11 +48,12 @@ internal abstract partial class Waiter : IScheduled
     public LeaseTerms Terms { get; private set; } = null!;
 
     /// <summary>
-    /// Gets or sets whether the waiter accepts only the result of the call in progress, instead of waiting for another. Guarded by the queue's gate.
+    /// Gets or sets whether the Redis call in progress determines the outcome of this wait, because the waiter has timed out or doesn't wait at all.
+    /// Guarded by the queue's gate.
     /// </summary>
     public bool IsLastAttempt { get; set; }
 
-    /// <summary>Gets or sets the waiter's arrival number, if its queue assigns one. Guarded by the queue's gate.</summary>
+    /// <summary>Gets or sets the sequence number that reflects the order of arrival, if the queue assigns one. Guarded by the queue's gate.</summary>
     public long Arrival { get; set; }
 
     /// <summary>Gets an estimate of how many waiters will follow this one but aren't in the queue yet.</summary>
@@ -86,8 +89,8 @@ internal abstract partial class Waiter : IScheduled
     public virtual RedisLease[] GetAcquired_NeedsGate() => [];
 
     /// <summary>
-    /// Returns whether the waiter is currently in the specified queue. The flag must be read first, because a waiter is assigned to its next queue
-    /// before it's marked as queued. In the opposite order, this method could combine the previous queue with the flag that the next queue has set.
+    /// Returns whether the waiter is currently in the specified queue. <c>_isQueued</c> must be read before <c>_queue</c>, because a waiter that moves
+    /// sets them in the opposite order. Otherwise, this method could combine the previous queue with the flag that was set for the next one.
     /// </summary>
     public bool IsIn_NeedsGate(ILocalQueue queue) => _isQueued && _queue == queue;
 
