@@ -33,13 +33,13 @@ public sealed class KeysFileTests
             """.ReplaceLineEndings("\r\n")).Keys.ShouldHaveSingleItem().Name.ShouldBe("one");
 
     [Theory]
-    [InlineData("""{"ApiKeys":[{"Prefixes":null}]}""", "ApiKeys:0:Prefixes is null. Write a list, or remove it.")]
+    [InlineData("""{"ApiKeys":[{"Prefixes":null}]}""", "ApiKeys:0:Prefixes is null. Specify a list, or remove the setting.")]
     [InlineData("""{"ApiKeys":[{"Scopes":null}]}""", "ApiKeys:0:Scopes is null")]
     [InlineData("""{"ApiKeys":[{"Scopes":[null]}]}""", "ApiKeys:0:Scopes:0 must be a string")]
     [InlineData("""{"ApiKeys":[null]}""", "ApiKeys:0 must have Name, Hash, Scopes, Prefixes")]
     [InlineData("""{"ApiKeys":[] # none""", "a comment must start with // instead of #")]
     [InlineData("""{"ApiKeys":null}""", "ApiKeys is null")]
-    [InlineData("""{"ApiKeys":[{"Prefix":["order:"]}]}""", "ApiKeys:0:Prefix is unknown. Do you mean Prefixes?")]
+    [InlineData("""{"ApiKeys":[{"Prefix":["order:"]}]}""", "ApiKeys:0:Prefix is unknown. Did you mean Prefixes?")]
     [InlineData("""{"ApiKeys":[{"Prefixes":"order:"}]}""", "ApiKeys:0:Prefixes must be a list")]
     [InlineData("""{"ApiKeys":[{"Prefixes":[["order:"]]}]}""", "ApiKeys:0:Prefixes:0 must be a string")]
     [InlineData("""{"ApiKeys":[{"Name":"a","name":"b"}]}""", "ApiKeys:0:Name")]

@@ -34,9 +34,9 @@ public sealed class SettingWarningTests(RedisServerFixture redis)
     }
 
     [Theory]
-    [InlineData("RedisLocking:KeyPrefx=shop", "RedisLocking:KeyPrefx is unknown. Do you mean KeyPrefix?")]
-    [InlineData("RedisLocking:Prefix=shop", "RedisLocking:Prefix is unknown. Do you mean KeyPrefix?")]
-    [InlineData("RedisLocking:Expiry=10s", "RedisLocking:Expiry is unknown. Allowed are ConnectionString, PasswordFile, KeyPrefix, Ttl")]
+    [InlineData("RedisLocking:KeyPrefx=shop", "RedisLocking:KeyPrefx is unknown. Did you mean KeyPrefix?")]
+    [InlineData("RedisLocking:Prefix=shop", "RedisLocking:Prefix is unknown. Did you mean KeyPrefix?")]
+    [InlineData("RedisLocking:Expiry=10s", "RedisLocking:Expiry is unknown. The valid settings are ConnectionString, PasswordFile, KeyPrefix, Ttl")]
     [InlineData("RedisLocking:Quorum=a,b,c", "The name of its first element is RedisLocking:Quorum:0.")]
     [InlineData("RedisLocking:KeyPrefix:0=shop", "RedisLocking:KeyPrefix must be a single value")]
     [InlineData("RedisLocking:Deadlocks=false", "RedisLocking:Deadlocks is a section, so its value is ignored. Its settings are SearchAfter, Detect")]
