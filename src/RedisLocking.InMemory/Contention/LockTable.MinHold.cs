@@ -9,7 +9,7 @@ internal sealed partial class LockTable
     /// </summary>
     private MinHoldPlaceholder? AddMinHoldPlaceholder_NeedsGate(IHolder released, TimeSpan? remaining, GrantMoment now)
     {
-        if (remaining is not { } time || _isClosed)
+        if (remaining is not { } holdTime || _isClosed)
             return null;
 
         var placeholder = new MinHoldPlaceholder(released, holdTime, Time, now);
