@@ -206,7 +206,7 @@ public sealed class RedisQuorumLockProvider : ILockProvider, IServiceProvider, I
             GetWarningAsync = GetWarningAsync,
             IsInRedis = true,
             MaxTtl = _options.EffectiveHoldOff,
-            ExpectUnusedServers = _unusedServers.Expect,
+            ExpectUnusedServers = _unusedServers.Request,
         };
         return features.GetService(serviceType);
     }

@@ -36,7 +36,7 @@ internal readonly struct AcquiredLease
     };
 
     /// <summary>Gets a value indicating whether the lease is the resource of <c>await using (await …)</c>, without a local variable.</summary>
-    public bool IsUsedWithoutLocal => Parent is IUsingOperation;
+    public bool IsUsingResource => Parent is IUsingOperation;
 
     public static AcquiredLease From(IInvocationOperation acquire)
     {

@@ -19,7 +19,7 @@ internal enum LeaseUse
     Release,
 
     /// <summary>Passes the lease to other code, which might check or release it.</summary>
-    PassOn,
+    PassToOtherCode,
 }
 
 /// <summary>Finds and classifies the uses of a lease.</summary>
@@ -57,7 +57,7 @@ internal static class LeaseUses
             IBinaryOperation { OperatorKind: BinaryOperatorKind.Equals or BinaryOperatorKind.NotEquals } => LeaseUse.NullCheck,
             IInvocationOperation call when call.Instance == value => ClassifyMember(call.TargetMethod.Name),
             IPropertyReferenceOperation property when property.Instance == value => ClassifyMember(property.Property.Name),
-            _ => LeaseUse.PassOn,
+            _ => LeaseUse.PassToOtherCode,
         };
     }
 
@@ -65,7 +65,7 @@ internal static class LeaseUses
     {
         _ when ReadMembers.Contains(name) => LeaseUse.Read,
         "DisposeAsync" or "ReleaseAsync" => LeaseUse.Release,
-        _ => LeaseUse.PassOn,
+        _ => LeaseUse.PassToOtherCode,
     };
 
     // A pattern such as 'is { } held' assigns the lease to another variable, through which it might be released.

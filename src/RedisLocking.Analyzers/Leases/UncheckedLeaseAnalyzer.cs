@@ -39,7 +39,7 @@ internal sealed class UncheckedLeaseAnalyzer : DiagnosticAnalyzer
 
     private static string? FindProblem(AcquiredLease lease)
     {
-        if (lease.IsUsedWithoutLocal)
+        if (lease.IsUsingResource)
             return RunsWithoutLock;
         if (lease.Local is { } local)
             return FindProblem(local, LeaseUses.FindAll(local, lease.Value));
@@ -50,7 +50,7 @@ internal sealed class UncheckedLeaseAnalyzer : DiagnosticAnalyzer
 
     private static string? FindProblem(ILocalSymbol local, List<(IOperation Reference, LeaseUse Kind)> uses)
     {
-        if (uses.Any(use => use.Kind is LeaseUse.NullCheck or LeaseUse.PassOn))
+        if (uses.Any(use => use.Kind is LeaseUse.NullCheck or LeaseUse.PassToOtherCode))
             return null;
 
         // A using statement accepts null, so a release dereferences the lease only if it's a method call.

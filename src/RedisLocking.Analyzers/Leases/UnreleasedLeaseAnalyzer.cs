@@ -45,7 +45,7 @@ internal sealed class UnreleasedLeaseAnalyzer : DiagnosticAnalyzer
 
     private static string? FindProblem(List<(IOperation Reference, LeaseUse Kind)> uses)
     {
-        if (uses.Any(use => use.Kind is LeaseUse.Release or LeaseUse.PassOn))
+        if (uses.Any(use => use.Kind is LeaseUse.Release or LeaseUse.PassToOtherCode))
             return null;
         return uses.Any(use => use.Kind is not LeaseUse.Write) ? "neither released nor passed to other code" : "never used";
     }

@@ -65,7 +65,7 @@ internal sealed class AttributeCheck
     {
         var call = (InvocationExpressionSyntax)context.Node;
         var model = context.SemanticModel;
-        if (SourceNames.GetUnqualified(call.Expression) is not { } name || !_endpointCalls.MightBeAttributed(name.Identifier.ValueText))
+        if (SourceNames.GetUnqualified(call.Expression) is not { } name || !_endpointCalls.MightHaveLockAttribute(name.Identifier.ValueText))
             return null;
         if (model.GetSymbolInfo(call, context.CancellationToken).Symbol is not IMethodSymbol callee)
             return null;

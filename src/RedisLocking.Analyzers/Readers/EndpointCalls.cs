@@ -15,7 +15,7 @@ internal sealed class EndpointCalls(AnalyzedProject project, MethodPlaces method
         [.. project.Names.Find(AttributeKinds.Names).Select(GetAttributedFunctionName)]);
 
     /// <summary>Determines whether any function with this name has <c>[Locked]</c>, <c>[Idempotent]</c> or <c>[Fenced]</c>.</summary>
-    public bool MightBeAttributed(string name) => _attributedFunctionNames.Value.Contains(name);
+    public bool MightHaveLockAttribute(string name) => _attributedFunctionNames.Value.Contains(name);
 
     /// <summary>
     /// Determines whether an endpoint calls another endpoint's handler without equivalent protection. Returns false if the calling endpoint has the

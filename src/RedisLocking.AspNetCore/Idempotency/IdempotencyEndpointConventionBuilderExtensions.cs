@@ -38,7 +38,7 @@ public static class IdempotencyEndpointConventionBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(idempotent);
         builder.Add(endpoint => endpoint.Metadata.Add(idempotent));
-        UnregisteredConvention.Guard(builder, AttributeWithoutReader.Idempotent, IdempotentEndpoints.FindEffectiveAttribute);
+        UnregisteredConvention.Guard(builder, UnenforcedAttributeUsage.Idempotent, IdempotentEndpoints.FindEffectiveAttribute);
         return builder;
     }
 

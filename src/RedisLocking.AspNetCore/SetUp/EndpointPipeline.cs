@@ -60,14 +60,14 @@ internal sealed class EndpointPipeline(IServiceProvider services, bool addsMiddl
     }
 
     /// <summary>Finds the attributes of the endpoint whose required services aren't registered.</summary>
-    public IEnumerable<AttributeWithoutReader> FindUnregistered(Endpoint endpoint)
+    public IEnumerable<UnenforcedAttributeUsage> FindUnregistered(Endpoint endpoint)
     {
         if (EffectiveLock.Find(endpoint.Metadata) is not null && services.GetService<RequestLocker>() is null)
-            yield return AttributeWithoutReader.ForEndpoint(AttributeWithoutReader.Locked, endpoint);
+            yield return UnenforcedAttributeUsage.ForEndpoint(UnenforcedAttributeUsage.Locked, endpoint);
         if (IdempotentEndpoints.FindEffectiveAttribute(endpoint.Metadata) is not null && services.GetService<CallerResolver>() is null)
-            yield return AttributeWithoutReader.ForEndpoint(AttributeWithoutReader.Idempotent, endpoint);
+            yield return UnenforcedAttributeUsage.ForEndpoint(UnenforcedAttributeUsage.Idempotent, endpoint);
         if (FencedEndpoints.IsFenced(endpoint) && services.GetService<RequestLocker>() is null)
-            yield return AttributeWithoutReader.ForEndpoint(AttributeWithoutReader.Fenced, endpoint);
+            yield return UnenforcedAttributeUsage.ForEndpoint(UnenforcedAttributeUsage.Fenced, endpoint);
     }
 
     // Idempotency runs outside the lock, so that a replayed request doesn't acquire it. The transaction runs inside both.

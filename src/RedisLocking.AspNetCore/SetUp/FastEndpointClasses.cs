@@ -12,19 +12,19 @@ namespace RedisLocking.AspNetCore.SetUp;
 /// </summary>
 internal static class FastEndpointClasses
 {
-    public static IEnumerable<AttributeWithoutReader> FindIgnoredAttributes(Endpoint endpoint)
+    public static IEnumerable<UnenforcedAttributeUsage> FindIgnoredAttributes(Endpoint endpoint)
     {
         if (FastEndpoint.Find(endpoint)?.EndpointType is not { } type)
             yield break;
 
         if (IsIgnored<LockedAttribute>(type, endpoint, static (first, second) => first.Templates.SequenceEqual(second.Templates, StringComparer.Ordinal)))
-            yield return CreateError(type, AttributeWithoutReader.Locked);
+            yield return CreateError(type, UnenforcedAttributeUsage.Locked);
         if (IsIgnored<IdempotentAttribute>(type, endpoint, static (first, second) => first.Policy == second.Policy))
-            yield return CreateError(type, AttributeWithoutReader.Idempotent);
+            yield return CreateError(type, UnenforcedAttributeUsage.Idempotent);
 
         var declaredFences = type.GetCustomAttributes(typeof(IFencedWork), inherit: true);
         if (declaredFences.Except(endpoint.Metadata.GetOrderedMetadata<IFencedWork>()).Any())
-            yield return CreateError(type, AttributeWithoutReader.Fenced);
+            yield return CreateError(type, UnenforcedAttributeUsage.Fenced);
     }
 
     /// <summary>Returns an error message if the endpoint's lock overrides a different lock on its request class, otherwise null.</summary>
@@ -48,7 +48,7 @@ internal static class FastEndpointClasses
         type.GetCustomAttribute<TAttribute>(inherit: true) is { } declared
         && !endpoint.Metadata.GetOrderedMetadata<TAttribute>().Any(applied => areSame(declared, applied));
 
-    private static AttributeWithoutReader CreateError(Type type, string name) => new(
+    private static UnenforcedAttributeUsage CreateError(Type type, string name) => new(
         AttributePlaces.Endpoints,
         name,
         $"The endpoint {type.FullName} is [{name}], but FastEndpoints does not add the attribute to the endpoint's metadata. "

@@ -29,7 +29,7 @@ internal sealed class LockedServiceMethods(IServiceCollection registrations)
                where method.Member is MethodInfo && locks.Any(method.HasTemplatesOf)
                where !handlers.Any(handler => IsSameMethod(handler, method))
                where !ApplicationReaders.AreDeclared(AttributePlaces.Services)
-               select method.Problem;
+               select method.ErrorMessage;
     }
 
     private static IEnumerable<MethodInfo> GetHandlers(object metadata) => metadata switch

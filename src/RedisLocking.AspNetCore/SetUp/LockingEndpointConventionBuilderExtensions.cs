@@ -44,7 +44,7 @@ public static class LockingEndpointConventionBuilderExtensions
         ArgumentNullException.ThrowIfNull(locked);
         builder.Add(endpoint => endpoint.Metadata.Add(locked));
         builder.Add(MinimalApiFilter.AddTo);
-        UnregisteredConvention.Guard(builder, AttributeWithoutReader.Locked, EffectiveLock.Find);
+        UnregisteredConvention.Guard(builder, UnenforcedAttributeUsage.Locked, EffectiveLock.Find);
         return builder;
     }
 

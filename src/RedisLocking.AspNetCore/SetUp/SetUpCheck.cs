@@ -138,7 +138,7 @@ internal sealed class SetUpCheck(
     {
         var unregistered = endpoints.SelectMany(endpointPipeline.FindUnregistered);
         var ignored = endpoints.SelectMany(FastEndpointClasses.FindIgnoredAttributes);
-        AttributeWithoutReader.ThrowIfUnhandled(services, unregistered.Concat(ignored));
+        UnenforcedAttributeUsage.ThrowIfUnenforced(services, unregistered.Concat(ignored));
         if (checksSettings && services.GetService<EndpointCheck>() is { } locks)
         {
             // RunIfReady skips the check if the provider is still waiting for an application-managed client. Such a provider is known to pass it.

@@ -42,31 +42,31 @@ internal static class SequenceSteps
     }
 
     /// <summary>Returns the next number after an allocation, or null if there aren't enough numbers.</summary>
-    public static long? Advance(SequenceOptions range, long next, int count)
+    public static long? Advance(SequenceOptions options, long next, int count)
     {
-        if (range.Cycle)
-            return count <= range.Size ? Wrap(range, next + count) : null;
-        return next + count <= range.Maximum + 1 ? next + count : null;
+        if (options.Cycle)
+            return count <= options.Size ? Wrap(options, next + count) : null;
+        return next + count <= options.Maximum + 1 ? next + count : null;
     }
 
     /// <summary>
     /// Determines whether these are the most recently allocated numbers. The result is always false for a cycling sequence, which might
     /// have completed whole cycles since.
     /// </summary>
-    public static bool AreLastAllocated(SequenceOptions range, long next, SequenceRange numbers) =>
-        !range.Cycle && numbers.First >= range.Minimum && numbers.First + numbers.Count == next;
+    public static bool AreLastAllocated(SequenceOptions options, long next, SequenceRange numbers) =>
+        !options.Cycle && numbers.First >= options.Minimum && numbers.First + numbers.Count == next;
 
     /// <summary>Creates the exception for a sequence that doesn't have enough numbers left.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The count is less than 1, or exceeds the size of a cycling range.</exception>
-    public static Exception CreateExhaustedException(SequenceOptions range, string name, long next, int count)
+    public static Exception CreateExhaustedException(SequenceOptions options, string name, long next, int count)
     {
-        ThrowIfMoreThanRange(range, name, count);
-        return new SequenceExhaustedException(name, range.Maximum - next + 1, count, range);
+        ThrowIfMoreThanRange(options, name, count);
+        return new SequenceExhaustedException(name, options.Maximum - next + 1, count, options);
     }
 
     /// <summary>Moves the next number into the range. It can be outside the range if it was set while a different range applied.</summary>
-    public static long ClampToRange(SequenceOptions range, long next) =>
-        range.Cycle && next > range.Maximum ? range.Minimum : Math.Clamp(next, range.Minimum, range.Maximum + 1);
+    public static long ClampToRange(SequenceOptions options, long next) =>
+        options.Cycle && next > options.Maximum ? options.Minimum : Math.Clamp(next, options.Minimum, options.Maximum + 1);
 
     /// <summary>
     /// Wraps the next number of a cycling sequence around to the minimum. For other sequences, the number is unchanged, and the maximum

@@ -42,10 +42,10 @@ internal sealed partial class BlockedThread
     /// otherwise be queued to the thread pool, and passes them to the blocked threads on disposal. This is needed because the current thread might be
     /// the last available thread pool thread.
     /// </summary>
-    /// <param name="isWaitedFor">Whether a blocked thread might be waiting for the current work. If false, this method has no effect.</param>
-    public static StandIn StandInIf(bool isWaitedFor)
+    /// <param name="mayHaveBlockedCaller">Whether a blocked thread might be waiting for the current work. If false, this method has no effect.</param>
+    public static StandIn StandInIf(bool mayHaveBlockedCaller)
     {
-        var needsStandIn = isWaitedFor && Volatile.Read(ref _blockedThreadCount) > 0 && _current is null;
+        var needsStandIn = mayHaveBlockedCaller && Volatile.Read(ref _blockedThreadCount) > 0 && _current is null;
         if (!needsStandIn)
             return new StandIn(thread: null);
 

@@ -22,7 +22,7 @@ internal sealed class ThreadTimer : ITimer
     public TimeSpan? Due { get; set; }
 
     /// <summary>Gets a number that orders timers with the same due time.</summary>
-    public long Number { get; } = TimerThread.GetNextNumber();
+    public long Id { get; } = TimerThread.GetNextTimerId();
 
     /// <summary>
     /// Creates a timer that isn't set yet. If <paramref name="time"/> isn't the system clock, the timer is created by that time provider.

@@ -13,7 +13,7 @@ internal static class TimerThread
 
     private static TimeSpan Now => TimeProvider.System.GetElapsedTime(StartTimestamp);
 
-    public static long GetNextNumber() => Interlocked.Increment(ref _lastTimerId);
+    public static long GetNextTimerId() => Interlocked.Increment(ref _lastTimerId);
 
     /// <summary>Sets the timer to fire after this time, and replaces its previous time. An infinite time stops it.</summary>
     public static void Arm(ThreadTimer timer, TimeSpan dueTime)
@@ -35,7 +35,7 @@ internal static class TimerThread
     }
 
     private static int CompareByDueTime(ThreadTimer left, ThreadTimer right) =>
-        left.Due == right.Due ? left.Number.CompareTo(right.Number) : Nullable.Compare(left.Due, right.Due);
+        left.Due == right.Due ? left.Id.CompareTo(right.Id) : Nullable.Compare(left.Due, right.Due);
 
     private static void StartThread_NeedsGate()
     {

@@ -92,7 +92,7 @@ internal sealed class DbContextResponseStore<TContext>(IServiceScopeFactory scop
                 ContextState.GetOrCreate(context).Fence?.OpenTracker.ExpectsOpenByEF = true;
                 await context.Database.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
             }
-            catch (Exception failure) when (Outages.Find(failure) is { } outage)
+            catch (Exception failure) when (DriverExceptions.Find(failure) is { } outage)
             {
                 throw new LockUnavailableException(name, $"The response for '{name}' could not be read or stored: {outage.Message}", outage);
             }

@@ -20,12 +20,12 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     public bool HasWritten { get; private set; }
 
     /// <summary>Resets the state before a <c>[Fenced]</c> handler runs.</summary>
-    /// <param name="isBegunForHandler">
+    /// <param name="isLibraryManagedTransaction">
     /// Whether the library began the transaction for the handler. If so, the handler expects each save to be atomic.
     /// </param>
-    public void Begin(bool isBegunForHandler)
+    public void OnHandlerStarting(bool isLibraryManagedTransaction)
     {
-        _isLibraryManagedTransaction = isBegunForHandler;
+        _isLibraryManagedTransaction = isLibraryManagedTransaction;
         HasWritten = false;
     }
 

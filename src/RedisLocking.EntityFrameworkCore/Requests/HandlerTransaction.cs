@@ -51,7 +51,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
     public async Task BeginAsync(CancellationToken cancellationToken)
     {
         watch.ThrowIfFailed();
-        watch.Writes.Begin(isBegunForHandler: ownedTransaction is not null);
+        watch.Writes.OnHandlerStarting(isLibraryManagedTransaction: ownedTransaction is not null);
         if (IsVerifiedBySavepoint)
             await SetSavepointAsync(cancellationToken).ConfigureAwait(false);
         if (ownedTransaction is not null || outer is null)
@@ -148,7 +148,7 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         {
             await transaction.DisposeAsync().ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is InvalidOperationException || Outages.Find(failure) is not null)
+        catch (Exception failure) when (failure is InvalidOperationException || DriverExceptions.Find(failure) is not null)
         {
             // The rollback has failed, and EF Core still has the transaction. The database server rolls it back when the connection closes.
             await Context.Database.UseTransactionAsync(transaction: null).ConfigureAwait(false);

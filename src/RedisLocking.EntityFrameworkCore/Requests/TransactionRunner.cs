@@ -54,7 +54,7 @@ internal static class TransactionRunner
                 RunningRequest.Innermost?.WarnOnce(FencingLog.WritesDiscarded, context.GetType().Name);
             return result;
         }
-        catch (Exception failure) when (FindLeaseIfDisconnectedBeforeCommit(watch) is { } lease && Outages.Find(failure) is { } outage)
+        catch (Exception failure) when (FindLeaseIfDisconnectedBeforeCommit(watch) is { } lease && DriverExceptions.Find(failure) is { } outage)
         {
             // The commit wasn't sent, so the caller can safely retry the request.
             throw new LockUnavailableException(
@@ -90,7 +90,7 @@ internal static class TransactionRunner
         {
             return await context.Database.BeginTransactionAsync(tables.Provider.IsolationLevel, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception failure) when (Outages.Find(failure) is { } outage && outage != failure)
+        catch (Exception failure) when (DriverExceptions.Find(failure) is { } outage && outage != failure)
         {
             // Unwrap the outage, so that the caller gets the driver's exception.
             ExceptionDispatchInfo.Throw(outage);

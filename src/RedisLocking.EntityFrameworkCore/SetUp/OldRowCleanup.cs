@@ -54,7 +54,7 @@ internal sealed class OldRowCleanup(FencingRegistration registration)
         {
             return registration.GetContext(scope).GetService<IRelationalConnection>();
         }
-        catch (Exception failure) when (failure is not (FencingSetUpException or OutOfMemoryException) && Outages.Find(failure) is null)
+        catch (Exception failure) when (failure is not (FencingSetUpException or OutOfMemoryException) && DriverExceptions.Find(failure) is null)
         {
             var logger = scope.GetRequiredService<ILoggerFactory>().CreateLogger(FencingLog.Category);
             if (_hasLoggedSkip.TrySet())

@@ -24,8 +24,8 @@ internal sealed class UnguardedRequestsCheck(IServiceCollection registrations, I
             .Where(serviceType => RegisteredRequest.IsHandler(serviceType) && serviceType.IsConstructedGenericType)
             .Select(handler => handler.GenericTypeArguments[0])
             .Where(request => !RegisteredRequest.GetBehaviorServiceTypes(request).All(IsGuarded))
-            .Select(request => AttributeWithoutReader.ForRequest(request));
-        AttributeWithoutReader.ThrowIfUnhandled(services, unguardedAttributes);
+            .Select(request => UnenforcedAttributeUsage.ForRequest(request));
+        UnenforcedAttributeUsage.ThrowIfUnenforced(services, unguardedAttributes);
         return Task.CompletedTask;
 
         bool IsGuarded(Type behavior) => guardedServiceTypes.Contains(behavior) || guardedServiceTypes.Contains(behavior.GetGenericTypeDefinition());

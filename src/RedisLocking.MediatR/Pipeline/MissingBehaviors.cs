@@ -60,7 +60,7 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
             return ActivatorUtilities.CreateInstance<TLocking>(services, MissingProvider.GetProviderOrThrow(services));
 
         // If there is no error, the application's own code reads the attribute and acquires the lock.
-        var errorMessage = AttributeWithoutReader.ForRequest(request).FindError(services);
+        var errorMessage = UnenforcedAttributeUsage.ForRequest(request).FindError(services);
         if (errorMessage is null)
             return null;
         if (!TestHost.IsTestWithoutHost(services))

@@ -32,7 +32,7 @@ internal static class RegisteredRequest
         new(type, "it is [Fenced], but the locking behavior cannot access the handler's service scope; call builder.AddRedisLocks()");
 
     /// <summary>Finds an attribute that has no effect on one of the application's requests, notifications, or handlers.</summary>
-    public static AttributeWithoutReader? FindIneffectiveAttribute(Type type, Func<Type, bool> isRegistered)
+    public static UnenforcedAttributeUsage? FindIneffectiveAttribute(Type type, Func<Type, bool> isRegistered)
     {
         if (!IsConcrete(type))
             return null;
@@ -41,9 +41,9 @@ internal static class RegisteredRequest
             if (!IsIdempotent(type))
                 return null;
 
-            return new AttributeWithoutReader(
+            return new UnenforcedAttributeUsage(
                 AttributePlaces.MediatRRequests,
-                AttributeWithoutReader.Idempotent,
+                UnenforcedAttributeUsage.Idempotent,
                 $"The request {type.FullName} has the [Idempotent] attribute, which applies only to endpoints. "
                 + "Put the attribute on the endpoint that sends it.");
         }
@@ -52,7 +52,7 @@ internal static class RegisteredRequest
         if (isLockedNotification && isRegistered(typeof(INotificationHandler<>).MakeGenericType(type)))
         {
             return CreateIneffectiveAttribute(
-                AttributeWithoutReader.GetAttributeName(type),
+                UnenforcedAttributeUsage.GetAttributeName(type),
                 "it is a notification, which has no pipeline, so the lock would never be acquired; send a locked request from its handlers");
         }
 
@@ -65,7 +65,7 @@ internal static class RegisteredRequest
             ? CreateIneffectiveAttribute(name, $"[{name}] is on a handler, where it has no effect; put it on the request")
             : null;
 
-        AttributeWithoutReader CreateIneffectiveAttribute(string attribute, string error) =>
+        UnenforcedAttributeUsage CreateIneffectiveAttribute(string attribute, string error) =>
             new(AttributePlaces.Services, attribute, new LockedMessageException(type, error).Message);
     }
 
@@ -139,11 +139,11 @@ internal static class RegisteredRequest
     {
         var request = handlerInterface.GenericTypeArguments[0];
         if (!request.IsFenced() && HandleMethodHas(typeof(IFencedWork)))
-            return AttributeWithoutReader.Fenced;
+            return UnenforcedAttributeUsage.Fenced;
         if (handlerClass.HasLock())
-            return AttributeWithoutReader.GetAttributeName(handlerClass);
+            return UnenforcedAttributeUsage.GetAttributeName(handlerClass);
 
-        return !request.HasLock() && HandleMethodHas(typeof(LockedAttribute)) ? AttributeWithoutReader.Locked : null;
+        return !request.HasLock() && HandleMethodHas(typeof(LockedAttribute)) ? UnenforcedAttributeUsage.Locked : null;
 
         bool HandleMethodHas(Type attribute) =>
             handlerClass.GetInterfaceMap(handlerInterface).TargetMethods.Any(method => method.IsDefined(attribute, inherit: true));

@@ -27,7 +27,7 @@ internal static class EventEndpoints
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, waiting.Closing);
         using var subscription = feed.TrySubscribe();
         if (subscription is null)
-            return ServiceProblems.TooManyListeners(context, EventFeed.MaxListeners);
+            return ServiceProblems.TooManyListeners(context, EventFeed.MaxSubscribers);
         var messages = subscription.Events.ReadAllAsync(cancellation.Token)
             .Where(lockEvent => prefix is null || lockEvent.Name.StartsWith(prefix, StringComparison.Ordinal))
             .Where(lockEvent => context.User.CanAccess(lockEvent.Name))

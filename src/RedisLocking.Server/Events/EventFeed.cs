@@ -10,13 +10,13 @@ internal sealed class EventFeed : ILockObserver
     public const int MaxUnreadEvents = 1_000;
 
     /// <summary>The maximum number of subscribers for one service instance.</summary>
-    public const int MaxListeners = 1_000;
+    public const int MaxSubscribers = 1_000;
 
     // The dictionary is used as a concurrent set, so its values have no meaning.
     private readonly ConcurrentDictionary<Channel<LockEvent>, byte> _subscribers = new();
     private int _subscriberCount;
 
-    public bool HasListeners => !_subscribers.IsEmpty;
+    public bool HasSubscribers => !_subscribers.IsEmpty;
 
     public void Observe(LockEvent lockEvent)
     {
@@ -32,7 +32,7 @@ internal sealed class EventFeed : ILockObserver
     public Subscription? TrySubscribe()
     {
         var count = Interlocked.Increment(ref _subscriberCount);
-        if (count > MaxListeners)
+        if (count > MaxSubscribers)
         {
             Interlocked.Decrement(ref _subscriberCount);
             return null;

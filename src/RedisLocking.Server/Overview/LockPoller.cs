@@ -17,7 +17,7 @@ internal sealed class LockPoller(LockSurvey survey, EventFeed feed, TimeProvider
         DateTimeOffset? lastPoll = null;
         do
         {
-            var isDue = feed.HasListeners || lastPoll is null || time.GetUtcNow() - lastPoll >= IdleInterval;
+            var isDue = feed.HasSubscribers || lastPoll is null || time.GetUtcNow() - lastPoll >= IdleInterval;
             if (!isDue)
                 continue;
             await PollAsync(stoppingToken);

@@ -4,10 +4,10 @@ namespace RedisLocking.Contention;
 
 /// <summary>Represents the reply of <c>ask.lua</c> or <c>acquire.lua</c>.</summary>
 /// <param name="Status">The outcome of the call.</param>
-/// <param name="Number">The first fencing token if the lock was granted. Otherwise, the holder's remaining TTL in milliseconds, or 0 if unknown.</param>
+/// <param name="TokenOrTtl">The first fencing token if the lock was granted. Otherwise, the holder's remaining TTL in milliseconds, or 0 if unknown.</param>
 /// <param name="WaitersAhead">The number of queue entries ahead of the caller's entry.</param>
 /// <param name="HasOtherPermitCount">Whether another provider uses a different number of permits for the semaphore.</param>
-internal readonly record struct AcquireReply(AcquireStatus Status, long Number, int WaitersAhead, bool HasOtherPermitCount)
+internal readonly record struct AcquireReply(AcquireStatus Status, long TokenOrTtl, int WaitersAhead, bool HasOtherPermitCount)
 {
     private const int MillisecondBits = 28;
     private const long MillisecondMask = (1L << MillisecondBits) - 1;
@@ -23,10 +23,10 @@ internal readonly record struct AcquireReply(AcquireStatus Status, long Number, 
     public int TokenCount { get; init; } = 1;
 
     /// <summary>Gets the first reserved fencing token. Valid only if the lock was granted.</summary>
-    public long FirstToken => Number;
+    public long FirstToken => TokenOrTtl;
 
     /// <summary>Gets the remaining TTL of the holder's lease, or zero if it's unknown. Valid only if the lock wasn't granted.</summary>
-    public TimeSpan HolderTtl => Status == AcquireStatus.Granted ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Number);
+    public TimeSpan HolderTtl => Status == AcquireStatus.Granted ? TimeSpan.Zero : TimeSpan.FromMilliseconds(TokenOrTtl);
 
     /// <summary>Parses the reply of <c>acquire.lua</c>, which is a single number.</summary>
     /// <remarks>
@@ -59,7 +59,7 @@ internal readonly record struct AcquireReply(AcquireStatus Status, long Number, 
     }
 
     /// <summary>
-    /// Parses the reply of <c>ask.lua</c>, which is an array of the status, <see cref="Number"/>, the number of reserved tokens or of waiters
+    /// Parses the reply of <c>ask.lua</c>, which is an array of the status, <see cref="TokenOrTtl"/>, the number of reserved tokens or of waiters
     /// ahead, and optionally a flag for a different number of permits.
     /// </summary>
     public static AcquireReply From(RedisResult reply)
@@ -80,10 +80,10 @@ internal enum AcquireStatus
     /// <summary>The ID is no longer in the queue. The process must join again with a new ID.</summary>
     NotInQueue = 0,
 
-    /// <summary>Redis granted the lock. <see cref="AcquireReply.Number"/> is the first fencing token.</summary>
+    /// <summary>Redis granted the lock. <see cref="AcquireReply.TokenOrTtl"/> is the first fencing token.</summary>
     Granted = 1,
 
-    /// <summary>The ID is in the queue. <see cref="AcquireReply.Number"/> is the remaining TTL of the holder's lease, in milliseconds.</summary>
+    /// <summary>The ID is in the queue. <see cref="AcquireReply.TokenOrTtl"/> is the remaining TTL of the holder's lease, in milliseconds.</summary>
     Queued = 2,
 
     /// <summary>The ID is in the queue, but this process is not subscribed to its wake channel.</summary>

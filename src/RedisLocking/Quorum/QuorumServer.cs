@@ -101,7 +101,7 @@ internal sealed class QuorumServer
         return new Membership(
             IsMember: (int)reply[0] == 1,
             LastToken: (long)reply[1],
-            HeldOffFor: TimeSpan.FromMilliseconds((long)reply[2]),
+            RemainingHoldOff: TimeSpan.FromMilliseconds((long)reply[2]),
             Mark: (string)reply[3]!);
     }
 

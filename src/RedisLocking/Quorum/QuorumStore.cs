@@ -130,7 +130,7 @@ internal sealed class QuorumStore : ILockStore
     // lock is free and one of the concurrent callers should acquire it.
     private async Task AcquireAsync(BatchedCall call)
     {
-        var mayBeFirstUse = _unusedServerAdmission.IsExpected;
+        var mayBeFirstUse = _unusedServerAdmission.IsPending;
         for (var attempt = 1; ; attempt++)
         {
             call.OnSending(_clock.Now);

@@ -96,8 +96,8 @@ internal sealed class ServerRejoin : IDisposable
             var membership = await server.ReadOrAdmitAsync(_holdOff).ConfigureAwait(false);
             if (membership.IsMember)
                 return null;
-            if (membership.HeldOffFor > TimeSpan.Zero)
-                return membership.HeldOffFor;
+            if (membership.RemainingHoldOff > TimeSpan.Zero)
+                return membership.RemainingHoldOff;
 
             var lastTokenOfOthers = await GetLastTokenOfOthersAsync(server).ConfigureAwait(false);
             if (lastTokenOfOthers is not { } lastToken)

@@ -34,10 +34,10 @@ internal sealed class UnusedServerAdmission(IReadOnlyList<QuorumServer> servers,
     private Task _admitting = Task.CompletedTask;
 
     /// <summary>Gets a value indicating whether an adapter has requested the admission and the servers might still be unused.</summary>
-    public bool IsExpected => _isRequested && !_areServersUsed;
+    public bool IsPending => _isRequested && !_areServersUsed;
 
     /// <summary>Requests that the servers are admitted when they reject an acquisition, provided that all of them are unused.</summary>
-    public void Expect() => _isRequested = true;
+    public void Request() => _isRequested = true;
 
     /// <summary>Records that the servers have voted. From now on, a missing counter indicates data loss.</summary>
     public void MarkUsed() => _areServersUsed = true;
@@ -50,7 +50,7 @@ internal sealed class UnusedServerAdmission(IReadOnlyList<QuorumServer> servers,
         Task admitting;
         lock (_gate)
         {
-            if (_admitting.IsCompleted && IsExpected)
+            if (_admitting.IsCompleted && IsPending)
                 _admitting = Task.Run(AdmitAsync);
             admitting = _admitting;
         }

@@ -49,7 +49,7 @@ public sealed class MemoryTests
     {
         await using var service = await TestService.StartAsync();
         var feed = service.Services.GetRequiredService<EventFeed>();
-        var listeners = Enumerable.Range(0, EventFeed.MaxListeners).Select(_ => feed.TrySubscribe().ShouldNotBeNull()).ToList();
+        var listeners = Enumerable.Range(0, EventFeed.MaxSubscribers).Select(_ => feed.TrySubscribe().ShouldNotBeNull()).ToList();
 
         var rejected = await service.Http.GetAsync("/v1/events");
         listeners[0].Dispose();

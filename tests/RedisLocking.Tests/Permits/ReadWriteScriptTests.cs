@@ -200,7 +200,7 @@ public sealed class ReadWriteScriptTests(RedisServerFixture redis) : IAsyncLifet
         replies.Select(reply => reply.Status).ShouldBe(
             [AcquireStatus.Granted, AcquireStatus.QueuedNotSubscribed, AcquireStatus.Queued, AcquireStatus.QueuedNotSubscribed]);
         replies.Select(reply => reply.WaitersAhead).ShouldBe([0, 0, 1, 2]);
-        replies[1].Number.ShouldBeInRange(30_000, 60_000);
+        replies[1].TokenOrTtl.ShouldBeInRange(30_000, 60_000);
         (await _store.GetWaitersAsync()).ShouldBe([ReaderA, WriterB, ReaderC]);
         (await Server.CliAsync("PTTL", _store.Keys.Queue)).Number.ShouldBeInRange(20_000, 30_000);
     }

@@ -65,7 +65,7 @@ public sealed class SessionScriptTests : IAsyncLifetime
         var reply = await PollAsync(_plainStore, "v1/here/1/ccc/1");
 
         reply.Status.ShouldBe(AcquireStatus.QueuedNotSubscribed);
-        reply.Number.ShouldBeInRange(1, 50_000);
+        reply.TokenOrTtl.ShouldBeInRange(1, 50_000);
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(RemoteId + "+");
     }
 
@@ -86,7 +86,7 @@ public sealed class SessionScriptTests : IAsyncLifetime
         await HoldAsync(RemoteId, TimeSpan.FromSeconds(50));
         await OpenSessionAsync(RemoteId, Ttl);
 
-        (await PollAsync(_plainStore, "v1/here/1/ccc/1")).Number.ShouldBeInRange(1, 50_000);
+        (await PollAsync(_plainStore, "v1/here/1/ccc/1")).TokenOrTtl.ShouldBeInRange(1, 50_000);
     }
 
     [Theory]

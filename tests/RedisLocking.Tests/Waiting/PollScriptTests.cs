@@ -60,7 +60,7 @@ public sealed class PollScriptTests : IAsyncLifetime
         (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeInRange(30_000, 60_000);
 
         // The reply has the first of the five reserved tokens, and the counter has the last.
-        (await Server.CliAsync("GET", $"{_prefix}:token")).Number.ShouldBe(reply.Number + 4);
+        (await Server.CliAsync("GET", $"{_prefix}:token")).Number.ShouldBe(reply.TokenOrTtl + 4);
         (await Server.CliAsync("EXISTS", _keys.Queue)).Number.ShouldBe(0);
     }
 
@@ -74,7 +74,7 @@ public sealed class PollScriptTests : IAsyncLifetime
 
         first.ShouldSatisfyAllConditions(
             () => first.Status.ShouldBe(AcquireStatus.QueuedNotSubscribed),
-            () => first.Number.ShouldBeInRange(30_000, 60_000),
+            () => first.TokenOrTtl.ShouldBeInRange(30_000, 60_000),
             () => first.WaitersAhead.ShouldBe(0));
         second.WaitersAhead.ShouldBe(1);
 
@@ -128,7 +128,7 @@ public sealed class PollScriptTests : IAsyncLifetime
         var reply = await PollAsync(CreateId("aaa", 1), joins: false);
 
         reply.Status.ShouldBe(AcquireStatus.Granted);
-        reply.Number.ShouldBeGreaterThan(handoffToken);
+        reply.TokenOrTtl.ShouldBeGreaterThan(handoffToken);
         (await Server.CliAsync("PTTL", _keys.Lock)).Number.ShouldBeGreaterThan(30_000);
     }
 
@@ -147,7 +147,7 @@ public sealed class PollScriptTests : IAsyncLifetime
 
         reply.ShouldSatisfyAllConditions(
             () => reply.Status.ShouldBe(AcquireStatus.QueuedNotSubscribed),
-            () => reply.Number.ShouldBeInRange(1, 1_000),
+            () => reply.TokenOrTtl.ShouldBeInRange(1, 1_000),
             () => reply.WaitersAhead.ShouldBe(0));
         (await Server.CliAsync("GET", _keys.Lock)).Text.ShouldBe(CreateId("aaa", 1) + "+");
     }

@@ -14,10 +14,10 @@ internal static class LockedServices
     /// </summary>
     /// <param name="registrations">The services of the application.</param>
     /// <param name="endpointMetadata">The metadata of all endpoints, because a service method can be an endpoint handler.</param>
-    public static IEnumerable<AttributeWithoutReader> Find(IServiceCollection registrations, IEnumerable<(object Endpoint, object Item)> endpointMetadata) =>
+    public static IEnumerable<UnenforcedAttributeUsage> Find(IServiceCollection registrations, IEnumerable<(object Endpoint, object Item)> endpointMetadata) =>
         from member in FindMembers(registrations)
         where !endpointMetadata.Any(entry => member.HasTemplatesOf(entry.Item as LockedAttribute))
-        select new AttributeWithoutReader(AttributePlaces.Services, AttributeWithoutReader.Locked, member.Problem);
+        select new UnenforcedAttributeUsage(AttributePlaces.Services, UnenforcedAttributeUsage.Locked, member.ErrorMessage);
 
     /// <summary>Finds all service classes and methods that have the attribute, including those that are endpoint handlers.</summary>
     public static IEnumerable<LockedServiceMember> FindMembers(IServiceCollection registrations) =>
@@ -52,7 +52,7 @@ internal static class LockedServices
 /// <summary>A service class, or one of its methods, that has <c>[Locked]</c>.</summary>
 internal sealed record LockedServiceMember(Type Service, MemberInfo Member, LockedAttribute Locked)
 {
-    public string Problem =>
+    public string ErrorMessage =>
         $"{DisplayName} is [Locked], but the attribute has no effect on a service. "
         + $"Move it to the endpoint or the request, or acquire the lock with {nameof(ILockProvider)}.";
 

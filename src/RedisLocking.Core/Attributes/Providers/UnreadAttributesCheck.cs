@@ -13,7 +13,7 @@ namespace RedisLocking.Core.Attributes.Providers;
 /// <param name="beforeStart">The attributes to report before any hosted service starts. The sequence is evaluated at that point.</param>
 /// <param name="afterStart">The attributes to report after the host has started, because endpoints don't exist before then.</param>
 internal sealed class UnreadAttributesCheck(
-    IServiceProvider services, IEnumerable<AttributeWithoutReader> beforeStart, IEnumerable<AttributeWithoutReader> afterStart) : IHostedLifecycleService
+    IServiceProvider services, IEnumerable<UnenforcedAttributeUsage> beforeStart, IEnumerable<UnenforcedAttributeUsage> afterStart) : IHostedLifecycleService
 {
     public static void AddForEndpoints(IServiceCollection services) =>
         services.AddSingleton<IHostedService>(static provider => new UnreadAttributesCheck(provider, beforeStart: [], afterStart: FindOnEndpoints(provider)));
@@ -25,11 +25,11 @@ internal sealed class UnreadAttributesCheck(
         services.AddSingleton<IHostedService>(
             provider => new UnreadAttributesCheck(provider, beforeStart: [], afterStart: LockedServices.Find(services, GetEndpointMetadata(provider))));
 
-    public Task StartingAsync(CancellationToken cancellationToken) => ThrowIfUnhandledAsync(beforeStart);
+    public Task StartingAsync(CancellationToken cancellationToken) => ThrowIfUnenforcedAsync(beforeStart);
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StartedAsync(CancellationToken cancellationToken) => ThrowIfUnhandledAsync(afterStart);
+    public Task StartedAsync(CancellationToken cancellationToken) => ThrowIfUnenforcedAsync(afterStart);
 
     public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -37,9 +37,9 @@ internal sealed class UnreadAttributesCheck(
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    private Task ThrowIfUnhandledAsync(IEnumerable<AttributeWithoutReader> attributes)
+    private Task ThrowIfUnenforcedAsync(IEnumerable<UnenforcedAttributeUsage> attributes)
     {
-        AttributeWithoutReader.ThrowIfUnhandled(services, attributes);
+        UnenforcedAttributeUsage.ThrowIfUnenforced(services, attributes);
         return Task.CompletedTask;
     }
 
@@ -62,21 +62,21 @@ internal sealed class UnreadAttributesCheck(
         }
     }
 
-    private static IEnumerable<AttributeWithoutReader> FindOnEndpoints(IServiceProvider services) =>
+    private static IEnumerable<UnenforcedAttributeUsage> FindOnEndpoints(IServiceProvider services) =>
         from entry in GetEndpointMetadata(services)
         where entry.Item is LockedAttribute or IFencedWork
-        let name = entry.Item is IFencedWork ? AttributeWithoutReader.Fenced : AttributeWithoutReader.Locked
-        select AttributeWithoutReader.ForEndpoint(
-            name, entry.Endpoint, FormatRemedy(services, AttributeWithoutReader.EndpointRemedy, "RedisLocking.AspNetCore"));
+        let name = entry.Item is IFencedWork ? UnenforcedAttributeUsage.Fenced : UnenforcedAttributeUsage.Locked
+        select UnenforcedAttributeUsage.ForEndpoint(
+            name, entry.Endpoint, FormatRemedy(services, UnenforcedAttributeUsage.EndpointRemedy, "RedisLocking.AspNetCore"));
 
-    private static IEnumerable<AttributeWithoutReader> FindOnRequests(IServiceCollection registrations, IServiceProvider services) =>
+    private static IEnumerable<UnenforcedAttributeUsage> FindOnRequests(IServiceCollection registrations, IServiceProvider services) =>
         from registration in registrations
         let handler = registration.ServiceType
         where handler is { IsConstructedGenericType: true, Namespace: "MediatR" }
         where handler.Name is "IRequestHandler`1" or "IRequestHandler`2" or "IStreamRequestHandler`2"
         let request = handler.GenericTypeArguments[0]
         where request.HasLock()
-        select AttributeWithoutReader.ForRequest(request, FormatRemedy(services, AttributeWithoutReader.RequestRemedy, "RedisLocking.MediatR"));
+        select UnenforcedAttributeUsage.ForRequest(request, FormatRemedy(services, UnenforcedAttributeUsage.RequestRemedy, "RedisLocking.MediatR"));
 
     // AddRedisLocks enables each installed adapter, so an application that already calls it needs only the package.
     private static string FormatRemedy(IServiceProvider services, string registrationAdvice, string package) =>

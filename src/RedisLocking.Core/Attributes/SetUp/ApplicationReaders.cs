@@ -32,7 +32,7 @@ internal static class ApplicationReaders
             return true;
 
         // An application's MediatR behavior can also wrap a built-in locking behavior.
-        var isLockedRequest = place == AttributePlaces.MediatRRequests && attribute == AttributeWithoutReader.Locked;
+        var isLockedRequest = place == AttributePlaces.MediatRRequests && attribute == UnenforcedAttributeUsage.Locked;
         return isLockedRequest && (uses.Reads("ILockedRequest") || uses.References("LockingBehavior`2") || uses.References("LockingStreamBehavior`2"));
     }
 

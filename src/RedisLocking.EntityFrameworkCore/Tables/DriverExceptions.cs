@@ -5,7 +5,7 @@ using RedisLocking.Core.Attributes.Transactions;
 namespace RedisLocking.EntityFrameworkCore.Tables;
 
 /// <summary>Identifies exceptions that come from the database or its connection.</summary>
-internal static class Outages
+internal static class DriverExceptions
 {
     /// <summary>
     /// Returns the driver's exception, even if EF Core has wrapped it. That includes every error that the database returns, such as a duplicate key, and not

@@ -7,8 +7,8 @@ namespace RedisLocking.Core.Attributes.SetUp;
 /// <summary>Represents an attribute that no part of RedisLocking enforces. That's an error, unless the application enforces the attribute itself.</summary>
 /// <param name="Place">The kind of code that has the attribute.</param>
 /// <param name="Name"><see cref="Locked"/>, <see cref="Idempotent"/> or <see cref="Fenced"/>.</param>
-/// <param name="Problem">The error message, which identifies the code that has the attribute and how to fix it.</param>
-internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name, string Problem)
+/// <param name="Message">The error message, which identifies the code that has the attribute and how to fix it.</param>
+internal sealed record UnenforcedAttributeUsage(AttributePlaces Place, string Name, string Message)
 {
     public const string Locked = "Locked";
     public const string Idempotent = "Idempotent";
@@ -20,11 +20,11 @@ internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name
     public const string RequestRemedy =
         "Call builder.AddRedisLocks(). If you register the lock provider another way, call builder.Services.AddMediatRLocking().";
 
-    public static AttributeWithoutReader ForEndpoint(string name, object? endpoint, string remedy = EndpointRemedy) => new(
+    public static UnenforcedAttributeUsage ForEndpoint(string name, object? endpoint, string remedy = EndpointRemedy) => new(
         AttributePlaces.Endpoints, name,
         $"The endpoint '{endpoint}' has the [{name}] attribute, but the services that enforce it are not registered. {remedy}");
 
-    public static AttributeWithoutReader ForRequest(Type request, string remedy = RequestRemedy) => new(
+    public static UnenforcedAttributeUsage ForRequest(Type request, string remedy = RequestRemedy) => new(
         AttributePlaces.MediatRRequests, GetAttributeName(request),
         $"The request {request.FullName} has the [{GetAttributeName(request)}] attribute, "
         + $"but the locking behavior is not registered in the MediatR pipeline. {remedy}");
@@ -34,7 +34,7 @@ internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name
 
     /// <summary>Throws unless the application enforces each of the attributes itself.</summary>
     /// <exception cref="InvalidOperationException">At least one attribute isn't enforced. The message lists all such attributes.</exception>
-    public static void ThrowIfUnhandled(IServiceProvider services, params IEnumerable<AttributeWithoutReader> attributes)
+    public static void ThrowIfUnenforced(IServiceProvider services, params IEnumerable<UnenforcedAttributeUsage> attributes)
     {
         var errors = attributes
             .Distinct()
@@ -54,11 +54,11 @@ internal sealed record AttributeWithoutReader(AttributePlaces Place, string Name
     {
         // Application code that acquires the locks doesn't begin fenced transactions, so [Fenced] is always an error.
         if (Name == Fenced)
-            return Problem;
+            return Message;
         if (ApplicationReaders.AreDeclared(Place))
             return null;
 
-        var error = $"{Problem} If your own code reads the attribute, add [assembly: ReadsLockAttributes(AttributePlaces.{Place})].";
+        var error = $"{Message} If your own code reads the attribute, add [assembly: ReadsLockAttributes(AttributePlaces.{Place})].";
 
         // AddRedisLocks requires the declaration. Only the older registration methods fall back to inspecting assembly metadata.
         if (RecommendedSetUp.IsRegistered(services))
