@@ -77,7 +77,8 @@ internal sealed class ScriptedLock(Func<string, string[], string[], Task<RedisRe
 
     private static long ToUnits(long milliseconds) => (long)Math.Ceiling(milliseconds / (double)Unit);
 
-    private static AcquireReply RoundTimes(AcquireReply reply) => reply.Status == AcquireStatus.Granted ? reply : reply with { TokenOrTtl = ToUnits(reply.TokenOrTtl) };
+    private static AcquireReply RoundTimes(AcquireReply reply) =>
+        reply.Status == AcquireStatus.Granted ? reply : reply with { TokenOrTtl = ToUnits(reply.TokenOrTtl) };
 
     private static KeepAliveReply? RoundTimes(KeepAliveReply? reply) =>
         reply is { } queued ? queued with { HolderTtl = TimeSpan.FromMilliseconds(ToUnits((long)queued.HolderTtl.TotalMilliseconds)) } : null;
