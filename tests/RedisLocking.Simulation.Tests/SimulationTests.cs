@@ -19,6 +19,7 @@ public sealed class SimulationTests
     [InlineData("13880")] // A handoff message arrives during shutdown, while the holder is still working.
     [InlineData("262436")] // A request resumes after a long pause and is rejected before its lease's timer fires.
     [InlineData("338561")] // A handoff message arrives while its provider closes.
+    [InlineData("358279")] // The split votes of a quorum use up the operation deadline, although no server has failed.
     [InlineData("434333")] // A reply that grants the lock arrives while its provider closes.
     [InlineData("458937")] // A join arrives during a hold-off, after its leave.
     [InlineData("664607")] // A permit that Redis has lost is passed during its turn, after LocalPassBudget has elapsed.

@@ -42,6 +42,9 @@ internal readonly record struct GrantOutcome
     /// </summary>
     public StoreFailure? Failure { get; private init; }
 
+    /// <summary>Gets a value indicating whether the lock is unavailable because the deadline passed before a majority responded.</summary>
+    public bool IsTimeout { get; private init; }
+
     public static GrantOutcome Granted(long token, int tokenCount, bool hasOtherWaiters) =>
         new() { Status = GrantStatus.Granted, Token = new FencingToken(token), TokenCount = tokenCount, HasOtherWaiters = hasOtherWaiters };
 
@@ -50,4 +53,6 @@ internal readonly record struct GrantOutcome
     public static GrantOutcome Split(StoreFailure? failure = null) => new() { Status = GrantStatus.Split, Failure = failure };
 
     public static GrantOutcome Unavailable(StoreFailure failure) => new() { Status = GrantStatus.Unavailable, Failure = failure };
+
+    public static GrantOutcome TimedOut(StoreFailure failure) => Unavailable(failure) with { IsTimeout = true };
 }

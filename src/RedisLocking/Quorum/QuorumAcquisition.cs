@@ -100,7 +100,7 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
     public void TimeOut() => Apply(() =>
     {
         var failure = CreateFailure(ThreadPoolProbe.StarvationMessage ?? "no majority responded in time");
-        return Complete(GrantOutcome.Unavailable(failure));
+        return Complete(GrantOutcome.TimedOut(failure));
     });
 
     public void OnReply(QuorumRequest vote, long reply) => Apply(() => vote.Kind switch

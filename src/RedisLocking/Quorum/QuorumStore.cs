@@ -127,10 +127,11 @@ internal sealed class QuorumStore : ILockStore
     }
 
     // Tries to acquire the lock without registering this process as a waiter. A split vote is retried, up to MaxAttempts in total, because the
-    // lock is free and one of the concurrent callers should acquire it.
+    // lock might be free, and one of the concurrent callers should then acquire it. If the attempts or the time run out, the last split vote is the result.
     private async Task AcquireAsync(BatchedCall call)
     {
         var mayBeFirstUse = _unusedServerAdmission.IsPending;
+        GrantOutcome? lastSplitVote = null;
         for (var attempt = 1; ; attempt++)
         {
             call.OnSending(_clock.Now);
@@ -154,10 +155,15 @@ internal sealed class QuorumStore : ILockStore
                     mayBeFirstUse = false;
                     call.ChangeId();
                     continue;
+                case GrantOutcome.GrantStatus.Unavailable when outcome.IsTimeout && lastSplitVote is { } splitVote:
+                    // All attempts share one deadline, so a retry can time out although the servers are responding normally.
+                    ReportNotAcquired(call, splitVote);
+                    return;
                 case GrantOutcome.GrantStatus.Unavailable:
                     call.OnFailure(outcome.Failure!);
                     return;
                 case GrantOutcome.GrantStatus.Split when attempt < MaxAttempts:
+                    lastSplitVote = outcome;
                     await Task.Delay(_freedChannel.GetRandomDelay(attempt), _clock.Provider).ConfigureAwait(false);
 
                     // Use a new ID, because a release from the previous attempt might still be in flight and must not remove a vote
