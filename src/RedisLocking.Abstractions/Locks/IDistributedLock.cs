@@ -29,8 +29,10 @@ public interface IDistributedLock
     /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was canceled.</exception>
     /// <exception cref="LockHeldByFlowException">
     /// The caller already runs under this lock, in <c>RunAsync</c> or <c>[Locked]</c>. If the caller acquired the lock with <c>AcquireAsync</c>,
-    /// this call waits for that lease to be released instead, unless <see cref="DeadlockOptions.Recursion"/> rejects the call.
+    /// this call waits for that lease to be released instead, unless <see cref="DeadlockOptions.Recursion"/> rejects the call. A semaphore doesn't
+    /// throw this exception, because the call requests another permit.
     /// </exception>
+    /// <exception cref="LockOrderException">The call violates the lock order, and <see cref="DeadlockOptions.OutOfOrder"/> rejects it.</exception>
     /// <exception cref="ObjectDisposedException">The provider has been disposed.</exception>
     ValueTask<ILockLease?> TryAcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default);
 

@@ -160,6 +160,7 @@ public sealed record IdempotencyPolicy
 
     // If the key is in a form and the request has an antiforgery cookie, the response is replayed only to that browser, so its cookies are stored.
     // After a double-click, the browser never receives the first response, so the replay must include the sign-in cookie, which is excluded by default.
+    // If the application has set ExcludedHeaders, that list applies unchanged.
     internal IReadOnlyCollection<string> GetExcludedHeaders(bool isScopedToBrowser) =>
         isScopedToBrowser && ExcludedHeaders == DefaultExcludedHeaders ? [] : ExcludedHeaders;
 

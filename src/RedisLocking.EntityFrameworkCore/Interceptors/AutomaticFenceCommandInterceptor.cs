@@ -108,7 +108,7 @@ internal sealed class AutomaticFenceCommandInterceptor : FenceInterceptor, IDbCo
         var (facts, locks) = await fence.PrepareCommandAsync(command, initialFacts, state.IsExposed).ConfigureAwait(false);
 
         // If the database allows only one writer and another context has a transaction open, recording the fencing tokens would wait for that
-        // transaction. In that case, the other context's transaction records them instead.
+        // transaction. For a read outside a transaction, the other context's transaction records them instead. Other commands don't defer to it.
         var writer = facts.HasLocks && fence.NeedsDatabaseWriteLock ? ScopeContexts.FindOtherWriter(context) : null;
         var steps = CommandRules.Decide(facts with { HasOtherWriter = writer is not null });
         if (steps.HasFlag(FenceSteps.DeferToOtherWriter))

@@ -98,7 +98,8 @@ internal sealed partial class PermitQueue
     /// might still serve remain in the queue.
     /// </summary>
     /// <param name="replied">
-    /// The coordinator whose call has just failed or has reported that its entry is still in the Redis queue. Null for any other outcome.
+    /// The coordinator whose call has just reported that its entry is still in the Redis queue, or null after any other successful call. It's ignored
+    /// if the call failed.
     /// </param>
     /// <param name="failure">The failure of the call, or null if it succeeded.</param>
     public List<Waiter>? TakeOverdue_NeedsGate(PermitCoordinator? replied, StoreFailure? failure)

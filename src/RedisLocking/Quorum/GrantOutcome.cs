@@ -14,8 +14,8 @@ internal readonly record struct GrantOutcome
         Held,
 
         /// <summary>
-        /// The vote is split: no caller has a majority, because multiple callers tried concurrently or because a server failed after it granted the
-        /// lock but before it stored the fencing token. The request should be retried.
+        /// The vote is split: the replies don't show a majority for any caller. Multiple callers tried concurrently, a server that could decide the
+        /// vote didn't respond in time, or a server failed after it granted the lock but before it stored the fencing token. The request should be retried.
         /// </summary>
         Split,
 
