@@ -9,8 +9,8 @@ namespace RedisLocking;
 /// </param>
 /// <param name="HolderCount">The total number of holders.</param>
 /// <param name="Waiters">
-/// The number of waiters. In Redis, this is the number of queue entries, which can be less than the number of waiting callers. Each process has
-/// at most one entry for a mutex or a write lock, one entry per permit for a semaphore, and 64 entries for a read lock.
+/// The number of waiters. In Redis, this is the number of queue entries, which can be less than the number of waiting callers, because the callers of one
+/// provider share entries: typically at most one entry for a mutex or a write lock, one entry per permit for a semaphore, and 64 entries for a read lock.
 /// </param>
 /// <param name="Permits">The number of permits, if the lock is a semaphore.</param>
 public sealed record LockInfo(LockName Name, LockType Type, IReadOnlyList<LockHolder> Holders, int HolderCount, int Waiters, int? Permits = null)

@@ -5,8 +5,8 @@ namespace RedisLocking;
 /// a mutex for its key. The fencing token of that lease determines whether the request is allowed to store a response.
 /// </summary>
 /// <remarks>
-/// Each idempotency key has two records with different names, which a request accesses concurrently. Every method is atomic, so the store remains
-/// consistent even if a request hasn't detected the loss of its lease.
+/// A request accesses two records with different names concurrently. Every method is atomic, so the store remains consistent even if a request hasn't
+/// detected the loss of its lease.
 /// </remarks>
 public interface IAnswerStore
 {

@@ -1,9 +1,9 @@
 namespace RedisLocking.Jobs;
 
 /// <summary>
-/// Represents recurring work that is scheduled on multiple application instances. Each occurrence (a time when the work is due, such as tonight
-/// at 2:00) is run by only one of the instances. A job consists of a mutex and a progress record with the same name. This object is inexpensive
-/// to create and safe to share.
+/// Represents recurring work that is scheduled on multiple application instances. Each occurrence (a time when the work is due, such as tonight at 2:00) is
+/// run by one instance at a time, and isn't run again after its completion is recorded. A job consists of a mutex and a progress record with the same name.
+/// This object is inexpensive to create and safe to share.
 /// </summary>
 public interface IDistributedJob
 {

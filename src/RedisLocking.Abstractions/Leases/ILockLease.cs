@@ -16,10 +16,10 @@ public interface ILockLease : IAsyncDisposable
     LockName Name { get; }
 
     /// <summary>
-    /// Gets the unique ID of this acquisition, in the format <c>v1/machine/pid/random/sequence</c>. If the lease has an owner label, the label
-    /// precedes the random part. If the lease belongs to a session, the ID ends with <c>@</c> and the session ID. If the lock was passed between
-    /// callers in this process without a call to the store, the ID also contains a dot followed by the number of such handoffs. The store
-    /// retains the ID while the lease is valid.
+    /// Gets the unique ID of this acquisition, in the format <c>v1/machine/pid/random/sequence</c>. If the lease has an owner label, the label precedes the
+    /// random part. The sequence can have a suffix, such as a letter for the lock type. If the lease belongs to a session, the ID ends with <c>@</c> and
+    /// the session ID. If the lock was passed between callers in this process without a call to the store, the ID also contains a dot followed by the
+    /// number of such handoffs. The store retains the ID while the lease is valid.
     /// </summary>
     string LeaseId { get; }
 

@@ -1,9 +1,9 @@
 namespace RedisLocking;
 
 /// <summary>
-/// Represents a named lock of any type: a mutex, a reader-writer lock, a semaphore, or a combination of locks. All types are acquired in
-/// the same way. This object is inexpensive to create and safe to share. It doesn't hold the lock; the <see cref="ILockLease"/> that it
-/// returns does.
+/// Represents a named lock of any type: a mutex, a reader-writer lock, a semaphore, or a combination of locks. All types are acquired in the same way. This
+/// object is inexpensive to create and safe to share. It doesn't hold the lock; the <see cref="ILockLease"/> that it returns does. To share the lease of an
+/// enclosing <c>RunAsync</c> or <c>[Locked]</c> call instead of acquiring the lock again, see <see cref="LeaseOptions.ShareHeld"/>.
 /// </summary>
 public interface IDistributedLock
 {
@@ -28,9 +28,9 @@ public interface IDistributedLock
     /// </exception>
     /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was canceled.</exception>
     /// <exception cref="LockHeldByFlowException">
-    /// The caller already runs under this lock, in <c>RunAsync</c> or <c>[Locked]</c>. If the caller acquired the lock with <c>AcquireAsync</c>,
-    /// this call waits for that lease to be released instead, unless <see cref="DeadlockOptions.Recursion"/> rejects the call. A semaphore doesn't
-    /// throw this exception, because the call requests another permit.
+    /// The caller already runs under this lock, in <c>RunAsync</c> or <c>[Locked]</c>. If the caller acquired the lock with <c>AcquireAsync</c>, this call
+    /// waits for that lease to be released instead, unless <see cref="DeadlockOptions.Recursion"/> rejects the call. For a semaphore, the call requests
+    /// another permit instead.
     /// </exception>
     /// <exception cref="LockOrderException">The call violates the lock order, and <see cref="DeadlockOptions.OutOfOrder"/> rejects it.</exception>
     /// <exception cref="ObjectDisposedException">The provider has been disposed.</exception>
@@ -54,9 +54,11 @@ public interface IDistributedLock
     /// </exception>
     /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was canceled.</exception>
     /// <exception cref="LockHeldByFlowException">
-    /// The caller already runs under this lock, in <c>RunAsync</c> or <c>[Locked]</c>. If the caller acquired the lock with <c>AcquireAsync</c>,
-    /// this call waits for that lease to be released instead, unless <see cref="DeadlockOptions.Recursion"/> rejects the call.
+    /// The caller already runs under this lock, in <c>RunAsync</c> or <c>[Locked]</c>. If the caller acquired the lock with <c>AcquireAsync</c>, this call
+    /// waits for that lease to be released instead, unless <see cref="DeadlockOptions.Recursion"/> rejects the call. For a semaphore, the call requests
+    /// another permit instead.
     /// </exception>
+    /// <exception cref="LockOrderException">The call violates the lock order, and <see cref="DeadlockOptions.OutOfOrder"/> rejects it.</exception>
     /// <exception cref="ObjectDisposedException">The provider has been disposed.</exception>
     ValueTask<ILockLease> AcquireAsync(TimeSpan wait, CancellationToken cancellationToken = default);
 
@@ -76,9 +78,11 @@ public interface IDistributedLock
     /// <exception cref="LockLostException">The lease was lost before it could be detached.</exception>
     /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was canceled.</exception>
     /// <exception cref="LockHeldByFlowException">
-    /// The caller already runs under this lock, in <c>RunAsync</c> or <c>[Locked]</c>. If the caller acquired the lock with <c>AcquireAsync</c>,
-    /// this call waits for that lease to be released instead, unless <see cref="DeadlockOptions.Recursion"/> rejects the call.
+    /// The caller already runs under this lock, in <c>RunAsync</c> or <c>[Locked]</c>. If the caller acquired the lock with <c>AcquireAsync</c>, this call
+    /// waits for that lease to be released instead, unless <see cref="DeadlockOptions.Recursion"/> rejects the call. For a semaphore, the call requests
+    /// another permit instead.
     /// </exception>
+    /// <exception cref="LockOrderException">The call violates the lock order, and <see cref="DeadlockOptions.OutOfOrder"/> rejects it.</exception>
     /// <exception cref="NotSupportedException">Leases of this lock cannot be detached, because it belongs to a session or a quorum.</exception>
     /// <exception cref="ObjectDisposedException">The provider has been disposed.</exception>
     async ValueTask<LeaseHandle?> TryAcquireDetachedAsync(TimeSpan wait, CancellationToken cancellationToken = default)

@@ -14,7 +14,7 @@ namespace RedisLocking;
 /// 30 seconds instead of the provider's TTL.
 /// </para>
 /// <para>
-/// A wrapper must also implement <c>IServiceProvider</c> and forward <c>GetService</c>. The library calls that method to get
+/// A wrapper must also implement <c>IServiceProvider</c> and forward <c>GetService</c>. The library calls that method to get features such as
 /// <c>ILockAdministration</c>, <c>IAnswerStore</c>, health check warnings and the TTL limit. If the wrapper changes lock names, also wrap
 /// <c>ILockAdministration</c> and <c>IAnswerStore</c>, because they otherwise use the inner provider's names.
 /// </para>

@@ -16,8 +16,8 @@ public class LockConflictException : LockException
         => RetryAfter = retryAfter;
 
     /// <summary>
-    /// Gets the suggested delay before a retry, or null if there is none. The delay is 1 second, or the time until the holder's lease expires if
-    /// that is known to be shorter.
+    /// Gets the suggested delay before a retry, or null if there is none. A lock provider suggests at most 1 second. For a locked message, the delay is the
+    /// <c>RetryAfter</c> value of its policy.
     /// </summary>
     public TimeSpan? RetryAfter { get; }
 

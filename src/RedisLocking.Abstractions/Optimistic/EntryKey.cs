@@ -6,7 +6,7 @@ namespace RedisLocking.Optimistic;
 /// <summary>Validates the keys of entries and the names of groups and sequences in a versioned store.</summary>
 internal static class EntryKey
 {
-    /// <summary>The number of characters after which an error message truncates a quoted key, name or operand.</summary>
+    /// <summary>The number of characters that remain if an error message truncates a quoted key, name or operand.</summary>
     public const int MaxQuotedLength = 64;
 
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);

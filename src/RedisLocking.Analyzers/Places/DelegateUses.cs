@@ -65,6 +65,7 @@ internal sealed class DelegateUses(AnalyzedProject project)
             ? DelegateUse.Mapped
             : DelegateUse.Passed;
 
+    // Returns the strongest use among all references: Mapped takes precedence over Passed, and Passed over None.
     private DelegateUse ClassifyReferences(string name, Func<ISymbol, bool> isTarget) =>
         project.Names.Find(name)
             .Select(SourceNames.GetQualified)

@@ -83,9 +83,9 @@ internal sealed class MethodPlaces(AnalyzedProject project, EndpointTypes? endpo
         _ => place,
     };
 
-    // Determines whether reflection, another framework or another project might map the method to an endpoint. Another project could map any
-    // public method of a library, but most misplaced attributes are on ordinary service methods. Therefore, an exported method qualifies only
-    // if it or its class resembles an endpoint.
+    // Determines whether reflection, another framework or another project might map the method to an endpoint. Another project could map any public method
+    // of a library, but most misplaced attributes are on ordinary service methods. Therefore, an exported method qualifies only if it or its class
+    // resembles an endpoint, or if its class might be the base class of one.
     private bool MightBeMappedElsewhere(IMethodSymbol method)
     {
         var type = method.ContainingType;

@@ -11,6 +11,10 @@ namespace RedisLocking.Analyzers.Readers;
 /// Determines whether RedisLocking or application code enforces a <c>[Locked]</c>, <c>[Idempotent]</c> or <c>[Fenced]</c> attribute, and creates
 /// a diagnostic if neither does.
 /// </summary>
+/// <remarks>
+/// A <see cref="Place"/> is the role of the declaration that has the attribute, such as an endpoint or a hub method. A custom reader is application code
+/// that reads the attribute and enforces it.
+/// </remarks>
 internal sealed class AttributeCheck
 {
     private readonly TypePlaces _typePlaces;

@@ -13,7 +13,7 @@ internal sealed class Registrations(AnalyzedProject project)
 
     /// <summary>Returns advice with the call to add, or null if the call exists or might be in another project.</summary>
     /// <param name="attribute">The attribute.</param>
-    /// <param name="place">An endpoint or a request.</param>
+    /// <param name="place">The kind of declaration that has the attribute: an endpoint or a MediatR request.</param>
     public string? FindAdviceIfMissing(AttributeKind attribute, Place place)
     {
         if (!project.IsExecutable)

@@ -42,6 +42,9 @@ internal sealed class EndpointLocks
             var bindings = new EndpointBindings(endpoint, _services);
             var rules = new ValueRules(policy.WhenValueIsMissing, policies.AcceptAnyValue) { OptionalValues = locked.OptionalValues };
             var names = new LockNameReader(locked.Templates, bindings, rules);
+
+            // If a missing value never causes a rejection, a misspelled placeholder would silently disable the lock. Check for that, unless the application
+            // explicitly chose to proceed without the value.
             var isProceedExplicit = locked.WhenValueIsMissing is WhenValueIsMissing.Proceed
                 || policies.Get(locked.Policy).WhenValueIsMissing is WhenValueIsMissing.Proceed;
             if (names.Rules.NeverRejects && !isProceedExplicit)

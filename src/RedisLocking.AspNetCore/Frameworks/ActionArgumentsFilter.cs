@@ -15,7 +15,8 @@ namespace RedisLocking.AspNetCore.Frameworks;
 /// </summary>
 internal sealed class ActionArgumentsFilter(int order) : IAsyncActionFilter, IAsyncPageFilter, IOrderedFilter
 {
-    // Three filters have the order int.MaxValue, so MVC sorts them by scope: the Last instance of this filter, ConflictFormFilter, HandlerStartFilter.
+    // MVC sorts the filters that have the order int.MaxValue by scope. These scopes produce the following sequence: the Last instance of this filter,
+    // ConflictFormFilter, HandlerStartFilter.
     private static readonly int LastCheckScope = FilterScope.Last - 2;
     private static readonly int ConflictFormScope = FilterScope.Last - 1;
 

@@ -59,8 +59,8 @@ internal class FastEndpointsPreProcessor : DispatchProxy
             return isHandlerSkipped ? Task.CompletedTask : CheckAsync(context, state, request);
         }
 
-        // FastEndpoints also calls the pre-processors for a request that it's about to reject, because the request couldn't be bound or failed
-        // validation. If the lock is declared on the request class, it isn't acquired for such a request.
+        // FastEndpoints also calls the pre-processors for a request that it's about to reject, because the request couldn't be bound or failed validation.
+        // If the lock is declared on the request class, the pre-processors don't acquire it for such a request.
         var hasFailures = FastEndpoint.GetPropertyValue(processorContext, "ValidationFailures") is ICollection { Count: > 0 };
         state.IsInvalid = hasFailures && (request is null || state.StopsAtFailures);
         return state.IsInvalid && state.HasRequestClassLock ? Task.CompletedTask : CheckAsync(context, state, request);

@@ -52,7 +52,8 @@ internal sealed class MinimalApiFilter
 
         try
         {
-            // HasCheckedValues can be true only if the endpoint has ArgumentCheckMetadata, so evaluate a copy that has this metadata.
+            // HasCheckedValues indicates whether any value of the lock name can be compared with a bound argument. That depends on ArgumentCheckMetadata,
+            // which the endpoint doesn't have yet, so evaluate a copy that has it.
             var withCheck = endpoint.With(run: null, new ArgumentCheckMetadata());
             return services.GetService<EndpointLocks>()?.Find(withCheck) is { NameReader.HasCheckedValues: true };
         }

@@ -32,9 +32,9 @@ internal sealed class HandlerStartFilter : IAsyncActionFilter, IAsyncPageFilter,
     }
 
     /// <summary>
-    /// Returns whether ASP.NET Core rejected the request because of its headers, before it called the handler. Such a response isn't stored, so that
-    /// the client can retry with corrected headers. If the cause is uncertain, the result is false, because the handler must not run twice. A rejection
-    /// because of the path or the body can be stored, because a duplicate request would be rejected too.
+    /// Returns whether ASP.NET Core rejected the request because of its headers, before it called the handler. Such a response is discarded if the policy
+    /// allows that, so that the client can retry with corrected headers. If the cause is uncertain, the result is false, because the handler must not run
+    /// twice. A rejection because of the path or the body can be stored, because a duplicate request would be rejected too.
     /// </summary>
     public static bool WasRejectedBeforeHandler(HttpContext context, Endpoint endpoint, StoredResponse response)
     {

@@ -9,6 +9,10 @@ using RedisLocking.AspNetCore.Rejections;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>Runs the first request with an idempotency key, and responds to duplicate requests without running the endpoint.</summary>
+/// <remarks>
+/// A request acquires a lock for its key and reads the key's records in the idempotency store. The result is a <see cref="Verdict"/>: run the endpoint,
+/// replay the stored response, or reject the request because the key is busy or was used for a different request.
+/// </remarks>
 internal sealed class IdempotencyMiddleware(
     RequestDelegate next,
     IdempotentEndpoints endpoints,
@@ -94,8 +98,8 @@ internal sealed class IdempotencyMiddleware(
         }
     }
 
-    // Runs a request that lacks its optional key. If it succeeds and no request has had a key yet, a warning is logged once, because the endpoint might
-    // be reading the key from the wrong location.
+    // Runs a request that lacks its optional key. If it succeeds and no request has had a key yet, a one-time warning can be logged, because the endpoint
+    // might be reading the key from the wrong location.
     private async Task RunAndWarnOfMissingKeyAsync(HttpContext context, IdempotentEndpoint endpoint)
     {
         await RunWithoutIdempotencyAsync(context).ConfigureAwait(false);
@@ -169,7 +173,8 @@ internal sealed class IdempotencyMiddleware(
         await RespondAsync(context, endpoint, verdict).ConfigureAwait(false);
     }
 
-    // Routing normally selects a guarded copy of the endpoint, which reports the start of the handler. Any other endpoint is wrapped here to report it.
+    // Routing normally selects a copy of the endpoint that is marked with GuardedEndpoint and reports the start of the handler. Any other endpoint is
+    // wrapped here to report it.
     private RequestDelegate GetPipelineWithHandlerStart(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<GuardedEndpoint>() is null ? HandlerStartFilter.Wrap(endpoint, next) : next;
 

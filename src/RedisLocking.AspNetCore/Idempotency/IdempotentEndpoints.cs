@@ -139,6 +139,8 @@ internal sealed class IdempotentEndpoints
             new($"The endpoint '{endpoint.DisplayName}' cannot be [Idempotent]. {reason}", innerException);
     }
 
+    // Warns if the endpoint can't be distinguished from a twin (another endpoint with the same HTTP method and route), because one of them might then
+    // replay the other's response.
     private EndpointIdentity Identify(Endpoint endpoint)
     {
         var identity = new EndpointIdentity(Application, endpoint, _endpointDataSource?.Endpoints ?? []);

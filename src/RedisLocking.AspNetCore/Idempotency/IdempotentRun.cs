@@ -7,6 +7,10 @@ using RedisLocking.Core.Attributes.Transactions;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>Runs the first request with an idempotency key, stores its response, and then sends it.</summary>
+/// <remarks>
+/// The response is buffered until it's stored. A stream or an oversized body is instead forwarded to the client as it's written. A response is suppressed
+/// if the transaction of a <c>[Fenced]</c> endpoint fails, or if <c>AtMostOnce</c> can't record the start of the handler.
+/// </remarks>
 internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics metrics, ILogger<IdempotentRun> logger)
 {
     /// <summary>Runs the endpoint, stores and sends its response, and releases the key's lock.</summary>
@@ -86,9 +90,9 @@ internal sealed class IdempotentRun(LockRejections rejections, RequestMetrics me
     /// Runs the endpoint and returns its response. The response has no body if the body was forwarded to the client or is truncated.
     /// </summary>
     /// <remarks>
-    /// The result is null if the response must not be sent or stored: it's suppressed, the lock was lost before a commit, or the request was aborted.
-    /// In the last two cases, many result types complete without an exception although their output is incomplete. If a timeout caused the abort, the
-    /// status is returned without a body.
+    /// The result is null if the response must not be sent or stored: it's suppressed, the lock was lost before a commit, or the request was aborted. In
+    /// the last two cases, many result types complete without an exception although their output is incomplete. However, if a timeout caused the abort, the
+    /// endpoint returned normally, and the lock is still held, the status is returned without a body.
     /// </remarks>
     private static async Task<StoredResponse?> RunEndpointAsync(
         HttpContext context, RunningRequest request, RequestDelegate next, PendingResponse pending, CapturedResponse captured, RunLifetime lifetime)

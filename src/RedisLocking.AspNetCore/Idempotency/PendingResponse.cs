@@ -6,6 +6,10 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// Tracks the response of a running idempotent request until it's stored. The middleware normally stores it after the endpoint has run. The endpoint
 /// can also store it earlier, in the transaction that writes its data.
 /// </summary>
+/// <remarks>
+/// A fenced transaction is the database transaction of a <c>[Fenced]</c> endpoint, which can store the response together with the endpoint's data. A record
+/// (<c>AnswerToKeep</c>) is an entry that is written to the idempotency store.
+/// </remarks>
 internal sealed class PendingResponse(IAnswerStore responseStore, IdempotencyPolicy policy, IdempotentRequest request, RecordAddress record, ILockLease lease)
 {
     // The response that was written in the fenced transaction, if any.

@@ -7,9 +7,9 @@ namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>
 /// Replaces <c>HttpContext.RequestAborted</c> while an idempotent endpoint runs, so that a client disconnect doesn't cancel the endpoint. The client is
-/// expected to retry, so the endpoint continues and its response is stored. The endpoint is still canceled if its lock is lost (another request can
-/// then run), if the application aborts the request, or if the request times out. A disconnect cancels it only if the response is streamed, because
-/// such a response can't be replayed.
+/// expected to retry, so the endpoint continues and its response is stored. The endpoint is still canceled if its lock is lost (another request can then
+/// run) or if the application aborts the request. After <see cref="CancelOnTimeout"/>, a timeout of outer middleware also cancels it. After
+/// <see cref="CancelOnDisconnect"/>, which is called for a streamed or oversized response that can't be replayed, so does a disconnect.
 /// </summary>
 internal sealed class RunLifetime : IHttpRequestLifetimeFeature, IAsyncDisposable
 {

@@ -41,6 +41,8 @@ internal sealed class LockedRequest : RunningRequest, ILockLeaseFeature
         Policy = endpointLock.Policy;
         IsFenced = endpointLock.IsFenced;
         Transactions = locker.FindTransactions(context);
+
+        // A checked value is one that is compared with the handler's bound arguments. If there is any, the request might acquire a lock after binding.
         MayGetLease = endpointLock.NameReader.HasCheckedValues;
         Names = endpointLock.NameReader.PredictNames(values); // Null if model binding must first provide a value that is missing or invalid.
     }

@@ -132,8 +132,8 @@ internal sealed class LockingMiddleware(
         var endpointLock = request.EndpointLock;
         metrics.CountLocked(endpointLock.Tags, RequestResults.NoValue);
 
-        // Warn only if the handler ran and succeeded. A filter can respond before the handler runs, for example by redirecting an anonymous user to
-        // the sign-in page.
+        // Don't warn if the request failed, or if it never reached the check of its arguments. A filter can respond before that check, for example by
+        // redirecting an anonymous user to the sign-in page.
         if (response.StatusCode >= StatusCodes.Status400BadRequest || request.HasUncheckedArguments)
             return;
 

@@ -4,9 +4,9 @@ namespace RedisLocking.Optimistic;
 /// Tracks the commits of software transactional memory (STM) transactions that are in progress in this process.
 /// </summary>
 /// <remarks>
-/// If a transaction has read an entry that another transaction is currently committing, the store would reject its commit. To save that request,
-/// the transaction waits for the other commit and then restarts with the new value. This can't deadlock, because a waiting transaction holds no
-/// locks, and a commit in progress never waits for another transaction.
+/// If a transaction has read an entry that another transaction is currently committing, the store would probably reject its commit. To save that request,
+/// the transaction waits for the other commit, and restarts if the entry has changed. This can't deadlock, because a waiting transaction has no commit in
+/// progress, and a commit in progress never waits for another transaction.
 /// </remarks>
 internal sealed class StmCommits
 {

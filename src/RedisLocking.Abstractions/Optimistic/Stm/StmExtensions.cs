@@ -9,10 +9,10 @@ public static class StmExtensions
     /// </summary>
     /// <remarks>
     /// <para>
-    /// At the <c>SerializableSnapshot</c> and <c>Serializable</c> isolation levels, the first run can use a consistent set of entries that this
-    /// process cached up to a second ago, so a transaction on recently used entries requires one request instead of two. The writes, result or
-    /// exception of the body take effect only if the commit confirms that these entries are still current. Otherwise, the body runs again, and the
-    /// first run doesn't count as an attempt.
+    /// At the <c>SerializableSnapshot</c> and <c>Serializable</c> isolation levels, the first run can use a consistent set of entries that this process
+    /// cached up to a second ago, so a transaction on recently used entries requires one request instead of two. The writes, result or exception of the
+    /// body take effect only if the store confirms that these entries are still current. If the store reports a change, the body runs again, and the first
+    /// run doesn't count as an attempt.
     /// </para>
     /// <para>
     /// At these levels, transactions in the same process run concurrently, but commits that write the same entry are sent one at a time. A conflict

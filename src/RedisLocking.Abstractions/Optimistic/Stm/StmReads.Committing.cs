@@ -1,6 +1,9 @@
 namespace RedisLocking.Optimistic;
 
-/// <content>Commits the writes of one attempt to run a transaction's body (the application's delegate), and validates the attempt's reads.</content>
+/// <content>
+/// Commits the writes of one attempt to run a transaction's body (the application's delegate), and validates the attempt's reads. The known states are the
+/// states that the attempt has loaded. At the snapshot isolation levels, they all belong to one revision of the store.
+/// </content>
 internal sealed partial class StmReads
 {
     /// <summary>Commits the writes if the entries that were read haven't changed. Otherwise, returns false, and the attempt has failed.</summary>
@@ -28,6 +31,7 @@ internal sealed partial class StmReads
         if (isReadOnly)
             return await TryWriteAsync(readKeys, writes, leases, cancellationToken).ConfigureAwait(false);
 
+        // Wait until no other commit in this process is writing one of these keys. Another commit can start during the wait, so check again each time.
         StmKey[] writtenKeys = [.. writes.Keys];
         while (true)
         {
@@ -38,8 +42,8 @@ internal sealed partial class StmReads
                 continue;
             }
 
-            // Each commit in this process caches the entries that it wrote. If the cache has a newer version of an entry that the body read,
-            // the store would reject this commit, so fail without sending a request.
+            // A commit in this process normally caches the entries that it wrote. If the cache has a newer version of an entry that the body read, the
+            // store would reject this commit, so fail without sending a request.
             _changed.UnionWith(readKeys.Where(HasNewerVersionInCache));
             HasLocalConflict = _changed.Count > 0;
             if (HasLocalConflict)

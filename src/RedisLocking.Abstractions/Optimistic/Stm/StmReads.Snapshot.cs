@@ -6,7 +6,7 @@ namespace RedisLocking.Optimistic;
 /// </content>
 internal sealed partial class StmReads
 {
-    // If at most this many keys are known, each read also validates all of them, because that is cheaper than risking a second round trip.
+    // If at most this many keys are known, each read request also validates all of them, because that is cheaper than risking a second round trip.
     private const int MaxEagerlyValidatedKeys = 8;
 
     // The known key with the highest modify revision, or null if it hasn't been determined since the last validation.
@@ -56,7 +56,7 @@ internal sealed partial class StmReads
         var uncached = new List<StmKey>();
         foreach (var key in keys)
         {
-            // If another transaction in this process is committing this entry, the cached state is about to become outdated, so wait for the commit.
+            // If another transaction in this process is committing this entry, the cached state will probably become outdated, so wait for the commit.
             await _cache.Commits.WaitForWriterAsync(key).WaitAsync(cancellationToken).ConfigureAwait(false);
             if (!TryAddFromCache(key))
                 uncached.Add(key);
@@ -87,10 +87,10 @@ internal sealed partial class StmReads
     /// <returns>False if a key might have had a different state at the snapshot's revision. No key is added in that case.</returns>
     private async ValueTask<bool> TryAddToSnapshotAsync(List<StmKey> keys, CancellationToken cancellationToken)
     {
-        // Revisions are comparable only within one hash slot, and only if the store hasn't lost writes in a failover or a flush. The request
-        // checks both conditions by comparing the most recently modified known key. The store rejects the request if that key is in a different
-        // slot, and the comparison fails if that key's write was lost, unless the key was written again. The comparison accepts newer states,
-        // because an exact comparison would restart the transaction whenever that key changes.
+        // Revisions are comparable only within one hash slot, and only if the store hasn't lost writes in a failover or a flush. The request checks both
+        // conditions by comparing the most recently modified known key. The store rejects the request if that key is in a different slot, and the
+        // comparison fails if that key's write was lost, unless the key was written again. The comparison accepts newer states, because an exact comparison
+        // would fail whenever that key changes, which could restart the transaction.
         var newest = _newestKey ?? FindNewestKey();
         if (newest.Kind == OperationKind.Next)
             return false;

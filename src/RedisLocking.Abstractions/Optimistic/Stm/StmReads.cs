@@ -12,8 +12,9 @@ namespace RedisLocking.Optimistic;
 /// entries have changed, and reads all of them again if so. The body is aborted only if it has already used an entry that changed.
 /// </para>
 /// <para>
-/// The first attempt takes entries from <see cref="StmCache"/> until it sends its first request. These entries also belong to one revision, but
-/// they might be outdated. The results of the body therefore take effect only after the store has confirmed the entries.
+/// At these levels, the first attempt takes entries from <see cref="StmCache"/> until it sends its first request. So does an attempt that follows a
+/// conflict that was detected within this process. These entries also belong to one revision, but they might be outdated. The results of the body therefore
+/// take effect only after the store has confirmed the entries.
 /// </para>
 /// </remarks>
 internal sealed partial class StmReads

@@ -1,7 +1,8 @@
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// Runs the body of a software transactional memory (STM) transaction, and retries it after each conflict until it commits or reaches the attempt limit.
+/// Runs the body (the application's delegate) of a software transactional memory (STM) transaction, and retries it after each conflict until it commits or
+/// reaches the attempt limit.
 /// </summary>
 internal sealed class StmRunner(IVersionedStore store, StmOptions options)
 {
@@ -64,7 +65,8 @@ internal sealed class StmRunner(IVersionedStore store, StmOptions options)
         }
         catch (Exception failure) when (reads.IsUnconfirmed && failure is not StoreUnavailableException and not OperationCanceledException)
         {
-            // An outdated cached entry might have caused the exception, so rethrow it only if the entries are current.
+            // The body used cached entries that the store hasn't confirmed. An outdated entry might have caused the exception, so rethrow it only if the
+            // entries are current.
             var areEntriesCurrent = await reads.CommitAsync(NoWrites, leases: [], cancellationToken).ConfigureAwait(false);
             if (areEntriesCurrent)
                 throw;

@@ -15,8 +15,8 @@ namespace RedisLocking.Optimistic;
 /// write limit, the exception is thrown by the commit.
 /// </para>
 /// <para>
-/// The commit can check at most 1,000 items in total. These are the keys that were read, the leases that were passed to <c>RequireHeld</c>, and,
-/// with <c>SerializableSnapshot</c>, the keys that were written without being read.
+/// The commit can check at most 1,000 items in total. These are the keys that were read (with <c>ReadCommitted</c>, only sequences), the leases that were
+/// passed to <c>RequireHeld</c>, and, with <c>SerializableSnapshot</c>, the keys that were written without being read.
 /// </para>
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "A SemaphoreSlim without a wait handle holds no resources.")]

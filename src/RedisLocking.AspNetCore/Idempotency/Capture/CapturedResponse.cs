@@ -8,6 +8,9 @@ using Microsoft.Net.Http.Headers;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>Buffers a response until it's stored, so that a client never receives a response that a duplicate request wouldn't receive.</summary>
+/// <remarks>
+/// The head of a response is its status and headers. A stream or an oversized body can't be stored, so it's forwarded to the client as it's written.
+/// </remarks>
 internal sealed class CapturedResponse : StreamResponseBodyFeature
 {
     // These headers are specific to a connection or a point in time. The web server sets them for each response.

@@ -6,6 +6,11 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// Decides whether the response to the first request with an idempotency key is stored, what the client receives, and what is logged. The methods have
 /// no side effects.
 /// </summary>
+/// <remarks>
+/// A fenced transaction is the database transaction of a <c>[Fenced]</c> endpoint, which can store the response together with the endpoint's data. A
+/// response is suppressed if that transaction fails, or if <c>AtMostOnce</c> can't record the start of the handler. A response is forwarded if it's sent as
+/// it's written instead of being buffered, because it's a stream or too large to store.
+/// </remarks>
 internal static class ResponseRules
 {
     /// <summary>Returns whether the response is final. A final response is stored, and prevents a duplicate request from running.</summary>

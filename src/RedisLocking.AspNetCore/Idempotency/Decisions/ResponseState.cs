@@ -3,6 +3,9 @@ using System.Diagnostics;
 namespace RedisLocking.AspNetCore.Idempotency;
 
 /// <summary>Specifies how far the first request with an idempotency key has progressed.</summary>
+/// <remarks>
+/// A fenced transaction is the database transaction of a <c>[Fenced]</c> endpoint, which can store the response together with the endpoint's data.
+/// </remarks>
 internal enum ResponseStage : byte
 {
     BeforeHandler,
@@ -17,7 +20,9 @@ internal enum ResponseStage : byte
     /// <summary>A filter responded instead of the handler, and the transaction was committed without that response.</summary>
     CommittedBeforeHandler,
 
-    /// <summary>The response is neither sent nor stored, because <c>AtMostOnce</c> couldn't record the start or the fenced transaction failed.</summary>
+    /// <summary>
+    /// The middleware neither sends nor stores the response, because <c>AtMostOnce</c> couldn't record the start or the fenced transaction failed.
+    /// </summary>
     Suppressed,
 }
 

@@ -21,7 +21,7 @@ internal sealed class EndpointIdentity
     /// </param>
     public EndpointIdentity(string application, Endpoint endpoint, IEnumerable<Endpoint> allEndpoints)
     {
-        // The result also contains the instance in allEndpoints that represents this endpoint.
+        // In addition to the twins, the lookup contains the instance in allEndpoints that represents this endpoint.
         var route = EndpointLocks.GetRawRoute(endpoint);
         var twinsByDescription = allEndpoints
             .Where(other => EndpointLocks.GetRawRoute(other) == route && HaveCommonHttpMethod(endpoint, other))
@@ -47,8 +47,9 @@ internal sealed class EndpointIdentity
     public ResponseOrigin CreateOrigin(string contentDigest) => new(_application, _name, contentDigest);
 
     /// <summary>
-    /// Returns whether a twin produced the stored response. If the origin's endpoint name matches no twin in this application, this endpoint is assumed
-    /// to have produced the response, possibly before it was renamed. A duplicate request therefore doesn't run again after a deployment.
+    /// Returns whether a twin produced the stored response. A response from another application always belongs to a twin. Otherwise, if the origin's
+    /// endpoint name matches no twin, this endpoint is assumed to have produced the response, possibly before it was renamed. A duplicate request therefore
+    /// doesn't run again after a deployment.
     /// </summary>
     public bool IsTwin(ResponseOrigin origin) => origin.Application != _application || _twinNames.Contains(origin.Endpoint);
 

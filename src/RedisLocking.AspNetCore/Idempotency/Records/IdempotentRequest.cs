@@ -12,7 +12,7 @@ namespace RedisLocking.AspNetCore.Idempotency;
 /// <param name="Scoped">The record that is additionally scoped to the application and the endpoint.</param>
 internal sealed record IdempotentRequest(string Caller, EndpointIdentity Identity, RecordAddress Shared, RecordAddress Scoped)
 {
-    /// <summary>Gets the origin that is stored with the response to this request.</summary>
+    /// <summary>Gets the application, endpoint, and content digest that are stored with the response to this request.</summary>
     public ResponseOrigin Origin { get; } = Identity.CreateOrigin(Convert.ToBase64String(Scoped.RequestDigest));
 
     /// <summary>Gets a value indicating whether only the browser that sent the request can receive its stored response.</summary>

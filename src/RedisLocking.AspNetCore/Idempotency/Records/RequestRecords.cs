@@ -2,7 +2,10 @@ using RedisLocking.Core.Locks.Idempotency;
 
 namespace RedisLocking.AspNetCore.Idempotency;
 
-/// <summary>Reads and writes the two records that the idempotency store has for a request, and decides from them whether the request runs.</summary>
+/// <summary>
+/// Reads and writes the two records that the idempotency store has for a request, and decides from them whether the request runs. That decision is the
+/// <see cref="Verdict"/>. A record's <c>Answer</c> is its stored response, and its <c>IsOf</c> method compares its request digest.
+/// </summary>
 /// <remarks>
 /// <para>
 /// The shared record belongs to all endpoints with the same HTTP method and route, and has a digest of the request's bytes. Older versions of the
@@ -116,6 +119,7 @@ internal sealed class RequestRecords(IAnswerStore responseStore, IdempotentReque
         return isKeyAvailable ? null : new Verdict.Reused();
     }
 
+    // A twin is a different endpoint with the same HTTP method and route, in this or another application. Its response must not be replayed here.
     private bool IsFromTwin(StoredResponse response) => response.Origin is not null && request.Identity.IsTwin(response.Origin);
 
     private RecordToBegin CreateRecordToBegin(RecordAddress recordAddress) => new(recordAddress.Name, recordAddress.RequestDigest, keepFor);
