@@ -6,9 +6,8 @@ using Microsoft.AspNetCore.Routing.Matching;
 namespace RedisLocking.AspNetCore.SetUp;
 
 /// <summary>
-/// Prevents an endpoint from running without its middleware. During routing, each endpoint with a lock, idempotency, or fencing attribute is replaced
-/// by a guarded copy, which first checks whether the middleware has run. If it hasn't, the copy runs it or fails the request (see
-/// <see cref="EndpointPipeline"/>). Routing calls this policy only for routes that have such an endpoint or a dynamic endpoint.
+/// Prevents an endpoint from running without its middleware. During routing, each endpoint with a lock, idempotency, or fencing attribute is replaced by a
+/// guarded copy, which first checks whether the middleware has run. If it hasn't, the copy runs it or fails the request (see <see cref="EndpointPipeline"/>).
 /// </summary>
 internal sealed class EndpointGuard(EndpointPipeline pipeline, EndpointFinisher finisher) : MatcherPolicy, IEndpointSelectorPolicy
 {

@@ -10,8 +10,8 @@ using RedisLocking.AspNetCore.Frameworks;
 namespace RedisLocking.AspNetCore.SetUp;
 
 /// <summary>
-/// Builds the endpoints of minimal APIs and route groups once, so that the startup checks and routing can share them. It also adds
-/// <see cref="MinimalApiFilter"/>, which checks the bound arguments, to the locked endpoints.
+/// Builds the endpoints of minimal APIs and route groups at startup, so that the startup checks and routing can share them. It also adds
+/// <see cref="MinimalApiFilter"/>, which checks the bound arguments, to the locked endpoints that need it.
 /// </summary>
 /// <remarks>ASP.NET Core doesn't cache these endpoints. Each read of the original source runs the application's conventions and filter factories.</remarks>
 internal sealed class PrebuiltEndpointDataSource : EndpointDataSource

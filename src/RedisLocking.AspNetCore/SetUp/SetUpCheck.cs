@@ -14,8 +14,8 @@ namespace RedisLocking.AspNetCore.SetUp;
 
 /// <summary>Runs the startup checks after all endpoints are mapped and before the server starts listening.</summary>
 /// <remarks>
-/// Updating the package must not prevent an existing application from starting. If the application doesn't call <c>AddRedisLocks</c>, the checks that
-/// previous versions didn't have therefore log an error instead of throwing.
+/// Updating the package must not prevent an existing application from starting. Some checks therefore log an error instead of throwing, unless the
+/// application calls <c>AddRedisLocks</c>.
 /// </remarks>
 internal sealed class SetUpCheck(
     IServiceProvider services,
@@ -141,7 +141,7 @@ internal sealed class SetUpCheck(
         UnenforcedAttributeUsage.ThrowIfUnenforced(services, unregistered.Concat(ignored));
         if (checksSettings && services.GetService<EndpointCheck>() is { } locks)
         {
-            // RunIfReady skips the check if the provider is still waiting for an application-managed client. Such a provider is known to pass it.
+            // RunIfReady can skip the check, but only for a registered provider, which would pass it.
             ProviderCreation.RunIfReady(services, () => MissingProvider.GetProviderOrThrow(services));
             locks.ThrowIfInvalid(endpoints);
             services.GetService<IdempotentEndpoints>()?.ValidateAtStartup(endpoints);

@@ -12,7 +12,10 @@ using RedisLocking.Core.Attributes.Messages;
 namespace RedisLocking.AspNetCore.SetUp;
 
 /// <summary>Logs at startup which placeholders of locks and idempotency keys might not match the value that the handler receives.</summary>
-/// <remarks>Each log entry lists multiple endpoints, because a locked group can have hundreds.</remarks>
+/// <remarks>
+/// A value is "checked" if it's read again after model binding and compared with the raw value. Each log entry lists multiple endpoints, because a locked
+/// group can have hundreds.
+/// </remarks>
 internal sealed class ValueCheck(EndpointLocks locks, ILogger<EndpointCheck> logger, IdempotentEndpoints? keys = null)
 {
     public void Run(IEnumerable<Endpoint> endpoints)

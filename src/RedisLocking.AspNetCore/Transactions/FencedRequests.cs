@@ -11,6 +11,7 @@ namespace RedisLocking.AspNetCore.Transactions;
 /// Runs a request to a <c>[Fenced]</c> endpoint in a database transaction. The transaction begins after the request has acquired its lock and its
 /// idempotency key, and completes before they're released. The response is buffered until the transaction completes.
 /// </summary>
+/// <remarks>A lease guards the transaction if the database checks the lease's fencing token in that transaction.</remarks>
 internal sealed class FencedRequests(LockRejections rejections, ILogger<FencedRequests> logger)
 {
     // Twice the size of the largest response that can be stored.

@@ -10,6 +10,10 @@ namespace RedisLocking.AspNetCore.Values;
 /// <summary>Reads the value of one placeholder from a request.</summary>
 /// <param name="placeholder">The placeholder.</param>
 /// <param name="handlerValue">Describes how the handler receives the value.</param>
+/// <remarks>
+/// A value is read as canonical text, which is the same for all of its spellings, and as legacy text, which is the value as it was sent. Versions before 0.4
+/// use the legacy text in lock names.
+/// </remarks>
 internal abstract class RequestValue(LockPlaceholder placeholder, HandlerValue handlerValue)
 {
     public LockPlaceholder Placeholder => placeholder;

@@ -6,7 +6,7 @@ namespace RedisLocking.Cli.Backends;
 /// <param name="Token">The fencing token.</param>
 /// <param name="Ttl">How long the lease remains valid after it's acquired or renewed.</param>
 /// <param name="TtlStart">
-/// A <see cref="TimeProvider"/> timestamp that was taken before sending the request that set the TTL. The lease is valid for at least the TTL, measured
-/// from this timestamp.
+/// A <see cref="TimeProvider"/> timestamp that was taken before sending the request that set the TTL. Measured from this timestamp, the TTL doesn't elapse
+/// later than it does in the store.
 /// </param>
 internal sealed record AcquiredLease(string Handle, LockName Name, long Token, TimeSpan Ttl, long TtlStart);

@@ -32,7 +32,7 @@ internal sealed class RunCommand
         if (OperatingSystem.IsWindows())
             throw CommandOptions.CreateWindowsNotSupportedException(Name);
 
-        // By default, a cron job waits for the lock only until its next occurrence, when cron starts another redislock process. Otherwise, waiting
+        // By default, a cron job waits for the lock for one interval of its schedule, after which cron starts another redislock process. Otherwise, waiting
         // processes would accumulate while the job hangs.
         var job = _cronOptions.Read(parsed, _commandOptions.GetCommandLine(parsed), clock.GetUtcNow());
         var request = _commandOptions.Read(parsed, _ => _lockOptions.Read(parsed, defaultWait: job?.Occurrence.UntilNext ?? TimeSpan.Zero));

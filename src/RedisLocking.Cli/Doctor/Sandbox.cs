@@ -69,7 +69,8 @@ internal sealed class Sandbox : IAsyncDisposable
         var options = _options.Clone();
         configure(options);
 
-        // By default, a restart hold-off in one hash slot spreads to all others, which would write a key to every slot of the user's Redis Cluster.
+        // With RestartHoldOff, a hash slot that might have lost its locks rejects acquisitions for a while. By default, the provider extends this hold-off to
+        // all other slots, which would write a key to every slot of the user's Redis Cluster.
         return Track(new RedisLockProvider(options, Clock) { SpreadsHoldOff = false });
     }
 

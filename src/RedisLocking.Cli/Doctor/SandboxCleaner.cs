@@ -3,14 +3,17 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Cli.Doctor;
 
-/// <summary>Deletes the keys of a sandbox: first the known keys, and then any others that a scan finds under its prefixes.</summary>
+/// <summary>
+/// Deletes the keys of a sandbox, which is the pair of temporary key prefixes that one run of <c>redislock doctor</c> uses. It deletes the known keys first,
+/// and then any others that a scan finds under those prefixes.
+/// </summary>
 internal sealed class SandboxCleaner(DoctorClient client, Sandbox sandbox)
 {
     private const int PageSize = 1000;
 
     private readonly SortedSet<string> _remaining = new(StringComparer.Ordinal);
 
-    /// <summary>Gets the keys that still exist because the server rejected their deletion.</summary>
+    /// <summary>Gets the keys that are known to remain because the server rejected their deletion.</summary>
     public IReadOnlyList<string> RemainingKeys => [.. _remaining];
 
     private string ManualCleanupAdvice =>

@@ -6,6 +6,7 @@ using RedisLocking.Cli.Output;
 namespace RedisLocking.Cli.Processes;
 
 /// <summary>Represents the running command. It has a separate session, and shares the standard streams of redislock.</summary>
+/// <remarks>The watchdog is a separate process that kills the command if redislock is killed.</remarks>
 [UnsupportedOSPlatform("windows")]
 internal sealed class ChildProcess
 {

@@ -14,6 +14,10 @@ namespace RedisLocking.Cli.Running;
 /// Represents one run of <c>redislock run --cron</c>. All hosts wait for the lock. Each host that acquires it runs the command, unless the job record shows
 /// that the occurrence must not run. The next host therefore takes over if the command fails or its host crashes.
 /// </summary>
+/// <remarks>
+/// An occurrence is one time at which the schedule is due. The job record, which all hosts share, stores the last occurrences that were started and
+/// completed.
+/// </remarks>
 [UnsupportedOSPlatform("windows")]
 internal sealed class ScheduledRun(ILockBackend backend, RunRequest request, JobRequest job, Report report, TimeProvider clock) : IDisposable
 {

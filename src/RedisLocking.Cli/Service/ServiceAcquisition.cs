@@ -10,6 +10,7 @@ namespace RedisLocking.Cli.Service;
 /// Acquires a lock through the lock service. A wait that is longer than the service allows is split into multiple requests. A failed request is retried
 /// with the same idempotency key and body, so that it can't acquire a second lease.
 /// </summary>
+/// <remarks>A request is inconclusive if it yields no usable lease, but doesn't show that another caller holds the lock either.</remarks>
 internal sealed class ServiceAcquisition(
     ServiceClient client, WaitLimit limit, LockRequest request, Action<string> writeNote, TimeSpan timeout, TimeProvider clock)
 {

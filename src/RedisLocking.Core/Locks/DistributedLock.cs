@@ -8,8 +8,9 @@ namespace RedisLocking.Core.Locks;
 /// Provides the base class for the locks of all providers. It validates arguments and specifies whether a conflict throws or returns null.
 /// </summary>
 /// <remarks>
-/// The acquire methods aren't async, for two reasons. They add the request to the caller's async flow (see <see cref="FlowEntry"/>), and an
-/// async method would discard that change when it returns. An additional async frame would also use more memory than the waiter itself.
+/// An async flow is a call chain that shares <c>AsyncLocal</c> values, and it tracks the leases that it holds. The acquire methods aren't async, for two
+/// reasons. They add the request to the caller's flow (see <see cref="FlowEntry"/>), and an async method would discard that change when it returns. An
+/// additional async frame would also use more memory than the waiter itself.
 /// </remarks>
 internal abstract class DistributedLock : IDistributedLock
 {

@@ -4,6 +4,10 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Cli.Doctor;
 
 /// <summary>Tests the features sequentially, and converts their failures to verdicts.</summary>
+/// <remarks>
+/// A trial is the test of one feature. It runs in the sandbox, which provides temporary key prefixes. A verdict is its status with an explanation, and a
+/// check is a verdict with an ID.
+/// </remarks>
 internal sealed class FeatureTester(Sandbox sandbox, DoctorClient client, IReadOnlyList<Node> primaries, CancellationToken cancellationToken)
 {
     // The IDs of the checks that other checks depend on.

@@ -7,6 +7,7 @@ namespace RedisLocking.Cli.Doctor;
 /// Sends every command that a feature needs, and reports all that the ACL denies. The feature tests alone would reveal one missing command at a time, and
 /// would miss the commands that a script calls only rarely.
 /// </summary>
+/// <remarks>The commands use the keys and channels of the sandbox, which provides temporary key prefixes for one run of <c>redislock doctor</c>.</remarks>
 internal sealed class PermissionCheck(DoctorClient client, Sandbox sandbox, Topology topology)
 {
     private const string ReplicaAdvice = "Each server has its own users, so change the replicas too.";

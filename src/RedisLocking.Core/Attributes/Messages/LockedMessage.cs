@@ -11,8 +11,8 @@ namespace RedisLocking.Core.Attributes.Messages;
 /// Contains the lock settings of a message type, such as a MediatR request. They're read once, and validated as far as possible without a message instance.
 /// </summary>
 /// <remarks>
-/// A wrapper is a message that contains another message, in the property that <see cref="LockedAttribute.Inner"/> specifies. It uses the locks of that
-/// inner message.
+/// A wrapper is a message that contains another message, in the property that <see cref="LockedAttribute.Inner"/> specifies. It uses the locks of that inner
+/// message. A fenced message has the <c>[Fenced]</c> attribute, and runs in a database transaction that checks its fencing token.
 /// </remarks>
 [RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
 internal sealed record LockedMessage

@@ -11,6 +11,10 @@ namespace RedisLocking.Core.Attributes.Messages;
 /// Obtains the leases that a message, such as a MediatR request, needs before its handler runs. Each lease is shared with an outer caller in the same async
 /// flow, borrowed from a transaction that has deferred its release, or newly acquired from the lock provider.
 /// </summary>
+/// <remarks>
+/// A wrapper is a message that acquires the locks of another message that it contains. A lease guards a transaction if the database checks the lease's
+/// fencing token in that transaction.
+/// </remarks>
 [RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
 internal sealed class MessageAcquirer(LockedMessage settings, ILockProvider provider, ILogger? logger)
 {

@@ -9,6 +9,10 @@ namespace RedisLocking.Core.Attributes.Messages;
 /// Represents a message while it's being handled. It acquires the message's locks, runs the handler (in a transaction if the message is fenced), and
 /// applies the lock policy if the lease is lost.
 /// </summary>
+/// <remarks>
+/// A message is fenced if it has the <c>[Fenced]</c> attribute. The locked messages that are sent inside its transaction share one connection, so they take
+/// turns: only one of them runs at a time.
+/// </remarks>
 [RequiresUnreferencedCode(PlaceholderPath.TrimmingWarning)]
 internal sealed class RunningMessage : RunningRequest
 {
@@ -58,8 +62,8 @@ internal sealed class RunningMessage : RunningRequest
         RunAsync(() => AcquireAndRunAsync(work, onConflict));
 
     /// <summary>
-    /// Acquires the locks and enumerates the items of a stream handler. Requests in a fenced transaction take turns, which means that they run one at a
-    /// time. A stream ends its turn as soon as it has acquired its locks, because its consumer might send other requests between two items.
+    /// Acquires the locks and enumerates the items of a stream handler. In a fenced transaction, a stream ends its turn as soon as it has acquired its locks,
+    /// because its consumer might send other requests between two items.
     /// </summary>
     public IAsyncEnumerable<TItem> HandleAsync<TItem>(Func<IAsyncEnumerable<TItem>> work) => StreamAsync(EnumerateItemsAsync(work), _callerToken);
 

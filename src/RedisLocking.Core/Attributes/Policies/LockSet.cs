@@ -4,6 +4,10 @@ namespace RedisLocking.Core.Attributes.Policies;
 /// Acquires the locks of a request according to a policy: either all or none, within a single wait time. Each endpoint or message type has one
 /// instance, which doesn't hold any lock itself.
 /// </summary>
+/// <remarks>
+/// <c>MockedLock</c> detects locks that a mocking library has generated. A test might configure only one of <c>AcquireAsync</c> and <c>TryAcquireAsync</c>,
+/// so this class falls back to the other method.
+/// </remarks>
 internal sealed class LockSet(ILockProvider locks, LockPolicy policy)
 {
     public LockPolicy Policy => policy;

@@ -5,8 +5,9 @@ namespace RedisLocking.Core.Attributes.Policies;
 
 /// <summary>Contains the names of the locks that one request acquires.</summary>
 /// <remarks>
-/// A current name contains the canonical text of each placeholder value. Versions before 0.4 use the value exactly as it was sent, which produces
-/// the legacy name. If the two names differ, the request acquires both, so that old and new processes exclude each other.
+/// A current name contains the canonical text of each placeholder value. Versions before 0.4 use the value exactly as it was sent, which produces the legacy
+/// name. If the two names differ, the request acquires both, so that old and new processes exclude each other. The legacy name is omitted if it's invalid, or
+/// if a value is a list.
 /// </remarks>
 internal sealed class RequestNames(ValueRules rules)
 {

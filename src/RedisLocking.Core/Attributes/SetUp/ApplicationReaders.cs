@@ -4,8 +4,7 @@ namespace RedisLocking.Core.Attributes.SetUp;
 
 /// <summary>
 /// Finds application code that reads the lock attributes in order to enforce them itself. Such code might not be declared with
-/// <see cref="ReadsLockAttributesAttribute"/>, so this class also inspects assembly metadata. It's used only after an attribute is found that
-/// RedisLocking doesn't enforce.
+/// <see cref="ReadsLockAttributesAttribute"/>, so this class can also inspect assembly metadata.
 /// </summary>
 internal static class ApplicationReaders
 {

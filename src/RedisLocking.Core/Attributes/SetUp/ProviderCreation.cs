@@ -7,7 +7,7 @@ namespace RedisLocking.Core.Attributes.SetUp;
 /// block or throw while Redis is unavailable.
 /// </summary>
 /// <param name="key">The service key of the provider, if any.</param>
-/// <param name="mayBlockOrFail">True if the application supplies the Redis client, or if a required connection string is missing.</param>
+/// <param name="mayBlockOrFail">True if the provider needs the application's Redis client, or a connection string that is missing.</param>
 internal sealed class ProviderCreation(object? key, bool mayBlockOrFail)
 {
     private readonly object? _key = key;

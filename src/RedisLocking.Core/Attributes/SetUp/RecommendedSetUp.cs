@@ -1,8 +1,8 @@
 namespace RedisLocking.Core.Attributes.SetUp;
 
 /// <summary>
-/// A marker service that indicates that the application has called <c>AddRedisLocks</c>. If it's registered, startup fails for configuration errors
-/// that the older registration methods tolerate for compatibility.
+/// A marker service that indicates that the application has called <c>AddRedisLocks</c>. It enables behavior that the older registration methods omit for
+/// compatibility, such as failing at startup for more configuration errors.
 /// </summary>
 internal sealed class RecommendedSetUp
 {

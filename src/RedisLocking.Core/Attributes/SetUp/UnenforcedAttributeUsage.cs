@@ -48,7 +48,8 @@ internal sealed record UnenforcedAttributeUsage(AttributePlaces Place, string Na
     /// <summary>Returns the error message, or null if the application enforces the attribute itself.</summary>
     /// <remarks>
     /// An application declares that with <see cref="ReadsLockAttributesAttribute"/>. Unless <c>AddRedisLocks</c> was called, it's also sufficient that the
-    /// metadata of an assembly suggests it, for example because the assembly reads a property of the attribute. In that case, a warning is logged.
+    /// metadata of an assembly suggests it, for example because the assembly reads a property of the attribute. In that case, a warning is logged. An
+    /// unenforced <c>[Fenced]</c> attribute is always an error.
     /// </remarks>
     public string? FindError(IServiceProvider services)
     {

@@ -5,6 +5,10 @@ using RedisLocking.Core.Locks;
 namespace RedisLocking.Core.Attributes.Transactions;
 
 /// <summary>Represents the transaction of a fenced endpoint or message. It commits only if none of the leases that it depends on is lost.</summary>
+/// <remarks>
+/// An endpoint or message is fenced if it has the <c>[Fenced]</c> attribute. A guard is a lease whose fencing token the database checks in the transaction. A
+/// nested request is a locked message that is sent while the transaction is open.
+/// </remarks>
 internal sealed class OpenTransaction
 {
     private readonly IFencedWork _work;

@@ -1,6 +1,7 @@
 namespace RedisLocking.Core.Attributes.Transactions;
 
-// Tracks the running requests of each async flow, so that code can find the request that it runs in and the requests that enclose it.
+// Tracks the running requests of each async flow (a call chain that shares AsyncLocal values), so that code can find the request that it runs in and the
+// requests that enclose it.
 internal partial class RunningRequest
 {
     private static readonly AsyncLocal<RunningRequest?> Current = new();
@@ -10,10 +11,10 @@ internal partial class RunningRequest
     private bool _hasStarted;
     private volatile bool _hasEnded;
 
-    /// <summary>Gets the innermost request of the current async flow that has a lock or a fence.</summary>
+    /// <summary>Gets the innermost request of the current async flow that has a lease, can still acquire one, or is <c>[Fenced]</c>.</summary>
     public static RunningRequest? Innermost => Find(IsProtected);
 
-    /// <summary>Gets the nearest enclosing request that has a lock or a fence.</summary>
+    /// <summary>Gets the nearest enclosing request that has a lease, can still acquire one, or is <c>[Fenced]</c>.</summary>
     public RunningRequest? Enclosing => FindFrom(_enclosing, IsProtected);
 
     public bool HasEnded => _hasEnded;

@@ -12,6 +12,11 @@ namespace RedisLocking.Core.Attributes.Transactions;
 /// <summary>Represents an endpoint request or a message while it's being handled. It owns the request's leases, and links to the enclosing request.</summary>
 /// <param name="name">The route or the message type, used in log messages.</param>
 /// <param name="logger">The logger of the request's adapter.</param>
+/// <remarks>
+/// A fenced request has the <c>[Fenced]</c> attribute, and runs in a database transaction that checks its fencing token. The locked requests that are sent in
+/// that transaction run one at a time, and <c>ReleaseInTurnAsync</c> lets the next one run. To enter a request means to make it the current request of the
+/// async flow.
+/// </remarks>
 internal partial class RunningRequest(string name, ILogger? logger = null)
 {
     private static readonly ConditionalWeakTable<ILogger, ConcurrentDictionary<(string Request, object Warning), bool>> LoggedWarnings = [];

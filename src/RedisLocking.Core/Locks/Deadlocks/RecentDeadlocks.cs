@@ -82,7 +82,7 @@ internal sealed class RecentDeadlocks
     }
 
     /// <summary>
-    /// Determines whether the current async flow must be the victim of its next deadlock, because it holds a lock that a victim just released.
+    /// Determines whether the current async flow is preferred as the victim of its next deadlock, because it holds a lock that a victim just released.
     /// </summary>
     /// <remarks>
     /// The victim released the lock for the other callers in its cycle, but this flow acquired it because it was first in the queue. If the flow's next

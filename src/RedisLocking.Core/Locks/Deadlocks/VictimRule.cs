@@ -1,8 +1,8 @@
 namespace RedisLocking.Core.Locks.Deadlocks;
 
 /// <summary>
-/// Specifies how a lock provider chooses the victim: the wait that is aborted to break a deadlock. If the waits in a cycle use different rules,
-/// the victim is a wait whose rule has the highest enum value, so don't reorder the members.
+/// Specifies how a lock provider chooses the victim: the wait that is aborted to break a deadlock. If the waits in a cycle use different rules, a rule with a
+/// higher enum value is preferred for the victim, so don't reorder the members.
 /// </summary>
 internal enum VictimRule
 {

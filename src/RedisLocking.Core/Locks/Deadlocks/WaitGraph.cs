@@ -33,8 +33,8 @@ internal sealed class WaitGraph
             .ThenBy(wait => wait.Id.Number)
             .ToList();
 
-        // A process that uses VictimRule.Youngest aborts its victims regardless of what this process decides, so their cycles need no other
-        // victim.
+        // A process that uses VictimRule.Youngest (an older library version) aborts its wait if that's the youngest in a cycle, regardless of what this
+        // process decides. Such a cycle needs no other victim.
         var abortedElsewhere = graph.FindVictimsOfYoungestRule(byAge);
 
         // Prefer the wait that is about to time out, because it loses the least and its caller might expect to fail. The sort is stable.
