@@ -7,6 +7,7 @@ namespace RedisLocking.Core.Locks;
 /// precedes the random part. The ID of a detached lease is <c>v1/~detached/0/…</c>, with the handle's verifier as the random part and the
 /// fencing token as the sequence number.
 /// </summary>
+/// <remarks>A <em>detached lease</em> isn't owned by a process. Any process that has its handle can use it.</remarks>
 internal readonly record struct LeaseIdText(string? Machine, int? ProcessId, string? Owner, DateTimeOffset? Since)
 {
     public const string Version = "v1";

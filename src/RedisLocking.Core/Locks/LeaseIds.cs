@@ -15,8 +15,8 @@ internal sealed class LeaseIds
     private const int RandomLength = 11;
     private const string RandomAlphabet = "abcdefghijkmnpqrstuvwxyz23456789";
 
-    // The first letter of the random part. It indicates to the scripts that this process sends alerts to waiting callers (see Waiting/alert.lua).
-    // Library versions that don't send these alerts never use this letter in the random part.
+    // The first letter of the random part. It indicates to the scripts that this process sends alerts, which make queued callers check the lock again after
+    // a handoff (see Waiting/alert.lua). Library versions that don't send these alerts never use this letter in the random part.
     private const string AlertSupportMarker = "o";
 
     private readonly TimeProvider _time;

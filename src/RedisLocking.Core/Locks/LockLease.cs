@@ -11,6 +11,10 @@ namespace RedisLocking.Core.Locks;
 /// Implements the lease lifecycle that all providers share. A lease is held until it's released, lost, detached, closed with its session,
 /// or replaced by an upgrade or downgrade. A derived class provides the clock and releases the lock in its store.
 /// </summary>
+/// <remarks>
+/// <em>Detaching</em> converts the lease into one that isn't owned by this process and is accessed through a handle. A <em>session</em> groups leases,
+/// which become invalid when it's closed.
+/// </remarks>
 internal abstract class LockLease : ILockLease, IDetachable, IReplaceableLease
 {
     // The state changes only once, from StateHeld to one of the others. It's an integer because Volatile.Read doesn't accept an enum.

@@ -19,8 +19,9 @@ internal sealed class SharedLease(ILockLease owned, Func<ValueTask>? onReturn = 
     public TimeSpan? Ttl => owned.Ttl;
 
     /// <summary>
-    /// Gets a cancellation token that is canceled when the lease is lost. If the lease belongs to the surrounding flow, the token is also canceled when
-    /// that flow releases it, which can happen while the nested call is still running. A transaction holds its lease until the nested call returns it.
+    /// Gets a cancellation token that is canceled when the lease is lost. If the surrounding flow holds the lease as a <see cref="LockLease"/>, the token
+    /// is also canceled when that flow releases it, which can happen while the nested call is still running. A transaction holds its lease until the nested
+    /// call returns it.
     /// </summary>
     public CancellationToken Lost => !_isBorrowedFromTransaction && owned is LockLease lockLease ? lockLease.Ended : owned.Lost;
 

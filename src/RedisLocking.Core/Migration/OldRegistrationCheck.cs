@@ -8,7 +8,11 @@ using RedisLocking.Core.Migration.Together;
 namespace RedisLocking.Core.Migration;
 
 /// <summary>Logs a warning at startup if an old library is still registered in addition to its adapter, and <c>TogetherWith</c> isn't used.</summary>
-/// <remarks>Keyed services are ignored, because a key indicates that the application uses a separate set of locks on purpose.</remarks>
+/// <remarks>
+/// The <em>old library</em> is the lock library that the application is migrating from, such as DistributedLock or RedLock.net. Its <em>adapter</em>
+/// implements that library's interfaces with RedisLocking, and doesn't exclude its locks unless <c>TogetherWith</c> is used. Keyed services are ignored,
+/// because a key indicates that the application uses a separate set of locks on purpose.
+/// </remarks>
 internal sealed class OldRegistrationCheck(IServiceProvider services, IServiceCollection registrations, OldLibraryTypes library) : IHostedService
 {
     // After this time, startup continues and the check completes in the background.

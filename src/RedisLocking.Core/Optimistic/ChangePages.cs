@@ -11,9 +11,9 @@ internal static class ChangePages
     // A watch that finds no changes still reports its progress with an empty page, but at most this often. Revisions are timestamps in microseconds.
     private const long MicrosecondsBetweenPositions = 1_000_000;
 
-    // After a change, a watch waits this long before it reports a later position, so that the replicas have time to receive the change.
-    // If a failover loses the change, a caller that resumes from the change's own position can detect the loss at any time. A caller that resumes from
-    // a later position can detect it only until the retention limits have removed that part of the history.
+    // After a change, a watch waits this long before it reports an empty page with a later position, so that the replicas have time to receive the change.
+    // If a failover loses the change, a caller that resumes from the change's own position can detect the loss at any time. A caller that resumes from a
+    // later position can detect it only until the retention limits have removed that part of the history.
     private const long MicrosecondsAfterChange = 10_000_000;
 
     /// <summary>Creates the page for a single read.</summary>

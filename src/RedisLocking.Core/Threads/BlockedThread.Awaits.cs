@@ -38,9 +38,8 @@ internal sealed partial class BlockedThread
     }
 
     /// <summary>
-    /// Makes the current thread a stand-in for the blocked threads until the result is disposed. A stand-in collects the continuations that would
-    /// otherwise be queued to the thread pool, and passes them to the blocked threads on disposal. This is needed because the current thread might be
-    /// the last available thread pool thread.
+    /// Collects the continuations that the current thread would otherwise queue to the thread pool, and passes them to the blocked threads when the result
+    /// is disposed. This is needed because the current thread might be the last available thread pool thread.
     /// </summary>
     /// <param name="mayHaveBlockedCaller">Whether a blocked thread might be waiting for the current work. If false, this method has no effect.</param>
     public static StandIn StandInIf(bool mayHaveBlockedCaller)

@@ -21,7 +21,8 @@ namespace RedisLocking.Core.Threads;
 /// </remarks>
 internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoolWorkItem
 {
-    // The thread ID of the shared queue and of stand-ins (see StandInIf). No managed thread has it, so MayBlock is false for them.
+    // The thread ID of the shared queue and of the temporary queues that RedirectContinuationsIf creates. No managed thread has it, so MayBlock is false
+    // for them.
     private const int NoThreadId = 0;
 
     private static readonly Lock Gate = new();

@@ -7,6 +7,7 @@ namespace RedisLocking.Core.Threads;
 /// Wraps the application's logger, which might be slow, block or throw. Entries from <see cref="TimeCritical"/> threads are queued. Other
 /// entries are written synchronously, so that they include the caller's scopes.
 /// </summary>
+/// <remarks>A <em>time-critical</em> thread is one that application code must not delay, such as the thread that runs the library's timers.</remarks>
 internal sealed partial class IsolatedLogger : ILogger
 {
     private readonly ILogger _inner;

@@ -4,6 +4,7 @@ namespace RedisLocking.Core.Threads;
 /// Queues log entries or measurements from <see cref="TimeCritical"/> threads, and delivers them to the application in order. It uses at
 /// most one thread pool thread.
 /// </summary>
+/// <remarks>A <em>time-critical</em> thread is one that application code must not delay, such as the thread that runs the library's timers.</remarks>
 /// <param name="onDropped">A delegate that receives the number of dropped items when the queue is empty again. It must not throw.</param>
 internal sealed class TelemetryQueue(Action<long>? onDropped = null) : IThreadPoolWorkItem
 {

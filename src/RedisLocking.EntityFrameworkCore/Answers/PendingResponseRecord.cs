@@ -6,8 +6,8 @@ namespace RedisLocking.EntityFrameworkCore.Answers;
 
 /// <summary>Accesses the pending idempotency record of a request from within its fenced transaction.</summary>
 /// <remarks>
-/// The idempotency store creates the record through a context in a separate scope. If the transaction can't find the record, the request's context uses
-/// different tables, such as those of a tenant. That's an error, because a duplicate request wouldn't find a response that is stored there.
+/// The idempotency store creates the record through a context in a separate scope. If the transaction can't find the record, the request's context is
+/// assumed to use different tables, such as those of a tenant. That's an error, because a duplicate request wouldn't find a response that is stored there.
 /// </remarks>
 internal static class PendingResponseRecord
 {

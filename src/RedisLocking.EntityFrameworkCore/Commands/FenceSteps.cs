@@ -28,7 +28,7 @@ internal enum FenceSteps
     /// <summary>Reports SQL whose writes can be committed outside of the transaction that checks the tokens.</summary>
     WarnOfUnguardedSql = 1 << 5,
 
-    /// <summary>Reports a save of an entity that was loaded before the lock was acquired.</summary>
+    /// <summary>Reports a save of a modified entity that was loaded before the lock was acquired.</summary>
     WarnOfOldEntities = 1 << 6,
 
     /// <summary>Lets another context's open transaction record the tokens. No other lock holder can write before that transaction commits.</summary>
@@ -49,7 +49,9 @@ internal enum FenceSteps
     /// <summary>Wraps the command in a hidden transaction that locks the fence rows.</summary>
     BeginTransaction = 1 << 12,
 
-    /// <summary>Makes the database terminate the hidden transaction if it stays idle. That's safe because no application code runs before it commits.</summary>
+    /// <summary>
+    /// Makes the database terminate the hidden transaction if it stays idle, where supported. The handler doesn't continue before the commit.
+    /// </summary>
     LimitIdleTime = 1 << 13,
 
     /// <summary>Logs a warning after the command if the command itself has completed the hidden transaction.</summary>

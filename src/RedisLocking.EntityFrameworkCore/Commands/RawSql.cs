@@ -4,6 +4,10 @@ using RedisLocking.Sql;
 namespace RedisLocking.EntityFrameworkCore.Commands;
 
 /// <summary>Classifies raw SQL by the leading keywords of its statements. An unknown statement is treated as a write.</summary>
+/// <remarks>
+/// The result determines how a fencing token can be checked for the command. SQL is <em>unguardable</em> if it can commit its writes outside of the
+/// transaction that checks the token.
+/// </remarks>
 internal static partial class RawSql
 {
     private const RegexOptions Options = RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture | RegexOptions.Singleline | RegexOptions.CultureInvariant;

@@ -17,8 +17,10 @@ namespace RedisLocking.EntityFrameworkCore.Contexts;
 /// requests that use it.
 /// </summary>
 /// <remarks>
-/// If a request completes while the context has an open transaction or unsaved changes, the release of its lease is <em>deferred</em> until that work is
-/// committed. In the meantime, a later request can <em>borrow</em> the deferred lease instead of acquiring the lock again.
+/// A <em>guard</em> is the fencing token check of <c>[Fenced]</c> or <c>GuardAsync</c>. The <em>automatic fence</em> of <c>GuardOwnTransactions</c> checks
+/// tokens without such a call. With the automatic fence, if a request completes while the context has an open transaction or unsaved changes, the release
+/// of its lease can be <em>deferred</em> until the transaction ends or the changes are saved. In the meantime, a later request can <em>borrow</em> the
+/// deferred lease instead of acquiring the lock again.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The application or the connection disposes the transaction.")]
 internal sealed class ContextState
@@ -166,6 +168,8 @@ internal sealed class ContextState
             return;
 
         Fence.DependOnCurrentLocks();
+
+        // Only the current transaction is tracked by the scope. _outer can still refer to one that has completed.
         if (_outer is not { } transaction || transaction.Inner != _connection.CurrentTransaction)
             return;
 

@@ -28,8 +28,8 @@ internal sealed class GuardedContextType
     public bool HasScopedOptions { get; }
 
     /// <summary>
-    /// Gets whether the context doesn't depend on any scoped state, such as the current tenant, so that it's safe to create at any time. This is true
-    /// for a pooled context.
+    /// Gets whether the context is scoped, but is known not to depend on other scoped state, such as the current tenant, so that it's safe to create at any
+    /// time. This is true for a pooled context.
     /// </summary>
     public bool IsIndependentOfScope { get; }
 

@@ -9,9 +9,14 @@ using RedisLocking.Sql;
 namespace RedisLocking.EntityFrameworkCore.Contexts;
 
 /// <summary>
-/// Wraps a real database transaction, as opposed to a savepoint inside it. When the transaction is committed or rolled back, this class ends its
-/// <see cref="TransactionWatch"/> and releases the leases that were held for it. A <c>[Fenced]</c> handler isn't allowed to commit it or roll it back.
+/// Wraps a real database transaction, as opposed to a savepoint inside it. When the transaction is committed or rolled back, this class ends its <see
+/// cref="TransactionWatch"/> and releases the leases that were held for it, unless a later save still needs them. A <c>[Fenced]</c> handler isn't allowed
+/// to commit it or roll it back.
 /// </summary>
+/// <remarks>
+/// The <em>watch</em> exists if <c>[Fenced]</c> or <c>GuardAsync</c> has checked a lock's fencing token in the transaction. It stores the transaction's
+/// first failure, and rethrows it on later use, so that a failed transaction can't be committed.
+/// </remarks>
 internal sealed class OuterTransaction(IDbContextTransaction inner, IRelationalConnection connection, ContextState state)
     : WrappedTransaction(inner)
 {

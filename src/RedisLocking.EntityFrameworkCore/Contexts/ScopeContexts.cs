@@ -12,8 +12,8 @@ namespace RedisLocking.EntityFrameworkCore.Contexts;
 /// without sending an EF Core command, for example through Dapper.
 /// </summary>
 /// <remarks>
-/// A context is resolved from the scope only if it already exists or doesn't depend on scoped state. Resolving any other context might create it before
-/// the application has selected its tenant.
+/// Until an endpoint request completes, a context is resolved from the scope only if it already exists or doesn't depend on scoped state. Resolving any
+/// other context might create it before the application has selected its tenant.
 /// </remarks>
 internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedContextType> types, TimeProvider? time = null)
     : ApplicationTransactions(time ?? TimeProvider.System)
@@ -27,7 +27,7 @@ internal sealed class ScopeContexts(IServiceProvider scope, IEnumerable<GuardedC
 
     public override bool IsAnyOpen => GetExistingContexts().Any(state => state.LatestTransaction is { IsOpen: true });
 
-    /// <summary>Records that the scope has created a context of this type. Scoped options are built only when the scope creates their context.</summary>
+    /// <summary>Records that the scope has created a context of this type. This is inferred from the scope building its options.</summary>
     public static void OnOptionsBuilt(IServiceProvider services, Type context)
     {
         var hasScopedOptions = services.GetServices<GuardedContextType>().Any(type => type.Type == context && type.HasScopedOptions);

@@ -9,6 +9,10 @@ namespace RedisLocking.EntityFrameworkCore.Guards;
 /// Guards the transaction of a context. A guard checks the fencing token of a lease inside the transaction, and then reloads the tracked entities, because
 /// a previous lock holder might have changed their rows.
 /// </summary>
+/// <remarks>
+/// The <em>watch</em> tracks the guards, saves and failures of the transaction. A change is <em>abandoned</em> if it remains from a failed save or a
+/// rollback to a savepoint.
+/// </remarks>
 internal static class ContextGuard
 {
     /// <summary>Checks the token of the lease, saves any changes that were made under the transaction's previous locks, and reloads the entities.</summary>

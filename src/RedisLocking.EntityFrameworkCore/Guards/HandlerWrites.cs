@@ -7,6 +7,10 @@ using RedisLocking.Sql;
 namespace RedisLocking.EntityFrameworkCore.Guards;
 
 /// <summary>Ensures that each write goes into the guarded transaction, and that a partially applied save isn't committed.</summary>
+/// <remarks>
+/// A transaction is <em>guarded</em> after <c>[Fenced]</c> or <c>GuardAsync</c> has checked a lock's fencing token in it. Its <em>watch</em> stores the
+/// first failure and rethrows it on later use, so that a failed transaction can't be committed.
+/// </remarks>
 internal sealed class HandlerWrites(TransactionWatch watch)
 {
     private bool _isLibraryManagedTransaction;
@@ -30,8 +34,8 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     }
 
     /// <summary>
-    /// Throws if the transaction is no longer open. Call this before a save that has changes. If the save's command were rejected later instead, EF Core
-    /// would wrap the error in a <see cref="DbUpdateException"/>, as it does for a duplicate key.
+    /// Throws if the transaction has ended without the driver detecting it. Call this before a save that has changes. If the save's command were rejected
+    /// later instead, EF Core would wrap the error in a <see cref="DbUpdateException"/>, as it does for a duplicate key.
     /// </summary>
     public void BeforeSave()
     {
@@ -39,7 +43,7 @@ internal sealed class HandlerWrites(TransactionWatch watch)
         _isCheckedForSave = true;
     }
 
-    /// <summary>Throws if the transaction is no longer open. Call this before a command that might write.</summary>
+    /// <summary>Throws if the transaction has ended without the driver detecting it. Call this before a command that might write.</summary>
     /// <remarks>This method blocks, because the interceptor method that calls it is synchronous.</remarks>
     public void BeforeCommand(CommandSource source, string sql)
     {

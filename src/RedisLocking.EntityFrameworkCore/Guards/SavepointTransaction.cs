@@ -7,6 +7,10 @@ namespace RedisLocking.EntityFrameworkCore.Guards;
 /// <summary>
 /// Represents a transaction that a <c>[Fenced]</c> handler has started, as a savepoint. Its commit takes effect only if the fenced transaction commits.
 /// </summary>
+/// <remarks>
+/// The <em>fenced transaction</em> is the database transaction that the handler runs in, in which its lock's fencing token has been checked. Its
+/// <em>watch</em> stores the first failure and rethrows it on later use, so that a failed transaction can't be committed.
+/// </remarks>
 /// <param name="inner">The fenced transaction.</param>
 /// <param name="watch">The watch of the fenced transaction.</param>
 internal sealed class SavepointTransaction(IDbContextTransaction inner, TransactionWatch watch) : WrappedTransaction(inner)

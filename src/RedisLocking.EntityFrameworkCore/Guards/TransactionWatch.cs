@@ -64,7 +64,9 @@ internal sealed class TransactionWatch
     /// <summary>Gets the transaction of the <c>TransactionScope</c>, or null if the transaction is <see cref="DriverTransaction"/>.</summary>
     public Transaction? Scope { get; }
 
-    /// <summary>Gets or sets the idle limit that was passed to <c>AddFence</c>, <c>AddFencing</c> or <c>UseFencing</c>.</summary>
+    /// <summary>
+    /// Gets or sets the configured idle limit, which is the time after which the database terminates an idle transaction, or null for the default.
+    /// </summary>
     public TimeSpan? IdleLimit { get; set; }
 
     /// <summary>

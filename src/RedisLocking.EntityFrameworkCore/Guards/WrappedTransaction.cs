@@ -8,6 +8,10 @@ namespace RedisLocking.EntityFrameworkCore.Guards;
 /// Provides the base class for the transactions that the application sees. It reports savepoints to the <see cref="TransactionWatch"/>, so that the fencing
 /// tokens can be checked again after a rollback to a savepoint. Derived classes implement commit and rollback.
 /// </summary>
+/// <remarks>
+/// A <em>guard</em> is the fencing token check of <c>[Fenced]</c> or <c>GuardAsync</c>. Only a guarded transaction has a <em>watch</em>, which tracks its
+/// guards, saves and failures.
+/// </remarks>
 internal abstract class WrappedTransaction(IDbContextTransaction inner) : IDbContextTransaction, IInfrastructure<DbTransaction>
 {
     public IDbContextTransaction Inner => inner;

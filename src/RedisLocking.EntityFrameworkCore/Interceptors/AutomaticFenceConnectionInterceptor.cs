@@ -11,6 +11,11 @@ using RedisLocking.Sql;
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
 /// <summary>Reports to the <see cref="ContextFence"/> of a context when its connection opens, and whether EF Core or the application opened it.</summary>
+/// <remarks>
+/// The <em>automatic fence</em> of <c>GuardOwnTransactions</c> <em>records</em> a lock's fencing token by writing it to the lock's row in the fence table,
+/// so that previous lock holders can no longer commit. If the application opens the connection, the tokens are recorded then, because it can read without
+/// EF Core.
+/// </remarks>
 internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, IDbConnectionInterceptor
 {
     // The default command timeout of SqlClient.
@@ -25,9 +30,10 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
         return result;
     }
 
-    // A connection enlists in the ambient TransactionScope when it opens, but the fencing tokens should be committed independently of that scope. This
-    // method therefore first opens the connection with the scope suppressed, records the tokens, and closes it again. It also closes the DbConnection
-    // directly, because EF Core doesn't close it if a previous user of a pooled context left it open.
+    // A connection enlists in the ambient TransactionScope when it opens, but the fencing tokens should be committed independently of that scope. If tokens
+    // still have to be recorded and a second connection is safe to open, this method first opens the connection with the scope suppressed, records the
+    // tokens, and closes it again. It also closes the DbConnection directly, because EF Core doesn't close it if a previous user of a pooled context left
+    // it open.
     //
     // The synchronous and asynchronous methods share no code, because a thread-bound scope must be suppressed and restored on its own thread.
     public InterceptionResult ConnectionOpening(DbConnection connection, ConnectionEventData eventData, InterceptionResult result)
@@ -157,7 +163,8 @@ internal sealed class AutomaticFenceConnectionInterceptor : FenceInterceptor, ID
     }
 
     // Runs inside the driver's Open call. If a command breaks the connection here, SqlClient closes the connection and waits for that Open call to return,
-    // which is a deadlock. On SQL Server, AfterOpenAsync therefore runs on another thread, so that this thread can stop waiting after a timeout.
+    // which is a deadlock. In a locked request on SQL Server, AfterOpenAsync therefore runs on another thread, so that this thread can stop waiting after a
+    // timeout.
     private static void AfterOpenByApplication(ContextState state)
     {
         var commandSeconds = state.Connection.CommandTimeout ?? DefaultTimeoutSeconds;

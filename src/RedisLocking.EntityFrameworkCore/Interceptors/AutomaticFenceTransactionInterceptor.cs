@@ -7,6 +7,10 @@ using RedisLocking.EntityFrameworkCore.OwnTransactions;
 namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
 /// <summary>Reports the transactions and saves of a context to its <see cref="ContextFence"/>.</summary>
+/// <remarks>
+/// The <em>automatic fence</em> of <c>GuardOwnTransactions</c> <em>records</em> a lock's fencing token by writing it to the lock's row in the fence table,
+/// so that previous lock holders can no longer commit. The tokens are recorded before a transaction begins, and checked again before it commits.
+/// </remarks>
 internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, IDbTransactionInterceptor, ISaveChangesInterceptor
 {
     public InterceptionResult<DbTransaction> TransactionStarting(
@@ -78,6 +82,8 @@ internal sealed class AutomaticFenceTransactionInterceptor : FenceInterceptor, I
             return;
 
         fence.OpenTracker.ExpectsOpenByEF = false;
+
+        // The fence might have wrapped the previous command in a transaction that is still open. Commit it before the new one begins.
         await fence.CommitIfReaderClosedAsync().ConfigureAwait(false);
         await fence.RecordBeforeTransactionAsync(cancellationToken).ConfigureAwait(false);
         fence.OnTransactionStarting();

@@ -26,11 +26,7 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
     // Set in Validate, because the provider can be configured after this extension. EF Core validates the final options before it builds the services.
     private bool IsDisabled { get; set; }
 
-    /// <summary>Adds the extension to the options. The settings of a previous call are preserved unless this call also sets them.</summary>
-    /// <remarks>
-    /// <see cref="DbContextFencingOptions.GuardUsage"/>, which detects whether the application uses <c>[Fenced]</c> or <c>GuardAsync</c>, isn't preserved.
-    /// A second call clears it, so the context is assumed to use them, as it is if only <c>UseFencing</c> is called.
-    /// </remarks>
+    /// <summary>Adds the extension to the options. The settings are merged with those of a previous call.</summary>
     public static void AddTo(DbContextOptionsBuilder options, DbContextFencingOptions added, bool isInTest = false)
     {
         var previous = options.Options.FindExtension<FencingOptionsExtension>();
@@ -39,6 +35,8 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
             IdleLimit = added.IdleLimit ?? previous?.Settings.IdleLimit,
             GuardOwnTransactions = added.GuardOwnTransactions || previous is { Settings.GuardOwnTransactions: true },
             IsRecommended = added.IsRecommended || previous is { Settings.IsRecommended: true },
+
+            // If fencing is configured twice, discard GuardUsage. Null means that the application is assumed to use [Fenced] or GuardAsync.
             GuardUsage = previous is null ? added.GuardUsage : null,
         };
         var extension = new FencingOptionsExtension(settings, isInTest || previous is { IsInTest: true });
@@ -49,6 +47,8 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
     {
         if (IsDisabled)
             return;
+
+        // AddFence also adds the library's tables to the model.
         if (settings.IsRecommended)
             services.AddScoped<IConventionSetPlugin, LockingTablesConvention>();
 

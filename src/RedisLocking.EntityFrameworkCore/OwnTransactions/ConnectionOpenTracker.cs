@@ -9,8 +9,8 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// Tracks whether EF Core or the application opens the connection of a context. The application does so to send SQL without EF Core, for example with Dapper.
 /// </summary>
 /// <remarks>
-/// EF Core opens the connection for a query before it calls any command interceptor. The only service that it calls before opening the connection is the
-/// concurrency detector, so this class wraps that detector to determine whether an EF Core operation is running.
+/// EF Core opens the connection for a query before it calls any command interceptor. However, it calls the concurrency detector before it opens the
+/// connection, so this class wraps that detector to determine whether an EF Core operation is running.
 /// </remarks>
 internal sealed class ConnectionOpenTracker(IServiceProvider services, IDbContextOptions options) : IConcurrencyDetector
 {

@@ -6,7 +6,10 @@ using RedisLocking.EntityFrameworkCore.Guards;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-// This part records and checks the fencing tokens before a single command, by performing the steps that CommandRules selects for it.
+// This part records and checks the fencing tokens before a single command, by performing the steps that CommandRules selects for it. Recording a token
+// writes it to the lock's row in the fence table, so that previous lock holders can no longer commit. A hidden transaction is one that the library begins
+// around a command that would otherwise autocommit. KnownRows caches the results of previous checks, so clearing it makes the next check query the
+// database.
 internal sealed partial class ContextFence
 {
     /// <summary>Gets a value indicating whether there is no locked request, no transaction, and no unsaved change that was made under a lock.</summary>
@@ -26,8 +29,9 @@ internal sealed partial class ContextFence
     }
 
     /// <summary>
-    /// Gathers the facts from which <see cref="CommandRules"/> selects the steps for a command, and returns them with the locks that the command runs under.
-    /// If the hidden transaction (<see cref="CommandTransaction"/>) of a previous command is still open, the command joins it. The connection must be open.
+    /// Gathers the facts from which <see cref="CommandRules"/> selects the steps for a command, and returns them with the locks that the command runs
+    /// under. If the hidden transaction (<see cref="CommandTransaction"/>) of a previous command is still open because its results are being read, the
+    /// command joins it. The connection must be open.
     /// </summary>
     /// <param name="command">The command that is about to run.</param>
     /// <param name="facts">The facts that were known when EF Core created the command.</param>

@@ -5,7 +5,8 @@ using RedisLocking.EntityFrameworkCore.Commands;
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
 // This part manages hidden transactions. The library begins one around a write that would otherwise autocommit, so that the fencing token check and the
-// write are atomic. See CommandTransaction.
+// write are atomic. See CommandTransaction. The fence rows store the latest fencing token that was recorded for each lock. The idle limit is a timeout
+// after which the database terminates an idle transaction.
 internal sealed partial class ContextFence
 {
     private CommandTransaction? _hiddenTransaction;

@@ -3,7 +3,9 @@ using RedisLocking.EntityFrameworkCore.Guards;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-// This part tracks the requests that use the context, and the changes that they leave unsaved. It sends no statements.
+// This part tracks the requests that use the context, and the changes that they leave unsaved. It sends no statements. A request is an endpoint call or a
+// message that runs under locks. If it leaves uncommitted work, that work is still checked against the fencing tokens of its locks. A guard is the token
+// check of a [Fenced] handler.
 internal sealed partial class ContextFence
 {
     /// <summary>Marks the locks of a new request as still needed after it completes, and adds them to the open transaction, if there is one.</summary>

@@ -9,7 +9,8 @@ using RedisLocking.EntityFrameworkCore.Guards;
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
 /// <summary>
-/// Prevents a context from committing under a lock after a newer holder of that lock has used the database. This implements <c>GuardOwnTransactions</c>.
+/// Prevents a context from committing under a lock after a newer holder of that lock has recorded its fencing token. This implements
+/// <c>GuardOwnTransactions</c>.
 /// </summary>
 /// <remarks>
 /// Each lock has a row in the fence table, which contains the fencing token of the most recent holder that has used the database.

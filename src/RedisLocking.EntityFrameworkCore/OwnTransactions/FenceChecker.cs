@@ -9,6 +9,10 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// Checks the fencing tokens of one context's locks against their rows in the fence table. For each <see cref="RowCheck"/>, it selects the locks that need a
 /// database round trip, passes them to a <see cref="TokenComparison"/>, and handles database errors. The context's connection must be open.
 /// </summary>
+/// <remarks>
+/// <em>Recording</em> a token writes it to the lock's row, so that previous lock holders can no longer commit. A <em>hidden transaction</em> is one that
+/// the library begins around a single command that would otherwise autocommit.
+/// </remarks>
 /// <param name="connection">The connection of the context.</param>
 /// <param name="idleLimit">The value of <see cref="DbContextFencingOptions.IdleLimit"/>.</param>
 /// <param name="warnings">The warnings of the context.</param>

@@ -9,6 +9,10 @@ using RedisLocking.Sql;
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
 /// <summary>Logs warnings about uses of a context that fencing can't fully protect. Each warning is logged once per endpoint or message type.</summary>
+/// <remarks>
+/// Fencing <em>records</em> a lock's fencing token by writing it to the fence table, so that previous lock holders can no longer commit. SQL is
+/// <em>unguarded</em> if its writes can be committed outside of the transaction that checks the token.
+/// </remarks>
 internal sealed class FenceWarnings(DbContext context)
 {
     // SQLSTATE values.
@@ -28,7 +32,7 @@ internal sealed class FenceWarnings(DbContext context)
 
     private string ContextName => context.GetType().Name;
 
-    /// <summary>Logs how to fix a failed statement on the fence table. Errors that would also have occurred without fencing aren't logged.</summary>
+    /// <summary>Logs how to fix a failed statement on the fence table, if the error has a known remedy.</summary>
     public static void OnStatementFailed(HeldLock? held, DbException failure)
     {
         if (FindRemedy(failure) is { } remedy)

@@ -11,6 +11,11 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// <summary>
 /// Tracks one transaction of a context: the locks whose fencing tokens must be checked before it commits, and the rows that it has locked in the fence table.
 /// </summary>
+/// <remarks>
+/// The fence table has a row for each lock, in which a holder <em>records</em> its fencing token. A <em>hidden transaction</em> is one that the library
+/// begins around a single command that would otherwise autocommit. The <em>idle limit</em> is a timeout after which the database terminates an idle
+/// transaction.
+/// </remarks>
 /// <param name="identity">
 /// The EF Core transaction, the transaction of a <c>TransactionScope</c>, or the <c>DbTransaction</c> of a hidden transaction. A <c>DbTransaction</c> isn't
 /// generally a suitable identity, because Npgsql reuses one instance for all transactions of a connection.

@@ -4,9 +4,9 @@ namespace RedisLocking.Core.Locks.Flows;
 /// Represents an async flow's request for a lock, and later its lease. The entries of a flow form a linked list, starting with the latest.
 /// </summary>
 /// <remarks>
-/// An async method can't change the execution context of its caller, so the entry is added before the first await and receives its lease
-/// later. Each request adds a new entry, because tasks that the flow has started share the older entries and must not see each other's
-/// leases.
+/// An <em>async flow</em> is a chain of calls that share an execution context. An async method can't change the execution context of its caller, so the
+/// entry is added before the first await and receives its lease later. Each request adds a new entry, because tasks that the flow has started share the
+/// older entries and must not see each other's leases.
 /// </remarks>
 internal sealed class FlowEntry
 {
@@ -39,8 +39,8 @@ internal sealed class FlowEntry
 
     /// <summary>Adds an entry to the current flow, and removes the entries that have no held lease.</summary>
     /// <param name="passedOn">
-    /// A lock whose lease the flow is assumed to have passed to another task. That lease and all later leases are removed from the flow's
-    /// list.
+    /// A lock whose lease the flow is assumed to have transferred to another task, or null. The new entry links to the entries before that lease. Later
+    /// leases are therefore dropped too, because unlinking only that entry would also remove it from the other flows that share the list.
     /// </param>
     public static FlowEntry Add(DistributedLock? passedOn = null)
     {
@@ -54,6 +54,7 @@ internal sealed class FlowEntry
             count++;
             if (passedOn is not null && Holds(entry._lease, passedOn))
             {
+                // Start the new list after this entry, and count only the entries that remain in it.
                 previous = entry._previous;
                 count = 0;
             }

@@ -8,6 +8,9 @@ namespace RedisLocking.Core.Locks.Flows;
 /// Validates a request against the locks that its async flow holds. Each provider has one instance, so the instance also identifies the
 /// provider of a lock or lease.
 /// </summary>
+/// <remarks>
+/// An <em>async flow</em> is a chain of calls that share an execution context. <em>Recursion</em> is a request for a lock that the flow already holds.
+/// </remarks>
 /// <param name="options">The validated options, which are read only once.</param>
 /// <param name="logger">The provider's logger.</param>
 /// <param name="orderMonitor">See <see cref="OrderMonitor"/>.</param>

@@ -8,6 +8,10 @@ namespace RedisLocking.Core.Locks.Jobs;
 /// Implements a job for any provider. A run reads the record, waits for the mutex, starts an attempt, does the work, and records the
 /// completion.
 /// </summary>
+/// <remarks>
+/// An <em>occurrence</em> is one scheduled run, identified by the time at which it's due. The job's <em>record</em> in the store tracks which occurrences
+/// have started and completed, and is shared by all application instances.
+/// </remarks>
 internal sealed class Job(IDistributedLock mutex, IJobRecords records, JobOptions? options, TimeProvider time, ILogger? logger = null) : IDistributedJob
 {
     private readonly JobOptions _options = options ?? new JobOptions();

@@ -7,6 +7,10 @@ namespace RedisLocking.Core.Locks.MultiLocks;
 /// is unavailable. If the caller specified a wait time, it then acquires them one at a time in name order. Two callers therefore can't
 /// deadlock, and can't both fail because of each other.
 /// </summary>
+/// <remarks>
+/// Each lock is a <em>part</em>. A part is <em>shared</em> if it has the <c>ShareHeld</c> option and reuses a lease that the caller already runs under. A
+/// <see cref="WaitBudget"/> tracks how much of the caller's wait time remains.
+/// </remarks>
 internal abstract class MultiLock : DistributedLock
 {
     private readonly TimeProvider _time;

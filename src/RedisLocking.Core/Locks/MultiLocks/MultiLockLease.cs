@@ -6,6 +6,10 @@ namespace RedisLocking.Core.Locks.MultiLocks;
 /// Combines leases that were acquired together. The combined lease is lost as soon as any part is lost, and releasing it releases all
 /// parts.
 /// </summary>
+/// <remarks>
+/// A part is <em>replaced</em> if it was upgraded, downgraded or detached. <em>Detaching</em> converts a lease into one that isn't owned by this process
+/// and is accessed through a handle.
+/// </remarks>
 internal sealed class MultiLockLease : ILockLease, IBackgroundReleasable, IReplaceableLease
 {
     private readonly ILockLease[] _parts;

@@ -7,6 +7,7 @@ namespace RedisLocking.Core.Migration.Together;
 /// Represents a held lock that expires unless the old library extends it. The old libraries need the thread pool to extend a lock and to detect
 /// its loss. This class polls for extensions, and signals the loss when a deadline passes, without depending on the thread pool.
 /// </summary>
+/// <remarks>The <em>old library</em> is the lock library that the application is migrating from, such as DistributedLock or RedLock.net.</remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The cancellation source has no timer to dispose, and holders might still use its token.")]
 internal abstract class PolledLease : IOldLease
 {
@@ -75,9 +76,9 @@ internal abstract class PolledLease : IOldLease
     }
 
     /// <summary>Checks whether the old library has extended the lock. Calls never overlap.</summary>
-    /// <param name="previousPoll">The time of the previous poll. An extension that no previous poll has seen must have started after that time.</param>
+    /// <param name="previousPoll">The time of the previous poll. An extension that no previous poll has seen is assumed to have started at that time.</param>
     /// <returns>
-    /// A lower bound for the start time of the most recent extension, on the same clock as <paramref name="previousPoll"/>, or null if none was found.
+    /// The assumed start time of the most recent extension, on the same clock as <paramref name="previousPoll"/>, or null if none was found.
     /// </returns>
     protected abstract TimeSpan? Poll(TimeSpan previousPoll);
 

@@ -6,6 +6,7 @@ using RedisLocking.Core.Threads;
 namespace RedisLocking.Core.Migration.Together;
 
 /// <summary>Represents a lock that is held in both libraries. The lease is lost as soon as either library loses its lock.</summary>
+/// <remarks>The <em>old library</em> is the lock library that the application is migrating from, such as DistributedLock or RedLock.net.</remarks>
 internal sealed class TogetherLease : LockLease
 {
     private readonly ILockLease _inner;

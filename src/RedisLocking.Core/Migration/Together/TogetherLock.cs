@@ -5,6 +5,7 @@ using RedisLocking.Core.Locks.MultiLocks;
 namespace RedisLocking.Core.Migration.Together;
 
 /// <summary>Represents a lock that is acquired first in RedisLocking and then in the old library.</summary>
+/// <remarks>The <em>old library</em> is the lock library that the application is migrating from, such as DistributedLock or RedLock.net.</remarks>
 internal sealed class TogetherLock(IDistributedLock inner, IOldLock old, bool isSemaphore, TogetherProvider provider) : DistributedLock(inner.Name)
 {
     public bool BelongsTo(TogetherProvider other) => provider == other;

@@ -6,7 +6,8 @@ using RedisLocking.Core.Locks.MultiLocks;
 namespace RedisLocking.Core.Migration.Together;
 
 /// <summary>
-/// Acquires every lock in both RedisLocking and the old library, so that it excludes processes that use only one of them.
+/// Acquires every lock in both RedisLocking and the old library (the one that the application is migrating from), so that it excludes processes that use
+/// only one of them.
 /// </summary>
 /// <remarks>
 /// <para>

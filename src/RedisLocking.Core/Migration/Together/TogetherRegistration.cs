@@ -5,6 +5,9 @@ using RedisLocking.Core.Locks;
 namespace RedisLocking.Core.Migration.Together;
 
 /// <summary>Replaces the application's <see cref="ILockProvider"/> registration with a <see cref="TogetherProvider"/>.</summary>
+/// <remarks>
+/// That provider acquires each lock in both RedisLocking and the <em>old library</em>, which is the one that the application is migrating from.
+/// </remarks>
 internal static class TogetherRegistration
 {
     /// <summary>Wraps the last registered <see cref="ILockProvider"/>, and keeps its service key.</summary>
