@@ -44,8 +44,8 @@ internal sealed partial class BlockedThread
     /// <param name="mayHaveBlockedCaller">Whether a blocked thread might be waiting for the current work. If false, this method has no effect.</param>
     public static StandIn StandInIf(bool mayHaveBlockedCaller)
     {
-        var needsStandIn = mayHaveBlockedCaller && Volatile.Read(ref _blockedThreadCount) > 0 && _current is null;
-        if (!needsStandIn)
+        var needsRedirect = mayHaveBlockedCaller && Volatile.Read(ref _blockedThreadCount) > 0 && _current is null;
+        if (!needsRedirect)
             return new StandIn(thread: null);
 
         _current = new BlockedThread(NoThreadId);

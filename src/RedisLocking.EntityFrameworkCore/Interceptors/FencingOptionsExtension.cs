@@ -14,12 +14,12 @@ namespace RedisLocking.EntityFrameworkCore.Interceptors;
 
 /// <summary>Adds the interceptors and the transaction manager to the internal services of a context.</summary>
 /// <param name="settings">The fencing options.</param>
-/// <param name="isInTest">Whether fencing is turned off for an unsupported provider. If false, such a provider causes an exception.</param>
-internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, bool isInTest) : IDbContextOptionsExtension
+/// <param name="allowsUnsupportedProvider">True to turn fencing off for an unsupported database provider, as in a test; false to throw.</param>
+internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, bool allowsUnsupportedProvider) : IDbContextOptionsExtension
 {
     public DbContextFencingOptions Settings => settings;
 
-    public bool IsInTest => isInTest;
+    public bool AllowsUnsupportedProvider => allowsUnsupportedProvider;
 
     public DbContextOptionsExtensionInfo Info => new ExtensionInfo(this);
 
@@ -27,7 +27,7 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
     private bool IsDisabled { get; set; }
 
     /// <summary>Adds the extension to the options. The settings are merged with those of a previous call.</summary>
-    public static void AddTo(DbContextOptionsBuilder options, DbContextFencingOptions added, bool isInTest = false)
+    public static void AddTo(DbContextOptionsBuilder options, DbContextFencingOptions added, bool allowsUnsupportedProvider = false)
     {
         var previous = options.Options.FindExtension<FencingOptionsExtension>();
         var settings = new DbContextFencingOptions
@@ -39,7 +39,7 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
             // If fencing is configured twice, discard GuardUsage. Null means that the application is assumed to use [Fenced] or GuardAsync.
             GuardUsage = previous is null ? added.GuardUsage : null,
         };
-        var extension = new FencingOptionsExtension(settings, isInTest || previous is { IsInTest: true });
+        var extension = new FencingOptionsExtension(settings, allowsUnsupportedProvider || previous is { AllowsUnsupportedProvider: true });
         ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(extension);
     }
 
@@ -73,7 +73,7 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
     {
         var providerExtension = options.Extensions.FirstOrDefault(extension => extension.Info.IsDatabaseProvider);
         var providerName = providerExtension?.GetType().Assembly.GetName().Name;
-        IsDisabled = isInTest && DatabaseProvider.Find(providerName) is null;
+        IsDisabled = allowsUnsupportedProvider && DatabaseProvider.Find(providerName) is null;
         if (providerName is not null && !IsDisabled)
             _ = DatabaseProvider.Get(providerName); // Throws if the provider isn't supported.
     }
@@ -105,8 +105,8 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
         public override string LogFragment => "Fencing ";
 
         // The settings that determine which services are registered.
-        private (bool GuardOwnTransactions, bool IsRecommended, bool IsInTest) ServiceSettings =>
-            (extension.Settings.GuardOwnTransactions, extension.Settings.IsRecommended, extension.IsInTest);
+        private (bool GuardOwnTransactions, bool AddsTablesToModel, bool AllowsUnsupportedProvider) ServiceSettings =>
+            (extension.Settings.GuardOwnTransactions, extension.Settings.IsRecommended, extension.AllowsUnsupportedProvider);
 
         public override int GetServiceProviderHashCode() => ServiceSettings.GetHashCode();
 

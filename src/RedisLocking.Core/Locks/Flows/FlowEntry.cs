@@ -38,11 +38,11 @@ internal sealed class FlowEntry
     }
 
     /// <summary>Adds an entry to the current flow, and removes the entries that have no held lease.</summary>
-    /// <param name="passedOn">
+    /// <param name="transferredLock">
     /// A lock whose lease the flow is assumed to have transferred to another task, or null. The new entry links to the entries before that lease. Later
     /// leases are therefore dropped too, because unlinking only that entry would also remove it from the other flows that share the list.
     /// </param>
-    public static FlowEntry Add(DistributedLock? passedOn = null)
+    public static FlowEntry Add(DistributedLock? transferredLock = null)
     {
         var previous = FindFirstHeld(Latest.Value);
         var count = 0;
@@ -52,7 +52,7 @@ internal sealed class FlowEntry
             // again.
             entry._previous = FindFirstHeld(entry._previous);
             count++;
-            if (passedOn is not null && Holds(entry._lease, passedOn))
+            if (transferredLock is not null && Holds(entry._lease, transferredLock))
             {
                 // Start the new list after this entry, and count only the entries that remain in it.
                 previous = entry._previous;

@@ -56,8 +56,8 @@ internal sealed class FlowRules(DeadlockOptions options, ILogger logger, LockOrd
     public FlowEntry AddEntry(DistributedLock requested, TimeSpan wait)
     {
         var expectsToAcquire = wait != TimeSpan.Zero || !requested.ExcludesItself;
-        var assumesLeaseWasPassedOn = expectsToAcquire && _recursion != LockRuleAction.Refuse;
-        return FlowEntry.Add(passedOn: assumesLeaseWasPassedOn ? requested : null);
+        var assumesLeaseWasTransferred = expectsToAcquire && _recursion != LockRuleAction.Refuse;
+        return FlowEntry.Add(transferredLock: assumesLeaseWasTransferred ? requested : null);
     }
 
     /// <summary>
