@@ -34,7 +34,7 @@ internal sealed class HandlerWrites(TransactionWatch watch)
     }
 
     /// <summary>
-    /// Throws if the transaction has ended without the driver detecting it. Call this before a save that has changes. If the save's command were rejected
+    /// Throws if the transaction completed without the driver detecting it. Call this before a save that has changes. If the save's command were rejected
     /// later instead, EF Core would wrap the error in a <see cref="DbUpdateException"/>, as it does for a duplicate key.
     /// </summary>
     public void BeforeSave()
@@ -43,7 +43,7 @@ internal sealed class HandlerWrites(TransactionWatch watch)
         _isCheckedForSave = true;
     }
 
-    /// <summary>Throws if the transaction has ended without the driver detecting it. Call this before a command that might write.</summary>
+    /// <summary>Throws if the transaction completed without the driver detecting it. Call this before a command that might write.</summary>
     /// <remarks>This method blocks, because the interceptor method that calls it is synchronous.</remarks>
     public void BeforeCommand(CommandSource source, string sql)
     {

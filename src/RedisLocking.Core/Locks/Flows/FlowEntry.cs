@@ -54,7 +54,7 @@ internal sealed class FlowEntry
             count++;
             if (transferredLock is not null && Holds(entry._lease, transferredLock))
             {
-                // Start the new list after this entry, and count only the entries that remain in it.
+                // Keep only the entries that are older than this one, and restart the count.
                 previous = entry._previous;
                 count = 0;
             }
