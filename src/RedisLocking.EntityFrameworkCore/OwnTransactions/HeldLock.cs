@@ -8,8 +8,9 @@ using RedisLocking.Sql;
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
 /// <summary>
-/// Tracks the database work that is done under the lease of a single lock, such as whether its fencing token has been recorded in a fence table. All
-/// contexts that work under the lease share one instance.
+/// Tracks the database work that is done under the lease of a single lock, such as whether its fencing token has been recorded in a fence table. All contexts
+/// that work under the lease share one instance. A fence table has one row for each lock, which stores the most recently recorded token, so that the writes
+/// of previous holders can be rejected.
 /// </summary>
 internal sealed class HeldLock
 {

@@ -7,7 +7,8 @@ using RedisLocking.EntityFrameworkCore.Tracking;
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
 /// <summary>
-/// Tracks the entities that were loaded before a lock was acquired, or that are still unsaved when their request completes. It doesn't modify them.
+/// Tracks the entities that were loaded before a lock was acquired, or that are still unsaved when their request completes. It doesn't modify them. A request
+/// is an endpoint call or a message that runs under a lock. A late save is a <c>SaveChanges</c> call after that request has completed.
 /// </summary>
 internal sealed class LockedEntityTracker(DbContext context)
 {
@@ -122,7 +123,8 @@ internal sealed class LockedEntityTracker(DbContext context)
     private static bool CanOverwrite(EntityEntry entry) =>
         entry.State != EntityState.Added && !entry.Metadata.GetProperties().Any(property => property.IsConcurrencyToken);
 
-    // If a query has run without the lock, the first command under the lock marks the entities that are already tracked as loaded before the lock.
+    // If the tracked entities might be stale, the first command under the lock marks them as loaded before the lock. Entities that can't overwrite newer
+    // data, or that might have been read under the lock, are excluded.
     private void UpdateLoadedBeforeLock(bool isUnderLock, CommandSource source)
     {
         if (!isUnderLock)

@@ -12,8 +12,8 @@ internal enum RowState
     Unknown,
 
     /// <summary>
-    /// The lease's token has been written to the row, so no previous holder can commit anymore. Reads require this state. It's also cached after a skipped
-    /// check, so that the check isn't attempted before each read.
+    /// The lease's token has been written to the row, so no previous holder can commit anymore. Reads require this state. The context also uses this state if
+    /// the check was skipped (see <see cref="CheckResult.Skipped"/>), to avoid repeating it before each read.
     /// </summary>
     Recorded,
 
@@ -43,7 +43,8 @@ internal enum CheckResult
 internal sealed record RowCheck(RowState RequiredState, GuardedTransaction? Transaction, SqlEffect Effect)
 {
     /// <summary>
-    /// Gets whether the commit follows before the handler continues. The default idle limit applies only then, so that it can't terminate a slow handler.
+    /// Gets whether the transaction commits without returning to the handler after this check. The default timeout for idle transactions is set only in that
+    /// case, because it could otherwise abort the transaction of a slow handler.
     /// </summary>
     public bool IsCommitNext { get; init; }
 
@@ -58,7 +59,10 @@ internal sealed record RowCheck(RowState RequiredState, GuardedTransaction? Tran
     /// <summary>Gets whether a missing fence table is an error. Only writes that EF Core generates require it, because raw SQL can be a migration.</summary>
     public bool RequiresTable => Effect == SqlEffect.Write;
 
-    /// <summary>Gets whether the check is for a single query, and not for a transaction in which the application can also write.</summary>
+    /// <summary>
+    /// Gets whether the check is for a single query, and not for a transaction in which the application can also write. A check that locks rows qualifies
+    /// only in a hidden transaction, which is one that the library begins around a single command.
+    /// </summary>
     public bool IsForQuery => (Effect is SqlEffect.Read or SqlEffect.RawQuery) && (!LocksRows || Transaction is { IsHidden: true });
 
     /// <summary>Creates a check that records the tokens, unless the context has already done so.</summary>

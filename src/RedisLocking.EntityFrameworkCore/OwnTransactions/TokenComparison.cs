@@ -3,7 +3,10 @@ using RedisLocking.Sql;
 
 namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 
-/// <summary>Compares the fencing tokens of leases with their fence rows for one <see cref="RowCheck"/>.</summary>
+/// <summary>
+/// Compares the fencing tokens of leases with their fence rows for one <see cref="RowCheck"/>. A fence row is the database row that stores the most recently
+/// recorded token of a lock. A lease is superseded if that row has a newer token.
+/// </summary>
 /// <remarks>
 /// The row determines the outcome, so a lost lease can still write until a newer holder records its token:
 /// <list type="bullet">
@@ -11,8 +14,8 @@ namespace RedisLocking.EntityFrameworkCore.OwnTransactions;
 /// <item>The row is missing or has an older token: this lease's token is recorded (<see cref="RecordAsync"/>).</item>
 /// <item>The row has a newer token: the work is rejected (<see cref="OnNewerToken"/>).</item>
 /// </list>
-/// There are two exceptions. <see cref="RecordAsync"/> can reject a very old lost lease under which data was already read, even if the row has no newer
-/// token. <see cref="OnNewerToken"/> allows some commands even if the row has a newer token.
+/// There are exceptions. For example, <see cref="RecordAsync"/> can reject a very old lost lease under which data was already read, even if the row has
+/// no newer token. <see cref="OnNewerToken"/> allows some commands even if the row has a newer token.
 /// </remarks>
 internal sealed class TokenComparison(FenceChecker checker, SqlSession session, RowCheck check)
 {

@@ -13,13 +13,13 @@ using RedisLocking.Sql;
 namespace RedisLocking.EntityFrameworkCore.Requests;
 
 /// <summary>
-/// Represents the transaction of a <c>[Fenced]</c> handler. If the application began a transaction before the lock was acquired, the handler joins it and
-/// runs in a savepoint. That transaction can safely commit after the lock is released: it has locked the row with the fencing token, which blocks the next
-/// lock holder until then.
+/// Represents the transaction of a <c>[Fenced]</c> handler. If the application already has a transaction, the handler joins it, and runs in a savepoint
+/// unless it's a <c>TransactionScope</c>. That transaction can safely commit after the lock is released: the guard, which is the check of the fencing token,
+/// has locked the token's row, and this blocks the next lock holder until then.
 /// </summary>
 /// <param name="watch">Tracks the leases, writes and failures of the transaction.</param>
 /// <param name="ownedTransaction">The transaction, if the library began it for the handler.</param>
-/// <param name="outer">The transaction of the context, or null in a <c>TransactionScope</c>.</param>
+/// <param name="outer">The library's wrapper around the context's outermost transaction, or null in a <c>TransactionScope</c>.</param>
 internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTransaction? ownedTransaction, OuterTransaction? outer)
     : IFencedTransaction, IUnknownOutcomeMarker, IJoinsTransactions
 {
@@ -95,6 +95,8 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
     public Task CommitAsync() => RunAndRecordFailureAsync(async () =>
     {
         ThrowIfUnfinished();
+
+        // Find the changes that the handler never saved. Changes whose save failed or was rolled back are excluded.
         var unsaved = TrackedEntities.GetUnsaved(Context).FindAll(entry => !watch.Saves.Abandoned.Contains(entry.Entity));
         await VerifyStillOpenAsync().ConfigureAwait(false);
         if (_unknownOutcome is not null)
@@ -167,8 +169,8 @@ internal sealed class HandlerTransaction(TransactionWatch watch, IDbContextTrans
         {
             watch.Scope?.Rollback();
 
-            // Roll back to the savepoint, because the application might still commit its transaction through the driver. Don't do so after a failed token
-            // check, because on PostgreSQL, the rollback would make the failed transaction usable again.
+            // Roll back to the savepoint, because the application might still commit its transaction through the driver. Don't do so after a failure such as
+            // a rejected token or a database error, because on PostgreSQL, the rollback would make the failed transaction usable again.
             var mayRollBack = watch.Failure is null or InvalidOperationException;
             if (_joinedTransaction is not null && mayRollBack)
                 await _joinedTransaction.RollbackToSavepointAsync(Savepoint).ConfigureAwait(false);

@@ -10,7 +10,10 @@ using RedisLocking.EntityFrameworkCore.Tables;
 
 namespace RedisLocking.EntityFrameworkCore.SetUp;
 
-/// <summary>Implements the cleanup step of <see cref="DbContextFencingOptions.RemoveOldRows"/>.</summary>
+/// <summary>
+/// Implements the cleanup step of <see cref="DbContextFencingOptions.RemoveOldRows"/>. In this class, <c>IsRecommended</c> means that the context was
+/// registered with <c>AddFence</c> rather than <c>AddFencing</c>.
+/// </summary>
 internal sealed class OldRowCleanup(FencingRegistration registration)
 {
     private readonly OnceFlag _hasLoggedSkip = new();

@@ -11,7 +11,10 @@ using RedisLocking.EntityFrameworkCore.Tables;
 
 namespace RedisLocking.EntityFrameworkCore.SetUp;
 
-/// <summary>Verifies at startup that the application's contexts are configured correctly for fencing. Each problem is logged once.</summary>
+/// <summary>
+/// Verifies at startup that the application's contexts are configured correctly for fencing. Each problem is logged once. Fencing makes the database reject
+/// the writes of a previous lock holder, by comparing its token with the one in a fence table.
+/// </summary>
 /// <remarks>A check throws if the fence can't work at all. In a test, the warnings about the application's design are omitted.</remarks>
 internal sealed class StartupChecks(IServiceProvider services, IEnumerable<FencingRegistration> registrations, ILoggerFactory? loggers = null)
 {

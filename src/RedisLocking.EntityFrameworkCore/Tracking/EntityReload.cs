@@ -127,7 +127,7 @@ internal sealed class EntityReload(TrackingHistory history, EntityReload.GuardSt
 
     // Detects a row that a query filter now hides. Its entity must be detached, or Find would return an entity that has since been soft-deleted.
     // A row that fails the filters is newly hidden in two cases:
-    // - It passed the filters before, and this context has changed nothing that they depend on.
+    // - It's known to have passed the filters before, and this context has changed nothing that they depend on.
     // - Another transaction has changed one of its values.
     // In any other case, the application might have loaded it with IgnoreQueryFilters or hidden it deliberately, so it remains tracked. A reload without
     // a guard never treats an entity as newly hidden if it's known to have been hidden before.

@@ -53,8 +53,10 @@ internal sealed class TrackingHistory
 
     public RowSources Sources { get; }
 
+    // The changes that a save would omit because a reload has detached an entity or replaced a value.
     public LostChanges Lost { get; }
 
+    // The changes that a [Fenced] handler hadn't saved when its transaction was committed.
     public UnsavedHandlerChanges LeftUnsaved { get; } = new();
 
     /// <summary>

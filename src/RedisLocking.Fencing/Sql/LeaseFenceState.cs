@@ -7,7 +7,7 @@ namespace RedisLocking.Sql;
 
 /// <summary>
 /// Tracks, for one lease and one fence table, whether the lease's fencing token has been recorded and which transactions have locked its row. The state is
-/// shared by all connections, so that the transactions of one lease can avoid deadlocking with each other.
+/// shared by all connections, so that the transactions of one lease can avoid deadlocking with each other. Such a transaction is called a holder of the row.
 /// </summary>
 internal sealed class LeaseFenceState
 {

@@ -61,7 +61,7 @@ internal sealed class LocalTransaction : FencedTransaction
         try
         {
             // How to abort depends on both the driver and the database. On MySQL, for example, a failing statement can't be used to abort the transaction.
-            // The built-in procedure for SQL Server makes the connection unusable until it's closed. An application with a custom dialect doesn't expect
+            // The library's abort for SQL Server makes the connection unusable until it's closed. An application with a custom dialect doesn't expect
             // that, so the dialect's own abort statement (Doom) is used instead.
             var database = SqlDatabase.Find(Connection);
             var isCustomSqlServerDialect = database == SqlDatabase.SqlServer && SqlDatabase.Find(dialect) != database;

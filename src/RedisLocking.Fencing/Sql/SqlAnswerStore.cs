@@ -23,8 +23,8 @@ public sealed class SqlAnswerStore : IAnswerStore
     /// <summary>The default name of the table: <c>idempotent_answers</c>.</summary>
     public const string DefaultTable = "idempotent_answers";
 
-    // The maximum number of attempts for a statement that the database rolls back because it conflicts with a concurrent statement. One of the two
-    // conflicting statements always succeeds, so a few attempts are enough.
+    // The maximum number of attempts for a statement that the database rolls back because it conflicts with a concurrent statement. The other statement can
+    // then proceed, so a few attempts are usually enough.
     private const int MaxAttempts = 5;
 
     // Exactly one of these two fields is set, depending on the constructor.

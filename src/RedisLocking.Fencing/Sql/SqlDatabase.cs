@@ -2,7 +2,10 @@ using System.Data.Common;
 
 namespace RedisLocking.Sql;
 
-/// <summary>Provides the SQL and error handling of one built-in database. In statements, <c>{table}</c> is the placeholder for the table name.</summary>
+/// <summary>
+/// Provides the SQL and error handling of one built-in database. In statements, <c>{table}</c> is the placeholder for the table name. A fence row stores the
+/// most recently recorded fencing token and lease ID of one lock. The guard is the SQL that checks and updates that row.
+/// </summary>
 internal abstract class SqlDatabase
 {
     /// <summary>A query that returns a row if the fence row has this lease. It acquires no locks.</summary>
@@ -41,7 +44,7 @@ internal abstract class SqlDatabase
     public virtual string LockMatchingRow => FindMatchingRow;
 
     /// <summary>
-    /// Gets statements like <see cref="LockMatchingRow"/> that also update the row. The update makes <see cref="Guard"/> fail in another transaction whose
+    /// Gets statements like <see cref="LockMatchingRow"/> that also update the row. The update can make <see cref="Guard"/> fail in a transaction whose
     /// snapshot predates this transaction's commit. SQLite needs no update, because it rejects every write from an outdated snapshot.
     /// </summary>
     public virtual string UpdateMatchingRow => LockMatchingRow;

@@ -7,7 +7,10 @@ using RedisLocking.Retries;
 
 namespace RedisLocking.Elections;
 
-/// <summary>Campaigns for as long as the application runs, and runs the service while this instance is the leader.</summary>
+/// <summary>
+/// Campaigns for as long as the application runs, and runs the service while this instance is the leader. To campaign is to wait until this instance is
+/// elected, and to resign is to release the leadership.
+/// </summary>
 /// <param name="election">The election.</param>
 /// <param name="options">The options.</param>
 /// <param name="service">The service that runs on the leader.</param>

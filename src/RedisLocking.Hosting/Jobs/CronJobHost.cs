@@ -9,8 +9,9 @@ using RedisLocking.Retries;
 namespace RedisLocking.Jobs;
 
 /// <summary>
-/// Runs a cron job for as long as the application runs. Each round reads the job record, and then either sleeps or tries to run an occurrence.
-/// All instances try to run each occurrence. One of them acquires the mutex, and the others wait for it, ready to take over.
+/// Runs a cron job for as long as the application runs. Each round reads the job record, and then either sleeps or tries to run an occurrence. All instances
+/// try to run each occurrence. One of them acquires the mutex, and the others wait for it, ready to take over. An occurrence is one scheduled time. The job
+/// record, which all instances share, stores the job's progress and its scheduler: the application and schedule that run it.
 /// </summary>
 internal sealed class CronJobHost(
     CronJob job,

@@ -2,8 +2,11 @@ using RedisLocking.Core.Locks.Jobs;
 
 namespace RedisLocking.Jobs;
 
-/// <summary>Selects the next occurrence of a cron job. It uses only the store's time, so all instances select the same occurrence.</summary>
-/// <param name="scheduler">The identity of this instance in the job record, which consists of its application and its schedule.</param>
+/// <summary>
+/// Selects the next occurrence of a cron job. It uses only the store's time, so all instances select the same occurrence. An occurrence is one scheduled
+/// time, and the job record is the job's progress in the lock store.
+/// </summary>
+/// <param name="scheduler">The identity of this instance in the job record, which includes its application and its schedule.</param>
 /// <param name="schedule">The schedule.</param>
 /// <param name="rule">The handling of missed occurrences.</param>
 internal sealed class CronPlanner(JobScheduler scheduler, CronSchedule schedule, MissedRuns rule)

@@ -26,13 +26,14 @@ internal sealed record Reconciliation(DateTimeOffset Since, bool MustRecord)
 }
 
 /// <summary>
-/// Reconciles an instance's schedule with the job record. It determines the time from which the schedule applies, so that the instance doesn't run
-/// missed occurrences from a period in which the job had a different schedule. This class reads no clock.
+/// Reconciles an instance's schedule with the job record. It determines the time from which the schedule applies, so that the instance doesn't run missed
+/// occurrences from a period in which the job had a different schedule. This class reads no clock. An occurrence is one scheduled time, and the job record is
+/// the state that all instances share in the lock store.
 /// </summary>
 /// <remarks>
 /// The job record stores one scheduler, which identifies an application and its schedule. Each instance writes its own scheduler when it finds a different
 /// one in the record, and again when it stops. After a deployment or a rollback, the record therefore contains the scheduler of the instances that remain.
-/// If an instance finds a different scheduler after it has written its own, instances with both schedulers are running.
+/// If an instance finds a different scheduler after it has written its own, an instance with that scheduler has been running concurrently.
 /// </remarks>
 internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule schedule)
 {
@@ -80,7 +81,7 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
 
     private Reconciliation ReconcileFirstUpdate(JobStatus status, DateTimeOffset instanceStart)
     {
-        // If no scheduler is recorded, use the one that started the last run. Ignore it if it has no schedule, which means that the run was started manually.
+        // If no scheduler is recorded, use the one that started the last run. Ignore it if it has no schedule, as is the case for a manual run.
         var lastRunScheduler = status.StartedBy is { Schedule: not null } starter ? starter : null;
         var previous = status.Scheduler ?? lastRunScheduler;
         var result = FindUnknownRun(status) is { } unknownRun
@@ -180,7 +181,7 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
         return Max(from, latest);
     }
 
-    /// <summary>Handles every update after the first. A different scheduler in the record now indicates that another instance is running.</summary>
+    /// <summary>Handles every update after the first. A different scheduler in the record now indicates a concurrent instance.</summary>
     private Reconciliation ReconcileLaterUpdate(JobStatus status, DateTimeOffset since)
     {
         var unknownRun = FindUnknownRun(status);

@@ -59,7 +59,7 @@ internal sealed class InMemoryAdministration(LockTable table) : ILockAdministrat
         return new ValueTask<ForcedRelease?>(new ForcedRelease(name, GetHolders(released.Snapshot), released.Token));
     }
 
-    // Sorts by name, because that order is stable while locks are acquired and released. The sort runs outside the table's gate.
+    // Sorts by name, because that order is stable while locks are acquired and released. The sort runs outside the table's internal lock.
     private LockPage List(string prefix, string? after, int size)
     {
         var names = table.GetNames()

@@ -5,8 +5,8 @@ using RedisLocking.Core.Threads;
 
 namespace RedisLocking.Contention;
 
-// Detects deadlocks. A wait becomes a "long wait" when its caller holds another lock and its search timer has fired. If long waits form a cycle, one of
-// them, the victim, is aborted when the cycle's due time is reached.
+// Detects deadlocks. A wait becomes a "long wait" when its caller holds another lock and its search timer has fired. If long waits form a cycle, one of them
+// is chosen as the victim. It's aborted if the cycle still exists when it's due. Methods with the suffix _NeedsGate require the caller to hold _gate.
 internal sealed partial class LockTable
 {
     private readonly Dictionary<LockWaiter, LongWait> _longWaits = [];

@@ -5,8 +5,10 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.Contention;
 
-// Manages detached leases. A detached lease isn't tied to the caller that acquired it, and holds its lock until it's released or its TTL expires. Callers
-// can attach to it by its lease ID. It's renewed automatically while at least one lease is attached.
+// Manages detached leases. A detached lease isn't tied to the caller that acquired it, and holds its lock until it's released or its TTL expires. Callers can
+// attach to it by its lease ID. It's renewed automatically while at least one lease is attached. After a release, a placeholder holds the lock for the rest
+// of any minimum hold time. An upgrader is a reader that is waiting to upgrade to the write lock. Methods with the suffix _NeedsGate require the caller to
+// hold _gate. PendingGrants collects the waiters that acquire a lock under _gate, so that they can be notified after it's exited.
 internal sealed partial class LockTable
 {
     private const string ReleasedByOtherReason = "another caller released the detached lease";

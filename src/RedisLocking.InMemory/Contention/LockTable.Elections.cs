@@ -4,6 +4,8 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.Contention;
 
+// Manages elections. The leader is the holder of the election's lock, and it proclaims (publishes) a value that observers can read. A lease's Node is in the
+// list of holders only while it holds the lock. Methods with the suffix _NeedsGate require the caller to hold _gate.
 internal sealed partial class LockTable
 {
     private TaskCompletionSource _leadersChanged = NewSignal();

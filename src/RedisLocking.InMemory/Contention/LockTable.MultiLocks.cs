@@ -4,6 +4,8 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.Contention;
 
+// Acquires multiple locks atomically. Methods with the suffix _NeedsGate require the caller to hold _gate. PendingGrants collects the waiters that acquire a
+// lock under _gate, so that they can be notified after it's exited.
 internal sealed partial class LockTable
 {
     /// <summary>Acquires all of the locks, or none.</summary>

@@ -55,6 +55,7 @@ internal sealed partial class LockTable : ILeaseTable
         using var cancellation = cancellationToken.UnsafeRegister(_ => Cancel(waiter, cancellationToken), state: null);
         try
         {
+            // Relay lets a synchronous caller, whose thread is blocked, continue without a thread pool thread.
             var attempt = await BlockedThread.Relay(waiter.Outcome).ConfigureAwait(false);
             return attempt.ToLease(waiter.Name, wait, onConflict);
         }
@@ -230,6 +231,7 @@ internal sealed partial class LockTable : ILeaseTable
             if (lease.Node.List is null)
                 return false;
 
+            // If any minimum hold time remains, a placeholder holds the lock in place of the lease until then.
             placeholder = AddMinHoldPlaceholder_NeedsGate(lease, remainingMinHold, now);
             upgrader = RemoveHolder_NeedsGate(lease, now, ref grants);
         }

@@ -4,8 +4,8 @@ using RedisLocking.Leases;
 namespace RedisLocking.DetachedLeases;
 
 /// <summary>
-/// Represents a detached lease in the list of a lock's holders. Unlike an ordinary in-memory lease, a detached lease expires if it isn't renewed
-/// within its TTL.
+/// Represents a detached lease in the list of a lock's holders. Unlike an ordinary in-memory lease, a detached lease expires if it isn't renewed within its
+/// TTL. Members with the suffix <c>_NeedsGate</c> require the caller to hold the gate, which is the lock that guards the lock table.
 /// </summary>
 internal sealed class DetachedHolder : IHolder, ILifetimeOwner
 {

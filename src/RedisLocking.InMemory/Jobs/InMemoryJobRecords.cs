@@ -4,7 +4,10 @@ using RedisLocking.Core.Locks.Jobs;
 
 namespace RedisLocking.Jobs;
 
-/// <summary>Stores job records in memory for the lifetime of the provider. An existing record is changed only under the table's gate.</summary>
+/// <summary>
+/// Stores job records in memory for the lifetime of the provider. An existing record is changed only under the table's gate. The gate is the lock that guards
+/// the lock table. An occurrence is one scheduled time of a job.
+/// </summary>
 internal sealed class InMemoryJobRecords(LockTable table, TimeProvider time) : IJobRecords
 {
     private readonly ConcurrentDictionary<LockName, Record> _records = new();

@@ -117,7 +117,7 @@ internal class InMemoryLease : LockLease, IHolder, ILifetimeOwner
         _maxHoldAlarm = new Alarm(_time, _grantedAt, maxHold, () => Lose());
         _maxHoldAlarm.Start();
         if (!IsHeld)
-            _maxHoldAlarm.Dispose(); // The provider was disposed concurrently, so OnEnded might have run before the alarm was assigned.
+            _maxHoldAlarm.Dispose(); // The lease was lost concurrently, so OnEnded might have run before the alarm was assigned.
     }
 
     public void OnProviderDisposed()
@@ -140,6 +140,8 @@ internal class InMemoryLease : LockLease, IHolder, ILifetimeOwner
     {
         // The alarm can be late, so check the clock to determine whether the lease has already expired.
         var expired = !_providerDisposed && IsExpired();
+
+        // The minimum hold time doesn't apply to a lease that has expired or was marked as unused.
         var wasHeld = _table.ReleaseLock(this, keepsMinHold: !expired && !IsUnused);
         completion.SetResult(wasHeld && !expired);
     }

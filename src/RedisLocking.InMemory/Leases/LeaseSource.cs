@@ -28,7 +28,7 @@ internal sealed class LeaseSource(TimeProvider time)
     }
 
     /// <summary>
-    /// Reads the clock. The caller must not hold the table's gate, because the clock can be application code.
+    /// Reads the clock. The caller must not hold the lock that guards the lock table, because the clock can be application code.
     /// </summary>
     public GrantMoment ReadClock()
     {

@@ -4,8 +4,8 @@ using RedisLocking.Core.Optimistic;
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// Provides access to the previous states and the changes of the entries in an <see cref="InMemoryVersionedStore"/>. The store's gate guards this object.
-/// All times are Unix times in microseconds.
+/// Provides access to the previous states and the changes of the entries in an <see cref="InMemoryVersionedStore"/>. The store's lock, called the gate,
+/// guards this object. Timestamps are Unix times in microseconds.
 /// </summary>
 internal sealed class MemoryHistory(
     MemoryEntries committed, MemoryLifetimes lifetimes, Lock gate, TimeProvider clock, Func<long> getUnixMicroseconds) : IRangeHistory

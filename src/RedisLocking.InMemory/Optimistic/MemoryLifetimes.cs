@@ -3,9 +3,9 @@ using RedisLocking.Leases;
 namespace RedisLocking.Optimistic;
 
 /// <summary>
-/// Tracks the expiration of entries that have a lifetime. As in Redis (see <c>Lifetimes/remove.lua</c>), each store operation first removes
-/// the expired entries as if a transaction deleted them. Entries that are bound to a lease or session are removed when it becomes invalid.
-/// All times are Unix times in microseconds.
+/// Tracks the expiration of entries that have a lifetime. As in Redis (see <c>Lifetimes/remove.lua</c>), each operation that accesses entries first removes
+/// the expired ones as if a transaction deleted them. Entries that are bound to a lease or session, called their owner, are removed when it becomes invalid.
+/// Timestamps are Unix times in microseconds. The gate is the lock that guards the store's state.
 /// </summary>
 internal sealed class MemoryLifetimes(MemoryEntries committed, Lock gate, Func<long> getUnixMicroseconds)
 {

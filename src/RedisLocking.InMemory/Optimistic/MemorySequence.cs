@@ -6,7 +6,7 @@ namespace RedisLocking.Optimistic;
 /// <param name="name">The name of the sequence.</param>
 /// <param name="requestedRange">The range that the application specified, or null.</param>
 /// <param name="sequences">The table that stores the next number and the range of every sequence.</param>
-/// <param name="gate">The store's gate.</param>
+/// <param name="gate">The lock that guards the store's state.</param>
 internal sealed class MemorySequence(string name, SequenceOptions? requestedRange, MemorySequenceTable sequences, Lock gate) : ISequence
 {
     public string Name => name;

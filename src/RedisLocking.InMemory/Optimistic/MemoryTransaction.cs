@@ -6,7 +6,7 @@ namespace RedisLocking.Optimistic;
 
 /// <summary>
 /// Executes one transaction, with the same steps in the same order as <c>transact.lua</c>. Changes are buffered until the commit, so a
-/// failed transaction changes nothing. The caller must hold the store's gate.
+/// failed transaction changes nothing. The caller must hold the lock that guards the store.
 /// </summary>
 /// <param name="committed">The state of the store.</param>
 /// <param name="history">The history that records the changes.</param>
@@ -30,7 +30,7 @@ internal sealed class MemoryTransaction(
     private readonly OrderedDictionary<string, VersionConflict> _conflicts = new(StringComparer.Ordinal);
     private readonly Dictionary<string, MemoryExpiration> _expirations = new(StringComparer.Ordinal);
 
-    // The revision that this transaction commits. A revision is a Unix time in microseconds, and increases even if the clock doesn't.
+    // The store's new revision if this transaction changes an entry. A revision is a Unix time in microseconds, and increases even if the clock doesn't.
     private readonly long _revision = Math.Max(committed.Revision + 1, now);
 
     public TransactionReply Execute(TransactionRequest request)

@@ -5,7 +5,7 @@ namespace RedisLocking.Optimistic;
 
 /// <summary>
 /// Stores the state of each entry before each change, with the same retention rules as in Redis (see <c>History/keep.lua</c> and
-/// <c>trim.lua</c>). The store's gate guards this object.
+/// <c>trim.lua</c>). The caller must hold the lock that guards the store.
 /// </summary>
 /// <remarks>Every revision is a Unix time in microseconds, so subtracting a maximum age from a revision gives a cutoff revision.</remarks>
 internal sealed class RetainedStates(MemoryEntries committed, MemoryLifetimes lifetimes, long firstRevision)

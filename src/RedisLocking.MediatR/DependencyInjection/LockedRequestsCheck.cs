@@ -50,6 +50,8 @@ internal sealed class LockedRequestsCheck(IServiceProvider services, MediatRServ
     private void ValidateSetup(LockedMessage request)
     {
         request.ValidateHttpPlaceholders(services);
+
+        // An invalid Inner is an error with AddRedisLocks, which is the recommended setup. Otherwise, StartAsync logs it.
         if (RecommendedSetUp.IsRegistered(services) && LockedMessage.HasInvalidInner(request.Type))
         {
             throw new LockedMessageException(

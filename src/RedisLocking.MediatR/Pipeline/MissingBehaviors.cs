@@ -21,7 +21,7 @@ internal sealed class MissingBehaviors(IServiceCollection registrations, IServic
     /// <summary>Returns the locking behavior that the caller must run, or null if an inner behavior or the application acquires the lock.</summary>
     /// <typeparam name="TBehavior">The service type of the behaviors in the request's pipeline.</typeparam>
     /// <typeparam name="TLocking">The type of the locking behavior for that pipeline.</typeparam>
-    /// <exception cref="InvalidOperationException">The pipeline has no locking behavior, and this instance isn't allowed to create one.</exception>
+    /// <exception cref="InvalidOperationException">The pipeline has no locking behavior, and none can be created.</exception>
     public TLocking? GetOrCreate<TBehavior, TLocking>(IServiceProvider scope)
         where TLocking : class, TBehavior
     {

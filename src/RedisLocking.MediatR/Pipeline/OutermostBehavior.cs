@@ -6,7 +6,8 @@ using RedisLocking.Core.Attributes.Messages;
 namespace RedisLocking.Pipeline;
 
 /// <summary>
-/// Prevents a locked request from reaching its handler without the lock. It can add the locking behavior if the pipeline has none.
+/// Prevents a locked request from reaching its handler without the lock. It can add the locking behavior if the pipeline has none. For a <c>[Fenced]</c>
+/// request, it also adds failure observers, which prevent the commit on an exception after the handler has started.
 /// </summary>
 /// <typeparam name="TRequest">The type of the request.</typeparam>
 /// <typeparam name="TResponse">The type of the response.</typeparam>

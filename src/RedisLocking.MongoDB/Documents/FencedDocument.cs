@@ -3,7 +3,10 @@ using MongoDB.Driver;
 
 namespace RedisLocking.Mongo;
 
-/// <summary>Accesses one document under one lease. Each write checks and sets a <see cref="FenceMark"/> for each lock in the same command.</summary>
+/// <summary>
+/// Accesses one document under one lease. Each write checks and sets a <see cref="FenceMark"/> for each lock in the same command. A mark is the fencing token
+/// and lease ID that the document stores for a lock. It rejects the writes of previous holders.
+/// </summary>
 internal sealed class FencedDocument<TDocument>
 {
     private static readonly FindOneAndUpdateOptions<TDocument> ReturnUpdatedDocument = new() { ReturnDocument = ReturnDocument.After };
@@ -62,8 +65,8 @@ internal sealed class FencedDocument<TDocument>
             }
             catch (MongoWriteException duplicate) when (options is { IsUpsert: true } && duplicate.WriteError?.Category == ServerErrorCategory.DuplicateKey)
             {
-                // A duplicate key has two possible causes. If a mark rejected the upsert, MongoDB tried to insert the existing ID again. Otherwise, the
-                // upsert might have lost a race with another insert, in which case a single retry performs the update.
+                // If a mark rejected the upsert, MongoDB tried to insert the existing ID again. Otherwise, the upsert might have lost a race with another
+                // insert, in which case a single retry performs the update. A duplicate key with any other cause is rethrown after that retry.
                 await ThrowIfRejectedAsync(options.Collation, cancellationToken).ConfigureAwait(false);
                 if (isRetry)
                     throw;

@@ -21,7 +21,7 @@ public sealed class MongoFence
     /// <summary>The default name of the fence collection: <c>lock_fence</c>.</summary>
     public const string DefaultCollection = "lock_fence";
 
-    /// <summary>The value that is stored as the lease ID if the token was raised without a lease.</summary>
+    /// <summary>The value that is stored as the lease ID by <see cref="RaiseAsync"/>, which has no lease.</summary>
     private const string RaisedLeaseId = "raised";
 
     private const string LeaseIdField = "leaseId";

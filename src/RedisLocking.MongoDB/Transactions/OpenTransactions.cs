@@ -10,7 +10,7 @@ namespace RedisLocking.Mongo;
 /// <remarks>The list only shortens waits. No guarantee depends on it, and an entry for a completed transaction is harmless.</remarks>
 internal sealed class OpenTransactions(IMongoCollection<BsonDocument> collection)
 {
-    // The list has one entry for each session. This limit matters only if a single lease guards more than 16 concurrent transactions.
+    // The list has one entry for each session. Above this limit, the oldest entries are removed, so their transactions can't be aborted early.
     private const int MaxEntries = 16;
 
     // Far longer than a transaction may last, which is 60 s by default.

@@ -5,7 +5,10 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Optimistic.Calls;
 
-/// <summary>Sends calls to the store.</summary>
+/// <summary>
+/// Passes each store call to the queue for its kind, and records its duration. If the caller limits its Redis memory with a <see cref="CallMeter"/>, a call
+/// that can add data must first be admitted: the meter can reserve memory for it, or throw to reject it.
+/// </summary>
 internal sealed class StoreCallDispatcher(ScriptRunner runner, StoreKeys keys, StoreMetrics metrics, TimeSpan operationDeadline)
 {
     private readonly CallSender _sender = new(runner, keys, operationDeadline);

@@ -5,8 +5,8 @@ using RedisLocking.Optimistic.Keys;
 namespace RedisLocking.Optimistic.History;
 
 /// <summary>
-/// Represents the arguments of <c>changes.lua</c>. A witness is a change that a reader has already seen. If Redis no longer has it,
-/// Redis might have lost changes, for example in a failover.
+/// Represents the arguments of <c>changes.lua</c>. A witness is a change that a reader has already seen. If Redis no longer has it, Redis might have lost
+/// changes, for example in a failover. A cursor is the position up to which a reader has read the history.
 /// </summary>
 /// <param name="Readers">The range and cursor of each reader. The page starts at the earliest cursor.</param>
 /// <param name="Limit">The maximum number of changes that Redis examines, including changes outside the ranges.</param>

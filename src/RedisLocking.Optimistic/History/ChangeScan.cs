@@ -5,7 +5,7 @@ namespace RedisLocking.Optimistic.History;
 
 /// <summary>
 /// Represents one page of changes, as returned by <c>changes.lua</c>. Multiple readers can share a page, and each of them checks whether the page is
-/// complete for its key range and cursor.
+/// complete for its key range and cursor. A cursor is the position up to which a reader has read the history.
 /// </summary>
 /// <remarks>
 /// A witness is a change that a reader has already seen. If Redis no longer has it, either the retention limits removed it or Redis has lost data.

@@ -6,7 +6,7 @@ namespace RedisLocking.Sql;
 
 /// <summary>
 /// Provides the SQL for MySQL 8 and MariaDB 10.6 and later. No statement relies on user variables or on the affected row count of an UPDATE, because both
-/// depend on the connection string.
+/// depend on the connection string. The guard is the SQL that records a lease's fencing token in the row of its lock, unless the row rejects that lease.
 /// </summary>
 internal sealed class MySqlDatabase : SqlDatabase
 {
@@ -33,7 +33,7 @@ internal sealed class MySqlDatabase : SqlDatabase
 
     // At REPEATABLE READ, the first non-locking read creates the snapshot that all later non-locking reads use. The subquery reads guarded_at from that
     // snapshot, and FOR UPDATE reads its latest value. If they differ, another transaction has committed under this lock since the snapshot was created.
-    // This statement always increases guarded_at, so that later transactions can detect its commit in the same way.
+    // For an accepted lease, the UPDATE increases guarded_at, so that later transactions can detect its commit in the same way.
     public override string Guard =>
         $$"""
         {{LockRow}};
