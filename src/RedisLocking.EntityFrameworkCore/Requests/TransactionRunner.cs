@@ -20,7 +20,7 @@ internal static class TransactionRunner
     /// <summary>Runs the work in a transaction of the context.</summary>
     /// <param name="context">The context of the request's scope.</param>
     /// <param name="idleLimit">The value of <see cref="DbContextFencingOptions.IdleLimit"/>.</param>
-    /// <param name="work">Guards the transaction, calls the handler, and commits.</param>
+    /// <param name="work">Checks the fencing token, calls the handler, and commits.</param>
     /// <param name="cancellationToken">A token that cancels the start of the transaction.</param>
     public static async Task<TResult> RunAsync<TResult>(
         DbContext context, TimeSpan? idleLimit, Func<IFencedTransaction, Task<TResult>> work, CancellationToken cancellationToken)
@@ -38,6 +38,7 @@ internal static class TransactionRunner
         if (state.Transaction is null && Transaction.Current is null)
             ownedTransaction = await BeginAsync(context, tables, cancellationToken).ConfigureAwait(false);
 
+        // The watch tracks the leases, writes and failures of the transaction.
         var watch = state.GetOrStartWatch();
         var transaction = new HandlerTransaction(watch, ownedTransaction, state.Outer);
         watch.HasHandler = true;
@@ -54,11 +55,11 @@ internal static class TransactionRunner
                 RunningRequest.Innermost?.WarnOnce(FencingLog.WritesDiscarded, context.GetType().Name);
             return result;
         }
-        catch (Exception failure) when (FindLeaseIfDisconnectedBeforeCommit(watch) is { } lease && DriverExceptions.Find(failure) is { } outage)
+        catch (Exception failure) when (FindLeaseIfDisconnectedBeforeCommit(watch) is { } lease && DriverExceptions.Find(failure) is { } cause)
         {
             // The commit wasn't sent, so the caller can safely retry the request.
             throw new LockUnavailableException(
-                lease.Name, $"The transaction under lock '{lease.Name}' has lost its connection, and nothing is committed: {outage.Message}", failure);
+                lease.Name, $"The transaction under lock '{lease.Name}' has lost its connection, and nothing is committed: {cause.Message}", failure);
         }
         finally
         {
@@ -90,10 +91,10 @@ internal static class TransactionRunner
         {
             return await context.Database.BeginTransactionAsync(tables.Provider.IsolationLevel, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception failure) when (DriverExceptions.Find(failure) is { } outage && outage != failure)
+        catch (Exception failure) when (DriverExceptions.Find(failure) is { } cause && cause != failure)
         {
-            // Unwrap the outage, so that the caller gets the driver's exception.
-            ExceptionDispatchInfo.Throw(outage);
+            // Remove EF Core's wrapper exception, so that the caller gets the driver's exception.
+            ExceptionDispatchInfo.Throw(cause);
             throw; // Unreachable, but the compiler requires it.
         }
     }

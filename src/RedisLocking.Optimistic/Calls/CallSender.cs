@@ -22,6 +22,7 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
     /// <param name="onSlow">A callback that runs before each further attempt while a previous attempt is still in flight.</param>
     public async Task<PartReply[]?> SendAsync(CallBatch batch, Action<CallBatch> onSlow)
     {
+        // A lane is an ID under which Redis stores the number and reply of its latest write, to recognize a duplicate. Reads need none.
         var lane = batch.Kind.Writes ? _lanes.Rent() : null;
         try
         {
@@ -76,17 +77,18 @@ internal sealed class CallSender(ScriptRunner runner, StoreKeys keys, TimeSpan o
 
     private void CompleteFailedOrCanceledCalls(CallBatch batch, ResentCall scriptCall, StoreFailure? failure)
     {
-        var mayHaveHappened = scriptCall.MayHaveRun && batch.Kind.Writes;
+        // A write that might have run can't be reported as canceled, so it continues until it gets a reply or fails.
+        var mayHaveWritten = scriptCall.MayHaveRun && batch.Kind.Writes;
         foreach (var call in batch.Calls)
         {
-            if (!mayHaveHappened && call.CancellationToken.IsCancellationRequested)
+            if (!mayHaveWritten && call.CancellationToken.IsCancellationRequested)
             {
                 call.Cancel();
             }
             else if (scriptCall.IsRejected || IsOutOfTime(call))
             {
                 var lastError = failure?.Message ?? runner.LastTransientError;
-                call.OnFailure(new StoreUnavailableException(call.Name, lastError ?? ServerErrors.TimeoutReason, mayHaveHappened, failure));
+                call.OnFailure(new StoreUnavailableException(call.Name, lastError ?? ServerErrors.TimeoutReason, mayHaveWritten, failure));
             }
         }
     }
