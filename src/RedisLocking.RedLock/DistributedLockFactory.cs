@@ -127,6 +127,7 @@ public sealed class DistributedLockFactory : IDistributedLockFactory, IDisposabl
 
     internal bool Uses(ILockProvider locks) => _locks == locks;
 
+    // Determines whether DefaultWait replaces the caller's wait time. The remarks of DefaultWait describe these cases.
     private bool UsesOnlyDefaultWait(TimeSpan waitTime, TimeSpan retryTime)
     {
         var isSingleAttempt = retryTime <= TimeSpan.Zero && DefaultWait == TimeSpan.Zero;

@@ -23,7 +23,7 @@ internal sealed class RedisStoreHistory : IRangeHistory, IDisposable
     private readonly StoreMetrics _metrics;
     private readonly WatchReader _reader;
 
-    // Created on demand, because only watches need it.
+    // Provides the timers for watches. Created on demand, because only watches need it.
     private readonly Lazy<TimingWheel> _wheel;
 
     public RedisStoreHistory(StoreCallDispatcher calls, StoreKeys keys, RedisConnection connection, MonotonicClock clock, StoreMetrics metrics)

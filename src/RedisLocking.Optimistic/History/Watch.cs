@@ -4,8 +4,8 @@ using RedisLocking.Core.Optimistic;
 namespace RedisLocking.Optimistic.History;
 
 /// <summary>
-/// Contains the state of one watch: its cursor in the history, and the pages that its consumer hasn't received yet. The gate of the
-/// <see cref="WatchReader"/> guards this object.
+/// Contains the state of one watch: its cursor in the history, and the pages that its consumer hasn't received yet. It must be accessed under the lock of
+/// the <see cref="WatchReader"/>.
 /// </summary>
 /// <remarks>A witness is a change whose presence Redis verifies on each read, in order to detect data loss (see <see cref="ChangeQuery"/>).</remarks>
 internal sealed class Watch(KeyRange range, ChangePosition after)
@@ -29,9 +29,9 @@ internal sealed class Watch(KeyRange range, ChangePosition after)
     public ReadCursor Cursor { get; private set; } = ReadCursor.At(after);
 
     /// <summary>
-    /// Gets the change that was the newest when the watch first read the history, or null after the watch has passed it. If the caller listed the
-    /// entries in multiple pages, the later pages might already include that change. It's therefore an additional witness: if Redis loses it, the
-    /// watch fails.
+    /// Gets the change that was the newest when the watch first read the history, or null after the watch has passed it. It's set only if the initial
+    /// cursor has no witness. If the caller listed the entries in multiple pages, the later pages might already include that change. It's therefore an
+    /// additional witness: if Redis loses it, the watch fails.
     /// </summary>
     public ChangePosition? WitnessAhead { get; private set; }
 

@@ -5,7 +5,7 @@ namespace RedisLocking.Optimistic.History;
 
 /// <summary>
 /// Reads changes for all watches of a store, using one subscription and one call at a time. It runs while there are watches, and never
-/// waits for a consumer.
+/// waits for a consumer. A watch is the position of one consumer in the changes of a key range.
 /// </summary>
 /// <param name="scan">A delegate that reads a page of changes.</param>
 /// <param name="createSignal">A delegate that creates the signal for new changes. Its channel is known only after the first reply from Redis.</param>
@@ -142,6 +142,7 @@ internal sealed class WatchReader(Func<ChangeQuery, Task<ChangeScan>> scan, Func
     {
         lock (_gate)
         {
+            // Watches that were up to date (Current) now need another read (Due).
             if (mayHaveChanges)
             {
                 foreach (var watch in _watches.Where(watch => watch.Stage == WatchStage.Current))

@@ -5,7 +5,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Optimistic.Listing;
 
-/// <summary>Runs one attempt to build an index, by scanning the keys and passing them to <c>build.lua</c>.</summary>
+/// <summary>Runs one attempt to build an index, by scanning the keys and passing them to <c>build.lua</c>. Each call of that script is a step.</summary>
 /// <param name="calls">The object that sends the calls.</param>
 /// <param name="scan">The object that scans the keys.</param>
 /// <param name="keys">The key names.</param>

@@ -143,8 +143,8 @@ internal sealed class EncodedTransaction
         AddComparisonArguments(GetTargetCode(comparison.Target) + GetOperatorSymbol(comparison.Operator), position, operand);
     }
 
-    // If the lease is no longer valid, send an empty ID so that the comparison fails. Its real ID might still match, because the next lease on
-    // the same lock in this process can reuse that ID.
+    // PinLocally returns the lease's ID, and prevents the next lease on the same lock in this process from reusing it. If the lease is no longer valid, its
+    // ID might already have been reused, so send an empty ID, which makes the comparison fail.
     private void AddLeaseComparison(ILockLease lease)
     {
         var redisLease = ValidateLease(lease);
@@ -153,7 +153,8 @@ internal sealed class EncodedTransaction
         AddComparisonArguments(LeaseEqualsCode, position, leaseId ?? "");
     }
 
-    // A lifetime is encoded as a TTL in microseconds, the position of a lock key, and a lease ID. Unused values are 0 or empty.
+    // A lifetime determines when an entry is deleted. It's encoded as a TTL in microseconds, the position of a lock key, and a lease ID. Unused values are
+    // 0 or empty.
     private void AddLifetime(Lifetime lifetime, string entryKey)
     {
         if (lifetime.Ttl is { } ttl)

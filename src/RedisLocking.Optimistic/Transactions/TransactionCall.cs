@@ -15,7 +15,7 @@ internal sealed class TransactionCall(TransactionRequest request, EncodedTransac
     private const string LeaseInvalidPrefix = "ENDED ";
     private const string ReadLimitPrefix = "LARGE ";
 
-    // Load the script without the flag that allows access to undeclared keys. It needs such keys only for an index, a history, a lifetime, a
+    // Load the script without the flag that allows access to undeclared keys. It needs such keys for an index, a history, a lifetime, a
     // sequence, or a session's lease. If the server rejects the access, the call is resent with the flag.
     private static readonly RedisScript TransactScript = RedisScript.LoadFrom(Assembly.GetExecutingAssembly(), "Transactions/transact.lua").Unflagged();
 

@@ -7,7 +7,10 @@ namespace RedisLocking.Server.Bodies;
 /// Limits the total memory that is used for large request bodies and for the values that are sent to clients. A request whose body would exceed the limit
 /// is queued, and its body isn't read until memory is available. If the queue is full, the request is rejected.
 /// </summary>
-/// <remarks>Request bodies, responses and event streams have separate budgets of the same size, so that slow stream clients can't delay reads.</remarks>
+/// <remarks>
+/// A budget is a fixed amount of memory that requests reserve from. Request bodies, responses and change streams have separate budgets of the same size, so
+/// that slow stream clients can't delay reads.
+/// </remarks>
 internal sealed class BodyMemory : IDisposable
 {
     /// <summary>The maximum size of a body that doesn't count toward the limit. An acquire request is smaller than this.</summary>

@@ -22,8 +22,8 @@ internal sealed class KnownLease(string id, LockEvent acquisition)
     public DateTimeOffset? ExpiresAt { get; set; }
 
     /// <summary>
-    /// Gets a value indicating whether the lease was acquired through the service, in which case a service instance will report its release. The value is
-    /// also true for every lease that the first poll finds, because their origin is unknown.
+    /// Gets a value indicating whether the lease was acquired through the service, in which case a service instance is expected to report its release. The
+    /// value is also true for every lease that the first poll finds, because their origin is unknown.
     /// </summary>
     public bool IsFromService { get; init; } = acquisition.Token is not null;
 

@@ -4,7 +4,7 @@ namespace RedisLocking.Server.Events;
 
 /// <summary>
 /// Indexes the held leases by ID and by lock name, and reports the number of detached leases in <c>redislocking.leases.held</c>. Applications report their
-/// other leases. This type isn't thread-safe.
+/// other leases. A detached lease belongs to a handle instead of a process. This type isn't thread-safe.
 /// </summary>
 internal sealed class KnownLeaseIndex(LockMetrics metrics)
 {

@@ -4,12 +4,13 @@ namespace RedisLocking.Server.Events;
 
 /// <summary>
 /// Merges lock events from two sources into one sequence: messages from service instances, and periodic polls of the store. Messages are accurate and
-/// arrive quickly, but in any order. Polls find all leases, but with a delay. The start and the end of each lease are reported at most once.
+/// arrive quickly, but in any order. Polls also find leases that no message reported, but with a delay. Duplicate reports of a tracked or recently ended
+/// lease are suppressed.
 /// </summary>
 /// <remarks>
 /// <list type="bullet">
 /// <item>The acquisition of an exclusive lock proves that its previous leases are no longer valid, even if no message reported that.</item>
-/// <item>An ended lease is never reported as started again, even if its acquisition message arrives after its release message.</item>
+/// <item>A recently ended lease isn't reported as started again, even if its acquisition message arrives after its release message.</item>
 /// <item>A lease that is missing from a poll is considered ended only if it was known before the poll started.</item>
 /// <item>
 /// A poll ignores an untracked lease that was acquired less than <see cref="MaxMessageDelay"/> ago. Its acquisition message might still arrive, and only

@@ -2,7 +2,10 @@ using RedisLocking.Diagnostics;
 
 namespace RedisLocking.Server.Events;
 
-/// <summary>Collects the events from this service instance, other instances and polls, and passes them to the observers and lease metrics.</summary>
+/// <summary>
+/// Collects the events from this service instance, other instances and polls, and passes them to the observers and lease metrics. The other service
+/// instances are reached through <see cref="IReplicas"/>.
+/// </summary>
 internal sealed class LockEvents
 {
     private readonly LeaseEventMerger _merger;

@@ -13,8 +13,8 @@ namespace RedisLocking.Server.Events;
 /// <list type="bullet">
 /// <item>Its client used the handle and received 410 Gone.</item>
 /// <item>
-/// It has expired, and was either acquired through the service or already held when this instance started. Its client might have crashed, in which
-/// case it never uses the handle again.
+/// It has expired, and was either acquired through the service or found by the first poll, which can't determine a lease's origin. Its client might have
+/// crashed, in which case it never uses the handle again.
 /// </item>
 /// <item>An administrator force-released the lock through the service.</item>
 /// </list>

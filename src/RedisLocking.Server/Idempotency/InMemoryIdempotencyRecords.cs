@@ -1,6 +1,9 @@
 namespace RedisLocking.Server.Idempotency;
 
-/// <summary>Stores the idempotency records in this process, for use with in-memory locks.</summary>
+/// <summary>
+/// Stores the idempotency records in this process, for use with in-memory locks. It also stores marks, which are flags that indicate that a request has
+/// finished or was withdrawn.
+/// </summary>
 internal sealed class InMemoryIdempotencyRecords(TimeProvider time) : IIdempotencyRecords
 {
     private const int MinCleanupThreshold = 1_000;

@@ -7,8 +7,8 @@ namespace RedisLocking.Server.Idempotency;
 internal static class RecordTimes
 {
     /// <summary>
-    /// The maximum lifetime of a mark. It's also the TTL of the record of an acquire request, unless the lease has a longer TTL. <c>RecordCompactor</c>
-    /// shortens the record's TTL when the lease is released or lost.
+    /// The maximum lifetime of a mark. It's also the TTL of the record of a successful acquire request, unless the lease has a longer TTL.
+    /// <c>RecordCompactor</c> shortens the record's TTL when the lease is released or lost.
     /// </summary>
     public static readonly TimeSpan Retention = TimeSpan.FromMinutes(10);
 

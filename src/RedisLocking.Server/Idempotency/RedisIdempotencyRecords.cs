@@ -7,7 +7,10 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Server.Idempotency;
 
-/// <summary>Stores the idempotency records on the Redis server of the locks, so that any service instance can process a retry.</summary>
+/// <summary>
+/// Stores the idempotency records on the Redis server of the locks, so that any service instance can process a retry. It also stores marks, which are
+/// compact flags that indicate that a request has finished or was withdrawn.
+/// </summary>
 internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanups cleanups) : IIdempotencyRecords
 {
     private const int MarkSlotCount = 16;
@@ -21,8 +24,8 @@ internal sealed class RedisIdempotencyRecords(StoreConnection connection, Cleanu
     private static readonly RedisScript MarkedScript = Load("Idempotency/marked.lua");
 
     // Marks (see IIdempotencyRecords) are stored in sorted sets, which Redis encodes compactly only while they're small. Each key maps to one set at
-    // each level, and its mark is added to the first of those sets that isn't full. These are the numbers of sets per level in each of the 16 hash
-    // slots. Together, the sets can store about 60 million marks in the compact encoding.
+    // each level, and its mark is added to the first of those sets that isn't full, or else to the last one. These are the numbers of sets per level in
+    // each of the 16 hash slots. Together, the sets can store about 60 million marks in the compact encoding.
     private static readonly int[] SetsPerLevel = [1, 32, 1024, 32768];
 
     // A withdrawal key makes Redis ignore delayed writes of a request whose record was removed. Its TTL exceeds the time for which a packet of an

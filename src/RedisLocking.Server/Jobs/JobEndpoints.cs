@@ -13,8 +13,8 @@ using RedisLocking.Server.Reserve;
 namespace RedisLocking.Server.Jobs;
 
 /// <summary>
-/// Maps <c>/v1/jobs</c> and <c>/v1/leases/{lease}/job</c>. Clients use these endpoints to run each occurrence (scheduled run) of a job only once, while
-/// they hold the mutex that has the job's name.
+/// Maps <c>/v1/jobs</c> and <c>/v1/leases/{lease}/job</c>. Clients use these endpoints to record the start and completion of each occurrence (scheduled
+/// run) of a job, while they hold the mutex that has the job's name.
 /// </summary>
 internal static class JobEndpoints
 {

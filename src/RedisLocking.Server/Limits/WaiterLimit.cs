@@ -5,8 +5,8 @@ using RedisLocking.Server.Problems;
 namespace RedisLocking.Server.Limits;
 
 /// <summary>
-/// Limits the number and the total memory of long-running requests, which are event streams and requests that wait for a lock. It also cancels these
-/// requests when the service stops.
+/// Limits the number and the total memory of long-running requests, which are leader streams, change streams, and requests that wait for a lock. It also
+/// cancels these requests when the service stops.
 /// </summary>
 /// <param name="maxCount">The maximum number of concurrent long-running requests.</param>
 /// <param name="maxBytes">The maximum number of bytes that these requests can retain in total.</param>

@@ -55,8 +55,8 @@ internal sealed class ForcedReleases(
         }
         finally
         {
-            // If nothing was released, remove the record so that a retry runs again. Otherwise, store the response. A failure to store it is ignored,
-            // because the lock is already released, and the record that BeginAsync wrote still causes a retry to be rejected.
+            // If nothing was released or the call failed, remove the record so that a retry runs again. Otherwise, store the response. A failure to store
+            // it is ignored, because the lock is already released, and the record that BeginAsync wrote still causes a retry to be rejected.
             if (response is null)
                 await record.RemoveAsync(cleanups, ReplayWindow);
             else

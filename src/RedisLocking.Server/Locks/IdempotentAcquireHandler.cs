@@ -9,7 +9,7 @@ using RedisLocking.Server.Stores;
 
 namespace RedisLocking.Server.Locks;
 
-/// <summary>Processes an acquire request only once, no matter how often it's sent with the same idempotency key.</summary>
+/// <summary>Prevents a retry of an acquire request from acquiring a second lease, by recording the request under its idempotency key.</summary>
 /// <remarks>
 /// <para>
 /// The first request with a key writes a <em>start record</em>. If the request acquires the lock, its response replaces the start record and is replayed
@@ -18,12 +18,12 @@ namespace RedisLocking.Server.Locks;
 /// </para>
 /// <para>
 /// A key can also have a <em>mark</em>, which is a small, separate entry. It indicates that the key's lease is no longer valid, or that the client withdrew
-/// (canceled) the request. A request whose key has a mark never acquires a lock.
+/// (canceled) the request. A request that arrives while its key has a mark doesn't acquire a lock.
 /// </para>
 /// <para>
 /// If the call that stores the response fails, the handler checks whether the response was stored anyway, as soon as the store responds. If it was, the
-/// lease remains held. If it wasn't, the lease is released, because a retry would otherwise wait for its own lock. The request fails unless the first
-/// check finds the stored response.
+/// lease remains held unless the key has a mark. If it wasn't, the lease is released, because a retry would otherwise wait for its own lock. The request
+/// fails unless the first check finds the stored response.
 /// </para>
 /// </remarks>
 internal sealed class IdempotentAcquireHandler(

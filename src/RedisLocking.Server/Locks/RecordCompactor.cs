@@ -10,8 +10,9 @@ namespace RedisLocking.Server.Locks;
 /// the request is finished, which is all that a duplicate request then needs. This keeps the number of records close to the number of held locks.
 /// </summary>
 /// <remarks>
-/// The service instance that acquired a lease watches it. That instance is notified immediately when any instance releases the lease. To detect a lost
-/// lease, it checks the store each time the age of the lease doubles. If the instance stops, its records remain for their full TTL, which only costs memory.
+/// The service instance that acquired a lease watches it. A lock event notifies that instance when any instance releases the lease. To detect a lost lease
+/// or a missed event, it checks the store each time the age of the lease doubles. If the instance stops, its records remain for their full TTL, which only
+/// costs memory.
 /// </remarks>
 internal sealed class RecordCompactor(IIdempotencyRecords records, ILockProvider locks, TimeProvider time) : BackgroundService, ILockObserver
 {

@@ -47,7 +47,7 @@ internal sealed class LockSurvey : IDisposable
     public Task PollAsync() => _fullPoll.EnsureFreshAsync();
 
     /// <summary>
-    /// Refreshes the index. This method waits until the locks that have waiters are up to date, because they're fast to read. The poll of all locks is
+    /// Refreshes the index. This method waits for a recent poll of the locks that have waiters, because they're fast to read. The poll of all locks is
     /// rate-limited to reduce the load on the store, and this method waits at most <see cref="MaxPollWait"/> for it.
     /// </summary>
     /// <exception cref="LockUnavailableException">The store didn't respond.</exception>

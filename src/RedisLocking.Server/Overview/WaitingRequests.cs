@@ -46,6 +46,7 @@ internal sealed class WaitingRequests(StoreKind store)
 
     private void Remove((string Name, LockForm Form) key)
     {
+        // Retry if another thread changes the count between the read and the update.
         while (_counts.TryGetValue(key, out var count))
         {
             bool isUpdated;

@@ -4,7 +4,7 @@ namespace RedisLocking.Server.Problems;
 internal sealed class ProblemException(int status, string code, string message, (string Name, object? Value)? extension = null) : Exception(message)
 {
     /// <summary>
-    /// The advice for a Redis server that is out of memory. It lists all possible causes, because the service can't determine what uses the memory. It
+    /// The advice for a Redis server that is out of memory. It lists multiple possible causes, because the service can't determine what uses the memory. It
     /// mentions the history because a deleted value remains there if history is enabled.
     /// </summary>
     public const string OutOfMemoryAdvice =

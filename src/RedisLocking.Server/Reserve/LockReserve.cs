@@ -12,8 +12,8 @@ namespace RedisLocking.Server.Reserve;
 /// and then reads the usage again. As a result, an instance exceeds the limit by at most one share or one write.
 /// </para>
 /// <para>
-/// A write is rejected only on the basis of a reading that started after the write arrived, so memory that a deletion frees can be used immediately. In
-/// Redis Cluster, the primary with the least available memory determines the result.
+/// A write is rejected for lack of memory only on the basis of a reading that started after the write arrived, so memory that a deletion frees can be used
+/// immediately. In Redis Cluster, the primary with the least available memory determines the result.
 /// </para>
 /// </remarks>
 /// <param name="limit">The memory limit.</param>

@@ -13,7 +13,7 @@ internal sealed class HoldFault(LockName? name, FaultTable faults) : Fault(name,
     private readonly List<ILockLease> _leases = [];
     private bool _isRemoved;
 
-    /// <summary>Gets a value indicating whether the fault simulates a deadlock, in which the request of the code under test is aborted.</summary>
+    /// <summary>Gets a value indicating whether the fault simulates a deadlock, in addition to another holder.</summary>
     public bool IsDeadlock { get; init; }
 
     /// <summary>Creates the exception for a simulated deadlock between the specified lock and a fictitious second lock.</summary>

@@ -2,7 +2,10 @@ using RedisLocking.Core.Locks.DetachedLeases;
 
 namespace RedisLocking.Testing.Leases;
 
-/// <summary>Wraps a detached lease of the in-memory provider and applies the faults that the test configures.</summary>
+/// <summary>
+/// Wraps a detached lease of the in-memory provider and applies the faults that the test configures. A detached lease belongs to a handle instead of a
+/// process, and <c>grant</c> is the content of that handle.
+/// </summary>
 internal class TestDetachedLease(DetachedGrant grant, TestStore store) : IDetachedLease
 {
     public LockName Name => grant.Name;

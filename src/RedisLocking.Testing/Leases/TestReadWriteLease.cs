@@ -4,7 +4,10 @@ using RedisLocking.Testing.Faults;
 
 namespace RedisLocking.Testing.Leases;
 
-/// <summary>Represents the lease of a reader or a writer.</summary>
+/// <summary>
+/// Represents the lease of a reader or a writer. An upgrade or downgrade replaces it with a new lease, which <c>FlowEntry</c> records as held by the
+/// calling async call chain (flow).
+/// </summary>
 internal sealed class TestReadWriteLease(IReadWriteLease granted, TimeSpan? maxHold, TestStore store) : TestLease(granted, maxHold, store), IReadWriteLease
 {
     private readonly TestStore _store = store;

@@ -76,6 +76,7 @@ internal sealed class TestLock(
 
     private async ValueTask<ILockLease?> AcquireInnerAsync(TimeSpan wait, OnConflict onConflict, CancellationToken cancellationToken)
     {
+        // The victim of a deadlock is the request that is aborted to resolve it. A request that doesn't wait, or a campaign, is never the victim.
         var canBeVictim = wait != TimeSpan.Zero && !IsCampaign;
         if (canBeVictim && store.Faults.Find<HoldFault>(Name) is { IsDeadlock: true })
         {
@@ -84,6 +85,7 @@ internal sealed class TestLock(
             return null;
         }
 
+        // The in-memory provider's deadlock detection must know which locks the calling async call chain (flow) holds.
         if (Rules.MaySearchForDeadlock(wait))
             store.AddInnerLeasesToFlow();
         if (onConflict == OnConflict.Throw)

@@ -45,6 +45,7 @@ internal sealed class TestSession(ILockSession inner, InMemoryLockProvider provi
             _leases.Clear();
         }
 
+        // Invalidate all leases and notify their holders before any lock is released.
         foreach (var lease in leases)
             lease.Close();
         try

@@ -12,7 +12,7 @@ namespace RedisLocking.Administration;
 /// </summary>
 internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
 {
-    /// <summary>The maximum number of keys that one step examines. Redis needs a few tenths of a millisecond for this many keys.</summary>
+    /// <summary>The maximum COUNT argument of one SCAN command. Redis needs a few tenths of a millisecond for this many keys.</summary>
     private const int MaxKeysPerStep = 1000;
 
     /// <summary>
@@ -84,7 +84,7 @@ internal sealed class KeyScan(ScriptRunner runner, TimeSpan operationDeadline)
         return serverCursor;
     }
 
-    // Each step examines more keys than the previous one, up to the maximum, because needing another step indicates that few keys match.
+    // The count is multiplied by the number of the step, up to the maximum, because needing another step indicates that few keys match.
     private static int GetKeysPerStep(int missingKeyCount, int stepCount)
     {
         var baseCount = Math.Max(missingKeyCount, MinKeysPerStep);

@@ -8,8 +8,8 @@ internal static class RedisLockOptionsRules
     private const int MaxPrefixLength = 128;
     private const int MaxReplicas = 8;
 
-    // When a lock is handed off to a waiter, Redis reserves it for that waiter for one second, regardless of the lock's TTL. RestartHoldOff must
-    // cover that time as well.
+    // When a lock is handed off to a waiter, Redis reserves it for that waiter for one second, regardless of the lock's TTL. RestartHoldOff, the time for
+    // which a restarted server grants no locks, must cover that time as well.
     private static readonly TimeSpan MinHoldOff = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MinDeadline = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan MaxPassBudget = TimeSpan.FromSeconds(10);

@@ -20,12 +20,12 @@ namespace RedisLocking.Connections;
 /// <remarks>
 /// Monitoring has three phases.
 /// <list type="bullet">
-/// <item><b>Idle</b>: nothing is checked until a connection fails, or a call finds no primary or gets no reply (see <see cref="RequestCheck"/>).</item>
+/// <item><b>Idle</b>: nothing is checked until <see cref="RequestCheck"/> is called, for example because a connection failed or a call got no reply.</item>
 /// <item><b>Waiting</b>: the client gets one second to recover, unless it clearly can't. Then each of its connections is probed. If the client is
 /// healthy, the monitor is idle again. Otherwise, the client is compared with new clients, which are called candidates.</item>
-/// <item><b>Comparing</b>: in each round, the client is probed again, and a new candidate connects. A candidate that reaches a primary and works
-/// better replaces the client for new calls and subscriptions. The previous client is closed after <see cref="DrainTimeout"/>, so that its calls
-/// can complete. A call that fails at that point might have run. If a candidate reaches a primary but is no better, the unresponsive servers are
+/// <item><b>Comparing</b>: in each round, the client is probed again, and a new candidate connects unless too many are pending. A candidate that reaches a
+/// primary and works better replaces the client for new calls and subscriptions. The previous client is closed after <see cref="DrainTimeout"/>, so that
+/// its calls can complete. A call that fails at that point might have run. If a candidate reaches a primary but is no better, the unresponsive servers are
 /// down, and the monitor is idle again. Otherwise, another round follows with a new candidate, because the DNS record or the password might have
 /// changed.</item>
 /// </list>
