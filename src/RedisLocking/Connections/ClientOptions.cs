@@ -12,7 +12,7 @@ internal static class ClientOptions
 {
     private const int SentinelPort = 26379;
 
-    // With this interval, the client reconnects within half a second after a server restarts. By default, it waits 2.5 s or more between attempts.
+    // With this interval, the client tries to reconnect about twice a second. By default, it waits 2.5 s or more between attempts.
     private const int ReconnectMilliseconds = 500;
 
     // The client's timeout exceeds the maximum OperationDeadline, because this library enforces the deadline of each call itself.

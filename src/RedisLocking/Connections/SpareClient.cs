@@ -87,8 +87,8 @@ internal sealed class SpareClient : IAsyncDisposable
     }
 
     /// <summary>
-    /// Schedules a health check, which replaces the spare client if the main client is in a better state. For example, the main client might have
-    /// reconnected to a different server behind the same DNS name.
+    /// Schedules a health check, which replaces the spare client if it's unhealthy and the main client is in a better state. For example, the main client
+    /// might have reconnected to a different server behind the same DNS name.
     /// </summary>
     public void RequestCheck() => _check.Request();
 

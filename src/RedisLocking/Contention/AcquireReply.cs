@@ -86,7 +86,7 @@ internal enum AcquireStatus
     /// <summary>The ID is in the queue. <see cref="AcquireReply.TokenOrTtl"/> is the remaining TTL of the holder's lease, in milliseconds.</summary>
     Queued = 2,
 
-    /// <summary>The ID is in the queue, but this process is not subscribed to its wake channel.</summary>
+    /// <summary>The ID is in the queue, but this process isn't subscribed to the pub/sub channel on which Redis announces handoffs to it.</summary>
     QueuedNotSubscribed = 3,
 
     /// <summary>The lock wasn't granted and the ID isn't in the queue, because the caller doesn't wait or because waiting wouldn't help.</summary>

@@ -8,6 +8,10 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Contention;
 
 /// <summary>Provides the services and settings that all locks of a provider share.</summary>
+/// <remarks>
+/// To <em>sweep</em> an ID is to remove it from Redis in the background, with retries. A <em>leave</em> call is a single such removal. MinHold is the minimum
+/// time for which a lock stays held, even if it's released earlier.
+/// </remarks>
 internal sealed class ContentionServices
 {
     private readonly Sweeper _sweeper;

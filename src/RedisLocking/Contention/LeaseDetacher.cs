@@ -9,6 +9,11 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Contention;
 
 /// <summary>Converts held leases to detached leases, and acquires free locks as detached leases.</summary>
+/// <remarks>
+/// A <em>detached lease</em> isn't tied to a process: any process that has its <em>handle</em> can renew or release it. A <em>lock entry</em> is an
+/// acquisition that this process holds in Redis. It's <em>pinned</em> if it can't pass to another local caller. To <em>sweep</em> an ID is to remove it from
+/// Redis in the background, with retries.
+/// </remarks>
 /// <param name="host">The host of the leases.</param>
 /// <param name="sweeper">Removes IDs that no longer have a holder from Redis.</param>
 /// <param name="acks">Waits for replicas to acknowledge an acquisition, or null if acknowledgments aren't required.</param>

@@ -9,6 +9,12 @@ namespace RedisLocking.Contention;
 /// Contains the transitions for a held lock. The coordinator gives the lock entry to one local waiter after another, and releases the lock in Redis
 /// when no local waiter can have it next.
 /// </summary>
+/// <remarks>
+/// A <em>lock entry</em> is one acquisition of the lock in Redis, which consecutive leases in this process can share. A <em>turn</em> is the period for which
+/// this process keeps the lock and passes it between local callers. A waiter is <em>overdue</em> if it has no time left and waits only for the result of a
+/// pending call. Methods that end in <c>_NeedsGate</c> run under an in-process lock (the <em>gate</em>). They return any I/O as a <see cref="Step"/>, which
+/// runs after the gate is released.
+/// </remarks>
 internal partial class LockCoordinator : ILockEntryOwner
 {
     /// <summary>
@@ -169,6 +175,8 @@ internal partial class LockCoordinator : ILockEntryOwner
     {
         var deadline = LeaseClock.GetDeadline(sentAt, InitialTtl);
         var entry = new LockEntry(this, id, _terms, deadline) { IsContended = handoffKind is not null };
+
+        // The reply might have arrived after the TTL had already expired.
         if (entry.IsOver)
             return FailLateGrant_NeedsGate();
 
@@ -237,6 +245,7 @@ internal partial class LockCoordinator : ILockEntryOwner
     /// <summary>Releases an entry that no caller in this process can use.</summary>
     private Step ReleaseUnused_NeedsGate(LockEntry entry)
     {
+        // An unused upgrade to a write lock is undone with a leave call instead of a release, because its read lease remains valid.
         if (!_kind.LeavesIfUnused)
             return BeginRelease_NeedsGate(entry, releaseResult: null);
 

@@ -5,6 +5,11 @@ namespace RedisLocking.Contention;
 /// which can also acquire the lock. Keep-alives can be infrequent, because Redis publishes a message when it hands off the lock.
 /// <see cref="QueueEntry"/> decides when to send them.
 /// </summary>
+/// <remarks>
+/// The <em>handoff channel</em> is the pub/sub channel on which Redis notifies a process that the lock was handed to one of its waiters. A keep-alive also
+/// reports whether this process is subscribed to it. Methods that end in <c>_NeedsGate</c> run under an in-process lock (the <em>gate</em>). They return any
+/// I/O as a <see cref="Step"/>, which runs after the gate is released.
+/// </remarks>
 internal partial class LockCoordinator
 {
     public void PollWithin(TimeSpan delay)
@@ -76,6 +81,7 @@ internal partial class LockCoordinator
             _queueEntry!.OnSent(now);
         }
 
+        // A probe is a test message that shows whether handoff messages reach this process.
         var withProbe = _kind.Wake.TryBeginProbe(now);
         _kind.Store.KeepAlives!.Send(new KeepAliveCall(this, id, now, withProbe));
     }

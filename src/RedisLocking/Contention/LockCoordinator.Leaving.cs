@@ -5,6 +5,10 @@ namespace RedisLocking.Contention;
 /// the lock, so it's tracked as abandoned until it's cleaned up. Later callers in this process can wait for the cleanup to avoid a false conflict, and
 /// the provider's disposal waits for it so that the lock is released.
 /// </summary>
+/// <remarks>
+/// A <em>join</em> call adds the lease ID to the Redis queue, and a <em>leave</em> call removes it from the queue and the lock. Methods that end in
+/// <c>_NeedsGate</c> run under an in-process lock (the <em>gate</em>). They return any I/O as a <see cref="Step"/>, which runs after the gate is released.
+/// </remarks>
 internal partial class LockCoordinator
 {
     /// <summary>The number of in-flight calls that add this process to the queue. Redis might run a later leave call before them.</summary>
@@ -22,8 +26,8 @@ internal partial class LockCoordinator
     /// <summary>Leaves the queue because no local caller is waiting. A pending attempt or a held lock is left to complete normally.</summary>
     protected Step LeaveQueue_NeedsGate()
     {
-        // Track the request as abandoned if an in-flight call might still join the queue or acquire the lock. Also track a queued upgrade to a write
-        // lock (the only lock type for which LeavesIfUnused is true), because Redis rejects a new upgrade until the previous one has left the queue.
+        // Track the request as abandoned if a join, an attempt or a wait for replicas is still in progress. Also track a queued upgrade to a write lock (the
+        // only lock type for which LeavesIfUnused is true), because Redis rejects a new upgrade until the previous one has left the queue.
         var needsCleanup = _stage switch
         {
             Stage.Waiting => _pendingJoinCount > 0 || _kind.LeavesIfUnused,
@@ -34,6 +38,8 @@ internal partial class LockCoordinator
             Abandon_NeedsGate();
         if (_stage != Stage.Waiting)
             return Step.None;
+
+        // A join that received no reply might still reach Redis after the leave call, so the removal must then be repeated.
         var joinMayBeLate = _queueEntry!.JoinMayBeLate;
         Retire_NeedsGate();
         return joinMayBeLate ? Step.LeaveWithRetries(_id) : Step.Leave(_id);

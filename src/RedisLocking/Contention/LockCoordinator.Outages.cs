@@ -6,6 +6,12 @@ namespace RedisLocking.Contention;
 /// Contains the transitions for failed calls. Callers that have time left keep waiting, and the coordinator keeps polling with its ID. Unlike an
 /// acquire call, a poll can be retried, and its reply indicates whether the ID holds the lock, is in the queue, or neither.
 /// </summary>
+/// <remarks>
+/// A <em>join</em> call adds the lease ID to the Redis queue, and a <em>leave</em> call removes it. A join that received no reply <em>may be late</em>: it
+/// might still reach Redis after later calls. A waiter is <em>overdue</em> if it has no time left and waits only for the result of a pending call. Methods
+/// that end in <c>_NeedsGate</c> run under an in-process lock (the <em>gate</em>). They return any I/O as a <see cref="Step"/>, which runs after the gate is
+/// released.
+/// </remarks>
 internal partial class LockCoordinator
 {
     /// <summary>The current outage, which lasts from a failed call until Redis reports the state of the lock.</summary>

@@ -4,9 +4,15 @@ using RedisLocking.Leases;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// Contains the transitions that pass a lock entry to the next local waiter without releasing it in Redis. <see cref="Turn"/> limits how long
-/// this continues while other processes are waiting. Its <em>budget</em> is the time for which the entry can pass without another reply from Redis.
+/// Contains the transitions that pass a lock entry to the next local waiter without releasing it in Redis.
 /// </summary>
+/// <remarks>
+/// A <em>lock entry</em> is one acquisition of the lock in Redis, which consecutive leases in this process can share. The <em>budget</em> is how long a
+/// confirmation from Redis allows the entry to pass without another call. The <em>turn</em> is the period in which the budget can be renewed although another
+/// process is waiting. <see cref="Turn"/> tracks both. An entry is <em>pinned</em> if it must not pass to another lease, for example because a Redis
+/// transaction depends on it. Methods that end in <c>_NeedsGate</c> run under an in-process lock (the <em>gate</em>). They return any I/O as a
+/// <see cref="Step"/>, which runs after the gate is released.
+/// </remarks>
 internal partial class LockCoordinator
 {
     /// <summary>Passes a released entry to the next local waiter. Returns false if it must be released in Redis instead.</summary>
@@ -21,7 +27,7 @@ internal partial class LockCoordinator
 
         _turn.OnReleased(now);
 
-        // Expire the budget, so that the entry's TTL is reset before the next holder starts.
+        // Less than half of the TTL remains. Expire the budget, so that the entry's TTL is reset before the next holder starts.
         if (entry.NeedsExtensionAt(now))
             _turn.EndBudget();
 
@@ -31,7 +37,7 @@ internal partial class LockCoordinator
             return true;
         }
 
-        // A request that is already in flight might be too old to confirm this release, so an unconfirmed release sends its own.
+        // If Redis hasn't confirmed this release, send a new token request even if one is pending, because the pending request might be too old to confirm it.
         MoveTo_NeedsGate(Stage.FetchingTokens);
         if (!_turn.IsReleaseConfirmed || !entry.Tokens.HasPendingRequest)
         {
@@ -72,7 +78,9 @@ internal partial class LockCoordinator
         var token = entry.Tokens.Take();
         var step = Give_NeedsGate(entry, next, token, handoffKind, now);
 
-        // If hold times are short, fetch the tokens for the next callers while the first one holds the lock.
+        // Send a token request while this lease is held, so that the next waiter isn't delayed by it. There are two reasons to do so: the budget is about to
+        // expire, or the entry's first lease took the last token and the previous turn indicates that the entry will pass again. A lease is the first one
+        // unless it was passed locally. A pinned entry never passes, so it needs no request.
         var isFirstLease = handoffKind != LockResults.Local;
         var expectsToNeedTokens = isFirstLease && _tokenEstimator.PassedOnInLastTurn && entry.Tokens.Remaining == 0;
         var needsReply = _turn.NeedsReplyAt(now) || expectsToNeedTokens;

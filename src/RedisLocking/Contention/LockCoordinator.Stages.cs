@@ -5,6 +5,11 @@ namespace RedisLocking.Contention;
 
 /// <summary>Contains the coordinator's stage and waiters, and the assertions that validate stage transitions.</summary>
 /// <remarks>
+/// <para>
+/// A <em>lock entry</em> is one acquisition of the lock in Redis, which consecutive leases in this process can share. The <em>gate</em> is the in-process
+/// lock that guards the coordinator. A <em>transition</em> changes the state under the gate, and returns a <em>step</em>, which performs the I/O after the
+/// gate is released.
+/// </para>
 /// <code>
 ///                acquired                   released, with a local waiter
 ///   Attempting ──────────► Held ─► Releasing ────────────► Attempting or Waiting

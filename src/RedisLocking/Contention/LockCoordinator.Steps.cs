@@ -11,6 +11,10 @@ namespace RedisLocking.Contention;
 /// Contains the members that run the <see cref="Step"/> that a state transition returns, after the gate is released. They send calls to Redis, handle
 /// the replies, and complete the waiters.
 /// </summary>
+/// <remarks>
+/// The <em>gate</em> is the in-process lock that guards the coordinator. A transition (<c>…_NeedsGate</c>) changes the state under the gate, and describes
+/// the I/O to perform as a step. A <em>lock entry</em> is one acquisition of the lock in Redis, which consecutive leases in this process can share.
+/// </remarks>
 internal partial class LockCoordinator
 {
     private void FailAttempt(StoreFailure failure)
@@ -83,6 +87,7 @@ internal partial class LockCoordinator
 
     private Step ApplyAcknowledgment_NeedsGate(LockEntry entry, string? handoffKind, StoreFailure? failure)
     {
+        // The entry might have expired while the replicas were acknowledging it.
         if (entry.IsOver)
             return FailLateGrant_NeedsGate();
         if (failure is null)
@@ -138,11 +143,14 @@ internal partial class LockCoordinator
                 DeliverLease(step);
                 break;
             case Step.StepAction.Release:
+
+                // Stop renewing the entry. The result is ignored, because an entry that has already ended must still be removed from Redis.
                 step.Entry!.TryEnd();
                 new ReleaseCall(this, step.Entry, step.ReleaseResult).Send(_kind);
                 break;
         }
 
+        // If all callers stopped waiting during a call, later callers and the provider's disposal wait for its cleanup, which this step might complete.
         if (_abandonedRequest is { } abandonedRequest)
             _ = CompleteIfCleanedUpAsync(abandonedRequest, leaveTask);
 

@@ -8,10 +8,16 @@ namespace RedisLocking.Contention;
 /// Contains the transitions that reserve a block of consecutive fencing tokens for local waiters. The same call confirms that Redis still has the lock
 /// entry. For a limited time after that, called the <em>budget</em>, the entry can pass between local waiters without another call (see <see cref="Turn"/>).
 /// </summary>
+/// <remarks>
+/// A <em>lock entry</em> is one acquisition of the lock in Redis, which consecutive leases in this process can share. A <em>turn</em> is the period for which
+/// this process keeps the lock and passes it between local callers. A waiter is <em>overdue</em> if it has no time left and waits only for the result of a
+/// pending call. To <em>sweep</em> an ID is to remove it from Redis in the background, with retries. Methods that end in <c>_NeedsGate</c> run under an
+/// in-process lock (the <em>gate</em>). They return any I/O as a <see cref="Step"/>, which runs after the gate is released.
+/// </remarks>
 internal partial class LockCoordinator
 {
-    // The result is only an estimate, so it's safe to call this method without the gate. An unshared coordinator reserves only one token, because a
-    // PermitQueue fetches the tokens for its waiters separately.
+    // The result is only an estimate, so it's safe to call this method without the gate. An unshared coordinator reserves only one token. If its entry passes
+    // to other waiters, the PermitQueue fetches their tokens separately.
     private ushort EstimateTokenCount()
     {
         if (!IsShared)

@@ -10,6 +10,11 @@ namespace RedisLocking.Contention;
 /// receives a handoff message. It holds the lock only after a reply confirms that. The queue entry belongs to the process: if a local waiter leaves,
 /// the next one uses the entry, and the entry is removed when the last one leaves.
 /// </summary>
+/// <remarks>
+/// In a <em>handoff</em>, Redis reserves a released lock for the next ID in the queue, and publishes a message to that ID's process. A waiter is
+/// <em>overdue</em> if it has no time left and waits only for the result of a pending call. Methods that end in <c>_NeedsGate</c> run under an in-process
+/// lock (the <em>gate</em>). They return any I/O as a <see cref="Step"/>, which runs after the gate is released.
+/// </remarks>
 internal partial class LockCoordinator : IWakeable
 {
     /// <summary>The entry in the queue in Redis. It's allocated only while the coordinator waits, so that a held lock uses less memory.</summary>

@@ -14,6 +14,11 @@ namespace RedisLocking.Contention;
 /// </summary>
 /// <remarks>
 /// <para>
+/// A <em>lock entry</em> is one acquisition of the lock in Redis, which consecutive leases in this process can share. A <em>turn</em> is the period for which
+/// this process keeps the lock and passes it between local callers. A <em>stripe</em> is a partition of the lock table, and its <em>gate</em> is the
+/// in-process lock that guards its coordinators.
+/// </para>
+/// <para>
 /// The coordinator is a state machine, whose stages are shown at <see cref="Stage"/>. It attempts to acquire the lock, waits in the queue in Redis if
 /// the lock is held, gives the lock entry to one local waiter after another, and releases it. When it has neither a waiter nor an entry, it's removed
 /// from the <see cref="LockTable"/> and never reused. This file contains the acquire attempts, timeouts and cancellations. Each of the other files

@@ -10,6 +10,11 @@ using StackExchange.Redis;
 namespace RedisLocking.Contention;
 
 /// <summary>Represents a lock type, which defines the format of its lease IDs, its store, and how callers in one process share it.</summary>
+/// <remarks>
+/// A <em>coordinator</em> makes the Redis calls for a lock on behalf of local callers. A <em>lock entry</em> is one acquisition of the lock in Redis, which
+/// consecutive leases in this process can share. A <em>detached lease</em> isn't tied to a process: any process that has its <em>handle</em> can renew or
+/// release it. MinHold is the minimum time for which a lock stays held, even if it's released earlier.
+/// </remarks>
 /// <param name="name">The name of the lock type in metrics and spans.</param>
 /// <param name="idSuffix">The suffix of its lease IDs, which scripts use to identify the lock type.</param>
 /// <param name="store">The store that contains the locks.</param>

@@ -7,6 +7,10 @@ using StackExchange.Redis;
 namespace RedisLocking.Contention;
 
 /// <summary>Runs the scripts for a family of lock types on one Redis server or Cluster. Failed calls throw <see cref="StoreFailure"/>.</summary>
+/// <remarks>
+/// A <em>family</em> is a set of lock types that share their scripts. A <em>wake channel</em> is the pub/sub channel on which Redis notifies a process that
+/// the lock was handed to one of its waiters. The <em>handoff window</em> is the time that the waiter then has to accept the lock.
+/// </remarks>
 internal sealed class LockStore : ILockStore
 {
     // The values of the argument that specifies whether ask.lua adds the ID to the queue.

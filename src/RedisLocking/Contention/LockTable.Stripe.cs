@@ -5,7 +5,10 @@ namespace RedisLocking.Contention;
 
 internal sealed partial class LockTable
 {
-    /// <summary>Represents a partition of the lock table. Its gate guards all of its coordinators and permit queues.</summary>
+    /// <summary>
+    /// Represents a partition of the lock table. Its gate, an in-process lock, guards all of its coordinators and permit queues. A coordinator makes the
+    /// Redis calls for a lock on behalf of local callers. A permit queue contains the local waiters for a semaphore or a reader-writer lock.
+    /// </summary>
     internal sealed class Stripe
     {
         private TaskCompletionSource? _emptied;

@@ -11,6 +11,10 @@ namespace RedisLocking.Contention;
 /// new caller can fail or start waiting without a call to Redis. The waiters for a semaphore or a reader-writer lock share a
 /// <see cref="PermitQueue"/>, unless local passing is disabled.
 /// </summary>
+/// <remarks>
+/// A <em>coordinator</em> makes the Redis calls for a lock on behalf of local callers. The table is partitioned into <em>stripes</em>, each of which is
+/// guarded by an in-process lock (its <em>gate</em>). A change under the gate returns its I/O as a <see cref="Step"/>, which runs after the gate is released.
+/// </remarks>
 internal sealed partial class LockTable
 {
     private readonly ContentionServices _services;
@@ -46,6 +50,8 @@ internal sealed partial class LockTable
         }
 
         caller.FlowEntry = addToFlow?.Rules.AddEntry(addToFlow, wait);
+
+        // Start the timeout and register for cancellation.
         caller.Arm(now);
         coordinator.Execute(step);
         return caller.Task;

@@ -10,6 +10,13 @@ namespace RedisLocking.Contention;
 /// <see cref="LockCoordinator"/>, but the waiters belong to the permit queue, which decides their outcomes.
 /// </summary>
 /// <remarks>
+/// <para>
+/// A <em>lock entry</em> is one acquisition of the lock in Redis, which consecutive leases in this process can share. A <em>token request</em> reserves
+/// fencing tokens for those leases, and confirms that Redis still has the entry. An entry is <em>pinned</em> if it must not pass to another lease, for
+/// example because a Redis transaction depends on it. A waiter is <em>overdue</em> if it has no time left and waits only for the result of a pending call.
+/// Methods that end in <c>_NeedsGate</c> run under an in-process lock (the <em>gate</em>). They return any I/O as a <see cref="Step"/>, which runs after the
+/// gate is released.
+/// </para>
 /// <para>The coordinator is in one of four states:</para>
 /// <list type="bullet">
 /// <item>Waiting. It has a queue entry in Redis, and works for a <see cref="Group"/> of waiters.</item>
@@ -46,7 +53,7 @@ internal sealed class PermitCoordinator : LockCoordinator
     public LinkedListNode<PermitCoordinator> Node { get; }
 
     /// <summary>
-    /// Gets the arrival number of the last waiter that had arrived when this coordinator was created. Later waiters must not receive
+    /// Gets the arrival number of the last waiter that had arrived when this coordinator was created. Later waiters, except for writers, must not receive
     /// <see cref="FirstToken"/>, because Redis might have issued it before they arrived.
     /// </summary>
     public long LatestArrival { get; init; }

@@ -4,9 +4,14 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// Contains the transitions for waits that time out, are canceled or fail. A waiter that times out while the state of the lock is unknown doesn't fail
-/// immediately. It becomes <em>overdue</em> (<see cref="Waiter.IsLastAttempt"/>), and the next reply from Redis determines its outcome.
+/// Contains the transitions for waits that time out, are canceled or fail. Except during an outage, a waiter that times out while the state of the lock is
+/// unknown doesn't fail immediately. It becomes <em>overdue</em> (<see cref="Waiter.IsLastAttempt"/>), and a reply from Redis determines its outcome.
 /// </summary>
+/// <remarks>
+/// A <em>group</em> contains adjacent waiters with the same mode and lease settings. Each of its <em>coordinators</em> makes the Redis calls for one waiter,
+/// and is <em>withdrawn</em> when it's no longer needed or has failed. Methods that end in <c>_NeedsGate</c> run under an in-process lock (the
+/// <em>gate</em>). They return any I/O as a <see cref="Step"/>, which runs after the gate is released.
+/// </remarks>
 internal sealed partial class PermitQueue
 {
     private bool _hasOverdueWaiters;
@@ -98,8 +103,7 @@ internal sealed partial class PermitQueue
     /// might still serve remain in the queue.
     /// </summary>
     /// <param name="replied">
-    /// The coordinator whose call has just reported that its entry is still in the Redis queue, or null after any other successful call. It's ignored
-    /// if the call failed.
+    /// The coordinator whose call has just reported that its entry is still in the Redis queue, if any. It's ignored if the call failed.
     /// </param>
     /// <param name="failure">The failure of the call, or null if it succeeded.</param>
     public List<Waiter>? TakeOverdue_NeedsGate(PermitCoordinator? replied, StoreFailure? failure)

@@ -6,6 +6,12 @@ namespace RedisLocking.Contention;
 /// is based on a reply. Each entry is managed by one <see cref="PermitCoordinator"/>. An idle coordinator has already acquired the lock, so it isn't
 /// counted as a queue entry.
 /// </summary>
+/// <remarks>
+/// A <em>group</em> contains adjacent waiters with the same mode and lease settings. To <em>withdraw</em> a coordinator is to remove it from its group, and
+/// to make it leave the Redis queue or release the lock. A waiter is <em>overdue</em> if it has no time left and waits only for the result of a pending call.
+/// Methods that end in <c>_NeedsGate</c> run under an in-process lock (the <em>gate</em>). They return any I/O as a <see cref="Step"/>, which runs after the
+/// gate is released.
+/// </remarks>
 internal sealed partial class PermitQueue
 {
     /// <summary>The first group that is <em>uncovered</em>, which means that it has fewer coordinators than waiters.</summary>
@@ -49,7 +55,7 @@ internal sealed partial class PermitQueue
     }
 
     /// <summary>
-    /// Adds queue entries for all local readers ahead of the next local writer, so that they acquire the lock together with a reader that has just
+    /// Adds queue entries for all local readers ahead of the next local writer, so that they can acquire the lock together with a reader that has just
     /// acquired it. The limit on queue entries doesn't apply.
     /// </summary>
     /// <param name="inFront">
@@ -57,6 +63,7 @@ internal sealed partial class PermitQueue
     /// </param>
     private void AddCoordinatorsForReaders_NeedsGate(bool inFront)
     {
+        // Readers must not overtake a local writer that already has a queue entry.
         while (_writerQueueEntryCount == 0)
         {
             var group = AdvanceToUncoveredGroup_NeedsGate();

@@ -5,15 +5,22 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Contention;
 
 /// <summary>
-/// Contains the transitions that give lock entries to waiters. An entry is either newly granted by Redis or was released by a local holder. If no
-/// fencing token is available for the waiter yet, the entry is <em>idle</em> until a token request has fetched tokens for the waiters. That request also
-/// confirms that Redis still has the entries. It checks each entry by its ID, because a failover can lose some permits and keep the rest.
+/// Contains the transitions that give lock entries to waiters. An entry is either newly granted by Redis or was released by a local holder. If the waiter has
+/// no fencing token yet, or the entry needs a new confirmation from Redis, the entry is <em>idle</em> until a token request has fetched tokens for the
+/// waiters. That request also confirms that Redis still has the entries that it lists. It checks each entry by its ID, because a failover can lose some
+/// permits and keep the rest.
 /// </summary>
+/// <remarks>
+/// A <em>lock entry</em> is one acquisition of the lock in Redis, which consecutive leases in this process can share. Each entry has a <em>coordinator</em>,
+/// which makes its Redis calls. A <em>group</em> contains adjacent waiters with the same mode and lease settings. A waiter is <em>overdue</em> if it has no
+/// time left and waits only for the result of a pending call. Methods that end in <c>_NeedsGate</c> run under an in-process lock (the <em>gate</em>). They
+/// return any I/O as a <see cref="Step"/>, which runs after the gate is released.
+/// </remarks>
 internal sealed partial class PermitQueue
 {
     /// <summary>
-    /// The coordinators whose lock entries have needed a token request in order to pass to a local waiter. The oldest one sends the request, so that
-    /// the reserved tokens are valid for all of them (see <see cref="PermitTokens"/>).
+    /// The coordinators whose lock entries have needed a token request before they could be given to a local waiter. The oldest one sends the request, so
+    /// that the reserved tokens are valid for all of them (see <see cref="PermitTokens"/>).
     /// </summary>
     private HashSet<PermitCoordinator>? _passingCoordinators;
 
@@ -36,8 +43,8 @@ internal sealed partial class PermitQueue
         RemoveFromGroup_NeedsGate(coordinator);
         var step = GiveWithFirstToken_NeedsGate(coordinator, group, now);
 
-        // When a reader acquires the lock, the local readers behind it acquire the lock too, as its followers. A follower doesn't admit further
-        // followers, because a continuous stream of readers would starve a writer in another process.
+        // When a reader acquires the lock, the local readers behind it request the lock too. If it had to wait, they join at the front of the Redis queue as
+        // its followers. A follower doesn't admit further readers, because a continuous stream of readers would starve a writer in another process.
         if (group.Kind.IsReader && !coordinator.IsFollower)
             AddCoordinatorsForReaders_NeedsGate(inFront: hasWaited);
 
@@ -134,7 +141,7 @@ internal sealed partial class PermitQueue
     /// <summary>Gives a new entry to the group's first waiter with the fencing token of its acquisition, or with a reserved one if that's invalid.</summary>
     private Step GiveWithFirstToken_NeedsGate(PermitCoordinator coordinator, WaiterGroup group, TimeSpan now)
     {
-        // The token is valid only for a waiter that arrived before the entry was requested (see PermitTokens).
+        // The token is valid only for a writer, or for a waiter that arrived before the entry was requested (see PermitTokens).
         var canUseFirstToken = false;
         if (group.NextArrival <= coordinator.LatestArrival)
             canUseFirstToken = _tokens.TryUse(coordinator.FirstToken);

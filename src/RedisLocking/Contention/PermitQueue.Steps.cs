@@ -6,6 +6,10 @@ namespace RedisLocking.Contention;
 /// Contains the members that run the steps of the queue's coordinators. Only one thread runs steps at a time, so that entries join
 /// the queue in Redis in order.
 /// </summary>
+/// <remarks>
+/// A <em>coordinator</em> makes the Redis calls for one entry in the Redis queue. A <em>step</em> describes I/O that was chosen under the in-process lock
+/// (the <em>gate</em>), and that must run after the gate is released.
+/// </remarks>
 internal sealed partial class PermitQueue : IThreadPoolWorkItem
 {
     private const int NoThread = 0;

@@ -11,10 +11,17 @@ namespace RedisLocking.Contention;
 /// them lock entries, and complete waits without a lease.
 /// </summary>
 /// <remarks>
+/// <para>
+/// A <em>lock entry</em> is one acquisition of the lock in Redis, which consecutive leases in this process can share. A <em>coordinator</em> makes the Redis
+/// calls for one such acquisition, and a <em>step</em> describes I/O for it to perform. The <em>gate</em> is an in-process lock, which a partition of the
+/// lock table (a <em>stripe</em>) provides.
+/// </para>
+/// <para>
 /// Adjacent waiters with the same mode and lease settings form a <see cref="WaiterGroup"/>. A group has at most one <see cref="PermitCoordinator"/>
 /// per waiter, and whichever coordinator gets a lock entry first serves the group's first waiter. The stripe's gate guards the queue, its groups and
 /// their coordinators. One transition can affect multiple coordinators, so their steps are collected and run after the gate is released
 /// (<see cref="RunSteps"/>).
+/// </para>
 /// </remarks>
 internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys, PermitQueue.Key key)
 {
@@ -40,6 +47,8 @@ internal sealed partial class PermitQueue(LockTable.Stripe stripe, LockKeys keys
         HadBlockedCaller |= BlockedThread.Current is not null;
         group.Waiters.Add(waiter);
         _waiterCount++;
+
+        // A group is uncovered if it has fewer coordinators than waiters. Only the first such group can add a queue entry, which preserves the order.
         _firstUncovered ??= group.Node;
 
         var canAddQueueEntry = _firstUncovered == group.Node && HasRoomFor(group);

@@ -2,9 +2,16 @@ namespace RedisLocking.Contention;
 
 /// <summary>Manages the fencing tokens that the lock entries of a <see cref="PermitQueue"/> share. Guarded by the queue's gate.</summary>
 /// <remarks>
+/// <para>
+/// A <em>lock entry</em> is one acquisition of the lock in Redis, which consecutive leases in this process can share. Waiters are numbered in the order in
+/// which they arrive.
+/// </para>
 /// <para>Other processes acquire permits concurrently, so the following rules determine whether a reserved token can be used:</para>
 /// <list type="bullet">
-/// <item>The token was reserved after the waiter arrived. It's then greater than the token of every acquisition that preceded the waiter's request.</item>
+/// <item>
+/// The token was reserved after the waiter arrived. It's then greater than the token of every acquisition that preceded the waiter's request. A writer is
+/// exempt from this rule, because no other caller acquires the lock while a writer holds it.
+/// </item>
 /// <item>The token is greater than the previous token that this queue gave to a waiter.</item>
 /// <item>
 /// The token was reserved after the lock entry was acquired, either by that entry or by an older one. This implies that Redis still had both entries

@@ -72,8 +72,9 @@ internal sealed class QueueEntry(LockCoordinator coordinator, TimeSpan joinSent)
     public bool IsOutdatedAt(TimeSpan now) => _interval > WaitTimes.PollInterval && now - _repliedAt > WaitTimes.PollInterval;
 
     /// <summary>
-    /// Returns whether the next call can be a keep-alive instead of a poll. It can't if handoff messages don't arrive and the network is slow, because
-    /// a keep-alive that detects a handoff must be followed by a poll, and the two round trips would exceed the handoff window.
+    /// Returns whether the next call can be a keep-alive instead of a poll. The entry must be queued and must not have received a handoff. A poll is also
+    /// required if handoff messages don't arrive and the network is slow, because a keep-alive that detects a handoff must be followed by a poll, and the two
+    /// round trips might exceed the handoff window.
     /// </summary>
     /// <param name="maxInterval">The <see cref="IWakeChannel.MaxPollInterval"/>, which exceeds the base interval only if messages arrive.</param>
     public bool CanUseKeepAlive(TimeSpan maxInterval)

@@ -11,6 +11,11 @@ using StackExchange.Redis;
 namespace RedisLocking.Contention;
 
 /// <summary>Represents a lock of any type in Redis, and records metrics and traces for its operations.</summary>
+/// <remarks>
+/// Acquisitions normally go through the <see cref="LockTable"/>, which tracks the locks that this process uses. <em>Cleanup</em> refers to the releases and
+/// abandoned attempts for this lock that are still in flight. A <em>detached lease</em> isn't tied to a process: any process that has its <em>handle</em> can
+/// renew or release it.
+/// </remarks>
 internal class RedisLock(LockKind kind, LockKeys keys, LeaseTerms terms, LockTable table) : DistributedLock(keys.Name)
 {
     protected RedisLock(RedisLock original)

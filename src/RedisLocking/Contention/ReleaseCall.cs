@@ -9,8 +9,9 @@ namespace RedisLocking.Contention;
 /// </summary>
 internal sealed class ReleaseCall(LockCoordinator coordinator, LockEntry entry, TaskCompletionSource<bool>? result) : BatchedCall
 {
-    // A waiter or a pin appends a mark to the lock's value in Redis. A lock without a mark can be released slightly faster, so that is tried first, but
-    // only after a short hold time: the longer a lock is held, the more likely it has a waiter, and the less a few microseconds matter.
+    // A mutex's value in Redis gets a mark when a waiter joins its queue, or when a transaction depends on it (a pin). Some servers can release an unmarked
+    // lock slightly faster. The lock is assumed to be unmarked only after a short hold time: the longer a lock is held, the more likely it has a waiter, and
+    // the less a few microseconds matter.
     private static readonly TimeSpan ShortHoldTime = TimeSpan.FromMilliseconds(10);
 
     public override LockKeys Keys => entry.Keys;
@@ -45,6 +46,7 @@ internal sealed class ReleaseCall(LockCoordinator coordinator, LockEntry entry, 
 
     public override void OnFailure(StoreFailure failure)
     {
+        // The release might not have run, so keep trying to remove the ID in the background.
         coordinator.Sweep(entry);
         Fail(failure);
     }

@@ -6,8 +6,14 @@ namespace RedisLocking.Contention;
 
 /// <summary>Represents the action that a <see cref="LockCoordinator"/> transition has chosen. It runs after the gate is released.</summary>
 /// <remarks>
+/// <para>
+/// A <em>transition</em> changes the coordinator's state under an in-process lock (the <em>gate</em>), where it must not perform I/O. A <em>lock entry</em>
+/// is one acquisition of the lock in Redis, which consecutive leases in this process can share.
+/// </para>
+/// <para>
 /// Each factory method sets the properties that its action needs. Any step can also fetch fencing tokens (<see cref="TokenCount"/>) and reject
 /// waiters (<see cref="RejectedWaiters"/>), even if its action is <see cref="StepAction.None"/>.
+/// </para>
 /// </remarks>
 internal readonly record struct Step
 {

@@ -3,13 +3,17 @@ namespace RedisLocking.Contention;
 /// <summary>Determines how long a lock entry can pass between callers in this process before it's released in Redis. Guarded by its owner's gate.</summary>
 /// <remarks>
 /// <para>
+/// A <em>lock entry</em> is one acquisition of the lock in Redis, which consecutive leases in this process can share.
+/// </para>
+/// <para>
 /// The <em>budget</em> (<see cref="LockKind.LocalPassBudget"/>) is how long a confirmation from Redis remains valid. An entry passes to the next caller
 /// only if it was released within the budget. The budget is measured from the time at which the confirming request was sent, because Redis can lose
 /// the entry while the reply is in flight.
 /// </para>
 /// <para>
-/// The <em>turn</em> keeps the lock fair to other processes. If another process is waiting, a reply renews the budget only during the turn. The turn is
-/// over when the callers that were waiting at its start have been served, or after a limited number of round trips, whichever comes first.
+/// The <em>turn</em> keeps the lock fair to other processes. If another process is waiting, a reply renews the budget only during the turn. The turn is over
+/// when the callers that were waiting at its start have been served, after a limited number of round trips, or after <see cref="LockKind.MaxTurn"/>,
+/// whichever comes first.
 /// </para>
 /// </remarks>
 internal struct Turn

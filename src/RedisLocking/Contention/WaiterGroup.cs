@@ -9,6 +9,10 @@ namespace RedisLocking.Contention;
 /// Represents adjacent waiters in a <see cref="PermitQueue"/> that have the same mode and lease settings, so that any of them can use a lock entry
 /// that was requested for another. Guarded by the queue's gate.
 /// </summary>
+/// <remarks>
+/// A <em>lock entry</em> is one acquisition of the lock in Redis, which consecutive leases in this process can share. A <em>coordinator</em> makes the Redis
+/// calls for one such acquisition. It's <em>idle</em> if it has acquired the lock, but still needs a fencing token or a confirmation from Redis.
+/// </remarks>
 internal sealed class WaiterGroup : ILocalQueue
 {
     private readonly PermitQueue _queue;

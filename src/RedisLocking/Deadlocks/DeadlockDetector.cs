@@ -11,6 +11,10 @@ namespace RedisLocking.Deadlocks;
 /// Reports a provider's long waits to Redis, reads the waits of all other providers, and aborts the deadlock victims that belong to this provider. It
 /// runs only while the provider has long waits or waits that are about to time out.
 /// </summary>
+/// <remarks>
+/// A <em>long wait</em> has lasted long enough to be checked for a deadlock. A <em>report</em> lists a provider's long waits and the locks that those waiters
+/// hold. The <em>victim</em> of a cycle is the wait that is aborted to break it.
+/// </remarks>
 /// <param name="stores">
 /// The servers that store the reports. All providers must list them in the same order, and they use the first one that responds.
 /// </param>
@@ -58,8 +62,8 @@ internal sealed class DeadlockDetector(IReadOnlyList<ReportStore> stores, LeaseH
     public RecentDeadlocks Recent { get; } = new();
 
     /// <summary>
-    /// Gets the interval between reports. It's at most a quarter of the time after which a wait is first checked for a deadlock, so that the other
-    /// providers have refreshed their reports by then.
+    /// Gets the target interval between reports, which the traffic limit can lengthen. The target is at most a quarter of the time after which a wait is
+    /// first checked for a deadlock, so that the other providers have refreshed their reports by then.
     /// </summary>
     private TimeSpan RefreshInterval
     {

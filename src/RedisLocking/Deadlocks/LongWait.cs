@@ -5,6 +5,10 @@ using RedisLocking.Waiting;
 namespace RedisLocking.Deadlocks;
 
 /// <summary>Represents a waiter in this process that participates in deadlock detection. Only the <see cref="DeadlockDetector"/> accesses it.</summary>
+/// <remarks>
+/// The <em>victim</em> of a deadlock cycle is the wait that is aborted to break it. An <em>async flow</em> is the async call chain that the waiter belongs
+/// to.
+/// </remarks>
 /// <param name="waiter">The waiter.</param>
 /// <param name="held">The leases of the waiter's async flow.</param>
 /// <param name="id">See <see cref="WaitRecord.Id"/>.</param>
@@ -65,8 +69,9 @@ internal sealed class LongWait(Waiter waiter, LockLease[] held, (string Provider
     }
 
     /// <summary>
-    /// Marks the wait that <see cref="CreateRecord"/> last described as the victim of a deadlock cycle. If the time to break the cycle has been reached,
-    /// the wait is aborted immediately. Otherwise, it fails with a deadlock exception when it would have timed out, unless a later call aborts it sooner.
+    /// Marks the wait that <see cref="CreateRecord"/> last described as the victim of a deadlock cycle. If the time to break the cycle has been reached, the
+    /// wait is aborted immediately. Otherwise, it fails with a deadlock exception when it would have timed out, unless a later search aborts it sooner or
+    /// clears the mark.
     /// </summary>
     /// <param name="cycle">The cycle.</param>
     /// <param name="now">The current time on the Redis clock.</param>

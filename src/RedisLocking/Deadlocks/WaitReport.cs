@@ -5,6 +5,10 @@ using RedisLocking.Core.Locks.Deadlocks;
 namespace RedisLocking.Deadlocks;
 
 /// <summary>Serializes the long waits of one provider as JSON, in version 1 of the format. Times are in microseconds on the Redis clock.</summary>
+/// <remarks>
+/// A <em>long wait</em> has lasted long enough to be checked for a deadlock. The <em>victim</em> is the wait that is aborted to break a deadlock, and its
+/// <see cref="VictimRule"/> determines when that happens.
+/// </remarks>
 internal static class WaitReport
 {
     private const int Version = 1;

@@ -7,6 +7,10 @@ using RedisLocking.Scripting;
 namespace RedisLocking.DetachedLeases;
 
 /// <summary>Represents a detached lease in Redis, as described by its handle.</summary>
+/// <remarks>
+/// A <em>detached lease</em> isn't tied to a process: any process that has its <em>handle</em> can renew or release it. To <em>sweep</em> an ID is to remove
+/// it from Redis in the background, with retries.
+/// </remarks>
 internal class RedisDetachedLease(DetachedGrant grant, ScriptedKind kind, LockKeys keys, LockTable table, ContentionServices services) : IDetachedLease
 {
     private string? _leaseId;

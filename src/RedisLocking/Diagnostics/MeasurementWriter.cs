@@ -4,9 +4,9 @@ using RedisLocking.Core.Threads;
 namespace RedisLocking.Diagnostics;
 
 /// <summary>
-/// Passes measurements to the application's listeners, which might be slow, block or throw. A <see cref="TimeCritical"/> thread therefore queues its
-/// measurements instead of calling the listeners. If the queue is full, histogram samples are dropped. Counter increments are never dropped, because
-/// they're summed for each series while they wait.
+/// Passes measurements to the application's listeners, which might be slow, block or throw. A thread that must not be delayed (see
+/// <see cref="TimeCritical"/>) therefore queues its measurements instead of calling the listeners. If the queue is full, histogram samples are dropped.
+/// Counter increments are never dropped, because they're summed for each series while they wait.
 /// </summary>
 internal sealed class MeasurementWriter
 {

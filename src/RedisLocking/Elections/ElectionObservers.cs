@@ -4,8 +4,8 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Elections;
 
 /// <summary>
-/// Tracks the election observers of a provider. All observers of one election share a <see cref="LeaderReader"/>, which runs as
-/// long as it has observers.
+/// Tracks the callers in a provider that observe changes of an election's leader. All observers of one election share a <see cref="LeaderReader"/>, which
+/// runs as long as it has observers.
 /// </summary>
 internal sealed class ElectionObservers
 {

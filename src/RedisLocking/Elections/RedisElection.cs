@@ -8,6 +8,10 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Elections;
 
 /// <summary>Represents a candidate in an election in Redis.</summary>
+/// <remarks>
+/// To <em>campaign</em> is to wait for the election's lock. The candidate that acquires it is the leader, and <em>proclaims</em> (publishes) a value for
+/// observers.
+/// </remarks>
 /// <param name="candidate">The lock of the election.</param>
 /// <param name="kind">The lock type of the election.</param>
 /// <param name="connection">The connection that observers subscribe on.</param>

@@ -5,7 +5,7 @@ using RedisLocking.Timing;
 
 namespace RedisLocking.Elections;
 
-/// <summary>Represents a leader's lease in Redis, together with its proclaimed value.</summary>
+/// <summary>Represents a leader's lease in Redis, together with the value that it has <em>proclaimed</em> (published) for observers.</summary>
 internal class RedisLeadership : RedisLease, ILeadership, IScheduled
 {
     // How often the leader checks that its key still exists in Redis. A leader acts on behalf of all candidates, so it shouldn't take until the next

@@ -6,8 +6,8 @@ using StackExchange.Redis;
 namespace RedisLocking.Idempotency;
 
 /// <summary>
-/// Represents the mutex of an idempotent request. To save a round trip, the script for its first acquire attempt also creates the request's
-/// idempotency records, or returns the existing ones. Waiting, recovery from a lost reply, renewal and release work as for any other mutex.
+/// Represents the mutex of an idempotent request. To save a round trip, the script for its first acquire attempt also reads the request's idempotency
+/// records, and starts them if it acquires the lock. Waiting, recovery from a lost reply, renewal and release work as for any other mutex.
 /// </summary>
 internal sealed class RequestLock(RedisLock mutex, RecordToBegin[] records, RedisScript acquireScript, ScriptRunner runner) : RedisLock(mutex), IFirstAttempt
 {

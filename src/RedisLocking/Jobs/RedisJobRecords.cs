@@ -7,6 +7,9 @@ using StackExchange.Redis;
 namespace RedisLocking.Jobs;
 
 /// <summary>Stores the record of a job in the same hash slot as its lock.</summary>
+/// <remarks>
+/// The record tracks which <em>occurrences</em> (scheduled run times) of the job were started and completed.
+/// </remarks>
 internal sealed class RedisJobRecords(ScriptRunner runner, ReplicaAcks? acks, TimeSpan operationDeadline) : IJobRecords
 {
     private static readonly RedisScript ReadScript = RedisScript.Load("Jobs/read.lua");
