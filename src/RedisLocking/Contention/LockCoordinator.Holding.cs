@@ -90,7 +90,7 @@ internal partial class LockCoordinator : ILockEntryOwner
         }
 
         if (hasPassed)
-            ConfirmPass(entry, result);
+            CompletePreviousRelease(entry, result);
         Execute(step);
     }
 
@@ -102,7 +102,7 @@ internal partial class LockCoordinator : ILockEntryOwner
     private bool MustDeferReleaseResult_NeedsGate() => _stage == Stage.FetchingTokens && (IsShared || !_turn.IsReleaseConfirmed);
 
     /// <summary>Reports a successful release to the previous holder of an entry that has passed to a local waiter.</summary>
-    private void ConfirmPass(LockEntry entry, TaskCompletionSource<bool> releaseResult)
+    private void CompletePreviousRelease(LockEntry entry, TaskCompletionSource<bool> releaseResult)
     {
         Host.OnReleased(entry, wasHeld: true);
         releaseResult.SetResult(true);
@@ -205,7 +205,7 @@ internal partial class LockCoordinator : ILockEntryOwner
     {
         var now = Now;
         _turn.Begin(_kind, Waiters.Count, now);
-        var step = GiveToNext_NeedsGate(entry, handoffKind, now);
+        var step = AssignToNextWaiter_NeedsGate(entry, handoffKind, now);
 
         // If no caller received the lock, don't report a conflict to the overdue waiters. They try again after the entry is released.
         if (step.Action != Step.StepAction.DeliverLease)
@@ -216,7 +216,7 @@ internal partial class LockCoordinator : ILockEntryOwner
     }
 
     /// <summary>Creates a lease for a waiter that was removed from its queue, and returns the step that delivers it.</summary>
-    protected Step Give_NeedsGate(LockEntry entry, Waiter waiter, FencingToken token, string? handoffKind, TimeSpan now)
+    protected Step AssignToWaiter_NeedsGate(LockEntry entry, Waiter waiter, FencingToken token, string? handoffKind, TimeSpan now)
     {
         MoveTo_NeedsGate(Stage.Held);
         _turn.OnCallerServed();

@@ -33,7 +33,7 @@ internal partial class LockCoordinator
 
         if (IsReadyToPass_NeedsGate(entry))
         {
-            step = GiveToNext_NeedsGate(entry, LockResults.Local, now);
+            step = AssignToNextWaiter_NeedsGate(entry, LockResults.Local, now);
             return true;
         }
 
@@ -69,14 +69,14 @@ internal partial class LockCoordinator
     private bool MayKeepLock_NeedsGate(TimeSpan now) => !_isOtherProcessWaiting || _turn.MayPassAt(now);
 
     /// <summary>Gives an entry that has a fencing token left to the first waiter, or releases it in Redis if that waiter can't use it.</summary>
-    private Step GiveToNext_NeedsGate(LockEntry entry, string? handoffKind, TimeSpan now)
+    private Step AssignToNextWaiter_NeedsGate(LockEntry entry, string? handoffKind, TimeSpan now)
     {
         if (Waiters.First is not { } next || !entry.HasTerms(next.Terms))
             return ReleaseUnused_NeedsGate(entry);
 
         Waiters.Remove(next);
         var token = entry.Tokens.Take();
-        var step = Give_NeedsGate(entry, next, token, handoffKind, now);
+        var step = AssignToWaiter_NeedsGate(entry, next, token, handoffKind, now);
 
         // Send a token request while this lease is held, so that the next waiter isn't delayed by it. There are two reasons to do so: the budget is about to
         // expire, or the entry's first lease took the last token and the previous turn indicates that the entry will pass again. A lease is the first one

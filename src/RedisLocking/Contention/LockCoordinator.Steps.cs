@@ -106,7 +106,7 @@ internal partial class LockCoordinator
         AssertGate(isHeld: false);
 
         // If a caller blocks its thread while it waits, let that thread run the continuations of these calls, because the thread pool might be exhausted.
-        using var standIn = BlockedThread.StandInIf(HadBlockedCaller);
+        using var continuationScope = BlockedThread.StandInIf(HadBlockedCaller);
         if (step.TokenCount > 0)
             _ = FetchTokensAsync(step.Entry!, step.TokenCount, step.OtherIds);
 
@@ -163,7 +163,7 @@ internal partial class LockCoordinator
     private void DeliverLease(in Step step)
     {
         if (step.ReleaseResult is { } releaseResult)
-            ConfirmPass(step.Entry!, releaseResult);
+            CompletePreviousRelease(step.Entry!, releaseResult);
         step.Entry!.AssignTo(step.Lease!);
         if (step.HandoffKind is { } handoffKind)
             Host.Metrics.RecordHandoff(Kind, handoffKind);

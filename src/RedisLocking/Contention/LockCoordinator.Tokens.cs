@@ -69,7 +69,7 @@ internal partial class LockCoordinator
 
         Step step;
         if (mayPass && isReady)
-            step = GiveToNext_NeedsGate(entry, LockResults.Local, now);
+            step = AssignToNextWaiter_NeedsGate(entry, LockResults.Local, now);
         else
             step = BeginRelease_NeedsGate(entry, releaseResult: null);
 

@@ -128,12 +128,12 @@ internal sealed class PermitCoordinator : LockCoordinator
     /// <summary>Prevents the lock entry from passing to another waiter.</summary>
     public void StopPassing_NeedsGate() => Turn.End();
 
-    public Step Give_NeedsGate(Waiter waiter, FencingToken token, int waiters, TimeSpan now)
+    public Step AssignToWaiter_NeedsGate(Waiter waiter, FencingToken token, int waiters, TimeSpan now)
     {
         if (IsNewlyGranted)
             Turn.Begin(LockKind, waiters, now);
         _leaseStartedAt = now;
-        return Give_NeedsGate(GetEntry_NeedsGate()!, waiter, token, _handoffKind, now);
+        return AssignToWaiter_NeedsGate(GetEntry_NeedsGate()!, waiter, token, _handoffKind, now);
     }
 
     /// <summary>Leaves the queue in Redis, or releases an idle entry. An acquisition that is waiting for replicas is released after that wait.</summary>

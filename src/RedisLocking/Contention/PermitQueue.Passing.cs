@@ -105,7 +105,7 @@ internal sealed partial class PermitQueue
             else if (TryTakeToken_NeedsGate(coordinator, group, out var token))
             {
                 RemoveFromGroup_NeedsGate(coordinator);
-                var step = Give_NeedsGate(coordinator, group, token, now);
+                var step = AssignToWaiter_NeedsGate(coordinator, group, token, now);
                 AddStep_NeedsGate(coordinator, step);
             }
             else if (coordinator.HasPendingRelease)
@@ -147,14 +147,14 @@ internal sealed partial class PermitQueue
             canUseFirstToken = _tokens.TryUse(coordinator.FirstToken);
 
         if (canUseFirstToken)
-            return Give_NeedsGate(coordinator, group, coordinator.FirstToken, now);
+            return AssignToWaiter_NeedsGate(coordinator, group, coordinator.FirstToken, now);
         return GiveOrBecomeIdle_NeedsGate(coordinator, group, now);
     }
 
     private Step GiveOrBecomeIdle_NeedsGate(PermitCoordinator coordinator, WaiterGroup group, TimeSpan now)
     {
         if (TryTakeToken_NeedsGate(coordinator, group, out var token))
-            return Give_NeedsGate(coordinator, group, token, now);
+            return AssignToWaiter_NeedsGate(coordinator, group, token, now);
 
         coordinator.BecomeIdle_NeedsGate(group);
         group.Coordinators.AddFirst(coordinator.Node);
@@ -165,12 +165,12 @@ internal sealed partial class PermitQueue
         return Step.None;
     }
 
-    private Step Give_NeedsGate(PermitCoordinator coordinator, WaiterGroup group, long token, TimeSpan now)
+    private Step AssignToWaiter_NeedsGate(PermitCoordinator coordinator, WaiterGroup group, long token, TimeSpan now)
     {
         var waiter = group.Waiters.First!;
         var waiterCount = group.Waiters.Count;
         Remove_NeedsGate(group, waiter);
-        var step = coordinator.Give_NeedsGate(waiter, new FencingToken(token), waiterCount, now);
+        var step = coordinator.AssignToWaiter_NeedsGate(waiter, new FencingToken(token), waiterCount, now);
 
         // If another waiter follows, request the reply that the next pass needs while this lease is held.
         if (waiterCount > 1 && coordinator.NeedsReplyAt(now))
