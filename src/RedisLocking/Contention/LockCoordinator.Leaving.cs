@@ -24,6 +24,7 @@ internal partial class LockCoordinator
     }
 
     /// <summary>Leaves the queue because no local caller is waiting. A pending attempt or a held lock is left to complete normally.</summary>
+    /// <remarks>A join that received no reply might still reach Redis after the leave call, so in that case the removal is repeated.</remarks>
     protected Step LeaveQueue_NeedsGate()
     {
         // Track the request as abandoned if a join, an attempt or a wait for replicas is still in progress. Also track a queued upgrade to a write lock (the
@@ -38,8 +39,6 @@ internal partial class LockCoordinator
             Abandon_NeedsGate();
         if (_stage != Stage.Waiting)
             return Step.None;
-
-        // A join that received no reply might still reach Redis after the leave call, so the removal must then be repeated.
         var joinMayBeLate = _queueEntry!.JoinMayBeLate;
         Retire_NeedsGate();
         return joinMayBeLate ? Step.LeaveWithRetries(_id) : Step.Leave(_id);

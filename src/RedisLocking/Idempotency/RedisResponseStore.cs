@@ -8,8 +8,7 @@ namespace RedisLocking.Idempotency;
 
 /// <summary>Stores the responses to idempotent requests in the same Redis server as their locks. Each record is in the hash slot of its lock.</summary>
 /// <remarks>
-/// A <em>record</em> identifies the request that used an idempotency key, and contains its response after that is stored. The public API calls the response
-/// an <em>answer</em>.
+/// A <em>record</em> identifies the request that used an idempotency key, and contains its response after that is stored.
 /// </remarks>
 internal sealed class RedisResponseStore(ScriptRunner runner, LockKind mutexes, TimeSpan? holdOff) : IAnswerStore, ILockingResponseStore
 {
