@@ -199,7 +199,10 @@ public sealed class RedisLockProvider : ILockProvider, IServiceProvider, IHasCon
 
     IEnumerable<ScriptRunner> IHasConnections.Runners => _acks is null ? [Scripts.Runner] : [Scripts.Runner, _acks.Runner];
 
-    /// <summary>Gets the number of lease IDs that are being swept. Tests use it to check that nothing is left behind.</summary>
+    /// <summary>
+    /// Gets the number of lease IDs without a holder that the provider is still trying to delete from Redis. Tests use it to check that nothing is left
+    /// behind.
+    /// </summary>
     internal int SweepCount => _sweeper.Count;
 
     /// <summary>Gets the object that runs scripts on the provider's connection, for the lock service's probe.</summary>

@@ -10,8 +10,9 @@ using RedisLocking.Timing;
 namespace RedisLocking.Leases;
 
 /// <summary>
-/// Provides the services that all leases of a provider share: the clock, the timing wheel, metrics and logging. It also signals all leases as lost
-/// when the provider is disposed.
+/// Provides the services that all leases of a provider share: the clock, the timing wheel, metrics and logging. It also signals all leases as lost when
+/// the provider is disposed. The timing wheel is the shared timer for renewals and timeouts. An entry (<see cref="LockEntry"/>) is a lease ID in Redis
+/// that this process renews, and that consecutive leases can use.
 /// </summary>
 internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogger logger) : IDisposable
 {

@@ -7,8 +7,8 @@ using RedisLocking.Timing;
 namespace RedisLocking.Leases;
 
 /// <summary>
-/// Represents a lock entry: a lease ID that is stored in a lock in Redis and that this process renews. Consecutive leases in this
-/// process can use the same entry.
+/// Represents a lock entry: a lease ID that is stored in a lock in Redis and that this process renews. Consecutive leases in this process can use the
+/// same entry. The entry's owner is the object that manages the lock in this process and sends the entry's calls to Redis.
 /// </summary>
 /// <remarks>
 /// <para>

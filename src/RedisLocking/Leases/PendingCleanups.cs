@@ -57,7 +57,7 @@ internal class PendingCleanups
 
     private async Task TrackAsync(LockName name, Task call, RedisLease? lease, Task? previous)
     {
-        // Force a yield, because this method starts under the gate. A failure was already logged, counted and passed to the sweeper.
+        // Force a yield, because this method starts under the gate. A failure was already logged, counted and scheduled for a retry.
         await call.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
         if (lease is not null)
             OnCompleted(call, lease);

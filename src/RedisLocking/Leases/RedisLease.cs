@@ -9,7 +9,11 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Leases;
 
-/// <summary>Represents one holder's lease, which uses a <see cref="LockEntry"/> until it's released or lost.</summary>
+/// <summary>
+/// Represents one holder's lease, which uses a <see cref="LockEntry"/> until it's released or lost. The entry represents the lease ID in Redis. When
+/// the lease is released, the entry can pass to the next waiter in this process without being released in Redis. Pinning the entry prevents that, so
+/// that other operations can rely on the ID in Redis belonging to this lease.
+/// </summary>
 internal class RedisLease : LockLease, IBackgroundReleasable
 {
     private readonly LockEntry _entry;
@@ -42,7 +46,7 @@ internal class RedisLease : LockLease, IBackgroundReleasable
     // operations don't wait for pending releases and would still find the lease in Redis.
     public virtual bool ReleasesInBackground => (_entry.LeaseTerms.ReleaseInBackground ?? Host.ReleasesInBackground) && !_guardsData;
 
-    /// <summary>Gets or sets the time of the acquisition. The coordinator sets it before any other code receives the lease.</summary>
+    /// <summary>Gets or sets the time of the acquisition. It's set before any other code receives the lease.</summary>
     public TimeSpan GrantedAt { get; set; }
 
     /// <summary>Gets the time from which <see cref="MinHold"/> is measured.</summary>

@@ -7,7 +7,8 @@ namespace RedisLocking.Leases;
 /// <summary>
 /// Removes lease IDs from Redis that have no holder in this process, so that they don't keep a lock held. An acquire call might have run even though
 /// its reply was lost or its caller stopped waiting, and its packet might still arrive later. The sweeper therefore tries to delete the ID after 0, 1
-/// and 2 seconds, and then every 5 seconds for 2 minutes, which is about how long TCP retransmits a packet.
+/// and 2 seconds, and then every 5 seconds for 2 minutes, which is about how long TCP retransmits a packet. The series of attempts for one ID is called
+/// a sweep.
 /// </summary>
 internal sealed class Sweeper(LeaseHost host) : IAsyncDisposable
 {

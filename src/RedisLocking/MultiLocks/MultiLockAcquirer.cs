@@ -8,7 +8,10 @@ using StackExchange.Redis;
 
 namespace RedisLocking.MultiLocks;
 
-/// <summary>Acquires multiple locks atomically in one script call.</summary>
+/// <summary>
+/// Acquires multiple locks atomically in one script call. Each lock gets a coordinator, which is the object that tracks the lock's state and its
+/// waiters in this process. This class delivers the result of the call to the coordinators, and they create the leases.
+/// </summary>
 /// <param name="acquireScript">The script.</param>
 /// <param name="runner">Sends the script.</param>
 /// <param name="table">The table that tracks the locks.</param>
@@ -27,9 +30,9 @@ internal sealed class MultiLockAcquirer(
     public LockTable Table => table;
 
     /// <summary>
-    /// Acquires all of the locks or none of them. Returns null if the locks must be acquired one at a time instead. That's the case if they aren't
-    /// known to be in the same hash slot, or if this process is already using one of them (it has a coordinator for that lock) but doesn't know
-    /// whether it's held. If the lock is known to be held, the result is a conflict.
+    /// Acquires all of the locks or none of them. Returns null if the locks must be acquired one at a time instead. That's the case if the server can't
+    /// accept their keys in one call, or if this process already has a coordinator for one of them. However, if that coordinator is for the same lock
+    /// type and knows that the lock is held, the result is a conflict.
     /// </summary>
     public async ValueTask<MultiLockAttempt?> AcquireAllAsync(IReadOnlyList<RedisLock> locks)
     {
@@ -106,8 +109,9 @@ internal sealed class MultiLockAcquirer(
         var result = await runner.RunAsync(acquireScript, isCluster => CreateKeys(participants, isCluster), arguments, deadline).ConfigureAwait(false);
         var reply = (RedisResult[])result!;
 
-        // On success, the reply contains 0 and the first fencing token. Otherwise, it contains the one-based position of the lock that failed and
-        // that lock's remaining TTL in milliseconds. A negative second value indicates an error, and the third value is then its message.
+        // On success, the reply contains 0 and the first fencing token. Otherwise, it contains the one-based position of the lock that failed and the
+        // number of milliseconds after which that lock might be free. A negative second value indicates an error, and the third value is then its
+        // message.
         var failedPosition = (int)reply[0];
         var tokenOrTtl = (long)reply[1];
         if (failedPosition == 0)

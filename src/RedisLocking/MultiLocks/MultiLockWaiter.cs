@@ -12,8 +12,8 @@ namespace RedisLocking.MultiLocks;
 /// </summary>
 /// <remarks>
 /// The waiter requests the next lock synchronously, on the thread that delivered the previous one. If a holder in this process releases its locks in
-/// the same order, the waiter that receives the first lock is therefore already waiting when the second is released. All locks then pass to the same
-/// waiter without a round trip to Redis.
+/// the same order, the waiter that receives the first lock is therefore already waiting when the second is released. The locks can then pass to the
+/// same waiter without a round trip to Redis.
 /// </remarks>
 internal sealed class MultiLockWaiter(RedisLock[] locks, int[] order, LockTable table, TimeSpan wait, OnConflict onConflict, CancellationToken cancellation)
     : Waiter(wait, onConflict, cancellation), IValueTaskSource<ILockLease?>

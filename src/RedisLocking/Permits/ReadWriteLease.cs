@@ -5,7 +5,10 @@ using RedisLocking.Leases;
 
 namespace RedisLocking.Permits;
 
-/// <summary>Represents the lease of a reader or a writer.</summary>
+/// <summary>
+/// Represents the lease of a reader or a writer. Its lock entry represents the lease ID in Redis, and an upgrade or downgrade replaces both the lease
+/// and the entry. A flow entry records the new lease as held by the caller's async flow.
+/// </summary>
 internal sealed class ReadWriteLease(LockMode mode, ReadWriteLocks locks, LockEntry entry, FencingToken token, int pass)
     : RedisLease(entry, token, pass), IReadWriteLease
 {

@@ -9,10 +9,10 @@ namespace RedisLocking.Permits;
 
 /// <summary>Provides the two sides of reader-writer locks, and upgrades and downgrades between them.</summary>
 /// <remarks>
-/// An upgrade has a separate coordinator, and its lease ID includes the number of the read lease that it replaces. For example, <c>…/13u12</c>
-/// replaces <c>…/12r</c>. Redis replaces the ID atomically, so the lock is held at all times. Until this process receives the result, it still uses
-/// the reader's ID for renewals and releases, and the scripts apply those calls to the upgraded lease. If the process abandons the upgrade, Redis
-/// restores the read lease.
+/// An upgrade waits separately from the other callers in this process, and its lease ID includes the number of the read lease that it replaces. For
+/// example, <c>…/13u12</c> replaces <c>…/12r</c>. Redis replaces the ID atomically, so the lock is held at all times. Until this process receives the
+/// result, it still uses the reader's ID for renewals and releases, and the scripts apply those calls to the upgraded lease. If the process abandons
+/// the upgrade, Redis restores the read lease.
 /// </remarks>
 internal sealed class ReadWriteLocks
 {
@@ -86,7 +86,7 @@ internal sealed class ReadWriteLocks
     {
         try
         {
-            // Pinning marks the entry as lost if Redis no longer has it, so no result is needed here.
+            // PinAsync renews the entry and marks it as lost if Redis no longer has it, so no result is needed here.
             await entry.PinAsync().ConfigureAwait(false);
             return null;
         }

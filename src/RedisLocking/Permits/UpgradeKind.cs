@@ -5,8 +5,8 @@ using RedisLocking.Scripting;
 namespace RedisLocking.Permits;
 
 /// <summary>
-/// Represents the write lock that a reader upgrades to. The read lease remains valid until the caller receives the write lease. If the upgrade fails,
-/// the caller still has the read lease.
+/// Represents the write lock that a reader upgrades to. The read lease remains valid until the caller receives the write lease. A failed upgrade
+/// doesn't release the read lease.
 /// </summary>
 internal sealed class UpgradeKind(string readerId, ReadWriteLocks locks, LockStore store, ContentionServices services)
     : ReadWriteKind(LockMode.Write, GetIdSuffix(readerId), locks, store, services)

@@ -42,7 +42,7 @@ internal readonly record struct GrantOutcome
     /// </summary>
     public StoreFailure? Failure { get; private init; }
 
-    /// <summary>Gets a value indicating whether the lock is unavailable because the deadline passed before a majority responded.</summary>
+    /// <summary>Gets a value indicating whether the lock is unavailable because the deadline passed before the outcome was decided.</summary>
     public bool IsTimeout { get; private init; }
 
     public static GrantOutcome Granted(long token, int tokenCount, bool hasOtherWaiters) =>

@@ -1,8 +1,8 @@
 namespace RedisLocking.Quorum;
 
 /// <summary>
-/// Represents a server's membership in the quorum, as that server reports it. After a restart or a data loss, a server isn't a member until it has
-/// been readmitted, which requires a waiting period (the hold-off).
+/// Represents a server's membership in the quorum, as that server reports it. After a restart or a data loss, a server isn't a member until it has been
+/// readmitted, which normally requires a waiting period (the hold-off).
 /// </summary>
 /// <param name="IsMember">Whether the server votes, which means that it can grant locks.</param>
 /// <param name="LastToken">The last fencing token that the server has stored.</param>

@@ -5,8 +5,9 @@ using RedisLocking.Timing;
 namespace RedisLocking.Quorum;
 
 /// <summary>
-/// Requests a lock from all servers of a quorum, and writes its fencing token back to a majority of them. This class also runs extensions, which
-/// renew an existing lease and reserve new fencing tokens for it.
+/// Requests a lock from all servers of a quorum, and writes its fencing token back to a majority of them. This class also runs extensions, which renew
+/// an existing lease and reserve new fencing tokens for it. A vote is split if the replies show no majority for any caller. The hold-off is the period
+/// after a restart or a data loss during which a server doesn't vote.
 /// </summary>
 /// <remarks>
 /// <list type="number">
@@ -303,7 +304,7 @@ internal sealed class QuorumAcquisition(BatchedCall call, IReadOnlyList<QuorumSe
         return [.. _grantingServers.Select(granted => new FollowUp(granted, QuorumRequestKind.Release))];
     }
 
-    // A lease that couldn't be extended might still have a holder, so its coordinator releases it.
+    // A lease that couldn't be extended might still have a holder, so this class must not release it.
     private bool ShouldKeepVotes(GrantOutcome outcome) => isExtension || outcome.Status == GrantOutcome.GrantStatus.Granted;
 
     /// <summary>Waits briefly for the remaining servers, and then decides without them.</summary>

@@ -7,7 +7,10 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Quorum;
 
-/// <summary>Represents one server of a quorum, with its connection and call queues.</summary>
+/// <summary>
+/// Represents one server of a quorum, with its connection and call queues. A server votes (grants locks) only while it's a member of the quorum. A
+/// server that is new or was restarted normally becomes a member after a waiting period, the hold-off.
+/// </summary>
 internal sealed class QuorumServer
 {
     private readonly TimeSpan _operationDeadline;

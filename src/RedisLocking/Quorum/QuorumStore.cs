@@ -18,8 +18,8 @@ internal sealed class QuorumStore : ILockStore
 {
     private const int MaxAttempts = 10;
 
-    // In a split vote, concurrent callers each acquire the lock on some servers, but none has a majority. A waiter then retries within twice the
-    // normal random delay, so that another collision is less likely.
+    // In a split vote, the replies show no majority for any caller, typically because concurrent callers each acquired the lock on some servers. A
+    // waiter then retries within twice the normal random delay, so that another collision is less likely.
     private const int SplitVoteDelayFactor = 2;
 
     // The suffix of a lease ID that makes acquire.lua record that a process is waiting for the lock.

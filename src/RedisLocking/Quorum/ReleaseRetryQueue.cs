@@ -5,8 +5,8 @@ namespace RedisLocking.Quorum;
 
 /// <summary>
 /// Retries the releases that one server of a quorum didn't confirm. A release succeeds as soon as a majority confirms it, but a server that still has
-/// the old lease can't grant the lock again, which reduces the fault tolerance by one server. Only one batch is sent at a time, because a server that
-/// is down fails every release.
+/// the old lease can't grant the lock again until that lease expires, which reduces the fault tolerance by one server. Only one batch is sent at a
+/// time, because a server that is down fails every release.
 /// </summary>
 internal sealed class ReleaseRetryQueue(ICallQueue releases, TimingWheel wheel) : IScheduled
 {

@@ -6,7 +6,8 @@ namespace RedisLocking.Scripting;
 
 /// <summary>
 /// Decides when queued calls are sent. Calls to the same script form batches, and the batches that are sent together form a dispatch. Sending them
-/// together shares the overhead of network packets and of waking the threads and the server, which costs more than running the scripts.
+/// together shares the overhead of network packets and of waking the threads and the server, which costs more than running the scripts. A call's terms
+/// are the arguments that apply to its whole batch, such as the TTL. A blocked thread is one that waits in a synchronous API of this library.
 /// </summary>
 /// <remarks>
 /// <para>No call is delayed by a timer. Whenever a call is added or a reply arrives, the queued calls are sent if fewer than <c>maxInFlight</c>

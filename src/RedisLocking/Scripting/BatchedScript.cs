@@ -44,8 +44,8 @@ internal sealed record BatchedScript(
     public int MaxLocksPerCall => RunsInBackground ? MaxBackgroundLocks : MaxForegroundLocks;
 
     /// <summary>
-    /// Gets the maximum number of queued calls in one dispatch. In the background, two dispatches must be able to carry all renewals that become due
-    /// during a round trip. The limit is enough for 100,000 leases with a TTL of 30 s and a round trip of 200 ms.
+    /// Gets the maximum number of queued calls in one dispatch (the batches that are sent together). In the background, two dispatches must be able to
+    /// carry all renewals that become due during a round trip. The limit is enough for 100,000 leases with a TTL of 30 s and a round trip of 200 ms.
     /// </summary>
     public int MaxCallsPerDispatch => RunsInBackground ? 4 * MaxLocksPerCall : MaxLocksPerCall;
 

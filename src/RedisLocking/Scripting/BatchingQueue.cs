@@ -6,8 +6,9 @@ using RedisLocking.Timing;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Sends the calls to one script and delivers their replies. Calls that arrive while others are in flight are batched, because the overhead of a
-/// script call, in Redis and in the client, exceeds the work for one lock. <see cref="BatchScheduler"/> decides when they're sent.
+/// Sends the calls to one script and delivers their replies. Calls that arrive while others are in flight are batched, because the overhead of a script
+/// call, in Redis and in the client, exceeds the work for one lock. <see cref="BatchScheduler"/> decides when they're sent. The batches that it sends
+/// together form a dispatch.
 /// </summary>
 /// <remarks>
 /// Each call fails at its deadline, whether or not it was sent. All calls have the same timeout, so their deadlines are in arrival order and one

@@ -26,7 +26,10 @@ internal sealed class KeySpace(string prefix)
     /// <summary>Gets the key that stores the reports of long waits for deadlock detection.</summary>
     public RedisKey WaitsKey { get; } = prefix + ":waits";
 
-    /// <summary>Gets the prefix of the wake channels. A process appends the random part of its lease IDs.</summary>
+    /// <summary>
+    /// Gets the prefix of the wake channels, which are the per-process pub/sub channels on which scripts notify waiters. A process appends the random
+    /// part of its lease IDs.
+    /// </summary>
     public string WakeChannelPrefix { get; } = prefix + ":wake:";
 
     /// <summary>

@@ -4,8 +4,8 @@ using RedisLocking.Timing;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Tracks the calls to one script that are waiting to be sent, and its batches that are in flight. The lock of the <see cref="BatchScheduler"/>
-/// guards all mutable state.
+/// Tracks the calls to one script that are waiting to be sent, and its batches that are in flight. The lock of the <see cref="BatchScheduler"/> guards
+/// all mutable state. A dispatch is a group of batches that are sent together.
 /// </summary>
 internal sealed class PendingCalls(BatchingQueue queue, BatchedScript script, ClusterDetection cluster, TimingWheel wheel)
 {

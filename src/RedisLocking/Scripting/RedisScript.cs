@@ -130,7 +130,8 @@ internal sealed class RedisScript
     /// <summary>Loads a frequently used script, preceded by a fast path for a single lock.</summary>
     /// <remarks>
     /// With a restart hold-off, the fast path is omitted: the script must first check whether the server can grant locks, so nothing would be saved.
-    /// Without a hold-off, the flag for undeclared keys is omitted, because the script accesses such a key only for a lease in a session or for a waiter.
+    /// Without a hold-off, the flag for undeclared keys is omitted, because the script rarely accesses such a key, for example for a lease in a
+    /// session.
     /// </remarks>
     public static RedisScript LoadWithFastPath(TimeSpan? holdOff, string file, string fastPathFile) =>
         holdOff is null ? Load(file, fastPathFile).Unflagged() : LoadGranting(holdOff, file);

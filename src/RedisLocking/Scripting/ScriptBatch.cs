@@ -4,7 +4,10 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Scripting;
 
-/// <summary>Represents the calls that are sent in one script call, and the arrays for their keys and arguments. Batches are pooled.</summary>
+/// <summary>
+/// Represents the requests for individual locks (calls) that are combined into one run of a script, and the arrays for their keys and arguments. The
+/// batches that are sent together form a dispatch. Batches are pooled.
+/// </summary>
 internal sealed class ScriptBatch
 {
     private readonly BatchedScript _script;

@@ -7,8 +7,8 @@ namespace RedisLocking.Scripting;
 
 /// <summary>
 /// Runs a script on Redis at most once, within a deadline. A call that definitely didn't run is retried while there's time left, but a call that might
-/// have run is never retried. Every client exception is converted to a <see cref="StoreFailure"/>. The only script that can run twice is the idempotent
-/// leave script, which removes a lease ID from a lock and its queue. It can be sent through both of the connection's clients, the main one and the spare.
+/// have run is never retried. Every client exception is converted to a <see cref="StoreFailure"/>. As an exception, this class can send the idempotent
+/// leave script, which removes a lease ID from a lock and its queue, through both of the connection's clients, the main one and the spare.
 /// </summary>
 internal sealed partial class ScriptRunner(RedisConnection connection, KeySpace keys, MonotonicClock clock)
 {

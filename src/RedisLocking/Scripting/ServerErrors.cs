@@ -7,8 +7,9 @@ using StackExchange.Redis;
 namespace RedisLocking.Scripting;
 
 /// <summary>
-/// Classifies and describes failed calls. A script that returned an error is treated as not having run, because scripts perform their checks before they
-/// change a lock. It might still have made a change that is safe to repeat, such as starting a restart hold-off or removing a queue entry.
+/// Classifies and describes failed calls. A script that returned an error is treated as not having run, because scripts perform their checks before
+/// they change a lock. It might still have made a change that is safe to repeat, such as removing a queue entry or starting a restart hold-off (the
+/// period after a restart during which the server grants no locks).
 /// </summary>
 internal static partial class ServerErrors
 {

@@ -11,7 +11,7 @@ namespace RedisLocking.Sessions;
 
 /// <summary>
 /// Represents a session in Redis. The session holds a lease on a dedicated key. It has a separate in-process lock table, so that a lock that it
-/// releases is never passed directly to a local waiter outside the session.
+/// releases is never passed directly to a local waiter outside the session. A lock entry represents a lease ID in Redis that this process renews.
 /// </summary>
 /// <remarks>
 /// When a session is closed or lost, its own lease and all leases in its table become invalid, and the table is closed. A lock that is being acquired
@@ -171,8 +171,8 @@ internal sealed class RedisSession : ILockSession
     /// <param name="innerException">The exception that revealed the loss, if any.</param>
     public void ThrowIfOver(LockName name, Exception? innerException = null)
     {
-        // Read IsOver first, because it also becomes true when the session is closed. In the opposite order, a session that is closed between the two
-        // checks would be reported as lost.
+        // Check the entry first, because it also becomes invalid when the session is closed. In the opposite order, a session that is closed between
+        // the two checks would be reported as lost.
         var isOver = Entry.IsOver;
         ThrowIfClosed();
         if (isOver)

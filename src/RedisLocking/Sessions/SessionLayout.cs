@@ -11,8 +11,8 @@ namespace RedisLocking.Sessions;
 /// <param name="HasSlots">Whether the server has hash slots.</param>
 internal sealed record SessionLayout(string Id, LockKeys Keys, LeaseTerms LeaseTerms, bool HasSlots)
 {
-    // The minimum TTL of a lock in a session, on a server without hash slots. The lock expires this way only if the session's process has crashed and
-    // no other process requests the lock. A running process renews each lock after a third of the TTL, which also detects a lock that is missing in
+    // The minimum TTL of a lock in a session, on a server without hash slots. This TTL removes a lock that was never released, for example after a
+    // crash, if no other process requests it. A running process renews each lock after a third of the TTL, which also detects a lock that is missing in
     // Redis. For 100,000 leases, that takes one call every three seconds.
     private static readonly TimeSpan MinLockTtl = TimeSpan.FromHours(1);
 

@@ -2,7 +2,7 @@ using RedisLocking.Scripting;
 
 namespace RedisLocking.Waiting;
 
-/// <summary>Represents a waiter that has joined a lock's queue in Redis under a lease ID, and receives the pub/sub messages for that ID.</summary>
+/// <summary>Represents a waiter that is registered under a lease ID, and receives the pub/sub messages about the lock that it waits for.</summary>
 internal interface IWakeable
 {
     /// <summary>Gets the keys of the lock.</summary>
@@ -15,8 +15,8 @@ internal interface IWakeable
     bool OnHandoffMessage(in HandoffMessage handoff);
 
     /// <summary>
-    /// Ensures that the waiter checks the lock within <paramref name="delay"/> if it's still waiting, because the lock might be free by then. Runs on
-    /// the client's reader thread, so it must return quickly.
+    /// Ensures that the waiter checks the lock within <paramref name="delay"/> if it's still waiting, because the lock might be free by then. Can run
+    /// on the client's reader thread, so it must return quickly.
     /// </summary>
     void PollWithin(TimeSpan delay);
 }

@@ -6,7 +6,7 @@ namespace RedisLocking.Waiting;
 /// <summary>
 /// Contains the members for deadlock detection. Before a wait times out, the timing wheel calls the waiter for up to two steps. The first step reports
 /// the wait, if the caller might hold other locks. The second step starts watching for a deadlock that blocks the wait, so that a timeout can be
-/// reported as a deadlock instead of a conflict.
+/// reported as a deadlock instead of a conflict. A deadlock is a cycle of waits, and its victim is the wait that is aborted to break the cycle.
 /// </summary>
 internal abstract partial class Waiter
 {
@@ -24,7 +24,7 @@ internal abstract partial class Waiter
     private bool _mustWatch;
 
     /// <summary>
-    /// Gets whether this wait must be the victim if it forms a cycle. That's the case if its async flow has acquired a lock that the victim of a
+    /// Gets whether this wait must be the victim if it forms a cycle. That can be the case if its async flow has acquired a lock that the victim of a
     /// previous deadlock just released for the other callers in that deadlock (see <see cref="Core.Locks.Deadlocks.RecentDeadlocks.MustYield"/>).
     /// </summary>
     public bool IsPreferredVictim { get; private set; }
@@ -69,7 +69,8 @@ internal abstract partial class Waiter
     }
 
     /// <summary>
-    /// Returns the exception to throw instead of reporting a conflict if the caller was part of a deadlock or was blocked by one. Otherwise, returns null.
+    /// Returns the deadlock exception to throw instead of the conflict exception, or null if there's none. It applies to a caller that waited, expects
+    /// an exception on a conflict, and was part of a detected deadlock or blocked by one.
     /// </summary>
     /// <param name="name">The lock that couldn't be acquired, or null for the lock of the current queue.</param>
     /// <param name="conflict">The conflict.</param>

@@ -6,9 +6,9 @@ using StackExchange.Redis;
 namespace RedisLocking.Waiting;
 
 /// <summary>
-/// Receives the handoff messages for the locks that this process waits for. The subscription can be missing without the client detecting it, for
-/// example because it's on a server that is no longer the primary. The channel therefore subscribes again whenever a reply indicates that this
-/// process isn't subscribed.
+/// Receives the handoff messages for the locks that this process waits for. In a handoff, Redis reserves a released lock for the next waiter in its
+/// queue. The subscription can be missing without the client detecting it, for example because it's on a server that is no longer the primary. The
+/// channel therefore subscribes again whenever a reply indicates that this process isn't subscribed.
 /// </summary>
 internal sealed class WakeChannel : WaiterRegistry
 {
