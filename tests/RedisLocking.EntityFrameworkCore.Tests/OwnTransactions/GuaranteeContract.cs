@@ -78,7 +78,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
     public async Task Changes_from_before_the_lock_do_not_hold_it_if_the_handler_ignores_the_context()
     {
         Start();
-        Db.Add(new Product { Id = -Id });
+        Db.Add(new Product { Id = OtherProductId });
 
         await RunLockedAsync(() => Task.CompletedTask);
 
@@ -140,7 +140,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
         await SaveInBothModulesAsync(betweenSaves: null);
 
         await StockShouldBeAsync(99);
-        (await Db.Products.CountAsync(product => product.Id == -Id)).ShouldBe(1);
+        (await Db.Products.CountAsync(product => product.Id == OtherProductId)).ShouldBe(1);
         Log.Lines.ShouldBeEmpty();
 
         // Follows the example in docs/fencing/ef-core.md.
@@ -151,7 +151,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
                 await using var joined = await Module.Database.UseTransactionAsync(Db.Database.CurrentTransaction!.GetDbTransaction());
                 await BuyAsync(Db);
                 betweenSaves?.Invoke();
-                Module.Add(new Product { Id = -Id });
+                Module.Add(new Product { Id = OtherProductId });
                 await Module.SaveChangesAsync();
             },
             new FencedSell(Id));
@@ -163,7 +163,7 @@ public abstract class GuaranteeContract(Databases databases, Provider provider) 
         StartModules(recordsOnAcquire: false);
 
         await ShouldRejectAsync(
-            () => RunLockedAsync(() => Module.Add(new Product { Id = -Id }).Context.SaveChangesAsync(), new FencedSell(Id)),
+            () => RunLockedAsync(() => Module.Add(new Product { Id = OtherProductId }).Context.SaveChangesAsync(), new FencedSell(Id)),
             "ModuleDb cannot write or begin a transaction inside a handler that is fenced with ShopDb");
     }
 
@@ -249,13 +249,13 @@ public sealed class PostgreSqlGuaranteeTests(Databases databases) : GuaranteeCon
                 await using var joined = await module.Database.UseTransactionAsync(Db.Database.CurrentTransaction!.GetDbTransaction());
                 await BuyAsync(Db);
                 await BuyElsewhereAsync(NewerLease); // Waits until the idle limit terminates this handler's transaction.
-                module.Add(new Product { Id = -Id });
+                module.Add(new Product { Id = OtherProductId });
                 await module.SaveChangesAsync();
             },
             new FencedSell(Id)));
 
         await StockShouldBeAsync(99);
-        (await NewContext().Products.AnyAsync(product => product.Id == -Id)).ShouldBeFalse();
+        (await NewContext().Products.AnyAsync(product => product.Id == OtherProductId)).ShouldBeFalse();
     }
 
     [Fact]
@@ -264,7 +264,7 @@ public sealed class PostgreSqlGuaranteeTests(Databases databases) : GuaranteeCon
         // The deferred constraint fails a commit if two rows have the same negative stock.
         await TestDatabase.ExecuteScalarAsync(Db, $"ALTER TABLE products ADD CONSTRAINT sole{Id} EXCLUDE (stock WITH =) WHERE (stock < 0) INITIALLY DEFERRED");
         Start();
-        Db.Add(new Product { Id = -Id, Stock = -1 });
+        Db.Add(new Product { Id = OtherProductId, Stock = -1 });
         await Db.SaveChangesAsync();
 
         await RunLockedAsync(async () =>

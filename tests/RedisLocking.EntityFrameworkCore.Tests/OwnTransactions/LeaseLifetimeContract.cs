@@ -19,6 +19,8 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
         });
 
         await StockShouldBeAsync(98);
+
+        // Each purchase commits separately. A second commit under one lease logs a warning, because a newer holder could write between the two.
         Log.CountEvent(LogEventIds.SecondCommit).ShouldBe(1);
     }
 
@@ -43,12 +45,7 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
     public async Task Later_change_to_a_saved_entity_does_not_depend_on_the_released_lock()
     {
         Start();
-        FakeLease newerLease = null!;
-        await RunLockedAsync(() =>
-        {
-            newerLease = NewerLease;
-            return ChangeWithoutSavingAsync();
-        });
+        var newerLease = await LeaveUnsavedChangeAndGetNewerLeaseAsync();
         await Db.SaveChangesAsync();
         await BuyElsewhereAsync(newerLease);
 
@@ -62,7 +59,7 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
     {
         Start();
 
-        // The second request runs although the changes of the first still hold the lock.
+        // The unsaved changes of the first request still hold the lock. The second request is in the same scope, so it reuses that lease.
         await RunLockedAsync(ChangeWithoutSavingAsync);
         await RunLockedAsync(ChangeWithoutSavingAsync);
         (await IsFreeAsync()).ShouldBeFalse();
@@ -93,12 +90,7 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
     public async Task Unsaved_changes_hold_the_lock_for_one_TTL_and_their_later_save_is_still_fenced()
     {
         Start();
-        FakeLease newerLease = null!;
-        await RunLockedAsync(() =>
-        {
-            newerLease = NewerLease;
-            return ChangeWithoutSavingAsync();
-        });
+        var newerLease = await LeaveUnsavedChangeAndGetNewerLeaseAsync();
 
         Time.Advance(LeaseOptions.DefaultTtl);
 
@@ -110,7 +102,7 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Failed_handler_releases_its_lock_and_its_retry_saves_unless_another_holder_has_written(bool hasOtherHolder)
+    public async Task Failed_handler_releases_its_lock_and_its_retry_saves_unless_another_holder_has_written(bool otherHolderWrites)
     {
         Start();
         await Should.ThrowAsync<FormatException>(() => RunLockedAsync(async () =>
@@ -121,14 +113,16 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
 
         await using (var otherHolder = await Locks.Mutex($"product:{Id}").AcquireAsync(TimeSpan.Zero))
         {
-            if (hasOtherHolder)
+            if (otherHolderWrites)
                 await BuyElsewhereAsync(otherHolder);
         }
 
         var failure = await Record.ExceptionAsync(() => RunLockedAsync(() => BuyAsync(Db)));
 
-        (failure is LockLostException).ShouldBe(hasOtherHolder);
-        await StockShouldBeAsync(hasOtherHolder ? 99 : 98);
+        (failure is LockLostException).ShouldBe(otherHolderWrites);
+
+        // Either only the other holder's purchase is stored, or the retry saves its own change together with the failed handler's unsaved change.
+        await StockShouldBeAsync(otherHolderWrites ? 99 : 98);
     }
 
     [Fact]
@@ -139,8 +133,8 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
         FakeLease newerLease = null!;
         await RunLockedAsync(async () =>
         {
-            background.Add(new Product { Id = -Id, Stock = await background.Products.CountAsync() });
-            newerLease = NewerLease;
+            background.Add(new Product { Id = OtherProductId, Stock = await background.Products.CountAsync() });
+            newerLease = NewerLease; // Available only while the handler holds the lock.
         });
 
         (await IsFreeAsync()).ShouldBeTrue();
@@ -153,13 +147,14 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Transaction_does_not_lend_a_rate_limited_permit_to_later_requests(bool isFenced)
+    public async Task Requests_in_one_transaction_do_not_reuse_a_permit_with_MinHold(bool isFenced)
     {
         Start();
         var sent = 0;
 
         await InTransactionAsync(isFenced, async () =>
         {
+            // The lock has two permits, and each is held for at least ten minutes, so only two of the five requests can run.
             for (var mail = 0; mail < 5; mail++)
             {
                 var rejection = await Record.ExceptionAsync(() => RunLockedAsync(SendAsync, new Mail(Id)));
@@ -167,7 +162,6 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
             }
         });
 
-        // The lock has two permits, and each is held for at least ten minutes.
         sent.ShouldBe(2);
 
         Task SendAsync()
@@ -208,7 +202,7 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
             await RunLockedAsync(() => BuyAsync(Db));
         }
 
-        await StockShouldBeAsync(94);
+        await StockShouldBeAsync(94); // Three iterations with two purchases each.
     }
 
     private async Task ChangeWithoutSavingAsync()
@@ -217,11 +211,24 @@ public abstract class LeaseLifetimeContract(Databases databases, Provider provid
         product.Stock--;
     }
 
+    /// <summary>Runs a locked request that leaves an unsaved change, and returns the lease of a holder that acquires the lock after it.</summary>
+    private async Task<FakeLease> LeaveUnsavedChangeAndGetNewerLeaseAsync()
+    {
+        FakeLease newerLease = null!;
+        await RunLockedAsync(() =>
+        {
+            newerLease = NewerLease;
+            return ChangeWithoutSavingAsync();
+        });
+        return newerLease;
+    }
+
+    /// <summary>Runs the work in the transaction of a fenced request for another product, or in an application-managed transaction.</summary>
     private async Task InTransactionAsync(bool isFenced, Func<Task> work)
     {
         if (isFenced)
         {
-            await RunLockedAsync(work, new FencedSell(-Id));
+            await RunLockedAsync(work, new FencedSell(OtherProductId));
             return;
         }
 

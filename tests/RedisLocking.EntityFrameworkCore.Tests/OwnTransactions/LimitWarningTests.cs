@@ -33,6 +33,7 @@ public sealed class LimitWarningTests(Databases databases) : LockedShopTest(data
         await DisposeAfterTest(win1252Database.NewShop()).Database.EnsureCreatedAsync();
         Start(database: win1252Database);
 
+        // WIN1252 has no Cyrillic letters, so the lock name can't be stored in the fence table.
         await Should.ThrowAsync<PostgresException>(() => RunLockedAsync(() => Db.Products.CountAsync(), new Rename("Иван")));
 
         ShouldLogRemedyOnce("|hash");

@@ -13,11 +13,15 @@ public abstract class LockedShopTest(Databases databases, Provider provider) : S
 
     protected ManualTime Time { get; set; } = new(DateTimeOffset.UtcNow);
 
+    /// <summary>Gets the ID of a second product, which has a separate lock and no row until the test inserts one.</summary>
+    protected int OtherProductId => -Id;
+
     protected TestLocks Locks => Scope.GetRequiredService<TestLocks>();
 
     protected ILockLease HeldLease => _leaseAccessor.Lease!;
 
     /// <summary>Gets the lease of a newer holder that acquires the lock while this process is paused.</summary>
+    /// <remarks>This is derived from <see cref="HeldLease"/>, so read it inside the handler, even if the test uses it after the request.</remarks>
     protected FakeLease NewerLease => new(HeldLease.Name, HeldLease.FencingToken.Value + 1);
 
     /// <summary>Builds the application, and sets <see cref="ShopTest.Scope"/> to a new request scope.</summary>

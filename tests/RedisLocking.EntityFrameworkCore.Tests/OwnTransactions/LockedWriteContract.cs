@@ -33,7 +33,7 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
     }
 
     [Fact]
-    public async Task Read_rejects_the_previous_holder_even_if_its_transaction_is_rolled_back()
+    public async Task Previous_holder_is_rejected_after_a_read_even_if_the_reading_transaction_is_rolled_back()
     {
         Start();
 
@@ -84,7 +84,7 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
         var db = NewContext();
         await db.Database.BeginTransactionAsync();
 
-        await RunLockedAsync(() => db.AddAsync(new Product { Id = -Id }).AsTask());
+        await RunLockedAsync(() => db.AddAsync(new Product { Id = OtherProductId }).AsTask());
 
         (await IsFreeAsync()).ShouldBeFalse();
         await db.DisposeAsync();
@@ -129,9 +129,9 @@ public abstract class LockedWriteContract(Databases databases, Provider provider
 
         await RunLockedAsync(async () =>
         {
-            await RunLockedAsync(() => BuyAsync(Db), new FencedSell(-Id));
+            await RunLockedAsync(() => BuyAsync(Db), new FencedSell(OtherProductId));
             await BuyElsewhereAsync(NewerLease);
-            await Should.ThrowAsync<LockLostException>(() => RunLockedAsync(() => BuyAsync(Db), new FencedSell(-Id)));
+            await Should.ThrowAsync<LockLostException>(() => RunLockedAsync(() => BuyAsync(Db), new FencedSell(OtherProductId)));
         });
 
         await StockShouldBeAsync(98);

@@ -6,6 +6,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 [Tier.Unit]
 public sealed class RawSqlTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
 {
+    // Keywords in comments, strings and quoted names are ignored. SQL with a PRAGMA, DDL, VACUUM or BEGIN gets no transaction, even if it also writes.
     [Theory]
     [InlineData("UPDATE products SET stock = stock", true)]
     [InlineData("-- commit; vacuum\n/* begin */ update products SET stock = stock WHERE 'x' <> '; COMMIT'", true)]

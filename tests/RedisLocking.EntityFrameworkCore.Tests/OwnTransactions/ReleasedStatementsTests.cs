@@ -7,7 +7,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 public abstract class ReleasedStatementsTests(Databases databases, Provider provider, string recordSql, string checkSql) : LockedShopTest(databases, provider)
 {
     [Fact]
-    public async Task Released_holder_is_rejected_after_a_current_holder_has_read_and_can_commit_before_that()
+    public async Task Version_0_5_holder_is_accepted_until_a_current_holder_records_a_newer_token()
     {
         Start();
 
@@ -25,7 +25,7 @@ public abstract class ReleasedStatementsTests(Databases databases, Provider prov
     }
 
     [Fact]
-    public async Task Current_holder_is_rejected_after_a_released_holder_has_recorded_its_token()
+    public async Task Current_holder_is_rejected_after_a_version_0_5_holder_records_a_newer_token()
     {
         Start();
 

@@ -54,7 +54,7 @@ public sealed class ScopeContextTests(Databases databases) : LockedShopTest(data
                 await RunLockedAsync(async () => (await db.Products.SingleAsync(product => product.Id == Id)).Stock--);
                 await db.SaveChangesAsync();
             },
-            new Sell(-Id));
+            new Sell(OtherProductId));
 
         Log.CountEvent(LogEventIds.SavedAfterRequest).ShouldBe(1);
     }

@@ -38,13 +38,13 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
         {
             if (!beginsBeforeLock)
                 await Db.Database.BeginTransactionAsync(System.Data.IsolationLevel.RepeatableRead);
-            await Db.Database.ExecuteSqlAsync($"INSERT INTO products (id, stock) VALUES ({-Id}, 1)");
+            await Db.Database.ExecuteSqlAsync($"INSERT INTO products (id, stock) VALUES ({OtherProductId}, 1)");
             await BuyAsync(NewContext());
             await StockShouldBeAsync(99);
         });
 
         await Db.Database.CommitTransactionAsync();
-        (await Db.Products.AnyAsync(product => product.Id == -Id)).ShouldBeTrue();
+        (await Db.Products.AnyAsync(product => product.Id == OtherProductId)).ShouldBeTrue();
     }
 
     [Theory]
@@ -95,7 +95,7 @@ public abstract class ServerLockedWriteContract(Databases databases, Provider pr
             await foreach (var product in Db.Products.FromSql($"SELECT * FROM products WHERE id = {Id}").AsAsyncEnumerable())
             {
                 product.Stock--;
-                Db.Add(new Product { Id = -Id });
+                Db.Add(new Product { Id = OtherProductId });
                 await Db.SaveChangesAsync();
             }
         });

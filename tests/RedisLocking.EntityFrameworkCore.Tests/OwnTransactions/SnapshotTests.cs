@@ -45,6 +45,7 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
         Log.CountEvent(LogEventIds.SnapshotBeforeLock).ShouldBe(1);
     }
 
+    // In the second row, only PostgreSQL warns: the statement that locks the fence row creates its snapshot. MySQL locks rows without a snapshot.
     [Theory]
     [InlineData(IsolationLevel.RepeatableRead, true, 1, 1)]
     [InlineData(IsolationLevel.RepeatableRead, false, 1, 0)]
@@ -74,7 +75,7 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
         {
             await using var transaction = await Db.Database.BeginTransactionAsync(IsolationLevel.RepeatableRead);
             await BuyAsync(Db);
-            await NewContext().Add(new Product { Id = -Id }).Context.SaveChangesAsync();
+            await NewContext().Add(new Product { Id = OtherProductId }).Context.SaveChangesAsync();
             await transaction.CommitAsync();
         });
 
@@ -85,7 +86,7 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
     public async Task Interceptor_can_write_through_a_second_context_between_the_check_and_the_commit()
     {
         Start();
-        var audit = new BeforeCommitInterceptor(() => NewContext().Add(new Product { Id = -Id }).Context.SaveChangesAsync());
+        var audit = new BeforeCommitInterceptor(() => NewContext().Add(new Product { Id = OtherProductId }).Context.SaveChangesAsync());
         var builder = new DbContextOptionsBuilder<ShopDb>(Scope.GetRequiredService<DbContextOptions<ShopDb>>());
         var db = DisposeAfterTest(new ShopDb(builder.AddInterceptors(audit).Options));
 
@@ -97,7 +98,7 @@ public abstract class SnapshotTests(Databases databases, Provider provider) : Lo
         });
 
         await StockShouldBeAsync(99);
-        (await Db.Products.AnyAsync(product => product.Id == -Id)).ShouldBeTrue();
+        (await Db.Products.AnyAsync(product => product.Id == OtherProductId)).ShouldBeTrue();
     }
 
     private sealed class BeforeCommitInterceptor(Func<Task> work) : IDbTransactionInterceptor
@@ -117,6 +118,7 @@ public sealed class PostgreSqlSnapshotTests(Databases databases) : SnapshotTests
 [Tier.System]
 public sealed class MySqlConnectorSnapshotTests(Databases databases) : SnapshotTests(databases, Provider.MySqlConnector)
 {
+    // An XA transaction has the server's isolation level, which is REPEATABLE READ by default, instead of the level of the scope.
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -128,9 +130,9 @@ public sealed class MySqlConnectorSnapshotTests(Databases databases) : SnapshotT
 
         // Read first, and then insert a row outside of the scope. A transaction with a snapshot misses that row.
         await Db.Products.CountAsync();
-        await SeparateAsyncFlow.RunAsync(() => DisposeAfterTest(Database.NewShop()).Add(new Product { Id = -Id }).Context.SaveChangesAsync());
+        await SeparateAsyncFlow.RunAsync(() => DisposeAfterTest(Database.NewShop()).Add(new Product { Id = OtherProductId }).Context.SaveChangesAsync());
 
-        await RunLockedAsync(async () => (await Db.Products.AnyAsync(product => product.Id == -Id)).ShouldBe(!usesXa));
+        await RunLockedAsync(async () => (await Db.Products.AnyAsync(product => product.Id == OtherProductId)).ShouldBe(!usesXa));
 
         Log.CountEvent(LogEventIds.SnapshotBeforeLock).ShouldBe(usesXa ? 1 : 0);
     }

@@ -40,7 +40,7 @@ public sealed class SnapshotWaitTests(Databases databases) : LockedShopTest(data
         {
             // A TransactionScope commits without EF Core, so it only locks the fence row.
             using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
-            Db.Add(new Product { Id = -Id });
+            Db.Add(new Product { Id = OtherProductId });
             await Db.SaveChangesAsync();
             await HeldLease.DisposeAsync();
 
@@ -66,7 +66,7 @@ public sealed class SnapshotWaitTests(Databases databases) : LockedShopTest(data
         {
             if (!beginsBeforeLock)
                 await db.Database.BeginTransactionAsync(level);
-            seesCommit = await db.Products.AnyAsync(product => product.Id == -Id);
+            seesCommit = await db.Products.AnyAsync(product => product.Id == OtherProductId);
         });
 
         await db.Database.CommitTransactionAsync();

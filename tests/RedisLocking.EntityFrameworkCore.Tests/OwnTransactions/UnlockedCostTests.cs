@@ -34,7 +34,7 @@ public sealed class UnlockedCostTests(Databases databases)
     }
 
     [Fact]
-    public void Only_an_assembly_that_uses_a_guard_turns_on_the_entity_history()
+    public void Guard_usage_is_detected_only_in_an_assembly_that_uses_Fenced_or_GuardAsync()
     {
         var usage = new GuardUsage();
 

@@ -14,7 +14,7 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
     [InlineData("AddDbContext")]
     [InlineData("AddDbContextPool")]
     [InlineData("AddDbContextFactory")]
-    public async Task Transaction_handed_out_before_the_lock_holds_the_lock_and_its_fence_row(string registration)
+    public async Task Driver_transaction_obtained_before_the_lock_records_the_token_and_holds_the_lock_until_it_commits(string registration)
     {
         StartWith(registration);
         await using var transaction = await Db.Database.BeginTransactionAsync();
@@ -47,7 +47,7 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
         var services = Build(new ServiceCollection().AddPooledDbContextFactory<ShopDb>(Database.Configure).AddFencing<ShopDb>());
         var pool = services.GetRequiredService<IDbContextFactory<ShopDb>>();
         var first = await pool.CreateDbContextAsync();
-        first.Add(new Product { Id = -Id });
+        first.Add(new Product { Id = OtherProductId });
 
         await first.DisposeAsync();
 
@@ -84,7 +84,7 @@ public sealed class UnseenWorkTests(Databases databases) : LockedShopTest(databa
     }
 
     [Fact]
-    public async Task Cleared_changes_do_not_tie_a_later_save_to_their_lease()
+    public async Task Save_after_the_change_tracker_is_cleared_is_not_fenced_by_the_previous_lease()
     {
         Start();
         FakeLease newerLease = null!;

@@ -62,6 +62,8 @@ public abstract partial class TransactionContract<TFixture>
         (await EvaluateAsync(Compare.Value("nothing").NotEqual(order))).ShouldBeTrue();
     }
 
+    // Redis decodes numbers as doubles, so values.lua requires identical bytes if the JSON has a run of 16 digits or periods outside a string.
+    // These rows have such a run inside a string, where it must be ignored. The last row also has escapes and brackets that could mislead that scan.
     [Theory]
     [InlineData("""{"card":"4111111111111111","a":1}""", """{"a":1,"card":"4111111111111111"}""")]
     [InlineData("""{"a":"wait ................","b":[]}""", """{"b":[ ],"a":"wait ................"}""")]
@@ -74,6 +76,7 @@ public abstract partial class TransactionContract<TFixture>
     }
 
     // Redis decodes numbers as doubles, and an empty array as an empty object, so a comparison of the decoded values alone would confuse some pairs.
+    // The rows with 1234567890123456 target the marker that values.lua substitutes for an empty array. It must not be substituted inside a string.
     [Theory]
     [InlineData("[9007199254740993]", "[9007199254740992]")]
     [InlineData("[0.12345678901234567]", "[0.12345678901234568]")]
@@ -162,15 +165,16 @@ public abstract partial class TransactionContract<TFixture>
         var exception = await Should.ThrowAsync<InvalidOperationException>(async () =>
             await Store.Txn().Then(Op.Put("number", 2), Op.Txn([Compare.Value(key).Greater("x")], [Op.Put("a", 1)])).CommitAsync());
 
-        if (key != "number")
-            exception.Message.ShouldContain($"The value of '{key}' is {description}");
+        exception.Message.ShouldContain($"The value of '{key}' is {description}");
+
+        // The put that precedes the failed comparison is discarded.
         (await Store.GetAsync<int>("number"))!.Value.ShouldBe(1);
     }
 
     [Theory]
     [InlineData(double.NaN)]
     [InlineData(double.PositiveInfinity)]
-    [InlineData(9007199254740993)]
+    [InlineData(9007199254740993)] // 2^53 + 1, which a double can't represent.
     public void Nonfinite_or_imprecise_numbers_are_rejected_in_comparisons(double number) =>
         Should.Throw<ArgumentOutOfRangeException>(() => Compare.Value("a").Greater(number));
 
@@ -185,34 +189,41 @@ public abstract partial class TransactionContract<TFixture>
         (await Store.Txn().Then(thousand).CommitAsync()).Succeeded.ShouldBeTrue();
         (await Store.GetAsync<int>("k999"))!.Value.ShouldBe(999);
 
-        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().Then([.. thousand, Op.Delete("more")]).CommitAsync()))
-            .Message.ShouldContain("has 1001 operations; at most 1000");
-        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().Then(Op.Txn([], [Op.Txn([], thousand)])).CommitAsync()))
-            .Message.ShouldContain("has 1001 operations");
-        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().If([.. Enumerable.Repeat(Compare.Exists("a"), 1001)]).Then([]).CommitAsync()))
-            .Message.ShouldContain("1001 comparisons");
+        IOp[] tooManyOperations = [.. thousand, Op.Delete("more")];
+        await AssertRejectedAsync(() => Store.Txn().Then(tooManyOperations).CommitAsync(), "has 1001 operations; at most 1000");
+
+        // A nested transaction counts as one operation, in addition to the operations that it contains.
+        await AssertRejectedAsync(() => Store.Txn().Then(Op.Txn([], [Op.Txn([], thousand)])).CommitAsync(), "has 1001 operations");
+
+        Comparison[] tooManyComparisons = [.. Enumerable.Repeat(Compare.Exists("a"), 1001)];
+        await AssertRejectedAsync(() => Store.Txn().If(tooManyComparisons).Then([]).CommitAsync(), "1001 comparisons");
     }
 
     [Fact]
     public async Task More_than_16_nesting_levels_are_rejected()
     {
+        // Nest 15 transactions. The outer transaction is the 16th level.
         var deepest = Op.Txn([], [Op.Put("a", 1)]);
         for (var level = 2; level < 16; level++)
             deepest = Op.Txn([], [deepest]);
         (await Store.Txn().Then(deepest).CommitAsync()).Of(deepest).Succeeded.ShouldBeTrue();
 
-        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().Then(Op.Txn([], [deepest])).CommitAsync()))
-            .Message.ShouldContain("17 levels");
+        await AssertRejectedAsync(() => Store.Txn().Then(Op.Txn([], [deepest])).CommitAsync(), "17 levels");
     }
 
     [Fact]
     public async Task Empty_transaction_or_duplicate_operation_is_rejected()
     {
-        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().Then([]).CommitAsync()))
-            .Message.ShouldContain("at least one comparison or operation");
+        await AssertRejectedAsync(() => Store.Txn().Then([]).CommitAsync(), "at least one comparison or operation");
+
         var put = Op.Put("a", 1);
-        (await Should.ThrowAsync<ArgumentException>(async () => await Store.Txn().Then(put, Op.Txn([], [put])).CommitAsync()))
-            .Message.ShouldContain("occurs twice");
+        await AssertRejectedAsync(() => Store.Txn().Then(put, Op.Txn([], [put])).CommitAsync(), "occurs twice");
+    }
+
+    private static async Task AssertRejectedAsync(Func<ValueTask<TransactionResult>> buildAndCommit, string expectedMessage)
+    {
+        var exception = await Should.ThrowAsync<ArgumentException>(async () => await buildAndCommit());
+        exception.Message.ShouldContain(expectedMessage);
     }
 
     private sealed record Order(string Customer, int[] Lines, Dictionary<string, double> More, string? Note);

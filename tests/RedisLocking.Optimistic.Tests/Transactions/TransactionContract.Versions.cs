@@ -64,6 +64,8 @@ public abstract partial class TransactionContract<TFixture>
 
         account.Version.ShouldBe(firstVersion + 1);
         (await Store.GetAsync<Account>("account"))!.Value.Balance.ShouldBe(2);
+
+        // A new account has version 0, which requires that the entry doesn't exist.
         await Should.ThrowAsync<VersionConflictException>(async () => await Store.Txn().Then(Op.Put("account", new Account())).CommitAsync());
     }
 
@@ -79,6 +81,7 @@ public abstract partial class TransactionContract<TFixture>
         (await Store.GetAsync<Account>("account"))!.Value.Balance.ShouldBe(3);
     }
 
+    /// <summary>Returns a copy of an account that was read before another store changed its balance to 7777.</summary>
     private async Task<Account> CreateStaleAccountAsync(string key)
     {
         await Store.PutAsync(key, new Account { Balance = 10 });

@@ -20,6 +20,8 @@ public abstract partial class TransactionContract<TFixture>(TFixture fixture) : 
         result.Of(put).Value.ShouldBe("new");
         result.Of(put).ModifyRevision.ShouldBe(result.Revision);
         result.Of(delete).ShouldBeTrue();
+
+        // The Else branch didn't run, so its operation has no result.
         Should.Throw<InvalidOperationException>(() => result.Of(get));
         (await Store.GetAsync<int>("a")).ShouldBeNull();
     }

@@ -16,21 +16,23 @@ namespace RedisLocking.AspNetCore.Tests.Values;
 [Tier.Unit]
 public sealed class BinderTests
 {
+    // The first expected lock contains the value that the handler receives. A second one contains the value that the placeholder refers to.
     [Theory]
-    [InlineData("controller/route/8", "value=07", "v:7", "v:8")]
-    [InlineData("controller/route/8", "other=7", "v:8")]
-    [InlineData("controller/route/8?value=7", "", "v:8")]
-    [InlineData("controller/form", "value=8&model.value=7", "v:7", "v:8")]
-    [InlineData("minimal/8?value=7", "", "v:7", "v:8")]
-    public async Task The_value_that_the_handler_prefers_is_locked_too(string path, string form, params string[] names)
+    [InlineData("controller/route/8", "value=07", "v:7", "v:8")] // MVC prefers the form to the route.
+    [InlineData("controller/route/8", "other=7", "v:8")] // An unrelated form field has no effect.
+    [InlineData("controller/route/8?value=7", "", "v:8")] // MVC prefers the route to the query.
+    [InlineData("controller/form", "value=8&model.value=7", "v:7", "v:8")] // MVC prefers the key that has the parameter name as its prefix.
+    [InlineData("minimal/8?value=7", "", "v:7", "v:8")] // The handler binds the query, but the placeholder refers to the route.
+    public async Task Bound_value_is_locked_in_addition_to_the_placeholder_value_when_they_differ(string path, string form, params string[] expectedLocks)
     {
         await using var app = await StartAsync<int>(map: app =>
             app.MapPost("minimal/{value}", [Locked("v:{value}")] ([FromQuery] int value, SeenValue seen) => seen.RecordAsync(value)));
 
         await app.Http.PostAsync(path, new StringContent(form, null, "application/x-www-form-urlencoded"));
 
-        app.Locks.Acquired.ShouldBe(names);
-        $"v:{app.Services.GetRequiredService<SeenValue>().Value}".ShouldBe(names[0]);
+        var lockOfBoundValue = $"v:{app.Services.GetRequiredService<SeenValue>().Value}";
+        app.Locks.Acquired.ShouldBe(expectedLocks);
+        lockOfBoundValue.ShouldBe(expectedLocks[0]);
     }
 
     [Fact]
@@ -66,6 +68,7 @@ public sealed class BinderTests
 
         await app.Http.PostJsonAsync("controller/body", """{"value":" a"}""");
 
+        // The library runs the converter before model binding, so it acquires both locks together: the converted value, then the raw value.
         app.Locks.Acquired.ShouldBe(["v:a", "v: a"]);
     }
 
@@ -76,6 +79,7 @@ public sealed class BinderTests
 
         await app.Http.PostAsync("controller/form", new FormUrlEncodedContent([new("value", "150")]));
 
+        // The result of a custom binder can't be predicted, so the raw value is locked before model binding, and the bound value afterward.
         app.Locks.Acquired.ShouldBe(["v:150", "v:1.5"]);
         app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }
@@ -91,6 +95,7 @@ public sealed class BinderTests
 
         await app.Http.PostJsonAsync("controller/body", """{"value":"sun"}""");
 
+        // The result of a custom formatter can't be predicted, so the raw value is locked before model binding, and the bound value afterward.
         app.Locks.Acquired.ShouldBe(["v:sun", "v:Sunday"]);
         app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }

@@ -25,7 +25,7 @@ public sealed class SeenValue
 
 public sealed record Holder<T>(T Value);
 
-/// <summary>Has an action for each value source. <see cref="MapMinimal"/> maps the equivalent minimal APIs.</summary>
+/// <summary>Locks and records a value, with an action for each value source. <see cref="MapMinimal"/> maps the equivalent minimal APIs.</summary>
 [Route("controller/[action]")]
 public sealed class SpelledController<T>(SeenValue seen) : ControllerBase
 {

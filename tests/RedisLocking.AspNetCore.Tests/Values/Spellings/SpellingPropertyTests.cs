@@ -68,6 +68,7 @@ public sealed partial class SpellingPropertyTests
             }
         }
 
+        // Verify that the random data covers both outcomes and every endpoint.
         expectedStatuses.Count.ShouldBe(2, "The pairs must include both equal and different values.");
         validRequests.Select(entry => (entry.Request.Kind, entry.Request.Source)).Distinct().ShouldBe(endpoints);
         app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();

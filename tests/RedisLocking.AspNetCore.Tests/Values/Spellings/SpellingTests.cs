@@ -18,13 +18,14 @@ public sealed class SpellingTests
 {
     private const string Id = "5f0c1a52-3f0e-4f6b-9d8e-0a4b3a3a7c11";
 
+    // The first expected lock is the canonical name. A second one is the legacy name, which contains the value as it was sent, as before version 0.4.
     [Theory]
     [InlineData("int/7", "7")]
     [InlineData("int/07", "7", "07")]
     [InlineData("text/07", "07")]
     [InlineData("constraint/07", "7", "07")]
     [InlineData("guid/5F0C1A523F0E4F6B9D8E0A4B3A3A7C11", Id, "5F0C1A523F0E4F6B9D8E0A4B3A3A7C11")]
-    [InlineData($"guid/%7B{Id}%7D", Id)]
+    [InlineData($"guid/%7B{Id}%7D", Id)] // Braces aren't valid in a lock name, so there's no legacy name.
     [InlineData("decimal/1.50", "1.5", "1.50")]
     [InlineData("bool/True", "true", "True")]
     [InlineData("enum/1", "Monday", "1")]
@@ -32,7 +33,7 @@ public sealed class SpellingTests
     [InlineData("masked/ann@example.com", "ann@example.com")]
     [InlineData("wrapped/07", "7", "07")]
     [InlineData("uri/HTTP:%5C%5CA.example", "http%3A%2F%2Fa.example%2F", "HTTP%3A\\\\A.example")]
-    public async Task Request_acquires_the_canonical_name_and_the_legacy_name(string path, params string[] names)
+    public async Task Request_acquires_the_canonical_name_and_the_legacy_name(string path, params string[] expectedLocks)
     {
         await using var app = await TestApp.StartAsync(app =>
         {
@@ -52,8 +53,8 @@ public sealed class SpellingTests
 
         using var response = await app.Http.PostAsync(path, content: null);
 
-        (await response.Content.ReadAsStringAsync()).ShouldBe(names[0]);
-        app.Locks.Acquired.ShouldBe(names);
+        (await response.Content.ReadAsStringAsync()).ShouldBe(expectedLocks[0]);
+        app.Locks.Acquired.ShouldBe(expectedLocks);
         app.Logs.FromLibrary(LogLevel.Warning).ShouldBeEmpty();
     }
 
@@ -76,6 +77,7 @@ public sealed class SpellingTests
         await using var app = await TestApp.StartAsync(
             app => app.MapControllers(), services: services => OneController.Add<SpelledController<bool>>(services.AddSingleton<SeenValue>()));
 
+        // MVC renders a checkbox together with a hidden field of the same name, so a selected checkbox sends both values.
         await app.Http.PostAsync("controller/form", new FormUrlEncodedContent([new("value", "true"), new("value", "false")]));
 
         app.Locks.Acquired.ShouldBe(["v:true"]);
@@ -93,11 +95,12 @@ public sealed class SpellingTests
         app.Locks.Acquired.ShouldBe(["2030-02-01", "2", "01%2F02%2F2030", "02"]);
     }
 
+    // The request culture has a decimal comma and groups digits with a period. MVC parses a field that __Invariant lists with the invariant culture.
     [Theory]
     [InlineData("value=1,50", "v:1.5")]
     [InlineData("value=1.50&__Invariant=value", "v:1.5")]
     [InlineData("value=1.500", "v:1500")]
-    public async Task MVC_form_value_is_parsed_with_the_request_culture(string form, string name)
+    public async Task MVC_form_value_is_parsed_with_the_request_culture(string form, string expectedLock)
     {
         await using var app = await TestApp.StartBareAsync(
             app =>
@@ -113,8 +116,8 @@ public sealed class SpellingTests
 
         await app.Http.PostAsync("controller/form", new StringContent(form, encoding: null, "application/x-www-form-urlencoded"));
 
-        app.Locks.Acquired.First().ShouldBe(name);
-        app.Services.GetRequiredService<SeenValue>().Value.ShouldBe(decimal.Parse(name["v:".Length..], CultureInfo.InvariantCulture));
+        app.Locks.Acquired.First().ShouldBe(expectedLock);
+        app.Services.GetRequiredService<SeenValue>().Value.ShouldBe(decimal.Parse(expectedLock["v:".Length..], CultureInfo.InvariantCulture));
     }
 
     [Fact]
