@@ -42,14 +42,14 @@ internal sealed partial class BlockedThread
     /// is disposed. This is needed because the current thread might be the last available thread pool thread.
     /// </summary>
     /// <param name="mayHaveBlockedCaller">Whether a blocked thread might be waiting for the current work. If false, this method has no effect.</param>
-    public static StandIn StandInIf(bool mayHaveBlockedCaller)
+    public static RedirectScope RedirectContinuationsIf(bool mayHaveBlockedCaller)
     {
         var needsRedirect = mayHaveBlockedCaller && Volatile.Read(ref _blockedThreadCount) > 0 && _current is null;
         if (!needsRedirect)
-            return new StandIn(thread: null);
+            return new RedirectScope(thread: null);
 
         _current = new BlockedThread(NoThreadId);
-        return new StandIn(_current);
+        return new RedirectScope(_current);
     }
 
     /// <summary>Makes this the current synchronization context until the result is disposed.</summary>
@@ -69,7 +69,7 @@ internal sealed partial class BlockedThread
     }
 
     /// <summary>Represents the scope in which the current thread collects continuations for the blocked threads.</summary>
-    internal readonly ref struct StandIn(BlockedThread? thread)
+    internal readonly ref struct RedirectScope(BlockedThread? thread)
     {
         public void Dispose()
         {

@@ -125,7 +125,7 @@ internal sealed partial class BlockedThread : SynchronizationContext, IThreadPoo
         // This might be the last available thread pool thread, so route the callback's continuations back to a blocked thread.
         var isSharedWork = this == Shared;
         _current = isSharedWork ? null : this;
-        using (StandInIf(isSharedWork))
+        using (RedirectContinuationsIf(isSharedWork))
             work.Callback(work.State);
         _current = null;
     }

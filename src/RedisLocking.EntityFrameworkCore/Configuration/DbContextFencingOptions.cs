@@ -53,7 +53,7 @@ public sealed class DbContextFencingOptions
     public bool RemoveOldRows { get; set; }
 
     /// <summary>Gets a value indicating whether the options come from <c>AddFence</c>, which also adds the tables to the model.</summary>
-    internal bool IsRecommended { get; init; }
+    internal bool IsFromAddFence { get; init; }
 
     /// <summary>Gets or sets the detector of <c>[Fenced]</c> and <c>GuardAsync</c>, or null if the setup already implies that they are used.</summary>
     internal GuardUsage? GuardUsage { get; set; }

@@ -38,8 +38,8 @@ public static class DbContextFencingServiceCollectionExtensions
         if (services.FirstOrDefault(service => service.ServiceType == typeof(FencingRegistration<TContext>)) is { } previous)
         {
             // AddFence must not be ignored after AddFencing, because the context would then lack the automatic fence.
-            var wasRecommended = previous.ImplementationInstance is FencingRegistration<TContext> { Options.IsRecommended: true };
-            var isAddFenceAfterAddFencing = options.IsRecommended && !wasRecommended;
+            var wasRecommended = previous.ImplementationInstance is FencingRegistration<TContext> { Options.IsFromAddFence: true };
+            var isAddFenceAfterAddFencing = options.IsFromAddFence && !wasRecommended;
             if (configure is null && !isAddFenceAfterAddFencing)
                 return services;
 

@@ -63,7 +63,7 @@ public static class FenceHostBuilderExtensions
     private static void Add<TContext>(IServiceCollection services, Action<DbContextFencingOptions>? configure)
         where TContext : DbContext
     {
-        var recommended = new DbContextFencingOptions { IsRecommended = true, GuardOwnTransactions = true, RemoveOldRows = true, StoreAnswers = false };
+        var recommended = new DbContextFencingOptions { IsFromAddFence = true, GuardOwnTransactions = true, RemoveOldRows = true, StoreAnswers = false };
         DbContextFencingServiceCollectionExtensions.Add<TContext>(services, recommended, configure);
     }
 }

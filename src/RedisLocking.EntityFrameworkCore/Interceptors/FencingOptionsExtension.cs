@@ -34,7 +34,7 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
         {
             IdleLimit = added.IdleLimit ?? previous?.Settings.IdleLimit,
             GuardOwnTransactions = added.GuardOwnTransactions || previous is { Settings.GuardOwnTransactions: true },
-            IsRecommended = added.IsRecommended || previous is { Settings.IsRecommended: true },
+            IsFromAddFence = added.IsFromAddFence || previous is { Settings.IsFromAddFence: true },
 
             // If fencing is configured twice, discard GuardUsage. Null means that the application is assumed to use [Fenced] or GuardAsync.
             GuardUsage = previous is null ? added.GuardUsage : null,
@@ -49,7 +49,7 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
             return;
 
         // AddFence also adds the library's tables to the model.
-        if (settings.IsRecommended)
+        if (settings.IsFromAddFence)
             services.AddScoped<IConventionSetPlugin, LockingTablesConvention>();
 
         // Read the settings from the options of each context, because contexts with different settings can share these services.
@@ -106,7 +106,7 @@ internal sealed class FencingOptionsExtension(DbContextFencingOptions settings, 
 
         // The settings that determine which services are registered.
         private (bool GuardOwnTransactions, bool AddsTablesToModel, bool AllowsUnsupportedProvider) ServiceSettings =>
-            (extension.Settings.GuardOwnTransactions, extension.Settings.IsRecommended, extension.AllowsUnsupportedProvider);
+            (extension.Settings.GuardOwnTransactions, extension.Settings.IsFromAddFence, extension.AllowsUnsupportedProvider);
 
         public override int GetServiceProviderHashCode() => ServiceSettings.GetHashCode();
 

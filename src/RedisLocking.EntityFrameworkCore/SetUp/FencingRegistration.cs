@@ -27,7 +27,7 @@ internal abstract class FencingRegistration(Type contextType, DbContextFencingOp
 
     /// <summary>Determines whether the services belong to a test, which may have given the context a database or options that cannot be fenced.</summary>
     /// <remarks>A test server indicates a test only if the context was registered with <c>AddFence</c>.</remarks>
-    public bool IsInTest(IServiceProvider provider) => TestHost.HasTestLocks(provider) || (options.IsRecommended && TestHost.HasTestServer(provider));
+    public bool IsInTest(IServiceProvider provider) => TestHost.HasTestLocks(provider) || (options.IsFromAddFence && TestHost.HasTestServer(provider));
 
     /// <summary>Determines whether the context of a test runs without its fence.</summary>
     public bool IsDisabledInTest(IServiceProvider scope) =>

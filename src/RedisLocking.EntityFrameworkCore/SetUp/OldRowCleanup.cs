@@ -23,7 +23,7 @@ internal sealed class OldRowCleanup(FencingRegistration registration)
     {
         // With AddFence, the cleanup is skipped in every test, because the contexts of a test often share one connection, which a second thread must not use.
         // With AddFencing, the application has turned on the cleanup explicitly, so it's skipped only if the context runs without its fence.
-        var isDisabled = registration.Options.IsRecommended ? registration.IsInTest(scope) : registration.IsDisabledInTest(scope);
+        var isDisabled = registration.Options.IsFromAddFence ? registration.IsInTest(scope) : registration.IsDisabledInTest(scope);
         if (isDisabled)
             return 0;
 

@@ -122,7 +122,7 @@ internal partial class LockCoordinator : ILockEntryOwner
     public void OnReleased(LockEntry entry) => EndTurn(entry);
 
     /// <summary>Ensures that the entry's ID is removed from Redis when it's unknown whether the release ran.</summary>
-    public void Sweep(LockEntry entry) => _kind.SweepReleased(Keys, entry.Id);
+    public void Sweep(LockEntry entry) => _kind.RemoveReleasedIdWithRetries(Keys, entry.Id);
 
     public void OnLost(LockEntry entry)
     {
@@ -152,7 +152,7 @@ internal partial class LockCoordinator : ILockEntryOwner
             step = ContinueOrRetire_NeedsGate();
         }
 
-        _kind.Wake.Remove(entry.Id);
+        _kind.HandoffChannel.Remove(entry.Id);
 
         // An entry that is lost between two leases has no holder to release it.
         if (releaseResult is not null)
@@ -177,7 +177,7 @@ internal partial class LockCoordinator : ILockEntryOwner
         var entry = new LockEntry(this, id, _terms, deadline) { IsContended = handoffKind is not null };
 
         // The reply might have arrived after the TTL had already expired.
-        if (entry.IsOver)
+        if (entry.IsInvalid)
             return FailLateGrant_NeedsGate();
 
         DropQueueEntry_NeedsGate();

@@ -60,7 +60,7 @@ internal partial class LockCoordinator
         if (_stage != Stage.Held || Waiters.First is not { } next)
             return false;
 
-        var isUsable = entry.HasTerms(next.Terms) && !entry.IsOverAt(now) && !entry.IsPinned;
+        var isUsable = entry.HasTerms(next.Terms) && !entry.IsInvalidAt(now) && !entry.IsPinned;
         var isPassingEnabled = _kind.LocalPassBudget > TimeSpan.Zero;
         return isUsable && isPassingEnabled && MayKeepLock_NeedsGate(now);
     }

@@ -88,7 +88,7 @@ internal partial class LockCoordinator
     private Step ApplyAcknowledgment_NeedsGate(LockEntry entry, string? handoffKind, StoreFailure? failure)
     {
         // The entry might have expired while the replicas were acknowledging it.
-        if (entry.IsOver)
+        if (entry.IsInvalid)
             return FailLateGrant_NeedsGate();
         if (failure is null)
             return AcceptGrant_NeedsGate(entry, handoffKind);
@@ -106,7 +106,7 @@ internal partial class LockCoordinator
         AssertGate(isHeld: false);
 
         // If a caller blocks its thread while it waits, let that thread run the continuations of these calls, because the thread pool might be exhausted.
-        using var continuationScope = BlockedThread.StandInIf(HadBlockedCaller);
+        using var continuationScope = BlockedThread.RedirectContinuationsIf(HadBlockedCaller);
         if (step.TokenCount > 0)
             _ = FetchTokensAsync(step.Entry!, step.TokenCount, step.OtherIds);
 
@@ -133,8 +133,8 @@ internal partial class LockCoordinator
                 leaveTask = _kind.LeaveAsync(Keys, step.LeaseId!);
                 break;
             case Step.StepAction.LeaveWithRetries:
-                _kind.Wake.Remove(step.LeaseId!);
-                _kind.Sweep(Keys, step.LeaseId!);
+                _kind.HandoffChannel.Remove(step.LeaseId!);
+                _kind.RemoveIdWithRetries(Keys, step.LeaseId!);
                 break;
             case Step.StepAction.Acknowledge:
                 _ = AcknowledgeAsync(step.Entry!, step.HandoffKind);
@@ -145,7 +145,7 @@ internal partial class LockCoordinator
             case Step.StepAction.Release:
 
                 // Stop renewing the entry. The result is ignored, because an entry that has already ended must still be removed from Redis.
-                step.Entry!.TryEnd();
+                step.Entry!.TryMarkReleased();
                 new ReleaseCall(this, step.Entry, step.ReleaseResult).Send(_kind);
                 break;
         }

@@ -61,7 +61,7 @@ internal partial class LockCoordinator
             return Step.None;
 
         // The reply might be older than the TTL, for example if this process was paused.
-        var isHeld = reply.IsHeld && !entry.IsOverAt(now);
+        var isHeld = reply.IsHeld && !entry.IsInvalidAt(now);
         var mayPass = isHeld && MayKeepLock_NeedsGate(now);
         var isReady = IsReadyToPass_NeedsGate(entry);
         if (mayPass && !isReady && entry.Tokens.HasPendingRequest)

@@ -68,7 +68,7 @@ internal partial class LockCoordinator : IWakeable
         DropQueueEntry_NeedsGate();
 
         // Register the ID before it's sent, because the handoff message can arrive before the reply.
-        _kind.Wake.Add(_id, this);
+        _kind.HandoffChannel.Add(_id, this);
         _queueEntry = new QueueEntry(this, Now) { IsInFront = inFront };
         return _queueEntry;
     }
@@ -145,7 +145,7 @@ internal partial class LockCoordinator : IWakeable
 
         // A delayed join can still add the ID, which the coordinator no longer uses.
         if (lostQueueEntry is { JoinMayBeLate: true })
-            _kind.Sweep(Keys, id);
+            _kind.RemoveIdWithRetries(Keys, id);
         if (lostQueueEntry is { HasHandoff: true })
             Host.Metrics.RecordExpiredHandoff(Kind);
         ReportPollReply(reply, joinsQueue);
@@ -156,9 +156,9 @@ internal partial class LockCoordinator : IWakeable
     private void ReportPollReply(AcquireReply reply, bool joinsQueue)
     {
         if (reply.Status == AcquireStatus.QueuedNotSubscribed)
-            _kind.Wake.OnNotSubscribed();
+            _kind.HandoffChannel.OnNotSubscribed();
         else if (reply.Status == AcquireStatus.Queued)
-            _kind.Wake.OnSubscribed();
+            _kind.HandoffChannel.OnSubscribed();
         if (reply.HasOtherPermitCount)
             _kind.OnPermitCountMismatch(Name);
         var hasJoinedQueue = joinsQueue && reply.Status is AcquireStatus.Queued or AcquireStatus.QueuedNotSubscribed;
@@ -184,13 +184,13 @@ internal partial class LockCoordinator : IWakeable
                 return ContinueWaiting_NeedsGate(reply.HolderTtl);
             case AcquireStatus.Rejected:
                 _holderExpiresAt = Now + reply.HolderTtl;
-                _kind.Wake.Remove(id);
+                _kind.HandoffChannel.Remove(id);
                 Retire_NeedsGate();
                 var rejected = Waiters.RemoveAll(static _ => true);
                 return Step.None with { RejectedWaiters = rejected, ExpiresIn = GetHolderTtl_NeedsGate(Now) };
             default:
                 // The ID is no longer in the queue, so join again with a new ID.
-                _kind.Wake.Remove(id);
+                _kind.HandoffChannel.Remove(id);
                 return JoinQueue_NeedsGate(inFront: _queueEntry.RejoinsInFront);
         }
     }

@@ -125,7 +125,7 @@ internal partial class LockCoordinator : AcquireCall, ILocalQueue
         expiresIn = GetHolderTtl_NeedsGate(now);
         return _stage switch
         {
-            Stage.Held => _entry is { IsOver: false },
+            Stage.Held => _entry is { IsInvalid: false },
             Stage.Waiting or Stage.FetchingTokens => _outage is null,
             _ => false,
         };

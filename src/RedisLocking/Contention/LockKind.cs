@@ -35,7 +35,7 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
 
     public LeaseHost Host => services.Host;
 
-    public IWakeChannel Wake => services.Wake;
+    public IWakeChannel HandoffChannel => services.Wake;
 
     /// <summary>
     /// Gets whether all callers in a process share one coordinator, which is the case for a mutex. Otherwise, each lock entry has a separate
@@ -152,10 +152,10 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     public Task<bool> ReleaseWithMinHoldAsync(LockKeys keys, string leaseId, MinHoldEnd end) => services.MinHolds.ReleaseAsync(store, keys, leaseId, end);
 
     /// <summary>Removes an ID that has no holder in this process from Redis, regardless of the outcome of the call that sent it.</summary>
-    public void Sweep(LockKeys keys, string leaseId) => services.Sweep(store, keys, leaseId);
+    public void RemoveIdWithRetries(LockKeys keys, string leaseId) => services.Sweep(store, keys, leaseId);
 
     /// <summary>Removes the ID of a lease whose release received no reply.</summary>
-    public virtual void SweepReleased(LockKeys keys, string leaseId) => Sweep(keys, leaseId);
+    public virtual void RemoveReleasedIdWithRetries(LockKeys keys, string leaseId) => RemoveIdWithRetries(keys, leaseId);
 
     /// <summary>Leaves the queue. If the lock was handed to the ID concurrently, it passes to the next waiter.</summary>
     public Task LeaveAsync(LockKeys keys, string leaseId) => services.LeaveAsync(store, keys, leaseId);

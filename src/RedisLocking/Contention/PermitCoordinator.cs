@@ -89,7 +89,7 @@ internal sealed class PermitCoordinator : LockCoordinator
     private bool IsNewlyGranted => _handoffKind != LockResults.Local;
 
     /// <summary>Returns whether a new lease on the lock entry would start with at least half of the TTL.</summary>
-    public bool HasTimeLeftAt(TimeSpan now) => GetEntry_NeedsGate() is { } entry && !entry.IsOverAt(now) && !entry.NeedsExtensionAt(now);
+    public bool HasTimeLeftAt(TimeSpan now) => GetEntry_NeedsGate() is { } entry && !entry.IsInvalidAt(now) && !entry.NeedsExtensionAt(now);
 
     /// <summary>
     /// Returns whether a token request that is sent now should also confirm that Redis still has the lock entry. A confirmation is valid only for

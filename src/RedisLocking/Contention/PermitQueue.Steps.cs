@@ -65,7 +65,7 @@ internal sealed partial class PermitQueue : IThreadPoolWorkItem
         }
 
         // Other threads have added steps. Schedule them so that they run even if a blocked caller is waiting and the thread pool is exhausted.
-        using (BlockedThread.StandInIf(HadBlockedCaller))
+        using (BlockedThread.RedirectContinuationsIf(HadBlockedCaller))
             BlockedThread.Enqueue(this);
         return false;
     }

@@ -197,7 +197,7 @@ internal sealed class LeaseHost(MonotonicClock clock, LockMetrics metrics, ILogg
         List<LockEntry>? expired = null;
         foreach (var scheduled in due)
         {
-            if (scheduled is LockEntry entry && entry.IsOverAt(now))
+            if (scheduled is LockEntry entry && entry.IsInvalidAt(now))
             {
                 expired ??= [];
                 expired.Add(entry);

@@ -21,7 +21,7 @@ namespace RedisLocking.Leases;
 /// Active. The timing wheel calls <see cref="OnDue"/> when a renewal is due, and at the deadline if a renewal is still pending. The entry is also the
 /// call that renews it, so a lease needs no timer or task. An active entry can be pinned, which keeps it from passing to another lease.
 /// </item>
-/// <item>Released or replaced (<see cref="TryEnd"/>, <see cref="Supersede"/>). The entry is no longer renewed.</item>
+/// <item>Released or replaced (<see cref="TryMarkReleased"/>, <see cref="Supersede"/>). The entry is no longer renewed.</item>
 /// <item>
 /// Lost (<see cref="TryMarkLost"/>), because the deadline passed, Redis no longer has the entry, the maximum hold time was reached, its session is
 /// over, or the provider was disposed, or for another <see cref="LossCause"/>, such as a forced release.
@@ -104,7 +104,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     }
 
     /// <summary>Gets whether the entry was released or lost, its deadline has passed, or its session is over.</summary>
-    public bool IsOver => HasEnded || IsOverAt(Host.Clock.Now);
+    public bool IsInvalid => HasEnded || IsInvalidAt(Host.Clock.Now);
 
     /// <summary>Gets the lock entry of the session that this entry belongs to, or null if it isn't in a session.</summary>
     public LockEntry? Session => _owner.Session;
@@ -193,7 +193,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     private bool WasEndedByShutdown => LossCause.FromNumber(_lossCauseNumber) == LossCause.Shutdown;
 
     /// <summary>Returns whether the entry was released or lost, its session is over, or its deadline has passed at <paramref name="now"/>.</summary>
-    public bool IsOverAt(TimeSpan now) => HasEnded || Session is { HasEnded: true } || now >= ExpiresAt;
+    public bool IsInvalidAt(TimeSpan now) => HasEnded || Session is { HasEnded: true } || now >= ExpiresAt;
 
     /// <summary>Returns whether less than half of the TTL remains, which happens if a renewal is overdue or the maximum hold time is near.</summary>
     public bool NeedsExtensionAt(TimeSpan now) => LocalDeadline - now < EffectiveTtl / 2;
@@ -247,7 +247,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     }
 
     /// <summary>Marks the entry as released, so that it's no longer renewed and can't be lost. Returns false if it was already released or lost.</summary>
-    public bool TryEnd()
+    public bool TryMarkReleased()
     {
         Host.Wheel.Cancel(this);
         var previousState = Interlocked.Or(ref _state, Ended);
@@ -270,7 +270,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
     /// <summary>Retires the entry after another entry has replaced it in Redis. No release is sent.</summary>
     public void Supersede()
     {
-        TryEnd();
+        TryMarkReleased();
         Host.OnReplaced(this);
         _owner.OnReleased(this);
     }
@@ -286,7 +286,7 @@ internal sealed class LockEntry : BatchedCall, IScheduled
             return false;
 
         // If the session was lost because the provider was disposed, report the shutdown as the cause.
-        if (cause is null && Session is { IsOver: true } session)
+        if (cause is null && Session is { IsInvalid: true } session)
             cause = session.WasEndedByShutdown ? LossCause.Shutdown : LossCause.Session;
         _lossCauseNumber = cause?.Number ?? 0;
         var previousState = Interlocked.Or(ref _state, Ended);

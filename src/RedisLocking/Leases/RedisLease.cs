@@ -142,7 +142,7 @@ internal class RedisLease : LockLease, IBackgroundReleasable
 
     protected override bool IsExpired()
     {
-        if (!_entry.IsOver)
+        if (!_entry.IsInvalid)
             return false;
         _entry.Expire();
         return true;

@@ -21,10 +21,10 @@ internal sealed class UpgradeKind(string readerId, ReadWriteLocks locks, LockSto
     public override string DetachedSuffix => KindSuffix.Writer;
 
     // Deleting the upgrade's ID from Redis restores the reader's ID. That ID no longer has a holder either, so it must also be deleted.
-    public override void SweepReleased(LockKeys keys, string leaseId)
+    public override void RemoveReleasedIdWithRetries(LockKeys keys, string leaseId)
     {
-        Sweep(keys, leaseId);
-        Sweep(keys, readerId);
+        RemoveIdWithRetries(keys, leaseId);
+        RemoveIdWithRetries(keys, readerId);
     }
 
     /// <summary>Returns the ID suffix that refers to the reader. For example, the suffix for the reader <c>…/12r</c> is <c>u12</c>.</summary>

@@ -173,7 +173,7 @@ internal sealed class RedisSession : ILockSession
     {
         // Check the entry first, because it also becomes invalid when the session is closed. In the opposite order, a session that is closed between
         // the two checks would be reported as lost.
-        var isOver = Entry.IsOver;
+        var isOver = Entry.IsInvalid;
         ThrowIfClosed();
         if (isOver)
             throw SessionText.CreateLostException(name, Entry.Loss.Description, innerException);

@@ -71,7 +71,7 @@ internal sealed class SlotLeases
         {
             return null;
         }
-        catch (LockUnavailableException) when (_session.Entry.IsOver)
+        catch (LockUnavailableException) when (_session.Entry.IsInvalid)
         {
             return null;
         }

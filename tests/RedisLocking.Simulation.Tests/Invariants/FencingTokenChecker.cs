@@ -48,7 +48,7 @@ internal sealed class FencingTokenChecker(Run run)
             else if (isShared)
                 minToken = Math.Max(lastTokenAtRequest, lastExclusive);
 
-            if (token < minToken && !MayBeUnawareOfLoss(part.Entry) && !part.Entry.IsOver)
+            if (token < minToken && !MayBeUnawareOfLoss(part.Entry) && !part.Entry.IsInvalid)
                 throw new InvariantViolationException($"fencing tokens increase: {tenure.Attempt.Worker.Name} got {token} after {minToken}");
 
             var nextExclusive = isShared ? lastExclusive : Math.Max(lastExclusive, token);

@@ -33,7 +33,7 @@ internal sealed class HolderChecker(Run run)
         if (process.HasExited || !lease.IsHeld)
             return false;
 
-        var hasExpiredWhilePaused = process.IsPaused && lease.Entry.IsOver;
+        var hasExpiredWhilePaused = process.IsPaused && lease.Entry.IsInvalid;
         return !hasExpiredWhilePaused;
     }
 
@@ -59,7 +59,7 @@ internal sealed class HolderChecker(Run run)
         {
             // The first locks of AllOf have waited for the last one, and a downgrade continues an existing lease.
             var isNew = granted is { Parts.Length: 1, Attempt: { CompletedAt: null, Request.Session: null } };
-            if (isNew && part.Entry.IsOver && granted.Process.ClosingSince is null)
+            if (isNew && part.Entry.IsInvalid && granted.Process.ClosingSince is null)
                 throw new InvariantViolationException($"a lock has no conflicting holders: {granted.Attempt.Worker.Name} got a lease that had already expired");
             if (ConsidersHeld(granted.Process, part))
                 CheckExclusion(granted, part);

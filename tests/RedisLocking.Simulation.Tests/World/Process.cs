@@ -96,7 +96,7 @@ internal sealed class Process
     /// <summary>Returns the session that the workers share, and opens a new one if there is none or it's no longer valid.</summary>
     public Task<ILockSession> GetSessionAsync()
     {
-        var isSessionOver = _session is { IsCompletedSuccessfully: true, Result: Sessions.RedisSession { Entry.IsOver: true } };
+        var isSessionOver = _session is { IsCompletedSuccessfully: true, Result: Sessions.RedisSession { Entry.IsInvalid: true } };
         if (_session is null || _session.IsFaulted || isSessionOver)
         {
             CloseSession();
