@@ -11,7 +11,9 @@ namespace RedisLocking.Cli.Jobs;
 /// </param>
 internal sealed record JobConflict(string Message, bool IsOtherJob)
 {
-    /// <summary>Returns the conflict, or null if the last attempt belongs to this job or didn't specify a scheduler.</summary>
+    /// <summary>
+    /// Returns the conflict, or null if there's no last attempt, or if it belongs to this job, didn't specify a scheduler, or was for an earlier occurrence.
+    /// </summary>
     public static JobConflict? Find(LockName name, JobRequest job, JobStatus? status)
     {
         if (status?.StartedBy is not { } other || status.LastStarted < job.Occurrence.Due)

@@ -10,10 +10,7 @@ using RedisLocking.EntityFrameworkCore.Tables;
 
 namespace RedisLocking.EntityFrameworkCore.SetUp;
 
-/// <summary>
-/// Implements the cleanup step of <see cref="DbContextFencingOptions.RemoveOldRows"/>. In this class, <c>IsRecommended</c> means that the context was
-/// registered with <c>AddFence</c> rather than <c>AddFencing</c>.
-/// </summary>
+/// <summary>Implements the cleanup step of <see cref="DbContextFencingOptions.RemoveOldRows"/>.</summary>
 internal sealed class OldRowCleanup(FencingRegistration registration)
 {
     private readonly OnceFlag _hasLoggedSkip = new();

@@ -226,8 +226,8 @@ internal sealed class ScheduleReconciler(JobScheduler scheduler, CronSchedule sc
     }
 
     /// <summary>
-    /// Returns the time of the last run if that run has no scheduler and isn't an occurrence of this schedule. Such a run is the only evidence of an
-    /// older process that has a different schedule.
+    /// Returns the time of the last run if that run has no scheduler, isn't an occurrence of this schedule, and is later than any recorded
+    /// <see cref="JobStatus.ScheduledSince"/>. Such a run is the only evidence of an older process that has a different schedule.
     /// </summary>
     private DateTimeOffset? FindUnknownRun(JobStatus status)
     {

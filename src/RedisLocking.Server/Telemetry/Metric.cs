@@ -64,8 +64,8 @@ internal sealed class Metric
     }
 
     /// <summary>
-    /// Removes the series that had no measurement since the last call. Otherwise, the last value for a Redis server that is no longer a primary could keep
-    /// an alert firing.
+    /// Removes the series that had no measurement since the last call, except for the overflow series. Otherwise, the last value for a Redis server that
+    /// is no longer a primary could keep an alert firing.
     /// </summary>
     public void RemoveStaleSeries()
     {

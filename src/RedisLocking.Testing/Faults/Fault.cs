@@ -17,7 +17,7 @@ internal class Fault(LockName? name, FaultTable faults) : IDisposable
     /// <summary>Called once, when the fault is removed.</summary>
     protected virtual void OnEnded()
     {
-        // Most faults need no cleanup.
+        // Only faults that have something to clean up override this method.
     }
 }
 

@@ -27,7 +27,8 @@ namespace RedisLocking.Contention;
 /// <para>The coordinator is in its group's list exactly while <see cref="Group"/> isn't null. All of its state is guarded by the stripe's gate.</para>
 /// <para>
 /// The lock entry passes between local waiters for one <see cref="Turn"/>, which restarts whenever a token request finds that no other process is
-/// waiting. No call is sent only to check that, so an entry that outlasts its turn is released in Redis immediately.
+/// waiting. No call is sent only to check that, so an entry that outlasts both its turn and its last confirmation from Redis (see
+/// <see cref="LockKind.LocalPassBudget"/>) is released in Redis instead of being passed on.
 /// </para>
 /// </remarks>
 internal sealed class PermitCoordinator : LockCoordinator

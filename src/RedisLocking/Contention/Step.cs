@@ -68,7 +68,7 @@ internal readonly record struct Step
     /// <summary>Gets the lease ID, which identifies the coordinator in Redis both as a waiter and as a holder.</summary>
     public string? LeaseId { get; private init; }
 
-    /// <summary>Gets whether a poll adds the lease ID to the queue in Redis, instead of only reading its state.</summary>
+    /// <summary>Gets whether a poll adds the lease ID to the queue in Redis. If not, it checks an ID that already joined, and can accept a handoff.</summary>
     public bool JoinsQueue { get; private init; }
 
     /// <summary>Gets the number of local waiters ahead of a new waiter.</summary>

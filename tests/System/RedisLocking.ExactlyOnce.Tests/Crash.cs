@@ -22,7 +22,8 @@ public enum Follower
 }
 
 /// <summary>
-/// Represents one case of the crash matrix: an instance fails during a registration, and the other instance receives a retry and a competing request.
+/// Represents one case of the crash matrix: an instance fails during a registration, and the other instance receives either a retry or a competing
+/// request. Both requests are then sent to check the result. If the failed instance was only paused, it receives that final retry.
 /// </summary>
 internal sealed record Crash(StopPoint Point, Fault Fault, Follower Follower)
 {
