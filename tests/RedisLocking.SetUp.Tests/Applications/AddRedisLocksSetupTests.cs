@@ -47,7 +47,7 @@ public sealed class AddRedisLocksSetupTests
 
     [Fact]
     public Task Startup_fails_if_the_named_connection_string_is_missing() =>
-        (Shop with { Builder = $"""builder.AddRedisLocks("locks"); {Connected}""" }).ShouldNotStartAsync("no ConnectionStrings:locks");
+        (Shop with { Builder = $"""builder.AddRedisLocks("locks"); {Connected}""" }).ShouldNotStartAsync("ConnectionStrings:locks is missing");
 
     [Fact]
     public Task Startup_fails_if_an_adapter_package_is_missing() =>

@@ -44,7 +44,7 @@ public sealed class GuardedWriterTests(RedisServerFixture redis) : IAsyncLifetim
     {
         await using var locks = Open();
         await using var reader = await locks.ReadLock("catalog").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
-        (await Should.ThrowAsync<ArgumentException>(() => CreateGuardedAsync(reader))).Message.ShouldContain("multiple callers can hold concurrently");
+        (await Should.ThrowAsync<ArgumentException>(() => CreateGuardedAsync(reader))).Message.ShouldContain("multiple callers can hold the lock concurrently");
 
         await using var writer = await ((IReadWriteLease)reader).TryUpgradeAsync(TimeSpan.Zero).WithTestTimeout();
 
