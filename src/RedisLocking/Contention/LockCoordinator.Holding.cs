@@ -152,7 +152,7 @@ internal partial class LockCoordinator : ILockEntryOwner
             step = ContinueOrRetire_NeedsGate();
         }
 
-        _kind.HandoffChannel.Remove(entry.Id);
+        _kind.WakeChannel.Remove(entry.Id);
 
         // An entry that is lost between two leases has no holder to release it.
         if (releaseResult is not null)

@@ -45,7 +45,7 @@ internal partial class LockCoordinator
                 return;
             if (reply is { } keepAlive)
             {
-                _queueEntry.OnKeptAlive(sentAt, Now, keepAlive, _kind.HandoffChannel.MaxPollInterval);
+                _queueEntry.OnKeptAlive(sentAt, Now, keepAlive, _kind.WakeChannel.MaxPollInterval);
                 var holderTtl = keepAlive.HasExpiration ? keepAlive.HolderTtl : TimeSpan.Zero;
                 step = ContinueWaiting_NeedsGate(holderTtl);
             }
@@ -56,9 +56,9 @@ internal partial class LockCoordinator
         }
 
         if (reply is { IsSubscribed: false })
-            _kind.HandoffChannel.OnNotSubscribed();
+            _kind.WakeChannel.OnNotSubscribed();
         else if (reply is not null)
-            _kind.HandoffChannel.OnSubscribed();
+            _kind.WakeChannel.OnSubscribed();
         Execute(step);
     }
 
@@ -67,7 +67,7 @@ internal partial class LockCoordinator
 
     private Step KeepAliveOrPoll_NeedsGate()
     {
-        var canUseKeepAlive = _kind.Store.KeepAlives is not null && _queueEntry!.CanUseKeepAlive(_kind.HandoffChannel.MaxPollInterval);
+        var canUseKeepAlive = _kind.Store.KeepAlives is not null && _queueEntry!.CanUseKeepAlive(_kind.WakeChannel.MaxPollInterval);
         return canUseKeepAlive ? Step.KeepAlive(_id) : Step.Poll(_id, joinsQueue: false);
     }
 
@@ -82,7 +82,7 @@ internal partial class LockCoordinator
         }
 
         // A probe is a test message that shows whether handoff messages reach this process.
-        var withProbe = _kind.HandoffChannel.TryBeginProbe(now);
+        var withProbe = _kind.WakeChannel.TryBeginProbe(now);
         _kind.Store.KeepAlives!.Send(new KeepAliveCall(this, id, now, withProbe));
     }
 }

@@ -133,7 +133,7 @@ internal partial class LockCoordinator
                 leaveTask = _kind.LeaveAsync(Keys, step.LeaseId!);
                 break;
             case Step.StepAction.LeaveWithRetries:
-                _kind.HandoffChannel.Remove(step.LeaseId!);
+                _kind.WakeChannel.Remove(step.LeaseId!);
                 _kind.RemoveIdWithRetries(Keys, step.LeaseId!);
                 break;
             case Step.StepAction.Acknowledge:

@@ -68,7 +68,7 @@ internal partial class LockCoordinator : IWakeable
         DropQueueEntry_NeedsGate();
 
         // Register the ID before it's sent, because the handoff message can arrive before the reply.
-        _kind.HandoffChannel.Add(_id, this);
+        _kind.WakeChannel.Add(_id, this);
         _queueEntry = new QueueEntry(this, Now) { IsInFront = inFront };
         return _queueEntry;
     }
@@ -156,9 +156,9 @@ internal partial class LockCoordinator : IWakeable
     private void ReportPollReply(AcquireReply reply, bool joinsQueue)
     {
         if (reply.Status == AcquireStatus.QueuedNotSubscribed)
-            _kind.HandoffChannel.OnNotSubscribed();
+            _kind.WakeChannel.OnNotSubscribed();
         else if (reply.Status == AcquireStatus.Queued)
-            _kind.HandoffChannel.OnSubscribed();
+            _kind.WakeChannel.OnSubscribed();
         if (reply.HasOtherPermitCount)
             _kind.OnPermitCountMismatch(Name);
         var hasJoinedQueue = joinsQueue && reply.Status is AcquireStatus.Queued or AcquireStatus.QueuedNotSubscribed;
@@ -184,13 +184,13 @@ internal partial class LockCoordinator : IWakeable
                 return ContinueWaiting_NeedsGate(reply.HolderTtl);
             case AcquireStatus.Rejected:
                 _holderExpiresAt = Now + reply.HolderTtl;
-                _kind.HandoffChannel.Remove(id);
+                _kind.WakeChannel.Remove(id);
                 Retire_NeedsGate();
                 var rejected = Waiters.RemoveAll(static _ => true);
                 return Step.None with { RejectedWaiters = rejected, ExpiresIn = GetHolderTtl_NeedsGate(Now) };
             default:
                 // The ID is no longer in the queue, so join again with a new ID.
-                _kind.HandoffChannel.Remove(id);
+                _kind.WakeChannel.Remove(id);
                 return JoinQueue_NeedsGate(inFront: _queueEntry.RejoinsInFront);
         }
     }

@@ -35,7 +35,7 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
 
     public LeaseHost Host => services.Host;
 
-    public IWakeChannel HandoffChannel => services.Wake;
+    public IWakeChannel WakeChannel => services.Wake;
 
     /// <summary>
     /// Gets whether all callers in a process share one coordinator, which is the case for a mutex. Otherwise, each lock entry has a separate
@@ -76,7 +76,7 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     public virtual DeadlockDetector? Deadlocks => services.Deadlocks;
 
     /// <summary>
-    /// Gets whether an unused acquisition is undone with the leave script instead of a release. This is true for an upgrade,
+    /// Gets whether an unused acquisition is undone with <see cref="LeaveAsync"/> instead of a release. This is true for an upgrade,
     /// because the read lease remains valid.
     /// </summary>
     public virtual bool LeavesIfUnused => false;
@@ -151,7 +151,9 @@ internal abstract class LockKind(string name, string idSuffix, ILockStore store,
     /// <inheritdoc cref="MinHoldReleases.ReleaseAsync"/>
     public Task<bool> ReleaseWithMinHoldAsync(LockKeys keys, string leaseId, MinHoldEnd end) => services.MinHolds.ReleaseAsync(store, keys, leaseId, end);
 
-    /// <summary>Removes an ID that has no holder in this process from Redis, regardless of the outcome of the call that sent it.</summary>
+    /// <summary>
+    /// Removes an unused lease ID from the lock and its queue. Retries in the background, because a delayed acquire call might still add the ID.
+    /// </summary>
     public void RemoveIdWithRetries(LockKeys keys, string leaseId) => services.Sweep(store, keys, leaseId);
 
     /// <summary>Removes the ID of a lease whose release received no reply.</summary>
