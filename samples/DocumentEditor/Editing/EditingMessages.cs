@@ -3,7 +3,7 @@ using RedisLocking;
 namespace DocumentEditor.Editing;
 
 /// <summary>The response to a request that starts an edit.</summary>
-/// <param name="Handle">The secret lease handle that the page sends with every later request.</param>
+/// <param name="Handle">The secret lease handle that the page sends with each heartbeat, save and cancel request.</param>
 /// <param name="Text">The text to edit.</param>
 /// <param name="HeartbeatMilliseconds">The interval at which the page must send a heartbeat.</param>
 public sealed record EditStarted(LeaseHandle Handle, string Text, int HeartbeatMilliseconds);

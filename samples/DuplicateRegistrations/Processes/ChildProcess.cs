@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace DuplicateRegistrations.Processes;
 
-/// <summary>Represents a child process that is stopped when this process exits, even after a crash.</summary>
+/// <summary>Represents a child process that is stopped on disposal. Except on Windows, it's also stopped if this process crashes.</summary>
 internal sealed class ChildProcess : IAsyncDisposable
 {
     /// <summary>

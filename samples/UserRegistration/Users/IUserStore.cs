@@ -9,7 +9,7 @@ public interface IUserStore
     Task<IReadOnlyList<User>> FindAsync(UserName name);
 
     /// <summary>Stores the user and the grant atomically. The PostgreSQL store also saves the response, so that it can be replayed.</summary>
-    /// <returns>false if another request stored the name after it was checked. Nothing is stored in that case.</returns>
+    /// <returns>false if nothing was stored because the name already exists. Only the PostgreSQL store checks this, and only if it uses the fence.</returns>
     /// <exception cref="LockLostException">The lease is lost. Nothing was stored.</exception>
     Task<bool> AddAsync(UserName name, User user, PointsGrant grant, RegistrationResponse registered, ILockLease lease);
 

@@ -9,8 +9,8 @@ using UserRegistration.Points;
 namespace UserRegistration.Users;
 
 /// <summary>
-/// Stores the rows for each name in a Redis list, and the unsent grants in a hash. Both are written in one transaction that Redis executes only
-/// if the writer still holds the lock.
+/// Stores the rows for each name in a Redis list, and the unsent grants in a hash. Both are written in one transaction. With the fence enabled,
+/// Redis executes it only if the writer still holds the lock.
 /// </summary>
 public sealed class RedisUserStore(SampleRedis redis, IOptions<RegistrationOptions> options) : IUserStore
 {

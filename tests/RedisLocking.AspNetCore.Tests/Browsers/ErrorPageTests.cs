@@ -5,7 +5,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Browsers;
 
-/// <summary>A browser receives the status code of a rejection and a page, however the application has configured its error pages.</summary>
+/// <summary>Tests the status code and the page that a browser receives for a rejection, with different error page configurations.</summary>
 [Tier.Unit]
 public sealed class ErrorPageTests
 {

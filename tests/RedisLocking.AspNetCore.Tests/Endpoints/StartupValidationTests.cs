@@ -13,7 +13,7 @@ namespace RedisLocking.AspNetCore.Tests.Endpoints;
 
 #pragma warning disable CA1822 // Actions must be instance methods.
 
-/// <summary>Verifies that configuration errors are reported at startup, with the name of the endpoint.</summary>
+/// <summary>Tests how configuration errors in locked endpoints and in the locking options are reported.</summary>
 [Tier.Unit]
 public sealed class StartupValidationTests
 {

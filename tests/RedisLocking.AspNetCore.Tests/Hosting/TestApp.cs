@@ -58,7 +58,7 @@ internal sealed class TestApp : IAsyncDisposable
             },
             onKestrel);
 
-    /// <summary>Starts an application with only an <see cref="ILockProvider"/> and the specified pipeline and services.</summary>
+    /// <summary>Starts an application with only a lock provider, its idempotency store, and the specified pipeline and services.</summary>
     public static async Task<TestApp> StartBareAsync(Action<WebApplication> pipeline, Action<IServiceCollection> services, bool onKestrel = false)
     {
         var locks = new FakeLockProvider();

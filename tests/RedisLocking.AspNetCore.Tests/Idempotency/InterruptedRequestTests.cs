@@ -6,7 +6,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>Tests that the response of a canceled endpoint isn't stored as final, even if the endpoint returns normally.</summary>
+/// <summary>Tests what is stored if an idempotent request is interrupted by a lost lock, an abort, or a client disconnect.</summary>
 [Tier.Unit]
 public sealed class InterruptedRequestTests
 {

@@ -7,7 +7,7 @@ using RedisLocking.AspNetCore.Tests.Hosting;
 
 namespace RedisLocking.AspNetCore.Tests.Idempotency;
 
-/// <summary>Tests that a duplicate request receives the first response and that the endpoint runs only once.</summary>
+/// <summary>Tests which responses are stored, and what a duplicate request receives.</summary>
 [Tier.Unit]
 public sealed class ReplayTests
 {

@@ -12,7 +12,7 @@ namespace RedisLocking.AspNetCore.Tests.Responses;
 
 /// <summary>
 /// Tests that a client with a complete response never conflicts with its own lock. However the response is written, its end is sent only after the
-/// release, and everything before the end is sent immediately.
+/// release, and streamed data is still sent while the lock is held.
 /// </summary>
 [Tier.Unit]
 public sealed class DeferredResponseTests

@@ -9,7 +9,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Values;
 
-/// <summary>Verifies that a request without a valid lock name is rejected with an error that includes the placeholder, but never the value.</summary>
+/// <summary>Verifies that a request without a valid lock name is rejected with an error that never includes the value.</summary>
 [Tier.Unit]
 public sealed class BadInputTests
 {

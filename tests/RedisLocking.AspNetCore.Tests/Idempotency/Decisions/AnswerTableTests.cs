@@ -46,7 +46,7 @@ public sealed class AnswerTableTests
         failed.ShouldAllBe(row => row.Outcome.InTransaction == Nothing && row.Outcome.Stored == Nothing);
     }
 
-    // AtMostOnce stores any response from a handler that has started, because the handler must not run again.
+    // AtMostOnce can store a response even after a rollback, because a handler that has started must not run again.
     [Fact]
     public async Task Success_that_hides_a_failure_is_rolled_back_and_stored_only_with_AtMostOnce()
     {

@@ -10,7 +10,7 @@ using RedisLocking.AspNetCore.Tests.Idempotency;
 
 namespace RedisLocking.AspNetCore.Tests.Values;
 
-/// <summary>Reading the body before model binding doesn't change the outcome of a request.</summary>
+/// <summary>Tests the outcome of requests whose body is read for a lock name before model binding.</summary>
 [Tier.Unit]
 public sealed class EarlyReadTests
 {

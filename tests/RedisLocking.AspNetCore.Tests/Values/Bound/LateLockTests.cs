@@ -14,7 +14,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.AspNetCore.Tests.Values;
 
-/// <summary>Verifies that a lock that's acquired after model binding behaves like one that's acquired before it.</summary>
+/// <summary>Tests locks that are acquired after model binding.</summary>
 [Tier.Unit]
 public sealed class LateLockTests
 {
