@@ -13,7 +13,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Benchmarks.Requests;
 
-/// <summary>Hosts a Kestrel application whose endpoints differ only in their Redis calls. Responses are JSON with chunked encoding.</summary>
+/// <summary>Hosts a Kestrel application whose compared endpoints differ only in their Redis calls. Responses are JSON with chunked encoding.</summary>
 internal static class RequestApp
 {
     /// <summary>The title of the endpoint that doesn't call Redis.</summary>
@@ -67,7 +67,7 @@ internal static class RequestApp
         services.AddSingleton<IDistributedAccessLockProvider>(new PeerAccessLocks(new RedisDistributedSynchronizationProvider(redis.Database)));
     }
 
-    // The compared endpoints all have one route parameter, so that routing doesn't affect the comparison.
+    // Except for the uploads, each endpoint has one route parameter, so that routing doesn't affect the comparison.
     private static void MapEndpoints(WebApplication app, RedisClient redis, RawLock raw, string keyPrefix)
     {
         app.MapPost("/freely/{id}", () => DoneResult);

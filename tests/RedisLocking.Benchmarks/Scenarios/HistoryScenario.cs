@@ -66,7 +66,7 @@ internal sealed class HistoryScenario : IScenario
             measurement.Add(title, [.. turns.Select(result => result.Load)], ("µs of Redis", turns.Median(result => result.RedisMicrosecondsPerWrite)));
         return measurement;
 
-        // Record the server's CPU time, which doesn't depend on other load on the machine.
+        // Record the server's CPU time, which depends less on other load on the machine than the throughput does.
         async Task<(LoadResult Load, double RedisMicrosecondsPerWrite)> MeasureAsync(RedisVersionedStore store)
         {
             var before = await ReadProcessorTimeAsync(redis);

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace RedisLocking.Benchmarks.Workers;
 
-/// <summary>Runs another copy of this program as a worker. The worker exits when its input closes, so it never outlives this process.</summary>
+/// <summary>Runs another copy of this program as a worker. The worker exits when its input closes, which also happens if this process crashes.</summary>
 internal sealed class WorkerProcess : IAsyncDisposable
 {
     private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(90);

@@ -5,7 +5,8 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.ContractTests.Flows;
 
 /// <summary>
-/// Verifies that locks aren't reentrant. An async flow that requests a lock that it runs under gets an exception instead of waiting for itself.
+/// Verifies that locks aren't reentrant. An async flow that requests a mutex, read lock or write lock that it runs under gets an exception instead
+/// of waiting for itself.
 /// </summary>
 public abstract class SameFlowContract<TFixture>(TFixture fixture) : ProviderContract(fixture), IClassFixture<TFixture>
     where TFixture : ProviderFixture

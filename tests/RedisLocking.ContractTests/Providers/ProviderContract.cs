@@ -1,6 +1,6 @@
 namespace RedisLocking.ContractTests.Providers;
 
-/// <summary>Base class for contracts. It gives each test a provider and a second provider over the same store.</summary>
+/// <summary>Base class for contracts. It gives each test a provider and, if its store can be shared, a second provider over that store.</summary>
 public abstract class ProviderContract(ProviderFixture fixture, DeadlockOptions? deadlocks = null) : IAsyncLifetime
 {
     /// <summary>A wait that is longer than any test.</summary>

@@ -3,7 +3,7 @@ using RedisLocking.ContractTests.Kinds;
 namespace RedisLocking.ContractTests.Providers;
 
 /// <summary>
-/// Describes a provider to the contracts. A new provider needs a fixture and a subclass of every contract.
+/// Describes a provider to the contracts. A new provider needs a fixture and a subclass of every contract that it supports.
 /// <see cref="EveryProviderRunsEveryContract"/> reports any that are missing.
 /// </summary>
 public abstract class ProviderFixture : IAsyncLifetime

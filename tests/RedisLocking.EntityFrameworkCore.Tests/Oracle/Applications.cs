@@ -36,7 +36,7 @@ internal sealed class Applications(TestDatabase database, DateTimeOffset now) : 
 
     public IServiceProvider GetOrBuildServices(Fencing fencing, Mapping mapping, Settings settings)
     {
-        // Only these two settings affect the registrations. A request applies the others to its context.
+        // Only these two settings affect the registrations.
         var key = (fencing, mapping, settings & (Settings.RetryingStrategy | Settings.PooledContexts));
         if (!_providers.TryGetValue(key, out var services))
         {

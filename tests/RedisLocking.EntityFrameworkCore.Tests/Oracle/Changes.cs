@@ -8,7 +8,7 @@ internal static class Changes
 
     private const int ExistingItemId = 9;
 
-    // Database servers round this time to microseconds.
+    // PostgreSQL and MySQL store this time with only microsecond precision.
     private static readonly DateTime Now = new DateTime(2030, 1, 1, 0, 0, 0, DateTimeKind.Utc).AddTicks(1_234_567);
 
     public static Operation Buy { get; } = OnItem("item#.Stock--", (_, item) => item.Stock--);

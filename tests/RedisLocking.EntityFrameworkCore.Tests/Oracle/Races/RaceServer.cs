@@ -5,7 +5,7 @@ using RedisLocking.Testing;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Races;
 
-/// <summary>One process with two fenced context types and one unfenced type. Its statements fail instead of waiting, so no result depends on time.</summary>
+/// <summary>One process with two fenced context types and one unfenced type. On PostgreSQL and MySQL, its statements fail instead of waiting.</summary>
 internal sealed class RaceServer : IAsyncDisposable
 {
     private readonly WarningLog _log = new();

@@ -4,7 +4,7 @@ namespace RedisLocking.EntityFrameworkCore.Tests.Oracle.Scenarios;
 /// <param name="Name">The name of the lock.</param>
 /// <param name="Message">The message with the attribute.</param>
 /// <param name="IsExclusive">Whether the lock has one holder at a time. Only such a lock is fenced.</param>
-/// <param name="HasMinHold">Whether the lock remains held after its release, so that no other request of the scenario acquires it.</param>
+/// <param name="HasMinHold">Whether the lock remains held after its release, for the rest of the scenario.</param>
 internal sealed record LockedRequest(string Name, object Message, bool IsExclusive = true, bool HasMinHold = false)
 {
     public const int MinHoldMilliseconds = 60_000;

@@ -19,7 +19,7 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
     /// <summary>Gets the number of waiters that have run.</summary>
     public int Waiters { get; private set; }
 
-    /// <summary>Gets the number of scenarios that have failed because a newer holder had read.</summary>
+    /// <summary>Gets the number of scenario runs that have failed because a newer holder had read.</summary>
     public int Rejections { get; private set; }
 
     /// <summary>Gets the number of previous holders that a read of the scenario has stopped.</summary>
@@ -44,7 +44,7 @@ internal sealed class ScenarioRules(ScenarioRunner runner)
         return violation;
     }
 
-    // Selects one visit of each kind, and always a previous holder's visit after the first read in a tenant.
+    // Selects one visit of each kind that the seed doesn't omit, and always a previous holder's visit after the first read in a tenant.
     private static IEnumerable<Visit> SelectVisits(Visit[] visits, int seed)
     {
         // The lowest bit of the seed omits one of the two kinds that lose the lease. The other bits select a visit within each kind.
