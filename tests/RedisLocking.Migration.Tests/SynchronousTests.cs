@@ -56,7 +56,7 @@ public sealed class SynchronousTests(RedisServerFixture redis) : IAsyncDisposabl
         RunWithBlockedContextAsync(() => new DistributedSynchronizationProvider(new BlockingProvider(_locks)).AcquireLock("wrapped").Dispose())
             .WithTestTimeout();
 
-    // Starts more callers than the pool has threads. Each caller blocks a thread until it has acquired and released the lock.
+    // Starts four times as many callers as the pool's minimum thread count. Each caller blocks a thread until it has acquired and released the lock.
     private static async Task RunOnEveryPoolThreadAsync(Func<IDisposable> acquire)
     {
         ThreadPool.GetMinThreads(out var threads, out _);

@@ -4,7 +4,7 @@ using IsolationLevel = System.Data.IsolationLevel;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
-/// <summary>Verifies that each limit of the fence is logged once, and that the remedy in its warning resolves it.</summary>
+/// <summary>Tests which situations log a warning about a limit of the fence, and the remedies that the warnings include.</summary>
 [Tier.System]
 public sealed class LimitWarningTests(Databases databases) : LockedShopTest(databases, Provider.PostgreSql)
 {

@@ -4,7 +4,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
-/// <summary>The base class for tests of an application whose locked messages don't have <c>[Fenced]</c>.</summary>
+/// <summary>The base class for tests of an application that sends locked messages, by default without <c>[Fenced]</c>.</summary>
 public abstract class LockedShopTest(Databases databases, Provider provider) : ShopTest(databases, provider)
 {
     private readonly LockLeaseAccessor _leaseAccessor = new();

@@ -6,7 +6,7 @@ using IsolationLevel = System.Data.IsolationLevel;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
-/// <summary>A commit that writes updates the fence row, so that an older snapshot fails. That update must not block the same request.</summary>
+/// <summary>When EF Core commits a write, the fence row is updated so that an older snapshot fails. That update must not block the same request.</summary>
 public abstract class SnapshotTests(Databases databases, Provider provider) : LockedShopTest(databases, provider)
 {
     private const string SerializationFailure = "40001";

@@ -4,7 +4,7 @@ using RedisLocking.EntityFrameworkCore.Tests.OwnTransactions;
 
 namespace RedisLocking.EntityFrameworkCore.Tests.SetUp;
 
-/// <summary>Verifies that each precondition of the fence is reported once at startup, and that the remedies in its message remove the report.</summary>
+/// <summary>Tests when an unmet precondition of the fence is reported at startup.</summary>
 [Tier.Unit]
 public sealed class StartupCheckTests(Databases databases) : LockedShopTest(databases, Provider.Sqlite)
 {

@@ -38,7 +38,7 @@ public sealed record TestDatabase(Provider Provider, string ConnectionString, bo
     /// <summary>Creates a context with <c>new</c>, without any fencing configuration.</summary>
     public ShopDb NewShop() => new(Options<ShopDb>().Options);
 
-    /// <summary>Terminates the connection of a context from outside, as a database restart would.</summary>
+    /// <summary>Terminates the connection of a context from outside, as a database restart would. On SQLite, the connection is only closed.</summary>
     public async Task BreakConnectionAsync(DbContext context)
     {
         if (Provider == Provider.Sqlite)

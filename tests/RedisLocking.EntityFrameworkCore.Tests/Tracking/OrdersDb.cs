@@ -1,6 +1,6 @@
 namespace RedisLocking.EntityFrameworkCore.Tests.Tracking;
 
-/// <summary>A model that uses every way in which an entity can store data.</summary>
+/// <summary>A model that stores data in shadow properties, owned and complex types, JSON columns, and navigations.</summary>
 public sealed class OrdersDb(DbContextOptions<OrdersDb> options) : DbContext(options)
 {
     public DbSet<Order> Orders => Set<Order>();

@@ -75,7 +75,7 @@ internal sealed class Fleet : IAsyncDisposable
     {
         for (var minute = 0; minute < minutes; minute++)
         {
-            // This outcome applies to the first run of this minute, on whichever host acquires the lock.
+            // This outcome applies to the first run of this minute on a host with the current version. A run on an old host always completes.
             _nextOutcome = (int)ChooseRandomOutcome();
             Ledger.OnMinute(_time.GetUtcNow() + HalfMinute, RunningReleases);
             _time.Advance(HalfMinute);

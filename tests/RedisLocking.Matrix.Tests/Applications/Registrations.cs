@@ -5,7 +5,7 @@ namespace RedisLocking.Matrix.Tests.Applications;
 /// <summary>Compares the service collection before and after RedisLocking is added.</summary>
 internal static class Registrations
 {
-    // The framework services that the setup documentation lists. A later TryAdd call for one of these types has no effect.
+    // The framework services that RedisLocking may register. The documentation warns that a later TryAdd call for one of these types has no effect.
     private static readonly string[] DocumentedServices =
     [
         "IActionDescriptorProvider", "IApiDescriptionProvider", "IDeveloperPageExceptionFilter", "IExceptionHandler", "IHostedService",

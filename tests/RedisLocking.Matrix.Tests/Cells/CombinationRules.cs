@@ -1,6 +1,6 @@
 namespace RedisLocking.Matrix.Tests.Cells;
 
-/// <summary>Determines which combinations are valid. A rule describes what a framework supports, never what RedisLocking handles correctly.</summary>
+/// <summary>Determines which combinations are valid. A rule must never exclude a combination to hide a bug in RedisLocking.</summary>
 internal static class CombinationRules
 {
     public static bool IsValid(ApplicationCell application) =>

@@ -20,7 +20,7 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
         (await Store.GetAsync<int>("a"))!.Value.ShouldBe(1);
     }
 
-    // A local handoff reuses the lease ID in the store, so that ID then represents a different lease.
+    // On Redis, a local handoff reuses the stored lease ID, so that ID then represents a different lease.
     [Fact]
     public async Task Previous_holder_fails_the_guard_after_a_local_handoff()
     {
@@ -64,7 +64,7 @@ public abstract class GuardContract<TFixture>(TFixture fixture) : StoreContract(
         var first = await distributedLock.AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         (await Store.Txn().If(first.IsHeld()).Then(Op.Put("a", 1)).CommitAsync()).Succeeded.ShouldBeTrue();
 
-        // A waiter changes how Redis stores the holder. The failed read attempt shows that the writer is queued.
+        // A waiter changes how Redis stores the holder. If the holder is a reader, the failed read attempt shows that the writer is queued.
         var waiting = Tested.Locks.WriteLock(Tested.LockName).AcquireAsync(TimeSpan.FromMinutes(1)).AsTask();
         (await Tested.Locks.ReadLock(Tested.LockName).TryAcquireAsync(TimeSpan.FromMilliseconds(50))).ShouldBeNull();
         (await Store.Txn().If(first.IsHeld()).Then(Op.Put("a", 2)).CommitAsync()).Succeeded.ShouldBeTrue();

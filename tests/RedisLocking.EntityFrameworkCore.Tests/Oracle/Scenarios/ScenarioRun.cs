@@ -38,7 +38,7 @@ internal sealed partial class ScenarioRun(Scenario scenario, Server server, Scen
 
     public Visitor? Visitor => visitor;
 
-    // The index of the next moment at which a visit can occur: between two steps, or before a command or a commit.
+    // The index of the next moment at which a visit can occur: between two steps, after a lock is acquired, or before a command or a commit.
     private int NextMoment { get; set; }
 
     private bool HasUnusedRow => _lastRow < StoreDb.RowCount;
