@@ -92,7 +92,7 @@ public sealed class WatchCostTests(RedisServerFixture fixture) : IClassFixture<R
 
         (await Task.WhenAll(watches).WithTestTimeout()).ShouldAllBe(change => change.Entry!.Value == 1);
 
-        // Only two calls are in flight at a time, so one call per watch would exceed the default deadline.
+        // The number of calls in flight is limited, so one call per watch could exceed the default deadline.
         _network.ScriptCalls.ShouldBeLessThan(WatchCount / 5);
     }
 

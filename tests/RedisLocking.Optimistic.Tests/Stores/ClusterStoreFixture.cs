@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RedisLocking.Optimistic.Tests.Stores;
 
-/// <summary>Provides a store on a cluster. The store uses a partition, which multi-key transactions require there.</summary>
+/// <summary>Provides a store on a cluster. The store uses a partition, so that all entries are in one hash slot.</summary>
 public sealed class ClusterStoreFixture : StoreFixture
 {
     private static int _testCount;

@@ -21,7 +21,7 @@ public abstract class StoreFixture : IAsyncLifetime
     public abstract TestedStore Create();
 }
 
-/// <summary>Contains the store for one test, a second store that simulates another process, and the associated lock provider.</summary>
+/// <summary>Contains the stores and the lock provider for one test. In memory, both stores are the same instance.</summary>
 public abstract class TestedStore : IAsyncDisposable
 {
     public abstract IVersionedStore Store { get; }

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.Repository.Tests.Docs;
 
-/// <summary>Verifies that every link in the documents refers to an existing file and heading.</summary>
+/// <summary>Verifies that the relative links in the documents refer to existing files and headings.</summary>
 [Tier.Unit]
 public sealed partial class LinkTests
 {

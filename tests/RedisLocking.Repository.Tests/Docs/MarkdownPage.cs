@@ -17,7 +17,7 @@ internal sealed partial class MarkdownPage
     /// <summary>Gets the anchors that can follow <c>#</c> in a link to this page.</summary>
     public IReadOnlySet<string> Anchors { get; }
 
-    /// <summary>Gets the targets of all links and images, as written.</summary>
+    /// <summary>Gets the targets of the inline links and images, as written.</summary>
     public IReadOnlyList<string> Links { get; }
 
     public static MarkdownPage Read(string path) => Parse(path, RepositoryFiles.Read(path));

@@ -11,7 +11,7 @@ namespace RedisLocking.Server.Tests.ApiKeys;
 /// <param name="Method">The HTTP method.</param>
 /// <param name="Path">The path and query.</param>
 /// <param name="Body">The JSON body, or null.</param>
-/// <param name="TargetsName">Whether the path identifies a lock, lease, value or sequence.</param>
+/// <param name="TargetsName">Whether the path identifies a resource, such as a lock, lease or value.</param>
 internal sealed record GeneratedRequest(string? Operation, HttpMethod Method, string Path, object? Body, bool TargetsName)
 {
     private const string Name = OtherTeamData.Name;

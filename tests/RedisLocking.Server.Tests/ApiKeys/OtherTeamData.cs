@@ -8,7 +8,7 @@ namespace RedisLocking.Server.Tests.ApiKeys;
 /// <summary>Locks, a waiter, a leader, a value with history and a sequence, all outside the prefix of <see cref="PrefixedKeys.Restricted"/>.</summary>
 internal sealed class OtherTeamData(ServiceClient client) : IAsyncDisposable
 {
-    /// <summary>Occurs in every name, owner and value, so a response that contains it discloses data.</summary>
+    /// <summary>Occurs in the team's names and values, so a response that contains it discloses data.</summary>
     public const string Marker = "other-team";
 
     public const string Name = $"{Marker}:1";

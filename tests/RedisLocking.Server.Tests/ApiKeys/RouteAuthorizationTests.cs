@@ -7,8 +7,8 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Server.Tests.ApiKeys;
 
 /// <summary>
-/// Sends requests that are generated from the route table, so a new route is covered without a new test. Each request targets another
-/// team's data with an admin key that is restricted to a prefix.
+/// Sends requests that are generated from the route table, so a new route is covered without a new test. An admin key that is restricted to
+/// a prefix must not be able to access another team's data.
 /// </summary>
 [Tier.Redis]
 public sealed class RouteAuthorizationTests(RedisServerFixture redis)

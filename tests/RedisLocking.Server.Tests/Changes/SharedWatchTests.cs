@@ -35,7 +35,7 @@ public sealed class SharedWatchTests
                 (await ReadValueAsync(events)).ShouldBe($"{change}");
         }
 
-        // Each read of changes is one XRANGE call. Without sharing, there would be more than 200.
+        // Each read of changes calls XRANGE. Without sharing, there would be more than 200.
         var calls = (await redis.CliAsync("INFO", "commandstats")).Text!.Split("cmdstat_xrange:calls=")[1].Split(',')[0];
         int.Parse(calls, CultureInfo.InvariantCulture).ShouldBeLessThan(streams * changes / 2);
         foreach (var events in listeners)
