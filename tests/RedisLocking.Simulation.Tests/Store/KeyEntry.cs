@@ -16,7 +16,7 @@ internal sealed record KeyEntry(string? Text, Member[] Members, long ExpiresAt)
     /// <summary>Gets the fields of a hash.</summary>
     public ImmutableDictionary<string, string> Fields { get; init; } = [];
 
-    /// <summary>Gets the lease IDs in the value of a lock or its queue, each with the millisecond at which it expires.</summary>
+    /// <summary>Gets the lease IDs in the value of a lock, each with the millisecond at which it expires.</summary>
     public IEnumerable<(string Id, long ExpiresAt)> Holders
     {
         get

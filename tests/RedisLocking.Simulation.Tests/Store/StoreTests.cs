@@ -140,7 +140,7 @@ public sealed class StoreTests(RedisServerFixture redis) : IClassFixture<RedisSe
             return id;
         }
 
-        // Usually returns a holder or a waiter, because a call for any other ID changes nothing.
+        // Usually returns a holder or a waiter, because most calls have no effect for any other ID.
         private async Task<string> ChooseKnownIdAsync()
         {
             var holders = await _simulated.GetHoldersAsync();

@@ -11,7 +11,7 @@ internal sealed record Call(RedisScript? Script, string[] Keys, string[] Argumen
 {
     public string Name => Script?.Name[..^".lua".Length] ?? "DELIFEQ";
 
-    /// <summary>Gets a value indicating whether the script's header allows the call to run twice.</summary>
+    /// <summary>Gets a value indicating whether the simulation can deliver the call twice. Such a call must be idempotent.</summary>
     public bool MayRepeat => Script?.Operation is "renew" or "leave" or "extend" or "stay" or "release" or "begin" or "keep";
 
     /// <summary>Gets the arguments that start with a lease ID.</summary>

@@ -62,7 +62,7 @@ internal sealed class Connection(Run run, Process process, Server server)
 
     public void Reconnect() => process.Schedule(server.RemainingDowntime + run.Dice.UpTo(Scenario.Latency), () => OnReconnected?.Invoke());
 
-    /// <summary>Sends a call. The returned task never completes if the call or its reply is lost.</summary>
+    /// <summary>Sends a call. The returned task might never complete if the call or its reply is lost.</summary>
     public Task<RedisResult> SendAsync(Call call)
     {
         var completion = new TaskCompletionSource<RedisResult>();

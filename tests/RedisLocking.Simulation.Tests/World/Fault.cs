@@ -21,7 +21,7 @@ internal enum Fault
     /// <summary>A call fails early because its connection breaks. The call might still run.</summary>
     BrokenConnection,
 
-    /// <summary>No packet reaches or leaves a process for a while.</summary>
+    /// <summary>All packets between a process and one or all of the servers are lost for a while.</summary>
     Outage,
 
     /// <summary>A process is paused for a while.</summary>

@@ -120,7 +120,7 @@ internal sealed class Scenario
 
     public TimeSpan? MaxHold { get; }
 
-    /// <summary>Gets the MinHold that half of the requests use, or null if no request uses one.</summary>
+    /// <summary>Gets the MinHold that some of the requests use, or null if no request uses one.</summary>
     public TimeSpan? MinHold { get; }
 
     public TimeSpan? HoldOff { get; }
@@ -286,13 +286,13 @@ internal enum Load
     /// <summary>Hold times are long and waits are infinite, so that waiters stop polling and rely on messages.</summary>
     Patient,
 
-    /// <summary>One or two workers cancel calls in flight and immediately try again. Without faults, most conflicts would be incorrect.</summary>
+    /// <summary>Up to three workers often cancel calls in flight and immediately try again. Without faults, most conflicts would be incorrect.</summary>
     Impatient,
 
     /// <summary>Readers upgrade, and release in the background while their handoff message is delayed. A long TTL reveals any leftovers.</summary>
     Upgrading,
 
-    /// <summary>Many workers in one process wait on a very fast network, and each hold time exceeds LocalPassBudget. They reserve many tokens.</summary>
+    /// <summary>Many workers in one process wait on a very fast network, and each hold time uses up LocalPassBudget. They reserve many tokens.</summary>
     Backlog,
 
     /// <summary>Many workers in one process each hold a separate lock with a different TTL.</summary>

@@ -6,7 +6,7 @@ using RedisLocking.Configuration;
 
 namespace RedisLocking.Tests.Configuration;
 
-/// <summary>Verifies that password files are read in any encoding, and that a file without a valid password is rejected.</summary>
+/// <summary>Verifies that password files are read in UTF-8 and UTF-16, and that a file without a valid password is rejected.</summary>
 [Tier.Unit]
 public sealed class PasswordFileTests : IDisposable
 {

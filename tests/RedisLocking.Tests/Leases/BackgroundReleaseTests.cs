@@ -295,7 +295,7 @@ public sealed class BackgroundReleaseTests : DedicatedRedisTestBase
     }
 
     /// <summary>
-    /// Disposes the lease and makes a call that Redis executes before the release, because only the release script is missing from its cache.
+    /// Disposes the lease and makes a call that Redis executes before the release, because the release script is missing from its cache.
     /// </summary>
     private async Task<T> OvertakeAsync<T>(ILockLease lease, Func<Task<T>> call)
     {

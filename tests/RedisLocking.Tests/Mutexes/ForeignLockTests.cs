@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Mutexes;
 
-/// <summary>Verifies that every delete and expire compares the value first, so that a key that another owner wrote is never modified.</summary>
+/// <summary>Verifies that renewals and releases compare the value first, so that they don't modify a key that another owner wrote.</summary>
 [Tier.Redis]
 public sealed class ForeignLockTests(RedisServerFixture redis)
 {

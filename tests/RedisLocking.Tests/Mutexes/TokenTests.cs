@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Mutexes;
 
-/// <summary>Verifies that fencing tokens increase regardless of what happens to the counter.</summary>
+/// <summary>Verifies that fencing tokens increase even if the counter is lost, and that an invalid counter is rejected.</summary>
 [Tier.Redis, NotOnGarnet]
 public sealed class TokenTests
 {

@@ -198,7 +198,7 @@ public sealed class UnusableRedisTests
         }
         catch (LockUnavailableException unavailable)
         {
-            // The client drops the connection on -LOADING, so the outcome of a call that was in flight is unknown.
+            // The client can close the connection if Redis replies to its PING with -LOADING, which fails a call that is in flight.
             unavailable.Message.ShouldContain("'meanwhile'");
         }
 
