@@ -5,8 +5,8 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Scripting;
 
 /// <summary>
-/// Verifies that releasing with the server's native delete command has the same results as the script. The clock is frozen, so every hold time is
-/// short.
+/// Verifies that releasing with the server's native delete command has the same results as the script. By default, the clock is frozen, so hold
+/// times are short.
 /// </summary>
 [Tier.Redis]
 public sealed class NativeDeleteTests(RedisServerFixture redis) : IAsyncDisposable

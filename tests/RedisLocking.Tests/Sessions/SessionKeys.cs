@@ -9,7 +9,7 @@ internal static class SessionKeys
     public static async Task<string> GetSessionKeyAsync(this RedisServer server, string prefix = "locks") =>
         (await server.CliAsync("KEYS", $"{prefix}:session:*")).Texts.ShouldHaveSingleItem()!;
 
-    /// <summary>Deletes the only session. Its process detects the loss at the next renewal or acquire.</summary>
+    /// <summary>Deletes the only session without notifying its process.</summary>
     public static async Task DeleteSessionAsync(this RedisServer server, string prefix = "locks")
     {
         var key = await server.GetSessionKeyAsync(prefix);

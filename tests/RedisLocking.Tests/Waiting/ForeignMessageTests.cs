@@ -2,7 +2,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>Verifies that wake channel messages aren't trusted. An unexpected handoff is released, and any other message is ignored.</summary>
+/// <summary>Verifies that wake channel messages aren't trusted. An unexpected handoff is released, and a malformed message is ignored.</summary>
 /// <remarks>A handoff message has the form <c>v1 TOKEN WINDOW_MS LEASE_ID LOCK_KEY</c>.</remarks>
 [Tier.Redis]
 public sealed class ForeignMessageTests(RedisServerFixture redis)

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 namespace RedisLocking.Tests.Waiting;
 
 /// <summary>
-/// Verifies that a released lock goes to the next waiter in the same process without a round trip, if that waiter requested the same options.
+/// Verifies that a released lock is passed to the next waiter in the same process, if that waiter requested the same options.
 /// </summary>
 [Tier.Redis]
 public sealed class LocalPassTests(RedisServerFixture redis)

@@ -3,7 +3,7 @@ using RedisLocking.TestSupport;
 
 namespace RedisLocking.Tests.Waiting;
 
-/// <summary>Verifies that a permission that is revoked while a lock is held is reported as a permission error, never as a lost lock or a conflict.</summary>
+/// <summary>Verifies that a permission that is revoked while a lock is held is reported as a permission error.</summary>
 [Tier.System]
 public sealed class MissingPermissionTests : IAsyncLifetime
 {

@@ -47,7 +47,7 @@ internal sealed class Peer : IAsyncDisposable
 
     public string WakeChannel { get; }
 
-    /// <summary>Opens a peer and waits until it's subscribed to its wake channel. All scripts are loaded, so each step is a single command.</summary>
+    /// <summary>Opens a peer and waits until it's subscribed to its wake channel. Common scripts are preloaded, so their calls aren't resent.</summary>
     public static async Task<Peer> OpenAsync(RedisServer server, string prefix = "locks", Action<RedisLockOptions>? configure = null, ManualTime? time = null)
     {
         var peer = await OpenUnsubscribedAsync(server, prefix, configure, time);

@@ -137,10 +137,7 @@ public sealed class PermissionTests : IAsyncLifetime
         return match.Success ? int.Parse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture) : 0;
     }
 
-    /// <summary>
-    /// Exercises immediate acquisition, handoff, local pass, renewal, cancellation, loss, and resubscription. The administrator uses none of the
-    /// documented commands.
-    /// </summary>
+    /// <summary>Exercises immediate acquisition, handoff, local pass, renewal, cancellation, loss, and resubscription.</summary>
     private async Task ExerciseMutexAsync(RedisLockProvider a, RedisLockProvider b)
     {
         var holder = await a.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();

@@ -298,7 +298,7 @@ public sealed class QuietWaiterTests : DedicatedRedisTestBase
         return waiting;
     }
 
-    /// <summary>Completes right after a call, once the interval between calls exceeds four seconds.</summary>
+    /// <summary>Completes right after a call, once the interval between calls is at least 4.5 seconds.</summary>
     private async Task UntilQuietAsync(string kind = "mutex")
     {
         await _quiet.UntilJoinedAsync(kind: kind);

@@ -61,7 +61,7 @@ public sealed class TcpProxy : IAsyncDisposable
         set => Interlocked.Exchange(ref _delayToClientTicks, value.Ticks);
     }
 
-    /// <summary>Gets the number of commands sent to the server.</summary>
+    /// <summary>Gets the number of commands read from clients. A command is counted before it's forwarded.</summary>
     public long Requests => Interlocked.Read(ref _requests);
 
     /// <summary>

@@ -74,7 +74,7 @@ public sealed class RedisServer : IAsyncDisposable
         return StopAsync();
     }
 
-    /// <summary>Pauses the server by sending SIGSTOP. Connections remain open, but receive no replies.</summary>
+    /// <summary>Pauses the server's process or container. Connections remain open, but receive no replies.</summary>
     public void Pause()
     {
         RunningTest.RequireTier(TestTier.System, "pauses a server");

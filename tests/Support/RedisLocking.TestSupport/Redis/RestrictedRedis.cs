@@ -1,6 +1,6 @@
 namespace RedisLocking.TestSupport;
 
-/// <summary>Runs a dedicated server whose default user has only the permissions that a test specifies. Requires Redis 6 or later.</summary>
+/// <summary>Runs a dedicated server whose default user has only the permissions that a test specifies. Requires Redis 6.2 or later.</summary>
 public sealed class RestrictedRedis : IAsyncDisposable
 {
     private RestrictedRedis(RedisServer server, RespConnection administrator)
