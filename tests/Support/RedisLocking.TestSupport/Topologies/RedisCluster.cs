@@ -11,7 +11,7 @@ public sealed class RedisCluster : IAsyncDisposable
 
     private static readonly TimeSpan FailoverRetryInterval = TimeSpan.FromSeconds(10);
 
-    // The short timeout is used only while a test waits for a failover, so that a busy machine isn't mistaken for a node failure.
+    // The short timeout speeds up a failover. The long timeout prevents a busy machine from being mistaken for a node failure.
     private static readonly TimeSpan ShortNodeTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LongNodeTimeout = TimeSpan.FromMinutes(1);
 

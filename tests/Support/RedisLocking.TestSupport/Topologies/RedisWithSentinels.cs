@@ -4,8 +4,8 @@ using System.Globalization;
 namespace RedisLocking.TestSupport;
 
 /// <summary>
-/// Runs a primary, two replicas, and three Sentinels. Automatic failover is enabled only while a test waits for it, because the Sentinels could
-/// replace a healthy primary on a busy machine.
+/// Runs a primary, two replicas, and three Sentinels. By default, automatic failover is enabled only while a test waits for it, because the
+/// Sentinels could replace a healthy primary on a busy machine.
 /// </summary>
 public sealed class RedisWithSentinels : IAsyncDisposable
 {

@@ -6,7 +6,7 @@ namespace RedisLocking.TestWorker.Campaign;
 /// </summary>
 internal static class Backlog
 {
-    // With one token per waiter, 40 turns per second on each mutex reserve more than the one million tokens per second that the clock provides.
+    // With one token per waiter, 40 turns per second on each mutex reserve nearly all of the million tokens per second that the clock provides.
     private const int MutexCount = 12;
     private const int CallersPerMutex = 2048;
 

@@ -61,7 +61,7 @@ internal sealed class CampaignFlow(FencedRegister register, EventLog log, Holder
             await release;
     }
 
-    /// <summary>Acquires the lock. Returns null if the lock is busy or the store is unavailable.</summary>
+    /// <summary>Acquires the lock. Returns null if the lock is busy, the call is canceled, or the store, provider or session is unavailable.</summary>
     public Task<HeldLease?> AcquireAsync(WorkerProvider provider, LockChoice choice, TimeSpan wait, CancellationToken cancellation) => AttemptAsync(
         choice.Parts,
         wait,

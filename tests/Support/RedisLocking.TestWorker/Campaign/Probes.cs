@@ -1,8 +1,8 @@
 namespace RedisLocking.TestWorker.Campaign;
 
 /// <summary>
-/// Acquires and releases locks that no other process uses. Their TTL is long, so an orphaned lock doesn't expire before the campaign detects it.
-/// Probes overlap, so many calls are in flight when a connection is closed.
+/// Acquires and releases locks that no other process uses. Unless a hold-off limits it, their TTL is long, so an orphaned lock doesn't
+/// expire before the campaign detects it. Probes overlap, so many calls are in flight when a connection is closed.
 /// </summary>
 /// <param name="providers">The worker's providers.</param>
 /// <param name="createFlow">Creates a flow. The argument is added to the seed, and probes use numbers that the regular flows don't.</param>
@@ -69,7 +69,7 @@ internal sealed class Probes(Providers providers, Func<int, CampaignFlow> create
         var provider = providers.Current;
         var choice = CreateChoice(prefix, number);
 
-        // A second caller queues behind the first, so it either receives a handoff or calls Redis after the first caller fails.
+        // In even-numbered probes, a second caller queues behind the first, so it receives a handoff or calls Redis after the first caller fails.
         var first = createFlow(options.Flows + number).AcquireAndReleaseAsync(provider, choice, TimeSpan.Zero, CancellationToken.None);
         if (number % 2 == 0)
             await createFlow(-number).AcquireAndReleaseAsync(provider, choice, MaxWait, CancellationToken.None);

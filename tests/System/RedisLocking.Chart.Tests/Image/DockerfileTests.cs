@@ -3,7 +3,7 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Image;
 
-/// <summary>Tests that the Dockerfile matches the chart's user, command and port.</summary>
+/// <summary>Tests the contents, user and command of the image, and that it exposes the chart's port.</summary>
 public sealed partial class DockerfileTests(ChartTools tools)
 {
     /// <summary>The lines of the last build stage, which produces the published image.</summary>

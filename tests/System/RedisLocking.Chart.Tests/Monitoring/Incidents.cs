@@ -42,7 +42,7 @@ internal static class Incidents
         await installation.Prometheus.WaitForSeriesAsync(
             $"min(redislocking_service_uptime_seconds{{job='{installation.Job}'}}) > 10 * {Prometheus.SecondsPerMinute}");
 
-        // Lose one lease for each reason: it expires, it is force-released, or its key disappears before the renewal.
+        // Lose three leases: one expires, one is force-released, and the key of one disappears before the renewal.
         await AcquireAsync(installation, "abandoned", "100ms");
         await installation.SendAsync(HttpMethod.Delete, "/v1/locks/forced");
         await installation.Redis.CliAsync("DEL", "locks:{deleted}");

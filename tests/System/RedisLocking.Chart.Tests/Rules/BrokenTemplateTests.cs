@@ -36,7 +36,7 @@ public sealed class BrokenTemplateTests(ChartTools tools)
             "refers to the Secret key redis-secret/redis-password, which does not exist"
         },
 
-        // One error for each remaining rule.
+        // Other errors.
         { "server/deployment.yaml", "  replicas: {{ .Values.replicas }}", "  replicas: 1.5", "must be integer" },
         {
             "server/deployment.yaml",

@@ -3,7 +3,7 @@ using RedisLocking.Chart.Tests.Tools;
 
 namespace RedisLocking.Chart.Tests.Server;
 
-/// <summary>Tests that the service defines every setting that the chart sets, because a misspelled setting would have no effect.</summary>
+/// <summary>Tests that the service defines the chart's <c>Redis</c> and <c>Service</c> settings, because a misspelled one would have no effect.</summary>
 public sealed class SettingTests(ChartTools tools)
 {
     private static readonly Dictionary<string, Type[]> Sections = new()
