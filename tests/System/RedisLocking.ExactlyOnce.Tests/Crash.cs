@@ -6,7 +6,7 @@ namespace RedisLocking.ExactlyOnce.Tests;
 
 public enum Fault
 {
-    /// <summary>The instance is paused with SIGSTOP until its locks have expired and the other instance has responded. It then resumes.</summary>
+    /// <summary>The instance is paused with SIGSTOP until its locks have expired and the other instance has received a request. It then resumes.</summary>
     Stopped,
 
     Killed,
@@ -80,7 +80,7 @@ internal sealed record Crash(StopPoint Point, Fault Fault, Follower Follower)
         if (Fault == Fault.Stopped)
             lateResponse = await victimResponse;
 
-        // An instance that has resumed must work again, and must return the stored response.
+        // An instance that has resumed must work again, so it receives the final retry.
         var retryTarget = Fault == Fault.Stopped ? victim : survivor;
         var retryResponse = await retryTarget.RegisterAsync(first);
         var competitorResponse = await survivor.RegisterAsync(competitor);

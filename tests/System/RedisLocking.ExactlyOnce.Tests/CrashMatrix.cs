@@ -17,7 +17,7 @@ public abstract class CrashMatrix<TSite>(TSite site, string route = "/users") : 
     public Task Registration_happens_exactly_once_if_an_instance_is_paused_beyond_the_TTL(StopPoint point, Follower follower) =>
         new Crash(point, Fault.Stopped, follower).CheckAsync(site, route);
 
-    // Each case requires starting an instance, so the competing request comes first only at the point where the killed instance has written the most.
+    // Each case requires starting an instance, so the competing request comes first only when the instance is killed just before the commit.
     [Theory]
     [InlineData(StopPoint.AfterLock, Follower.Retry)]
     [InlineData(StopPoint.AfterRead, Follower.Retry)]

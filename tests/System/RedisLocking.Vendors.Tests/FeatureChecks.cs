@@ -4,7 +4,7 @@ using StackExchange.Redis;
 
 namespace RedisLocking.Vendors.Tests;
 
-/// <summary>Runs a short check of each feature under the rules of one profile. The product is configured with only the server's address.</summary>
+/// <summary>Runs a short check of each feature under the rules of one profile.</summary>
 public abstract partial class FeatureChecks(VendorServers servers, VendorProfile profile) : IClassFixture<VendorServers>, IAsyncLifetime
 {
     // On a busy machine, the first connection can take much longer than the default deadline.

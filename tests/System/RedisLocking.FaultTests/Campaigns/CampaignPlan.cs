@@ -35,8 +35,8 @@ internal sealed record CampaignPlan
     public int WorkerCount { get; init; } = 4;
 
     /// <summary>
-    /// Gets the maximum lease TTL, which is also the session TTL and the hold-off. It's short so that many leases expire during a campaign. The
-    /// default is 1.5 seconds.
+    /// Gets the maximum lease TTL for locks other than probes, which is also the session TTL and the hold-off. It's short so that many leases expire
+    /// during a campaign. The default is 1.5 seconds.
     /// </summary>
     public TimeSpan Ttl { get; init; } = TimeSpan.FromSeconds(1.5);
 

@@ -7,7 +7,7 @@ internal static class LongCampaign
 {
     private const int UsageExitCode = 2;
 
-    /// <summary>Runs the campaigns that the command line specifies. Returns the exit code, which is 0 if there were no violations.</summary>
+    /// <summary>Runs the campaigns that the command line specifies. Returns the exit code.</summary>
     public static async Task<int> RunAsync(string[] options)
     {
         var settings = Parse(options);

@@ -56,7 +56,7 @@ public sealed class DelayedPollTests
     {
         const string Channel = "locks:wake:";
 
-        // Each provider has a wake channel that ends with its process ID. The "forced" channel is shared, so it isn't counted.
+        // Each provider has a wake channel that ends with its random ID. The "forced" channel is shared, so it isn't counted.
         var channels = await run.Server.CliAsync("PUBSUB", "CHANNELS", $"{Channel}*");
         return channels.Texts.Select(channel => channel![Channel.Length..])
             .Count(process => process != "forced" && !lease.LeaseId.Contains(process, StringComparison.Ordinal));

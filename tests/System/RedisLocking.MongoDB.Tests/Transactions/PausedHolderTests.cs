@@ -87,7 +87,7 @@ public sealed class PausedHolderTests(MongoFixture mongo)
         var shop = await Shop.CreateAsync(mongo);
         using var paused = await shop.BeginAsync(new TestLease(Shop.Order, 5));
 
-        // MongoDB lets only the same database user abort a transaction.
+        // This database user doesn't have permission to abort another user's transaction.
         var other = shop.WithClient(mongo.Connect("other"));
         var next = new TestLease(Shop.Order, 6);
 

@@ -28,7 +28,7 @@ public sealed class EditorSite(RedisServerFixture redis, PostgresServerFixture p
             ["ConnectionStrings:Redis"] = redis.Server.ConnectionString,
             ["ConnectionStrings:Documents"] = Database.ConnectionString,
             ["KeySpace"] = $"editor-{Guid.NewGuid():N}",
-            ["Editor:Ttl"] = "00:00:09", // A heartbeat every three seconds; a slow machine may miss two of them.
+            ["Editor:Ttl"] = "00:00:09", // The page sends a heartbeat every three seconds.
             ["Editor:Administrators:0"] = "root",
             ["contentRoot"] = ContentRoot,
         };

@@ -162,7 +162,7 @@ public sealed class RegistrationStepsTests : IAsyncDisposable
     private void MakeStoreThrow(Exception failure) =>
         _users.AddAsync(Arg.Any<UserName>(), Arg.Any<User>(), Arg.Any<PointsGrant>(), Arg.Any<RegistrationResponse>(), _lease).ThrowsAsync(failure);
 
-    // Each of the following methods specifies the expected call of one step, for use inside Received.InOrder.
+    // The methods from Lock to Unlock each specify the expected call of one step.
     private void Lock() => Lock(_mutex);
 
     private static void Lock(IDistributedLock mutex) => _ = mutex.TryAcquireAsync(TimeSpan.Zero, Arg.Any<CancellationToken>());

@@ -7,7 +7,7 @@ using UserRegistration;
 namespace RedisLocking.Samples.Tests;
 
 /// <summary>
-/// Sends 1,000 registrations for 50 names to two instances. A failure is injected halfway, while each remaining name has a registration between
+/// Sends 1,000 registrations for 50 names to two instances. Any failure is injected halfway, while each remaining name has a registration between
 /// its check and its write. Clients retry until they know that their name is registered. The instances, Redis and PostgreSQL are separate
 /// processes.
 /// </summary>

@@ -5,7 +5,7 @@ using Transfers.Orders;
 
 namespace RedisLocking.Samples.Tests.Transfers;
 
-/// <summary>Tests that a transfer is completed exactly once, even if its process is killed between any two calls.</summary>
+/// <summary>Tests that a transfer is either completed exactly once or not made, even if its process is killed before any call.</summary>
 public sealed class BankTests
 {
     private static readonly string[] Accounts = ["a", "b"];

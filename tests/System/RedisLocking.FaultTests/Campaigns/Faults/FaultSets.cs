@@ -30,7 +30,7 @@ internal static class FaultSets
         new BacklogAndFlush(),
     ];
 
-    /// <summary>Gets the faults for a single server behind a proxy. Each topology adds its own restart fault.</summary>
+    /// <summary>Gets the faults for independent servers behind proxies, excluding restarts.</summary>
     public static IReadOnlyList<CampaignFault> SingleServerFaults { get; } =
     [
         .. MultiServerFaults, .. ConnectionFaults,

@@ -48,7 +48,7 @@ internal sealed class CampaignWorker : IAsyncDisposable
         }
     }
 
-    /// <summary>Gets a value indicating whether the worker has a pending acquire attempt.</summary>
+    /// <summary>Gets a value indicating whether the worker has a pending acquire attempt for a lock other than a probe lock.</summary>
     public bool IsWaiting
     {
         get
