@@ -33,7 +33,10 @@ internal enum SqlEffect
     /// <summary>The command reads or writes, and also contains a statement that must be the first of its transaction or must run outside of one.</summary>
     MustRunFirst,
 
-    /// <summary>The command begins or ends a transaction, or combines a write with a statement that does.</summary>
+    /// <summary>
+    /// The command begins or ends a transaction, or combines a write with a maintenance statement or a MySQL schema change. Such statements can commit
+    /// implicitly, or might not be allowed in a transaction.
+    /// </summary>
     Unguardable,
 }
 

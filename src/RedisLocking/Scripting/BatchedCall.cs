@@ -24,7 +24,10 @@ internal abstract class BatchedCall
     /// </summary>
     public virtual BatchedTerms Terms => default;
 
-    /// <summary>Gets a value indicating whether the call still needs to be sent. If not, it's dropped without a callback.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the call still needs to be sent. If not, it's dropped without a callback, unless it times out in the queue first,
+    /// in which case <see cref="OnFailure"/> is called.
+    /// </summary>
     public virtual bool IsNeeded => true;
 
     /// <summary>

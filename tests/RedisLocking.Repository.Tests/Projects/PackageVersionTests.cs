@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace RedisLocking.Repository.Tests.Projects;
 
-/// <summary>Verifies that package versions are specified only in Directory.Packages.props.</summary>
+/// <summary>Verifies that the versions of package references are specified only in Directory.Packages.props. PackageDownload items aren't checked.</summary>
 [Tier.Unit]
 public sealed partial class PackageVersionTests
 {
