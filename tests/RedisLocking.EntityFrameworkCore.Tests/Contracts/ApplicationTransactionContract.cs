@@ -176,7 +176,7 @@ public abstract class ApplicationTransactionContract(Databases databases, Provid
 
     [Fact]
     public Task Stricter_isolation_level_is_rejected_inside_a_fenced_handler() =>
-        RunAsync(_ => ShouldRejectAsync(() => Db.Database.BeginTransactionAsync(IsolationLevel.Snapshot), "cannot be Snapshot"));
+        RunAsync(_ => ShouldRejectAsync(() => Db.Database.BeginTransactionAsync(IsolationLevel.Snapshot), "Snapshot inside a fenced handler"));
 
     [Theory]
     [InlineData("commit")]
