@@ -16,28 +16,14 @@ public sealed class RouteAuthorizationTests(RedisServerFixture redis)
     // Idempotency keys are scoped to the API key, so this operation succeeds without reaching another caller's request.
     private const string CallerScopedOperation = "withdrawRequest";
 
-    [Theory]
-    [InlineData("memory")]
-    [InlineData("redis")]
-    public async Task No_route_lets_a_prefixed_key_read_or_change_data_outside_its_prefix(string store)
-    {
-        await using var service = await TestService.StartAsync(store, redis, PrefixedKeys.Settings);
-        await using var data = await OtherTeamData.CreateAsync(service);
-        using var restricted = service.Http.WithApiKey(PrefixedKeys.Restricted);
-        var stateBefore = await data.ReadStateAsync();
+    [Fact]
+    public Task No_route_lets_a_prefixed_key_access_data_outside_its_prefix_in_memory() => AssertPrefixIsEnforcedAsync("memory");
 
-        foreach (var request in GenerateRequests(service, data))
-        {
-            var (status, content) = await request.SendAsync(restricted, data);
+    // Garnet doesn't support the history, which is part of the other team's data.
+    [Fact, NotOnGarnet]
+    public Task No_route_lets_a_prefixed_key_access_data_outside_its_prefix_in_Redis() => AssertPrefixIsEnforcedAsync("redis");
 
-            content.ShouldNotContain(OtherTeamData.Marker, customMessage: $"{request} disclosed data.");
-            if (request.TargetsName || (request.Method != HttpMethod.Get && request.Operation != CallerScopedOperation))
-                status.ShouldBe(HttpStatusCode.Forbidden, request.ToString());
-            (await data.ReadStateAsync()).ShouldBe(stateBefore, $"{request} changed data.");
-        }
-    }
-
-    // Without this check, a malformed request would pass the test above without reaching the code that it's meant to cover.
+    // Without this check, a malformed request would pass the tests above without reaching the code that they're meant to cover.
     [Fact]
     public async Task Every_generated_request_is_valid_for_an_unrestricted_key()
     {
@@ -54,6 +40,24 @@ public sealed class RouteAuthorizationTests(RedisServerFixture redis)
             var isStateConflict = status is HttpStatusCode.Conflict or HttpStatusCode.Gone or HttpStatusCode.NotFound or HttpStatusCode.UnprocessableEntity;
             var isAccepted = status < HttpStatusCode.BadRequest || (isStateConflict && request.Method != HttpMethod.Get);
             isAccepted.ShouldBeTrue($"{request} returned {status}: {content}");
+        }
+    }
+
+    private async Task AssertPrefixIsEnforcedAsync(string store)
+    {
+        await using var service = await TestService.StartAsync(store, redis, PrefixedKeys.Settings);
+        await using var data = await OtherTeamData.CreateAsync(service);
+        using var restricted = service.Http.WithApiKey(PrefixedKeys.Restricted);
+        var stateBefore = await data.ReadStateAsync();
+
+        foreach (var request in GenerateRequests(service, data))
+        {
+            var (status, content) = await request.SendAsync(restricted, data);
+
+            content.ShouldNotContain(OtherTeamData.Marker, customMessage: $"{request} disclosed data.");
+            if (request.TargetsName || (request.Method != HttpMethod.Get && request.Operation != CallerScopedOperation))
+                status.ShouldBe(HttpStatusCode.Forbidden, request.ToString());
+            (await data.ReadStateAsync()).ShouldBe(stateBefore, $"{request} changed data.");
         }
     }
 

@@ -98,4 +98,7 @@ internal sealed record ServiceResponse(HttpStatusCode Status, JsonElement Json, 
 
     /// <summary>Gets the problem type without its URN prefix.</summary>
     public string Problem => this["type"].Replace("urn:redislocking:problem:", "", StringComparison.Ordinal);
+
+    // The generated ToString would read properties that throw for most responses, and hide the failure of an assertion.
+    public override string ToString() => $"{(int)Status} {Text}";
 }
