@@ -34,6 +34,7 @@ public sealed class BenchTests(RedisServerFixture redis) : IClassFixture<RedisSe
             return request.Method switch
             {
                 "POST" when acquisitionCount == 3 => ScriptedService.Problem(403, "forbidden"),
+                "POST" => CreateAcquiredResponse(request.Path),
                 "GET" => ScriptedService.Problem(404, "not-found"),
                 _ => ScriptedService.Acquired,
             };
@@ -48,4 +49,11 @@ public sealed class BenchTests(RedisServerFixture redis) : IClassFixture<RedisSe
     [Fact]
     public async Task Bench_text_output_recommends_a_TTL() =>
         (await Redislock.RunAsync(redis.Server, "bench", "--for", "200ms")).Output.ShouldContain("or longer: thirty slow round trips fit into it");
+
+    // The benchmark chooses a random lock name, and verifies that the response contains it.
+    private static ScriptedService.Response CreateAcquiredResponse(string path)
+    {
+        var name = Uri.UnescapeDataString(path["/v1/locks/".Length..]);
+        return new(201, $$"""{"lease":"{{ScriptedService.Handle}}","name":"{{name}}","token":7,"expiresIn":3600}""");
+    }
 }
