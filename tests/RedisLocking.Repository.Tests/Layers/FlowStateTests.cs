@@ -15,5 +15,8 @@ public sealed class FlowStateTests
         .SelectMany(file => Enumerable.Repeat(Path.GetFileName(file), CountAsyncLocals(file)))
         .ShouldBe(["LockLeaseAccessor.cs", "FlowEntry.cs", "RunningRequest.Flow.cs"], ignoreOrder: true);
 
-    private static int CountAsyncLocals(string file) => RepositoryFiles.Read(file).Split("AsyncLocal<").Length - 1;
+    private static int CountAsyncLocals(string file) => RepositoryFiles.Read(file)
+        .Split('\n')
+        .Where(line => !line.TrimStart().StartsWith("//", StringComparison.Ordinal))
+        .Count(line => line.Contains("AsyncLocal<", StringComparison.Ordinal));
 }
