@@ -22,9 +22,9 @@ public sealed partial class RunRowTests
         patterns.Where(pattern => !files.Any(file => Matches(pattern, file))).ShouldBeEmpty();
     }
 
-    // If a target lists multiple names, a renamed class would otherwise be dropped without an error.
+    // If a target lists multiple names, one that selects no tests would otherwise be ignored without an error.
     [Fact]
-    public void Every_class_or_folder_in_a_target_exists()
+    public void Every_name_in_a_target_is_a_class_or_a_folder_with_a_matching_namespace()
     {
         var missingNames =
             from target in Table.GetRows("run").SelectMany(row => row.Values)
@@ -32,7 +32,7 @@ public sealed partial class RunRowTests
             from name in fields.Skip(1)
             where char.IsUpper(name[0])
             let folder = GetFolder(TestProjects.Single(project => project.Name == $"RedisLocking.{fields[0]}"))
-            where !Directory.Exists(RepositoryFiles.FullPath(folder + name)) && RepositoryFiles.Find(folder, $"{name}.cs").Count == 0
+            where !IsNamespaceFolder(folder, name) && RepositoryFiles.Find(folder, $"{name}.cs").Count == 0
             select $"{fields[0]}:{name}";
 
         missingNames.ShouldBeEmpty();
@@ -56,6 +56,17 @@ public sealed partial class RunRowTests
     [Fact]
     public void Page_with_a_runnable_example_triggers_the_example_tests() =>
         ExampleTests.PagePaths.Where(page => !GetTargets(page).Contains("Repository.Tests:ExampleTests")).ShouldBeEmpty($"Add rows to {PartTable.Path}.");
+
+    // The tests of a folder are selected by their namespace, so every file in it must declare the folder's namespace or one below it.
+    private static bool IsNamespaceFolder(string projectFolder, string name)
+    {
+        if (!Directory.Exists(RepositoryFiles.FullPath(projectFolder + name)))
+            return false;
+
+        var expectedDeclaration = $"namespace {Path.GetFileName(projectFolder.TrimEnd('/'))}.{name}";
+        var files = RepositoryFiles.Find(projectFolder + name, "*.cs");
+        return files.All(file => RepositoryFiles.Read(file).Contains(expectedDeclaration, StringComparison.Ordinal));
+    }
 
     private static bool Triggers(string page, ProjectFile project) => GetTargets(page).Any(target => project.Name == $"RedisLocking.{target.Split(':')[0]}");
 

@@ -1,6 +1,6 @@
 using static Microsoft.Playwright.Assertions;
 
-namespace RedisLocking.Samples.Tests;
+namespace RedisLocking.Samples.Tests.Documents;
 
 /// <summary>Tests the document editor in browsers that connect to two instances.</summary>
 [Collection(nameof(RealHeartbeats))]

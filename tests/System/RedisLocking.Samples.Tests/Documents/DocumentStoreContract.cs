@@ -1,7 +1,7 @@
 using DocumentEditor.Documents;
 using RedisLocking.TestSupport;
 
-namespace RedisLocking.Samples.Tests;
+namespace RedisLocking.Samples.Tests.Documents;
 
 /// <summary>Tests that the store rejects a holder that was paused between checking its lease and writing.</summary>
 public abstract class DocumentStoreContract

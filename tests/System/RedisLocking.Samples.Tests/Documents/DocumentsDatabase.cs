@@ -2,7 +2,7 @@ using DocumentEditor.Documents;
 using Npgsql;
 using RedisLocking.TestSupport;
 
-namespace RedisLocking.Samples.Tests;
+namespace RedisLocking.Samples.Tests.Documents;
 
 /// <summary>Creates the editor's tables in a dedicated schema, and gives tests direct access to them.</summary>
 internal sealed class DocumentsDatabase : IAsyncDisposable

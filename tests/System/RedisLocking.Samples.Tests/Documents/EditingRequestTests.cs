@@ -3,7 +3,7 @@ using DocumentEditor.Documents;
 using NSubstitute;
 using NSubstitute.ExceptionExtensions;
 
-namespace RedisLocking.Samples.Tests;
+namespace RedisLocking.Samples.Tests.Documents;
 
 /// <summary>Tests invalid editing requests and store failures.</summary>
 public sealed class EditingRequestTests : IAsyncLifetime

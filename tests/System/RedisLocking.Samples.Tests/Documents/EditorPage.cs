@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 using RedisLocking.TestSupport;
 using static Microsoft.Playwright.Assertions;
 
-namespace RedisLocking.Samples.Tests;
+namespace RedisLocking.Samples.Tests.Documents;
 
 /// <summary>Represents the page object for a document.</summary>
 internal sealed class EditorPage : IAsyncDisposable

@@ -3,7 +3,7 @@ using DocumentEditor.Editing;
 using Microsoft.Playwright;
 using RedisLocking.TestSupport;
 
-namespace RedisLocking.Samples.Tests;
+namespace RedisLocking.Samples.Tests.Documents;
 
 /// <summary>Provides a browser and two editor processes that share Redis and PostgreSQL.</summary>
 public sealed class EditorSite(RedisServerFixture redis, PostgresServerFixture postgres) : IAsyncLifetime

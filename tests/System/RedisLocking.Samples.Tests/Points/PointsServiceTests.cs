@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using PointsService;
+using RedisLocking.Samples.Tests.Registrations;
 using RedisLocking.TestSupport;
 using UserRegistration.Points;
 

@@ -5,7 +5,7 @@ using UserRegistration;
 using UserRegistration.Points;
 using UserRegistration.Users;
 
-namespace RedisLocking.Samples.Tests;
+namespace RedisLocking.Samples.Tests.Registrations;
 
 /// <summary>
 /// Tests the Redis user store when a lock is deleted while it's held. The holder writes before its next renewal, 10 seconds later, can detect

@@ -4,7 +4,7 @@ using Npgsql;
 using RedisLocking.TestSupport;
 using UserRegistration;
 
-namespace RedisLocking.Samples.Tests;
+namespace RedisLocking.Samples.Tests.Registrations;
 
 /// <summary>
 /// Tests fencing with an instance that is paused during a registration for longer than its lock's TTL. Both instances are processes that use a

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using UserRegistration;
 using UserRegistration.Users;
 
-namespace RedisLocking.Samples.Tests;
+namespace RedisLocking.Samples.Tests.Registrations;
 
 /// <summary>Hosts the registration API in the test process, and calls it over HTTP.</summary>
 public sealed class RegistrationApi : IAsyncDisposable

@@ -3,7 +3,7 @@ using System.Net.Http.Json;
 using System.Text;
 using UserRegistration;
 
-namespace RedisLocking.Samples.Tests;
+namespace RedisLocking.Samples.Tests.Registrations;
 
 /// <summary>Tests the registration API's responses for each combination of lock provider and user store.</summary>
 public abstract class RegistrationContract : IAsyncDisposable

@@ -1,4 +1,4 @@
-namespace RedisLocking.Samples.Tests;
+namespace RedisLocking.Samples.Tests.Registrations;
 
 public sealed class RegistrationInMemoryTests : RegistrationContract
 {

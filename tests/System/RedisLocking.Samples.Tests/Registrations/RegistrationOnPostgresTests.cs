@@ -4,7 +4,7 @@ using Npgsql;
 using RedisLocking.TestSupport;
 using UserRegistration;
 
-namespace RedisLocking.Samples.Tests;
+namespace RedisLocking.Samples.Tests.Registrations;
 
 /// <summary>Runs the contract with locks in Redis and users in PostgreSQL. Each test has a dedicated schema.</summary>
 public sealed class RegistrationOnPostgresTests(RedisServerFixture redis, PostgresServerFixture postgres) : RegistrationContract

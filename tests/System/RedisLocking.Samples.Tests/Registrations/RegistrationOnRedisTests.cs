@@ -1,7 +1,7 @@
 using System.Net;
 using RedisLocking.TestSupport;
 
-namespace RedisLocking.Samples.Tests;
+namespace RedisLocking.Samples.Tests.Registrations;
 
 public sealed class RegistrationOnRedisTests(RedisServerFixture redis) : RegistrationContract
 {

@@ -5,7 +5,7 @@ using RedisLocking.TestSupport;
 using UserRegistration;
 using UserRegistration.Points;
 
-namespace RedisLocking.Samples.Tests;
+namespace RedisLocking.Samples.Tests.Registrations;
 
 public sealed class RegistrationOutageTests
 {

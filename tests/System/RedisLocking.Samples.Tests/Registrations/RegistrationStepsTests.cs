@@ -7,7 +7,7 @@ using UserRegistration;
 using UserRegistration.Points;
 using UserRegistration.Users;
 
-namespace RedisLocking.Samples.Tests;
+namespace RedisLocking.Samples.Tests.Registrations;
 
 /// <summary>Tests which steps (lock, find, store, grant points, unlock) run, and in which order, when a registration fails at each step.</summary>
 [SuppressMessage("Reliability", "CA2012", Justification = "The calls only configure or verify substitutes.")]

@@ -1,6 +1,6 @@
 using UserRegistration.Users;
 
-namespace RedisLocking.Samples.Tests;
+namespace RedisLocking.Samples.Tests.Registrations;
 
 public sealed class UserNameTests
 {

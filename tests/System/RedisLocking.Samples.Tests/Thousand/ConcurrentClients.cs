@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
+using RedisLocking.Samples.Tests.Registrations;
 using UserRegistration;
 
 namespace RedisLocking.Samples.Tests;

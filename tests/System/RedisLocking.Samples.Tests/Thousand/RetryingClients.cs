@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
+using RedisLocking.Samples.Tests.Registrations;
 using UserRegistration;
 
 namespace RedisLocking.Samples.Tests;
