@@ -86,6 +86,8 @@ public sealed class ApiKeyTests
         foreach (var response in new[]
                  {
                      await orders.PostAsync("/v1/locks/invoice:2"),
+                     await orders.PostAsync("/v1/locks/invoice:order:2"),
+                     await orders.PostAsync("/v1/locks/Order:2"),
                      await orders.GetAsync("/v1/locks/invoice:1"),
                      await orders.GetAsync("/v1/history/invoice:1"),
                      await orders.DeleteAsync("/v1/locks/invoice:1"),
