@@ -100,6 +100,9 @@ public sealed partial class IdentitySampleTests(IdentitySampleTests.Site site) :
             Servers.Add(await ApiProcess.StartAsync(Assembly.Load("Identity"), settings));
             (await Servers[0].Http.GetAsync(Form)).EnsureSuccessStatusCode();
             Servers.Add(await ApiProcess.StartAsync(Assembly.Load("Identity"), settings));
+
+            foreach (var server in Servers)
+                await WarmUpAsync(server);
         }
 
         public async ValueTask DisposeAsync()
@@ -108,6 +111,14 @@ public sealed partial class IdentitySampleTests(IdentitySampleTests.Site site) :
                 await server.DisposeAsync();
             await _redis.DisposeAsync();
             _folder.Delete(recursive: true);
+        }
+
+        // An instance's first registration compiles code and queries while it holds the lock. On a busy machine, that can take longer than the
+        // sample's wait of 10 seconds, so a concurrent request would receive 409.
+        private static async Task WarmUpAsync(ApiProcess server)
+        {
+            using var response = await server.Http.PostAsJsonAsync("register", new { email = $"warm-up-{server.Id}@example.com", password = Password });
+            response.EnsureSuccessStatusCode();
         }
     }
 }
