@@ -9,6 +9,7 @@ namespace RedisLocking.Server.Locks;
 /// <summary>
 /// Force-releases locks, and guards against retries. If a response is lost, a proxy might retry the request after the next holder has acquired the lock.
 /// For a short time after a successful release, an identical request from the same caller therefore receives the first response and releases nothing.
+/// If the first request's outcome is unknown, a retry that could release another holder is rejected.
 /// </summary>
 internal sealed class ForcedReleases(
     ILockAdministration administration, IIdempotencyRecords records, Cleanups cleanups, LockEvents events, TimeProvider time, ILogger<ForcedReleases> logger)
@@ -24,7 +25,7 @@ internal sealed class ForcedReleases(
     /// <param name="name">The lock.</param>
     /// <param name="leaseId">The lease that must still hold the lock. Null allows any holder.</param>
     /// <returns>The result, or null if the lock has no holder or the given lease doesn't hold it.</returns>
-    /// <exception cref="ProblemException">The same request is in progress, or its response wasn't recorded.</exception>
+    /// <exception cref="ProblemException">The same request is in progress, or its outcome is unknown.</exception>
     public async Task<ForcedAnswer?> ForceReleaseAsync(HttpContext context, LockName name, string? leaseId)
     {
         // The length prefix ensures that the name can't be confused with the lease ID.
@@ -40,29 +41,38 @@ internal sealed class ForcedReleases(
         if (isDuplicate)
         {
             throw new ProblemException(
-                StatusCodes.Status409Conflict, ProblemCodes.RequestInProgress, "The same request is in progress. Check who holds the lock before you retry.");
+                StatusCodes.Status409Conflict,
+                ProblemCodes.RequestInProgress,
+                "The same request is in progress, or its outcome is unknown. Check who holds the lock before you retry.");
         }
 
-        ForcedAnswer? response = null;
+        ForcedRelease? forced;
         try
         {
-            var forced = await ForceReleaseCoreAsync(name, leaseId, context.RequestAborted);
-            if (forced is null)
-                return null;
-            response = new ForcedAnswer(name.Value, forced.FencingToken, HolderAnswer.From(forced.Holders));
-            ReportForcedRelease(context, name, forced);
-            return response;
+            forced = await ForceReleaseCoreAsync(name, leaseId, context.RequestAborted);
         }
-        finally
+        catch (Exception failure) when (IsSafeToRetry(failure, leaseId))
         {
-            // If nothing was released or the call failed, remove the record so that a retry runs again. Otherwise, store the response. A failure to store
-            // it is ignored, because the lock is already released, and the record that BeginAsync wrote still causes a retry to be rejected.
-            if (response is null)
-                await record.RemoveAsync(cleanups, ReplayWindow);
-            else
-                _ = await record.TryFinishAsync(response, LocksJson.Default.ForcedAnswer, ReplayWindow);
+            await record.RemoveAsync(cleanups, ReplayWindow);
+            throw;
         }
+
+        if (forced is null)
+        {
+            await record.RemoveAsync(cleanups, ReplayWindow);
+            return null;
+        }
+
+        var response = new ForcedAnswer(name.Value, forced.FencingToken, HolderAnswer.From(forced.Holders));
+        ReportForcedRelease(context, name, forced);
+
+        // A failure is ignored, because the lock is already released, and the record that BeginAsync wrote still causes a retry to be rejected.
+        _ = await record.TryFinishAsync(response, LocksJson.Default.ForcedAnswer, ReplayWindow);
+        return response;
     }
+
+    // If the store was unavailable, it might have released the lock and lost only the reply. A retry without a lease ID would then release the next holder.
+    private static bool IsSafeToRetry(Exception failure, string? leaseId) => leaseId is not null || failure is not LockUnavailableException;
 
     private void ReportForcedRelease(HttpContext context, LockName name, ForcedRelease forced)
     {

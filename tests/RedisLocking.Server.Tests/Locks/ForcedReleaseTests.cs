@@ -1,4 +1,6 @@
 using System.Net;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using RedisLocking.Server.Tests.Hosting;
 using RedisLocking.TestSupport;
 
@@ -34,6 +36,23 @@ public sealed class ForcedReleaseTests(RedisServerFixture redis)
         (await service.Http.PutAsync(next.Lease)).Status.ShouldBe(HttpStatusCode.OK);
     }
 
+    [Theory]
+    [InlineData("/v1/locks/a", HttpStatusCode.Conflict, 1)]
+    [InlineData("/v1/locks/a?lease=first", HttpStatusCode.ServiceUnavailable, 2)]
+    public async Task Retry_after_a_lost_reply_reaches_the_store_only_if_it_specifies_a_lease(string path, HttpStatusCode retryStatus, int storeCalls)
+    {
+        var administration = new AdministrationThatLosesReplies();
+        await using var service = await TestService.StartAsync(
+            "Development", [], services => services.AddSingleton<ILockAdministration>(administration).AddSingleton<TimeProvider>(new FakeTimeProvider()));
+
+        var first = await service.Http.DeleteAsync(path);
+        var retry = await service.Http.DeleteAsync(path);
+
+        first.Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
+        retry.Status.ShouldBe(retryStatus);
+        administration.ForceReleaseCalls.ShouldBe(storeCalls);
+    }
+
     [Fact]
     public async Task Force_release_of_a_lease_that_does_not_hold_the_lock_returns_410()
     {
@@ -45,5 +64,24 @@ public sealed class ForcedReleaseTests(RedisServerFixture redis)
         rejected.Status.ShouldBe(HttpStatusCode.Gone);
         rejected.Problem.ShouldBe("lease-gone");
         (await service.Http.PutAsync(acquired.Lease)).Status.ShouldBe(HttpStatusCode.OK);
+    }
+
+    private sealed class AdministrationThatLosesReplies : ILockAdministration
+    {
+        public int ForceReleaseCalls { get; private set; }
+
+        public ValueTask<ForcedRelease?> ForceReleaseAsync(LockName name, CancellationToken cancellationToken = default)
+        {
+            ForceReleaseCalls++;
+            throw new LockUnavailableException(name, "The reply was lost.", new TimeoutException());
+        }
+
+        public ValueTask<ForcedRelease?> ForceReleaseFromAsync(LockName name, string leaseId, CancellationToken cancellationToken = default) =>
+            ForceReleaseAsync(name, cancellationToken);
+
+        public ValueTask<LockInfo?> FindAsync(LockName name, CancellationToken cancellationToken = default) => ValueTask.FromResult<LockInfo?>(null);
+
+        public ValueTask<LockPage> ListAsync(string prefix = "", string? cursor = null, int size = 100, CancellationToken cancellationToken = default) =>
+            ValueTask.FromResult(new LockPage([], null));
     }
 }
