@@ -18,5 +18,5 @@ public sealed class FlowStateTests
     private static int CountAsyncLocals(string file) => RepositoryFiles.Read(file)
         .Split('\n')
         .Where(line => !line.TrimStart().StartsWith("//", StringComparison.Ordinal))
-        .Count(line => line.Contains("AsyncLocal<", StringComparison.Ordinal));
+        .Sum(line => line.AsSpan().Count("AsyncLocal<"));
 }
