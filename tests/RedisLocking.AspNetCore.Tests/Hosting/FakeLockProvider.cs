@@ -88,11 +88,13 @@ internal sealed class FakeLockProvider : ILockProvider, IDisposable
 
         private FakeLease RecordAcquisition(ILockLease lease)
         {
+            // Store the lease first, because a test can call Lose as soon as the name is in Acquired.
+            var fakeLease = new FakeLease(owner, lease);
+            owner._held[Name.Value] = fakeLease;
+
             // A multi-lock lease has a part for each lock, and any other lease has no parts.
             foreach (var part in lease.Parts.DefaultIfEmpty(lease))
                 owner.Acquired.Enqueue(part.Name.Value);
-            var fakeLease = new FakeLease(owner, lease);
-            owner._held[Name.Value] = fakeLease;
             return fakeLease;
         }
     }
