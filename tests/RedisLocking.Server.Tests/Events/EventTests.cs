@@ -16,7 +16,9 @@ public sealed class EventTests(RedisServerFixture redis)
     [MemberData(nameof(Stores))]
     public async Task Event_stream_reports_each_step_in_the_lifecycle_of_a_lock(string store)
     {
-        await using var service = await TestService.StartAsync(store, redis);
+        // The clock controls when the service polls the store. A poll during one of the steps could report that step as a release.
+        var time = new ManualTime();
+        await using var service = await TestService.StartAsync(store, redis, time);
         await using var events = await service.Http.ListenAsync("?prefix=order:");
 
         // The stream's prefix excludes this lock.
@@ -28,6 +30,7 @@ public sealed class EventTests(RedisServerFixture redis)
         await service.Http.PostAsync("/v1/locks/order:1");
         var second = service.Http.PostAsync("/v1/locks/order:1", new { wait = "50s" });
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/v1/locks/order:1"))["waiters"] == "1", "the second request waits");
+        time.Advance(TimeSpan.FromMilliseconds(10));
         await service.Http.DeleteAsync(first.Lease);
         await second;
 
@@ -35,7 +38,15 @@ public sealed class EventTests(RedisServerFixture redis)
         await service.Http.DeleteAsync("/v1/locks/order:1");
         await service.Http.PostAsync("/v1/locks/order:2", new { ttl = "200ms" });
 
-        (await events.NextAsync(7)).ShouldBe(
+        var reported = events.NextAsync(7);
+        await Eventually.BecomesTrueAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromMilliseconds(250));
+                return reported.IsCompleted;
+            },
+            "a poll has detected the expiration");
+        (await reported).ShouldBe(
             ["granted order:1", "refused order:1", "released order:1", "handed-off order:1", "forced order:1", "granted order:2", "expired order:2"]);
         var history = await service.Http.GetAsync("/v1/history/order:1");
         history.Json.GetProperty("events").EnumerateArray().Select(lockEvent => lockEvent.GetProperty("type").GetString())

@@ -31,16 +31,16 @@ internal sealed class TestService : IAsyncDisposable
     public static Task<TestService> StartAsync(params string[] settings) => StartAsync("Development", settings);
 
     /// <summary>Starts the service on Redis, with unique key prefixes and long deadlines unless the settings override them.</summary>
-    public static Task<TestService> StartAsync(RedisServer redis, params string[] settings) => StartAsync(
-        "Development",
-        [
-            $"Redis:ConnectionString={redis.ConnectionString}", $"Redis:KeyPrefix={Guid.NewGuid():N}", $"Store:KeyPrefix={Guid.NewGuid():N}",
-            .. LongDeadlines, .. settings,
-        ]);
+    public static Task<TestService> StartAsync(RedisServer redis, params string[] settings) =>
+        StartAsync("Development", [.. CreateRedisSettings(redis), .. settings]);
 
     /// <summary>Starts the service on Redis if <paramref name="store"/> is <c>redis</c>, and otherwise in memory.</summary>
     public static Task<TestService> StartAsync(string store, RedisServerFixture redis, params string[] settings) =>
         store == "redis" ? StartAsync(redis.Server, settings) : StartAsync(settings);
+
+    /// <summary>Starts the service with the given clock, on Redis if <paramref name="store"/> is <c>redis</c>, and otherwise in memory.</summary>
+    public static Task<TestService> StartAsync(string store, RedisServerFixture redis, TimeProvider time) =>
+        StartAsync("Development", store == "redis" ? CreateRedisSettings(redis.Server) : [], services => services.AddSingleton(time));
 
     public static async Task<TestService> StartAsync(string environment, string[] settings, Action<IServiceCollection>? overrideServices = null)
     {
@@ -60,4 +60,10 @@ internal sealed class TestService : IAsyncDisposable
         await _app.StopAsync();
         await _app.DisposeAsync();
     }
+
+    private static string[] CreateRedisSettings(RedisServer redis) =>
+    [
+        $"Redis:ConnectionString={redis.ConnectionString}", $"Redis:KeyPrefix={Guid.NewGuid():N}", $"Store:KeyPrefix={Guid.NewGuid():N}",
+        .. LongDeadlines,
+    ];
 }

@@ -12,7 +12,9 @@ public sealed class DrainingTests(RedisServerFixture redis)
     [Fact]
     public async Task Draining_service_reports_not_ready_and_keeps_serving_requests()
     {
-        await using var service = await TestService.StartAsync("Service:DrainDelay=00:00:03");
+        var time = new ManualTime();
+        await using var service = await TestService.StartAsync(
+            "Development", ["Service:DrainDelay=00:05:00"], services => services.AddSingleton<TimeProvider>(time));
         (await service.Http.GetAsync("/readyz")).Status.ShouldBe(HttpStatusCode.OK);
 
         var stopping = service.StopAsync();
@@ -20,6 +22,7 @@ public sealed class DrainingTests(RedisServerFixture redis)
         await Eventually.BecomesTrueAsync(async () => (await service.Http.GetAsync("/readyz")).Status == HttpStatusCode.ServiceUnavailable, "it is not ready");
         (await service.Http.GetAsync("/healthz")).Status.ShouldBe(HttpStatusCode.OK);
         (await service.Http.PostAsync("/v1/locks/a")).Status.ShouldBe(HttpStatusCode.Created);
+        await Eventually.BecomesTrueAsync(() => AdvanceAndCheck(time, stopping), "the drain delay has elapsed");
         await stopping.WithTestTimeout();
     }
 
