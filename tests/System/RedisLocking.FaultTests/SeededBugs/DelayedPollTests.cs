@@ -32,6 +32,8 @@ public sealed class DelayedPollTests
         DetainedRequest delayedPoll;
         await using (var waiter = run.OpenThroughProxy())
         {
+            // Connect first, so that connecting doesn't consume the wait.
+            await waiter.Administration.FindAsync("warm-up");
             var waiting = run.TryAcquireAsync("b", waiter, TimeSpan.FromSeconds(3));
             await Eventually.BecomesTrueAsync(async () => (await run.Server.CliAsync("ZCARD", QueueKey)).Number == 1, "the other caller is waiting");
 

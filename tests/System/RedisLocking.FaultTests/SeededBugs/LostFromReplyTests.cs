@@ -6,7 +6,7 @@ namespace RedisLocking.FaultTests.SeededBugs;
 /// <summary>A lease's validity must be measured from before its request was sent. A holder that measures from the reply relies on it for too long.</summary>
 public sealed class LostFromReplyTests
 {
-    private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(5);
 
     [Fact]
     public async Task Checker_detects_a_lease_deadline_that_is_measured_from_the_reply() =>
@@ -15,7 +15,7 @@ public sealed class LostFromReplyTests
     [Fact]
     public async Task Delayed_reply_causes_no_violation_with_the_real_lease_deadline() => (await RunAsync(measuresFromReply: false)).ShouldBeEmpty();
 
-    // The reply is delayed by one second and later requests are held, so the lease expires in Redis one TTL after it was granted.
+    // The reply is delayed by two seconds and later requests are held, so the lease expires in Redis one TTL after it was granted.
     private static async Task<IEnumerable<string>> RunAsync(bool measuresFromReply)
     {
         await using var run = await SeededRun.StartAsync(Ttl);
@@ -28,7 +28,7 @@ public sealed class LostFromReplyTests
         var acquiring = run.TryAcquireAsync("a", a, TimeSpan.Zero);
         await Eventually.BecomesTrueAsync(async () => (await run.Server.CliAsync("EXISTS", SeededRun.Key)).Number == 1, "the lock was granted");
         run.Network.HoldRequests();
-        await Task.Delay(TimeSpan.FromSeconds(1));
+        await Task.Delay(TimeSpan.FromSeconds(2));
         run.Network.PassReplies();
 
         var lease = (await acquiring)!;

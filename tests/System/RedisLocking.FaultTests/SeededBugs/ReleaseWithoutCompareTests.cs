@@ -19,11 +19,12 @@ public sealed class ReleaseWithoutCompareTests
     {
         await using var run = await SeededRun.StartAsync(Ttl, bug);
         await using var a = run.OpenThroughProxy();
-        await using var b = run.OpenDirectly();
+        await using var b = run.OpenThroughSecondProxy();
         await using var c = run.OpenDirectly();
 
         // Connect and load the scripts before the proxy holds any traffic.
         await a.Mutex("warm-up").RunAsync((_, _) => Task.CompletedTask);
+        await c.Administration.FindAsync("warm-up");
         var first = (await run.TryAcquireAsync("a", a, TimeSpan.Zero))!;
         run.Network.HoldRequests();
         var releasing = run.ReleaseAsync(first);
@@ -31,6 +32,9 @@ public sealed class ReleaseWithoutCompareTests
 
         // Wait for the renewal that immediately follows a handoff. If it ran after the deletion, it would detect the loss.
         await Task.Delay(TimeSpan.FromMilliseconds(300));
+
+        // Hold the second lease's later renewals, which would also detect the loss.
+        run.SecondNetwork.HoldRequests();
         run.Network.PassRequests();
         await releasing;
 
@@ -40,6 +44,7 @@ public sealed class ReleaseWithoutCompareTests
         if (third is not null)
             run.RecordIfStillHeld(third);
         run.RecordIfStillHeld(second);
+        run.SecondNetwork.PassRequests();
         return await run.CheckHistoryAsync();
     }
 }

@@ -24,6 +24,7 @@ internal sealed class SeededRun : IAsyncDisposable
         _ttl = ttl;
         _bug = bug;
         Network = TcpProxy.Start(server.Port, bug);
+        SecondNetwork = TcpProxy.Start(server.Port, bug);
     }
 
     /// <summary>Gets the wait time for an acquisition that is expected to succeed.</summary>
@@ -34,9 +35,14 @@ internal sealed class SeededRun : IAsyncDisposable
     /// <summary>Gets the proxy that injects the bug.</summary>
     public TcpProxy Network { get; }
 
+    /// <summary>Gets a second proxy that injects the same bug, so that a test can hold the traffic of two providers independently.</summary>
+    public TcpProxy SecondNetwork { get; }
+
     public static async Task<SeededRun> StartAsync(TimeSpan ttl, RequestRewriter? bug = null) => new(await RedisServer.StartAsync(), ttl, bug);
 
     public RedisLockProvider OpenThroughProxy() => Open(Network.Endpoint);
+
+    public RedisLockProvider OpenThroughSecondProxy() => Open(SecondNetwork.Endpoint);
 
     public RedisLockProvider OpenDirectly() => Open(Server.Endpoint);
 
@@ -118,6 +124,7 @@ internal sealed class SeededRun : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Network.DisposeAsync();
+        await SecondNetwork.DisposeAsync();
         await Server.DisposeAsync();
     }
 
