@@ -36,7 +36,7 @@ public sealed class QuickStartTests(PackedClone clone)
         await using var first = await ShopProcess.StartAsync(assembly, redis.ConnectionString);
         await using var other = await ShopProcess.StartAsync(assembly, redis.ConnectionString);
         // Warm up both processes, because a first request can take longer than the program holds the lock.
-        await Task.WhenAll(first.PayAsync(1), other.PayAsync(2));
+        await Task.WhenAll(first.WarmUpAsync(1), other.WarmUpAsync(2));
 
         var statusCodes = await Task.WhenAll(Enumerable.Range(0, 10).Select(index => (index % 2 == 0 ? first : other).PayAsync(42)));
 

@@ -35,6 +35,12 @@ internal sealed partial class ShopProcess : IAsyncDisposable
         }
     }
 
+    /// <summary>Waits until the program accepts a payment. It returns 503 until it's connected. The duplicate request warms up the 409 response.</summary>
+    public Task WarmUpAsync(int order) => Eventually.BecomesTrueAsync(
+        async () => await Task.WhenAll(PayAsync(order), PayAsync(order)) is [HttpStatusCode.OK, _] or [_, HttpStatusCode.OK],
+        "the application has accepted a payment",
+        TimeSpan.FromMinutes(1));
+
     public async Task<HttpStatusCode> PayAsync(int order)
     {
         using var response = await _http.PostAsync($"/orders/{order}/pay", content: null);

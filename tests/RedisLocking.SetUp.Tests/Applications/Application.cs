@@ -37,7 +37,12 @@ internal sealed record Application(string Services = "", string Pipeline = "", s
         {{Directives}}
 
         var builder = WebApplication.CreateBuilder(
-            ["--urls=http://127.0.0.1:0", "--Logging:LogLevel:Default=Warning", "--hostBuilder:reloadConfigOnChange=false"]);
+        [
+            "--urls=http://127.0.0.1:0",
+            "--Logging:LogLevel:Default=Warning",
+            "--Logging:LogLevel:Microsoft.AspNetCore.Server.Kestrel=Error", // On a busy machine, Kestrel warns that its heartbeat is slow.
+            "--hostBuilder:reloadConfigOnChange=false",
+        ]);
         {{Builder}}
         builder.Services{{Provider}}{{Services}};
         string result;

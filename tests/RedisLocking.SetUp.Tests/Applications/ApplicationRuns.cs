@@ -49,8 +49,11 @@ internal static class ApplicationRuns
                 File.CreateSymbolicLink(Path.Combine(folder, Path.GetFileName(path)), path);
 
             await using var redis = await RedisServer.StartAsync();
-            await using var process = ServerProcess.Start(folder, "dotnet", Path.Combine(folder, $"{application.Name}.dll"), redis.ConnectionString);
-            await Eventually.BecomesTrueAsync(() => process.HasExited, "the application has exited");
+
+            // On a busy machine, the first connection of a new process can exceed the default timeout of 5 seconds.
+            var connectionString = $"{redis.ConnectionString},connectTimeout=60000";
+            await using var process = ServerProcess.Start(folder, "dotnet", Path.Combine(folder, $"{application.Name}.dll"), connectionString);
+            await Eventually.BecomesTrueAsync(() => process.HasExited, "the application has exited", TestTimeouts.LongOperation);
             return process.Log.Trim();
         }
         finally

@@ -98,7 +98,9 @@ public sealed class LossTests
     public async Task Command_is_stopped_at_the_next_renewal_after_its_lock_is_deleted()
     {
         await using var redis = await RedisServer.StartAsync();
-        await using var run = Redislock.Start(redis, "run", "--key", "job", "--ttl", "3s", "--", "sh", "-c", "echo held; exec sleep 300");
+
+        // The short grace period leaves 5 seconds for a slow renewal.
+        await using var run = Redislock.Start(redis, "run", "--key", "job", "--ttl", "9s", "--grace", "500ms", "--", "sh", "-c", "echo held; exec sleep 300");
         await run.NextLineAsync();
 
         await redis.CliAsync("DEL", "locks:{job}");

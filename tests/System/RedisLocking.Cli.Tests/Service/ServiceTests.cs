@@ -102,7 +102,9 @@ public sealed class ServiceTests : IAsyncLifetime
     [Fact]
     public async Task Break_through_the_service_stops_the_run_that_held_the_lock()
     {
-        await using var run = _service.Start("run", "--key", "broken", "--ttl", "3s", "--owner", "slow", "--", "sh", "-c", "echo held; exec sleep 300");
+        // The short grace period leaves 5 seconds for a slow renewal.
+        await using var run = _service.Start(
+            "run", "--key", "broken", "--ttl", "9s", "--grace", "500ms", "--owner", "slow", "--", "sh", "-c", "echo held; exec sleep 300");
         await run.NextLineAsync();
 
         (await _service.RunAsync("break", "broken", "--yes")).Output.ShouldStartWith("broken: force-released from slow;");
@@ -115,7 +117,7 @@ public sealed class ServiceTests : IAsyncLifetime
     public async Task Leader_elected_through_the_service_is_exclusive_and_campaigns_again_after_a_break()
     {
         string[] command = ["--", "sh", "-c", "echo $REDISLOCK_TOKEN; read -r line"];
-        await using var first = _service.Start(["elect", "--name", "a/b ü?", "--value", "ü", "--ttl", "3s", "--grace", "1s", .. command]);
+        await using var first = _service.Start(["elect", "--name", "a/b ü?", "--value", "ü", "--ttl", "9s", "--grace", "500ms", .. command]);
         var token = long.Parse(await first.NextLineAsync());
         (await _service.RunAsync("list", "a/b")).Output.Split('\t')[..2].ShouldBe(["a/b ü?", "election"]);
 

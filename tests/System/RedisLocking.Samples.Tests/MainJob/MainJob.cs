@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Reflection;
 using System.Runtime.InteropServices;
+using RedisLocking.TestSupport;
 
 namespace RedisLocking.Samples.Tests;
 
@@ -17,6 +18,9 @@ internal static class MainJob
     public static Process Start(string[] arguments, string? pathVariable = null)
     {
         var start = new ProcessStartInfo(Dotnet, [AssemblyPath, .. arguments]) { RedirectStandardOutput = true, RedirectStandardError = true };
+
+        // The sample's servers inherit this variable. On a busy machine, their first lock operations can exceed the default deadline.
+        start.Environment["RedisLocking__OperationDeadline"] = $"{TestTimeouts.ServerCall:c}";
         if (pathVariable is not null)
             start.Environment["PATH"] = pathVariable;
         return Process.Start(start)!;

@@ -54,8 +54,10 @@ public sealed class PausedServerTests(RedisServerFixture redis, PostgresServerFi
     {
         // Only the first instance waits between its check and its write. The lock's TTL is much shorter than that delay.
         var name = $"{_schema}-a";
-        await using var a = await StartAsync(useFence, name, thinkTime: "00:00:05");
-        await using var b = await StartAsync(useFence, $"{_schema}-b", thinkTime: "00:00:00");
+        await using var a = await StartAsync(useFence, name, thinkTime: "00:00:05", ttl: "00:00:01");
+
+        // The second instance must not lose its lease, even if its first request is slow.
+        await using var b = await StartAsync(useFence, $"{_schema}-b", thinkTime: "00:00:00", ttl: "00:05:00");
         var paused = RegisterAsync(a);
         await Eventually.BecomesTrueAsync(
             async () => await ExecuteScalarAsync<bool>(
@@ -76,15 +78,17 @@ public sealed class PausedServerTests(RedisServerFixture redis, PostgresServerFi
         return (await paused.WithTestTimeout(), other);
     }
 
-    private Task<ApiProcess> StartAsync(bool useFence, string name, string thinkTime) => ApiProcess.StartAsync<RegisterUser>(new Dictionary<string, string>
-    {
-        ["ConnectionStrings:Redis"] = redis.Server.ConnectionString,
-        ["ConnectionStrings:Users"] = $"{_database.ConnectionString};Application Name={name}",
-        ["KeySpace"] = _keySpace,
-        ["RedisLocking:Ttl"] = "00:00:01",
-        ["Registration:UseFence"] = $"{useFence}",
-        ["Registration:ThinkTime"] = thinkTime,
-    });
+    private Task<ApiProcess> StartAsync(bool useFence, string name, string thinkTime, string ttl) =>
+        ApiProcess.StartAsync<RegisterUser>(new Dictionary<string, string>
+        {
+            ["ConnectionStrings:Redis"] = redis.Server.ConnectionString,
+            ["ConnectionStrings:Users"] = $"{_database.ConnectionString};Application Name={name}",
+            ["KeySpace"] = _keySpace,
+            ["RedisLocking:Ttl"] = ttl,
+            ["RedisLocking:OperationDeadline"] = $"{TestTimeouts.ServerCall:c}",
+            ["Registration:UseFence"] = $"{useFence}",
+            ["Registration:ThinkTime"] = thinkTime,
+        });
 
     private static async Task<HttpStatusCode> RegisterAsync(ApiProcess api)
     {

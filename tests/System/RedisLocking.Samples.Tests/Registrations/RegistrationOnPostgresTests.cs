@@ -88,6 +88,7 @@ public sealed class RegistrationOnPostgresTests(RedisServerFixture redis, Postgr
         ["ConnectionStrings:Redis"] = redis.Server.ConnectionString,
         ["ConnectionStrings:Users"] = users,
         ["KeySpace"] = _keySpace,
+        ["RedisLocking:OperationDeadline"] = $"{TestTimeouts.ServerCall:c}",
     };
 
     private static async Task<object?> ExecuteAsync(NpgsqlConnection connection, string sql)

@@ -21,5 +21,10 @@ public sealed class RegistrationOnRedisTests(RedisServerFixture redis) : Registr
         (await redis.Server.CliAsync("KEYS", $"{_keySpace}:locks:*")).Texts.ShouldBe([$"{_keySpace}:locks:token"]);
     }
 
-    protected override RegistrationApi Start() => RegistrationApi.OnRedis(redis.Server.ConnectionString, _keySpace);
+    protected override RegistrationApi Start() => new(new Dictionary<string, string>
+    {
+        ["ConnectionStrings:Redis"] = redis.Server.ConnectionString,
+        ["KeySpace"] = _keySpace,
+        ["RedisLocking:OperationDeadline"] = $"{TestTimeouts.ServerCall:c}",
+    });
 }

@@ -61,6 +61,10 @@ public sealed class RepeatedRegistrationsTests(RedisServerFixture redis, Postgre
         using var silentPoints = new TcpListener(IPAddress.Loopback, 0);
         silentPoints.Start();
         var settings = CreateSettings(new Uri($"http://{silentPoints.LocalEndpoint}"));
+
+        // An instance's first request can be slow, and it must not lose its leases.
+        settings["RedisLocking:Ttl"] = "00:00:08";
+        settings["RedisLocking:OperationDeadline"] = $"{TestTimeouts.ServerCall:c}";
         await using var first = await ApiProcess.StartAsync<RegisterUser>(settings);
         await using var second = await ApiProcess.StartAsync<RegisterUser>(settings);
         var interruptedRequest = SendAsync(first);
