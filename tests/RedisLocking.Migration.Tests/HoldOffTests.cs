@@ -12,7 +12,7 @@ public sealed class HoldOffTests : IDisposable
 {
     private const string HoldOffSkippedMessage = "they vote without waiting";
 
-    private static readonly TimeSpan ShortDuration = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ShortDuration = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LongDuration = TimeSpan.FromMinutes(5);
 
     private readonly RecordedLog _log = new(LogLevel.Warning);

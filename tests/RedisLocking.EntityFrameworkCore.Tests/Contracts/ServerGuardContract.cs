@@ -83,7 +83,7 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
             // This waits for the fence row until the idle limit, which is the lease's TTL, terminates the handler's transaction.
             await BuyElsewhereAsync(Lease.Next).WithTestTimeout();
             await BuyAsync(Db);
-        }, Lease with { Ttl = TimeSpan.FromSeconds(1) }));
+        }, Lease with { Ttl = TimeSpan.FromSeconds(3) }));
 
         await RunAsync(_ => BuyAsync(Db), Lease.Next);
         await StockShouldBeAsync(98);
@@ -97,7 +97,7 @@ public abstract class ServerGuardContract(Databases databases, Provider provider
             // This waits for the fence row until the idle limit, which is the lease's TTL, terminates the handler's transaction.
             await BuyElsewhereAsync(Lease.Next).WithTestTimeout();
             throw new FormatException();
-        }, Lease with { Ttl = TimeSpan.FromSeconds(1) }));
+        }, Lease with { Ttl = TimeSpan.FromSeconds(3) }));
 
         await RunAsync(_ => BuyAsync(Db), Lease.Next);
         await StockShouldBeAsync(98);

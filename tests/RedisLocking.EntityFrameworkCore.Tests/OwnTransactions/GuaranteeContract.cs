@@ -239,8 +239,12 @@ public sealed class PostgreSqlGuaranteeTests(Databases databases) : GuaranteeCon
     [Fact]
     public async Task Two_modules_store_nothing_if_the_idle_limit_lets_the_next_holder_in_between_their_saves()
     {
-        Start(idleLimit: TimeSpan.FromSeconds(2));
+        Start(idleLimit: TimeSpan.FromSeconds(4));
         var module = DisposeAfterTest(new ModuleDb(Database.Options<ModuleDb>().UseFencing().Options));
+
+        // Build the model and compile the query now. Inside the transaction, that time would count toward the idle limit.
+        _ = module.Model;
+        await NewContext().Products.SingleAsync(row => row.Id == Id);
 
         await Should.ThrowAsync<Exception>(() => RunLockedAsync(
             async () =>

@@ -54,7 +54,7 @@ public sealed class PausedHolderTests(PostgresServerFixture postgres)
         await using var other = await WorkerProcess.StartAsync(redis, database.ConnectionString);
 
         // The first worker acquires the lock and looks for the user. It reports "looked", and is paused before it writes.
-        await paused.SendAsync(formatCommand(3000));
+        await paused.SendAsync(formatCommand(5000));
         var token = ParseToken(await paused.NextLineAsync());
         await paused.SendAsync($"register ann {mode}");
         (await paused.NextLineAsync()).ShouldBe("looked");

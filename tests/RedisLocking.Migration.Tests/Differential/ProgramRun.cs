@@ -15,6 +15,7 @@ internal sealed class ProgramRun : IDisposable
     public const string LockAfterLateDisposal = "the lock after a disposal that follows shutdown";
 
     private const int ConcurrentWaiters = 16;
+    private const int DelaySteps = 20;
 
     private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(1);
 
@@ -213,7 +214,10 @@ internal sealed class ProgramRun : IDisposable
 
     private async Task ObserveAfterAsync(TimeSpan delay)
     {
-        await Task.Delay(delay);
+        // Wait in steps, so that a pause of this process can't use up the time that an overdue renewal needs.
+        for (var step = 0; step < DelaySteps; step++)
+            await Task.Delay(delay / DelaySteps);
+
         Record("the holder", GetStatus(_handle));
         await ProbeAsync("the lock", OtherInstance);
     }

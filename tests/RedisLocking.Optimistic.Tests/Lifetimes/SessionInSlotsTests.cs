@@ -32,8 +32,15 @@ public sealed class SessionInSlotsTests : IAsyncLifetime
     [InlineData(false)]
     public async Task Entries_in_all_slots_expire_when_the_session_is_closed_or_its_process_crashes(bool closes)
     {
+        // Connect and warm up first, so that the first calls don't delay the renewal of a session with a short TTL.
+        await using (var warmUpSession = await _locks.OpenSessionAsync(TimeSpan.FromSeconds(60)))
+        {
+            await _store.PutAsync("warm-up", 1, Lifetime.Of(warmUpSession));
+            await CountAsync();
+        }
+
         // In the crash case, the session must expire during the test, so it has a short TTL.
-        var session = await _locks.OpenSessionAsync(TimeSpan.FromSeconds(closes ? 60 : 3));
+        var session = await _locks.OpenSessionAsync(TimeSpan.FromSeconds(closes ? 60 : 5));
         await Task.WhenAll(Keys.Select(key => _store.PutAsync(key, 1, Lifetime.Of(session)).AsTask()));
         (await CountAsync()).ShouldBe(4);
         (await _locks.Administration.ListAllAsync().ToListAsync()).ShouldBeEmpty();

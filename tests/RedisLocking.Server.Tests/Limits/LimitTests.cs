@@ -44,12 +44,12 @@ public sealed class LimitTests
     [Fact]
     public async Task Requests_above_the_rate_limit_get_429()
     {
-        await using var service = await TestService.StartAsync("Service:RequestsPerSecond=20");
+        await using var service = await TestService.StartAsync("Service:RequestsPerSecond=5");
 
         var responses = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => service.Http.GetAsync("/v1/locks/a")));
 
         responses.Count(response => response.Status == HttpStatusCode.TooManyRequests).ShouldBeGreaterThan(0);
-        responses.Count(response => response.Status == HttpStatusCode.NotFound).ShouldBeGreaterThanOrEqualTo(20);
+        responses.Count(response => response.Status == HttpStatusCode.NotFound).ShouldBeGreaterThanOrEqualTo(5);
         (await service.Http.GetAsync("/healthz")).Status.ShouldBe(HttpStatusCode.OK);
         await Eventually.BecomesTrueAsync(
             async () => (await service.Http.GetAsync("/v1/locks/a")).Status == HttpStatusCode.NotFound, "requests are accepted again");
@@ -72,7 +72,9 @@ public sealed class LimitTests
     [Fact]
     public async Task Sign_in_endpoint_returns_401_while_anonymous_callers_are_rate_limited()
     {
+        // This rate gives anonymous callers the minimum of 10 requests per second, which even a busy machine exceeds.
         await using var service = await TestService.StartAsync(
+            "Service:RequestsPerSecond=1000",
             "Service:ApiKeys:0:Name=one", $"Service:ApiKeys:0:Hash=sha256:{new string('0', 64)}", "Service:ApiKeys:0:Scopes:0=read");
 
         var others = await Task.WhenAll(Enumerable.Range(0, 500).Select(_ => service.Http.GetAsync("/v1/locks")));

@@ -34,6 +34,9 @@ public sealed class HealthCommandTests
         await using (var service = await TestService.StartAsync())
         {
             healthUri = new Uri(service.Address, "healthz");
+
+            // Warm up the service, because its first request can exceed the command's timeout on a busy machine.
+            await service.Http.GetAsync("/healthz");
             (await HealthCommand.CheckAsync(healthUri)).ShouldBe(0);
         }
 
@@ -53,7 +56,14 @@ public sealed class HealthCommandTests
             var url = $"https://127.0.0.1:{LoopbackPort.Pick()}";
             await using var service = await TestService.StartAsync($"Kestrel:Endpoints:Own:Url={url}", $"Kestrel:Endpoints:Own:Certificate:Path={file}");
 
-            (await HealthCommand.CheckAsync(new Uri($"{url}/healthz"))).ShouldBe(0);
+            // Warm up the service and TLS, because the first request can exceed the command's timeout on a busy machine.
+            var healthUri = new Uri($"{url}/healthz");
+            using var handler = new SocketsHttpHandler { UseProxy = false };
+            handler.SslOptions.RemoteCertificateValidationCallback = (_, presented, _, _) => certificate.Equals(presented);
+            using var http = new HttpClient(handler);
+            await http.GetStringAsync(healthUri).WithTestTimeout();
+
+            (await HealthCommand.CheckAsync(healthUri)).ShouldBe(0);
         }
         finally
         {

@@ -74,7 +74,8 @@ public sealed class LeaseMetricsTests(RedisServerFixture redis) : IAsyncLifetime
         await _first.Http.PostAsync("/v1/locks/d", new { ttl = "10m", mode = "write" });
         await _first.Http.PostAsync("/v1/locks/e", new { ttl = "10m", permits = 3 });
         await _first.Http.PostAsync("/v1/elections/f", new { ttl = "10m", value = "a" });
-        await using var application = new RedisLockProvider(new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = _prefix });
+        await using var application = new RedisLockProvider(
+            new RedisLockOptions { ConnectionString = redis.Server.ConnectionString, KeyPrefix = _prefix, OperationDeadline = TestTimeouts.ServerCall });
         await using var countedByTheApplication = await application.Mutex("g").AcquireAsync(TimeSpan.Zero);
         await using var laterInstance = await StartInstanceAsync();
 

@@ -78,6 +78,7 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
         var builder = Host.CreateApplicationBuilder();
         builder.Services.AddKeyedRedisLocking("a", redis.Server.ConnectionString, options => options.KeyPrefix = _prefix + "a");
         builder.Services.AddKeyedRedisLocking("b", redis.Server.ConnectionString, options => options.KeyPrefix = _prefix + "b");
+        builder.Services.ConfigureAll<RedisLockOptions>(options => options.OperationDeadline = TestTimeouts.ServerCall);
         using var host = builder.Build();
         await host.StartAsync();
         var a = host.Services.GetRequiredKeyedService<ILockProvider>("a");
@@ -127,6 +128,7 @@ public sealed class DependencyInjectionTests(RedisServerFixture redis)
     {
         var builder = Host.CreateApplicationBuilder();
         configureServices(builder.Services);
+        builder.Services.ConfigureAll<RedisLockOptions>(options => options.OperationDeadline = TestTimeouts.ServerCall);
         using (var host = builder.Build())
         {
             await host.StartAsync();

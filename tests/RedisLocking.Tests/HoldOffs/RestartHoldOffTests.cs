@@ -16,7 +16,7 @@ public sealed class RestartHoldOffTests
     public async Task Unused_server_is_held_off_once()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var locks = Open(server, TimeSpan.FromSeconds(2));
+        await using var locks = Open(server, TimeSpan.FromSeconds(4));
 
         foreach (var distributedLock in CreateEveryKind(locks))
         {

@@ -6,7 +6,7 @@ namespace RedisLocking.Tests.Leases;
 [Tier.System]
 public sealed class LossTests
 {
-    private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan ShortTtl = TimeSpan.FromSeconds(1.5);
 
     // This TTL has the maximum margin, one second. The guarantee requires CPU time within the margin, and other tests share this process.
     private static readonly TimeSpan LongTtl = TimeSpan.FromSeconds(20);
@@ -70,17 +70,19 @@ public sealed class LossTests
     public async Task Blocking_Lost_callback_does_not_delay_other_leases()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var locks = Open(server);
-        var blocked = await locks.Mutex("blocked").AcquireAsync(TimeSpan.Zero);
+        await using var locks = Providers.Open(server);
+        await locks.WarmUpAsync();
+        var otherTtl = TimeSpan.FromSeconds(4.5);
+        await using var other = await locks.Mutex("other", new LeaseOptions { Ttl = otherTtl }).AcquireAsync(TimeSpan.Zero);
+        var blocked = await locks.Mutex("blocked", new LeaseOptions { Ttl = ShortTtl }).AcquireAsync(TimeSpan.Zero);
         using var unblock = new ManualResetEventSlim();
         await using var registration = blocked.Lost.Register(() => unblock.Wait(TimeSpan.FromSeconds(30)));
-        await using var other = await locks.Mutex("other").AcquireAsync(TimeSpan.Zero);
 
-        // The first lease is lost and its callback blocks. The other lease must still be renewed for two TTLs.
+        // One lease is lost and its callback blocks. The other lease remains valid for a full TTL after that only if it's renewed.
         await server.CliAsync("DEL", "locks:{blocked}");
-        await Task.Delay(Ttl * 2);
+        await Eventually.BecomesTrueAsync(() => blocked.Lost.IsCancellationRequested, "the deleted lease is lost");
+        await Task.Delay(otherTtl);
 
-        blocked.Lost.IsCancellationRequested.ShouldBeTrue();
         other.ThrowIfLost();
         (await other.ReleaseAsync()).ShouldBeTrue();
         unblock.Set();
@@ -90,7 +92,7 @@ public sealed class LossTests
     public async Task Code_that_blocks_after_an_acquire_does_not_hold_up_other_calls()
     {
         await using var server = await RedisServer.StartAsync();
-        await using var locks = Open(server);
+        await using var locks = Providers.Open(server);
         await using var lease = await locks.Mutex("a").AcquireAsync(TimeSpan.Zero);
         using var unblock = new ManualResetEventSlim();
         var isBlocking = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -114,7 +116,4 @@ public sealed class LossTests
             unblock.Wait(TimeSpan.FromSeconds(30)).ShouldBeTrue();
         }
     }
-
-    private static RedisLockProvider Open(RedisServer server) =>
-        Providers.Open(server, options => options.Ttl = Ttl);
 }

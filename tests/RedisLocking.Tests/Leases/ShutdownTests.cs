@@ -81,7 +81,7 @@ public sealed class ShutdownTests(RedisServerFixture redis)
     {
         await using var server = await RedisServer.StartAsync();
         using var connection = await ConnectionMultiplexer.ConnectAsync(server.Endpoint);
-        var locks = new RedisLockProvider(connection);
+        var locks = new RedisLockProvider(connection, new RedisLockOptions { OperationDeadline = TestTimeouts.ServerCall });
         await using (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero))
         {
             await Eventually.BecomesTrueAsync(

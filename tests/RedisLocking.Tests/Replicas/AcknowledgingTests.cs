@@ -162,7 +162,7 @@ public sealed class AcknowledgingTests : IAsyncLifetime
     public async Task Acquire_fails_and_the_lock_is_swept_when_the_acknowledgment_gets_no_reply()
     {
         await using var locks = Open(_network.Endpoint, deadline: TimeSpan.FromSeconds(1));
-        await (await locks.Mutex("warm-up").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).DisposeAsync();
+        await locks.WarmUpAsync();
         _network.HoldReplies();
 
         (await Should.ThrowAsync<LockUnavailableException>(() => locks.Mutex("order:42").TryAcquireAsync().WithTestTimeout()))

@@ -76,10 +76,12 @@ public sealed class LostLeaderTests : DedicatedRedisTestBase
     [Fact]
     public async Task The_key_of_a_leader_has_the_TTL_of_its_session()
     {
-        await using var session = await _here.Locks.OpenSessionAsync(ShortTime).AsTask().WithTestTimeout();
+        // This TTL is shorter than the provider's default, but doesn't expire on a busy machine.
+        var sessionTtl = TimeSpan.FromSeconds(15);
+        await using var session = await _here.Locks.OpenSessionAsync(sessionTtl).AsTask().WithTestTimeout();
         await session.Election("billing").CampaignAsync("first").WithTestTimeout();
 
-        (await Server.CliAsync("PTTL", "locks:{billing}")).Number.ShouldBeInRange(1, (long)ShortTime.TotalMilliseconds);
+        (await Server.CliAsync("PTTL", "locks:{billing}")).Number.ShouldBeInRange(1, (long)sessionTtl.TotalMilliseconds);
         (await _elsewhere.Locks.Election("billing").TryCampaignAsync("second", TimeSpan.Zero).WithTestTimeout()).ShouldBeNull();
     }
 }

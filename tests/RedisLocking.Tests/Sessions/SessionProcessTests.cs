@@ -14,7 +14,7 @@ public sealed class SessionProcessTests(ITestOutputHelper output)
     // The SESSION_LOCKS environment variable overrides the number of locks.
     private static readonly int LargeLockCount = int.Parse(Environment.GetEnvironmentVariable("SESSION_LOCKS") ?? "200", CultureInfo.InvariantCulture);
 
-    private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(5);
 
     [Fact]

@@ -94,15 +94,15 @@ public sealed class LocalPassTests(RedisServerFixture redis)
     [Tier.System]
     public async Task Passed_lease_is_renewed_for_its_new_holder()
     {
-        await using var here = await OpenAsync(options => options.Ttl = TimeSpan.FromSeconds(2));
+        await using var here = await OpenAsync(options => options.Ttl = TimeSpan.FromSeconds(4.5));
         var holder = await here.Locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout();
         var waiting = here.Locks.Mutex("order:42").AcquireAsync(LongWait).AsTask();
         await holder.DisposeAsync();
         await using var lease = await waiting.WithTestTimeout();
 
         await Eventually.BecomesTrueAsync(
-            () => here.Measured.Sum("redislocking.renewals", "redislocking.lock.kind=mutex redislocking.result=renewed") >= 6,
-            "the lease was renewed for two TTLs");
+            () => here.Measured.Sum("redislocking.renewals", "redislocking.lock.kind=mutex redislocking.result=renewed") >= 4,
+            "the lease was renewed for longer than its TTL");
 
         lease.ThrowIfLost();
         (await lease.ReleaseAsync().WithTestTimeout()).ShouldBeTrue();

@@ -204,7 +204,7 @@ public sealed class PermissionTests : IAsyncLifetime
     private async Task ExerciseApplicationClientAsync()
     {
         using var client = await ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
-        await using var locks = new RedisLockProvider(client);
+        await using var locks = new RedisLockProvider(client, new RedisLockOptions { OperationDeadline = TestTimeouts.ServerCall });
         await (await locks.Mutex("order:42").AcquireAsync(TimeSpan.Zero).WithTestTimeout()).ReleaseAsync().WithTestTimeout();
         await Eventually.BecomesTrueAsync(
             async () => (await Administrator.SendAsync("PUBSUB", "CHANNELS", "locks:wake:*")).Items.Count > 1, "the provider is subscribed");

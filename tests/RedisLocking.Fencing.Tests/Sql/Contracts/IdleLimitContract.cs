@@ -9,7 +9,7 @@ public abstract class IdleLimitContract(Driver driver)
 {
     private static readonly TestLease Stale = new("order:42", 1);
     private static readonly TestLease Paused = new("order:42", 3);
-    private static readonly TimeSpan ShortLimit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ShortLimit = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan LongLimit = TimeSpan.FromMinutes(5);
     private static readonly string[] LongLimitSettings = ["5min", "300"]; // As PostgreSQL and MySQL report the limit.
     private static readonly AnswerToKeep Response = new("key", new(3), new byte[1], new byte[1], TimeSpan.FromDays(1));

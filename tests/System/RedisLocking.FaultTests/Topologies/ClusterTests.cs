@@ -7,7 +7,7 @@ namespace RedisLocking.FaultTests.Topologies;
 public sealed class ClusterTests(ClusterTopology topology) : IClassFixture<ClusterTopology>
 {
     private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(50);
-    private static readonly LeaseOptions ShortTtl = new() { Ttl = TimeSpan.FromSeconds(3) };
+    private static readonly LeaseOptions ShortTtl = new() { Ttl = TimeSpan.FromSeconds(5) };
 
     private RedisCluster Cluster => topology.Cluster;
 

@@ -77,9 +77,11 @@ public abstract class LocksOver<TTopology>(TTopology topology) : IAsyncLifetime,
     [Fact]
     public async Task Lease_is_renewed_beyond_its_TTL()
     {
-        await using var lease = await Locks.Mutex(_name, new LeaseOptions { Ttl = TimeSpan.FromSeconds(3) }).AcquireAsync(LongWait);
+        // Long enough to tolerate a renewal that an overloaded machine delays for seconds.
+        var ttl = TimeSpan.FromSeconds(5);
+        await using var lease = await Locks.Mutex(_name, new LeaseOptions { Ttl = ttl }).AcquireAsync(LongWait);
 
-        await Task.Delay(TimeSpan.FromSeconds(5));
+        await Task.Delay(ttl * 1.5);
 
         lease.ThrowIfLost();
         (await TryAcquireAsync(OtherLocks.Mutex(_name))).ShouldBeNull();
