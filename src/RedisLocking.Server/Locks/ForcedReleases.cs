@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Options;
 using RedisLocking.Server.Diagnostics;
 using RedisLocking.Server.Events;
 using RedisLocking.Server.Idempotency;
@@ -12,13 +13,25 @@ namespace RedisLocking.Server.Locks;
 /// If the first request's outcome is unknown, a retry that could release another holder is rejected.
 /// </summary>
 internal sealed class ForcedReleases(
-    ILockAdministration administration, IIdempotencyRecords records, Cleanups cleanups, LockEvents events, TimeProvider time, ILogger<ForcedReleases> logger)
+    ILockAdministration administration,
+    IIdempotencyRecords records,
+    Cleanups cleanups,
+    LockEvents events,
+    IOptions<RedisLockOptions> options,
+    TimeProvider time,
+    ILogger<ForcedReleases> logger)
 {
     /// <summary>How long a response is replayed. Proxies retry immediately, whereas an operator takes longer to force-release the next holder.</summary>
     private static readonly TimeSpan ReplayWindow = TimeSpan.FromSeconds(10);
 
     /// <summary>The maximum number of owner labels in the event for a forced release.</summary>
     private const int MaxOwnerLabels = 3;
+
+    /// <summary>The number of Redis calls in a forced release, which reads the clock and tries the release for each of two lock types.</summary>
+    private const int CallsPerRelease = 4;
+
+    /// <summary>Gets the TTL of a record without a response. It lasts for the whole replay window even after a release that timed out.</summary>
+    private TimeSpan PendingTtl => (CallsPerRelease * options.Value.OperationDeadline) + ReplayWindow;
 
     /// <summary>Force-releases a lock.</summary>
     /// <param name="context">The request.</param>
@@ -33,7 +46,7 @@ internal sealed class ForcedReleases(
         var record = new RequestRecord(records, key, name, startValue: []);
         var (isDuplicate, previous) = await record.BeginAsync(
             LocksJson.Default.ForcedAnswer,
-            ReplayWindow,
+            PendingTtl,
             $"Lock '{name}' was not force-released, because the request could not be recorded.",
             context.RequestAborted);
         if (previous is not null)
@@ -53,13 +66,13 @@ internal sealed class ForcedReleases(
         }
         catch (Exception failure) when (IsSafeToRetry(failure, leaseId))
         {
-            await record.RemoveAsync(cleanups, ReplayWindow);
+            await record.RemoveAsync(cleanups, PendingTtl);
             throw;
         }
 
         if (forced is null)
         {
-            await record.RemoveAsync(cleanups, ReplayWindow);
+            await record.RemoveAsync(cleanups, PendingTtl);
             return null;
         }
 

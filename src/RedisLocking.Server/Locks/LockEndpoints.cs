@@ -45,6 +45,8 @@ internal static class LockEndpoints
             .WithMetadata(new QueryNames("lease"))
             .WithSummary("Force-releases a lock from all of its holders. If lease is specified, that lease must be one of the holders.")
             .WithDescription("The holders' code continues to run. Only a resource that compares fencing tokens rejects their later writes.")
+            .WithMetadata(
+                new ProblemDescription(StatusCodes.Status409Conflict, "`request-in-progress`: the same request is in progress, or its outcome is unknown."))
             .Produces<ForcedAnswer>()
             .ProducesProblems(StatusCodes.Status400BadRequest, StatusCodes.Status404NotFound, StatusCodes.Status409Conflict, StatusCodes.Status410Gone);
     }

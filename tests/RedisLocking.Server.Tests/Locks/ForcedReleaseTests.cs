@@ -41,11 +41,13 @@ public sealed class ForcedReleaseTests(RedisServerFixture redis)
     [InlineData("/v1/locks/a?lease=first", HttpStatusCode.ServiceUnavailable, 2)]
     public async Task Retry_after_a_lost_reply_reaches_the_store_only_if_it_specifies_a_lease(string path, HttpStatusCode retryStatus, int storeCalls)
     {
-        var administration = new AdministrationThatLosesReplies();
+        var time = new FakeTimeProvider();
+        var administration = new AdministrationThatLosesReplies(time);
         await using var service = await TestService.StartAsync(
-            "Development", [], services => services.AddSingleton<ILockAdministration>(administration).AddSingleton<TimeProvider>(new FakeTimeProvider()));
+            "Development", [], services => services.AddSingleton<ILockAdministration>(administration).AddSingleton<TimeProvider>(time));
 
         var first = await service.Http.DeleteAsync(path);
+        time.Advance(TimeSpan.FromSeconds(9));
         var retry = await service.Http.DeleteAsync(path);
 
         first.Status.ShouldBe(HttpStatusCode.ServiceUnavailable);
@@ -66,13 +68,14 @@ public sealed class ForcedReleaseTests(RedisServerFixture redis)
         (await service.Http.PutAsync(acquired.Lease)).Status.ShouldBe(HttpStatusCode.OK);
     }
 
-    private sealed class AdministrationThatLosesReplies : ILockAdministration
+    private sealed class AdministrationThatLosesReplies(FakeTimeProvider time) : ILockAdministration
     {
         public int ForceReleaseCalls { get; private set; }
 
         public ValueTask<ForcedRelease?> ForceReleaseAsync(LockName name, CancellationToken cancellationToken = default)
         {
             ForceReleaseCalls++;
+            time.Advance(new RedisLockOptions().OperationDeadline);
             throw new LockUnavailableException(name, "The reply was lost.", new TimeoutException());
         }
 
